@@ -51,13 +51,14 @@ quickly_built = get_option('b_sanitize') == 'none' ? ['unity=off'] : ['unity=off
 off_data_path = get_option('b_sanitize') == 'none' ? ['optimization=1'] : ['optimization=0']
 
 # The house, lowest floor first. Each src/<module>/meson.build sets module_sources (files),
-# module_needs (names of modules below) and module_deps (external dependencies); module_options where it needs its own.
+# module_needs (names of modules below) and module_deps (external dependencies); module_options where it needs its own,
+# module_private for what only its own sources may see.
 modules = [
   'base',
   'ring', 'topo', 'obs',
   'raft', 'wire', 'logfmt', 'dedup', 'auth',
   'io', 'sim', 'coord',
-  'wal', 'store', 'peer', 'tls', 'client',
+  'wal', 'store', 'peer', 'tls', 'client', 'txn', 'dpdk',
   'replica',
   'broker', 'ops',
   'shard', 'http', 'app',
@@ -68,13 +69,14 @@ foreach module : modules
   module_needs = []
   module_deps = []
   module_options = []
+  module_private = []
   subdir('src' / module)
   needs = []
   foreach need : module_needs
     needs += libraries[need]
   endforeach
   library = static_library('esc_' + module, module_sources, include_directories: include,
-                           dependencies: needs + module_deps, override_options: module_options)
+                           dependencies: needs + module_deps + module_private, override_options: module_options)
   libraries += {module: declare_dependency(link_with: library, include_directories: include,
                                            dependencies: needs + module_deps)}
 endforeach

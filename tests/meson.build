@@ -33,9 +33,15 @@ test('side_thread', executable('test_side_thread', side_thread_test, '../src/sha
                                dependencies: [libraries['io'], dep_gtest, threads], include_directories: include,
                                override_options: quickly_built),
      protocol: 'gtest', suite: 'unit')
+# The specification of transactions. Its searches need the optimiser, under sanitizers too.
+subdir('transaction_model')
+test('transaction_model', executable('test_transaction_model', transaction_model,
+                                     dependencies: [libraries['base'], dep_fmt, dep_gtest, threads],
+                                     override_options: ['unity=off', 'optimization=2']),
+     protocol: 'gtest', suite: 'unit', timeout: 300)
 # Those that do much more with ESC_LONG=1. Under sanitizers that takes hours, so `tools/check --long` has them from the release build.
-executable('exhaustive', 'wal/crash_test.cpp', 'wal/damage_test.cpp', 'wal/truncation_test.cpp', 'replica/group_test.cpp',
-           include_directories: include_directories('.'), dependencies: [libraries['replica'], libraries['sim'], dep_gtest, threads] + allocator,
+executable('exhaustive', 'wal/crash_test.cpp', 'wal/damage_test.cpp', 'wal/truncation_test.cpp', 'replica/group_test.cpp', transaction_model,
+           include_directories: include_directories('.'), dependencies: [libraries['replica'], libraries['sim'], dep_fmt, dep_gtest, threads] + allocator,
            override_options: ['unity=off'], build_by_default: false)
 # What esctl works out by itself; its commands are tested end to end.
 subdir('esctl')

@@ -17,7 +17,7 @@ FLOORS = [
     ["ring", "topo", "obs"],
     ["raft", "wire", "logfmt", "dedup", "auth"],
     ["io", "coord"],
-    ["wal", "store", "peer", "tls", "sim", "client"],
+    ["wal", "store", "peer", "tls", "sim", "client", "txn", "dpdk"],
     ["replica"],
     ["broker", "ops"],
     ["shard", "http"],
@@ -25,9 +25,9 @@ FLOORS = [
 ]
 FLOOR_OF = {module: floor for floor, modules in enumerate(FLOORS) for module in modules}
 PURE_FLOOR = 2
-PURE_MODULES = {"coord"}  # pure as well, though they need something of floor 2
+PURE_MODULES = {"coord", "txn"}  # pure as well, though they need something of floor 2
 # These run inside the simulator: the outside world reaches them through interfaces only.
-SIMULATED = {"raft", "wire", "logfmt", "dedup", "auth", "coord", "wal", "store", "peer", "tls", "replica", "broker"}
+SIMULATED = {"raft", "wire", "logfmt", "dedup", "auth", "coord", "txn", "wal", "store", "peer", "tls", "replica", "broker"}
 
 FILE_LINES_MAX = 800
 FUNCTION_LINES_MAX = 70

@@ -33,6 +33,7 @@ SIM_SEEDS_ONCE = "101..1000" # known to pass
 SIM_SEEDS_FRESH = 2000       # never run before: every commit has its own
 SIM_SEEDS_FORCED = 400       # the first of these again, with a majority's disks lost and a forced start
 SIM_SEEDS_UPGRADED = 300     # and again, with nodes that are upgraded and set back
+SIM_SEEDS_LANES = 100        # and again, each twice, with lanes between the nodes
 SIM_SEEDS_SECURED = 100      # and again, with users who lose their rights and get them back
 TIDY_SECONDS = 120          # for the critical files, as many as fit: every commit begins with others. Changed ones are checked in any case
 TIDY_CRITICAL = ["src/raft/*.cpp", "src/wal/*.cpp", "src/ring/*.cpp", "src/logfmt/*.cpp", "src/io/*.cpp",
@@ -248,7 +249,8 @@ def run_simulator(runner: Runner) -> Outcome:
     outcome = Outcome()
     for seeds, *options in ([SIM_SEEDS_TWICE], [SIM_SEEDS_ONCE, "--once"], [fresh_seeds(SIM_SEEDS_FORCED), "--once", "--forced"],
                             [fresh_seeds(SIM_SEEDS_UPGRADED), "--once", "--upgraded"],
-                            [fresh_seeds(SIM_SEEDS_SECURED), "--once", "--secured"], [fresh_seeds(SIM_SEEDS_FRESH), "--once"]):
+                            [fresh_seeds(SIM_SEEDS_SECURED), "--once", "--secured"], [fresh_seeds(SIM_SEEDS_LANES), "--lanes"],
+                            [fresh_seeds(SIM_SEEDS_FRESH), "--once"]):
         outcome += run_seeds(runner, seeds, *options)
     for options, result, telling in ((["--regress", "tests/sim/seeds.txt"], r"^(\d+) listed seeds passed, (\d+) failed", r"^seed .*"),
                                      (["--check-plants", "--jobs", str(JOBS)], r"^(\d+) of (\d+) plants found", r".*(?:NOT FOUND|without it).*")):

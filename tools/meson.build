@@ -9,13 +9,15 @@ esctl_sources = files(
   'esctl/pace_view.cpp', 'esctl/password.cpp', 'esctl/places.cpp', 'esctl/ports.cpp', 'esctl/process.cpp', 'esctl/quota_admin.cpp', 'esctl/quota_line.cpp', 'esctl/secure_files.cpp',
   'esctl/secure_keys.cpp',
   'esctl/secure.cpp', 'esctl/secure_folder.cpp', 'esctl/secure_guide.cpp', 'esctl/secure_line.cpp', 'esctl/secure_plan.cpp',
-  'esctl/table.cpp', 'esctl/terminal.cpp', 'esctl/topic_admin.cpp', 'esctl/topic_empty.cpp', 'esctl/topic_line.cpp', 'esctl/topic_send.cpp', 'esctl/topic_view.cpp', 'esctl/user_admin.cpp',
+  'esctl/table.cpp', 'esctl/terminal.cpp', 'esctl/topic_admin.cpp', 'esctl/topic_empty.cpp', 'esctl/topic_line.cpp', 'esctl/topic_send.cpp', 'esctl/topic_view.cpp',
+  'esctl/transaction_admin.cpp', 'esctl/transaction_line.cpp', 'esctl/user_admin.cpp',
   'esctl/wal_dump.cpp', 'esctl/wal_printer.cpp',
   'esctl/wal_verdict.cpp')
 
 escsim_sources = files(
   'escsim/client.cpp', 'escsim/configurer.cpp', 'escsim/consumer.cpp', 'escsim/consumer_offsets.cpp', 'escsim/diarist.cpp', 'escsim/event_producer.cpp', 'escsim/farm.cpp', 'escsim/faults.cpp',
-  'escsim/forced_start.cpp',
+  'escsim/committed_reader.cpp', 'escsim/forced_start.cpp', 'escsim/jobs.cpp', 'escsim/ledger.cpp', 'escsim/mover.cpp',
+  'escsim/transactional_calls.cpp',
   'escsim/group_member.cpp', 'escsim/growth.cpp', 'escsim/guest.cpp', 'escsim/host.cpp', 'escsim/idempotent_producer.cpp', 'escsim/keeper.cpp', 'escsim/lag_watcher.cpp',
   'escsim/main.cpp', 'escsim/model.cpp', 'escsim/node_operator.cpp', 'escsim/officer.cpp', 'escsim/plants.cpp', 'escsim/producer.cpp',
   'escsim/rot.cpp', 'escsim/scenario.cpp',

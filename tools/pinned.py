@@ -1,12 +1,12 @@
 #!/usr/bin/python3
 """Installs tools and Kafka clients of pinned versions into build/pinned, nothing anywhere else.
 
-  tools/pinned.py [python|node|eslint|console|go|java|java:VERSION|kafka-tools|proxies|traefik]...
-                                                                       everything but Traefik without arguments
+  tools/pinned.py [python|node|eslint|console|go|java|java:VERSION|kafka-tools|proxies|traefik|framework:kafka|framework:flink|kafka]...
+                                                                       without arguments everything before Traefik
 
 Quick when all is there. What is installed is written in tools/requirements.txt, tests/e2e/node/package.json, tools/eslint/package.json,
-src/console/package.json, tests/e2e/go/go.mod, tests/e2e/java/pom.xml and tests/e2e/kafka_tools/pom.xml. Exit code 1, and the last line says
-why, when something cannot be had.
+src/console/package.json, tests/e2e/go/go.mod and each pom.xml below tests/e2e. Exit code 1, and the last line says why, when something
+cannot be had.
 """
 
 import fcntl
@@ -73,10 +73,15 @@ def install_jars(pom: Path, directory: Path, *options: str) -> None:
 
 
 def install_java(directory: Path, version: str) -> None:
-    """Client.java alone is for older clients, too."""
+    """Client.java and Transact.java are for older clients, too."""
     install_jars(E2E / "java" / "pom.xml", directory, *([f"-Dkafka.version={version}"] if version else []))
-    programs = [E2E / "java" / name for name in (["Client.java"] if version else ["Client.java", "LogIn.java", "Tour.java"])]
+    programs = [E2E / "java" / name for name in ("Client.java", "Transact.java")] if version else (E2E / "java").glob("*.java")
     run("javac", "-cp", f"{directory}/*", "-d", directory, *programs)
+
+
+def install_framework(directory: Path, source: Path) -> None:
+    install_jars(source / "pom.xml", directory)
+    run("javac", "-cp", f"{directory}/*", "-d", directory, *source.glob("*.java"))
 
 
 def install_proxies(directory: Path) -> None:
@@ -114,6 +119,8 @@ def install(what: str) -> None:
         "go": (install_go, [E2E / "go"]),
         "java": (lambda directory: install_java(directory, version), [E2E / "java"]),
         "kafka-tools": (lambda directory: install_jars(E2E / "kafka_tools" / "pom.xml", directory), [E2E / "kafka_tools"]),
+        "kafka": (lambda directory: install_jars(E2E / "real_kafka" / "pom.xml", directory), [E2E / "real_kafka" / "pom.xml"]),
+        "framework": (lambda directory: install_framework(directory, E2E / "frameworks" / version), [E2E / "frameworks" / version]),
         "proxies": (install_proxies, []),
         "traefik": (install_traefik, [Path(__file__)]),
     }

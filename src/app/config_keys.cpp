@@ -17,7 +17,7 @@ constexpr std::array<std::string_view, 3> kPolicyChoices = {"off", "prefer", "re
 constexpr std::array<std::string_view, 3> kIdleChoices = {"park", "adaptive", "spin"};
 constexpr std::array<std::string_view, 4> kLevelChoices = {"error", "warn", "info", "debug"};
 constexpr std::array<std::string_view, 2> kFormatChoices = {"text", "json"};
-constexpr std::array<std::string_view, 2> kZeroCopyChoices = {"off", "auto"};
+constexpr std::array<std::string_view, 2> kOffOrAuto = {"off", "auto"};
 
 constexpr std::int64_t kKi = 1024;
 constexpr std::int64_t kMi = 1024 * kKi;
@@ -389,10 +389,35 @@ void add_log_keys(std::vector<ConfigKey>& keys) {
              "Keys that compaction holds, 32 bytes each, while it runs; more take several passes."));
 }
 
-void add_raft_keys(std::vector<ConfigKey>& keys) {
+void add_net_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(
-      choice(ESC_KEY(tuning.net.zero_copy_send), kZeroCopyChoices,
+      choice(ESC_KEY(tuning.net.zero_copy_send), kOffOrAuto,
              "auto: large sends to near nodes straight from memory, until the kernel says that it copies."));
+  keys.push_back(
+      choice(ESC_KEY(tuning.net.busy_poll), kOffOrAuto,
+             "auto: data cores that spin (tuning.idle) poll the network card, too, from Linux 6.9 on."));
+  keys.push_back(
+      choice(ESC_KEY(tuning.net.lane), kLanePorts,
+             "Small messages to other nodes overtake TCP as datagrams: by the kernel's UDP, or past "
+             "it by AF_XDP or DPDK. A node that cannot have it stays on TCP, and says why."));
+  keys.push_back(
+      text(ESC_KEY(tuning.net.lane_device),
+           "Network interface of the lane; for dpdk also a PCI address. Empty: the one that has the "
+           "lane's address."));
+  keys.push_back(
+      text(ESC_KEY(tuning.net.lane_address),
+           "IPv4 address of the lane. Empty: that of lane_device, or else this node's peer address. "
+           "dpdk needs one that the kernel does not have."));
+  keys.push_back(number(ESC_KEY(tuning.net.lane_port), KeyKind::count, 0, 65'536 - topo::kCoresMax,
+                        "UDP port of the first data core's lane; each further core has the next. 0, for udp: "
+                        "any that are free."));
+  keys.push_back(
+      number(ESC_KEY(tuning.net.lane_zero_copy), KeyKind::boolean, 0, 1,
+             "For xdp: the card reads and writes the lane's memory itself. Try it with your driver "
+             "before you rely on it."));
+}
+
+void add_raft_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(duration(ESC_KEY(tuning.raft.heartbeat_ms), kMillisecond, 5, 10'000,
                           "How often a leader that has nothing to send says that it is there."));
   keys.push_back(duration(ESC_KEY(tuning.raft.election_min_ms), kMillisecond, 20, 60'000,
@@ -423,6 +448,18 @@ void add_consumer_group_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(duration(ESC_KEY(tuning.consumer_groups.offsets_retention_ms), kMillisecond, 1'000,
                           std::numeric_limits<std::int64_t>::max() / kMillisecond,
                           "Offsets are kept for this long after their group's last member has gone."));
+}
+
+void add_transaction_keys(std::vector<ConfigKey>& keys) {
+  keys.push_back(duration(ESC_KEY(tuning.transactions.timeout_max_ms), kMillisecond, 1'000,
+                          std::numeric_limits<std::int32_t>::max(),
+                          "Longest transaction.timeout.ms that a producer may ask for."));
+  keys.push_back(duration(ESC_KEY(tuning.transactions.id_expiration_ms), kMillisecond, 1'000,
+                          std::numeric_limits<std::int64_t>::max() / kMillisecond,
+                          "A transactional id is forgotten when it has not been used for this long."));
+  keys.push_back(
+      number(ESC_KEY(tuning.transactions.state_bytes_max), KeyKind::size, 64 * kKi, 64 * kMi,
+             "Memory for transactional ids, per Raft group; above it the idle ones go, oldest first."));
 }
 
 void add_limit_keys(std::vector<ConfigKey>& keys) {
@@ -459,8 +496,10 @@ std::vector<ConfigKey> make_keys() {
   add_core_keys(keys);
   add_memory_keys(keys);
   add_log_keys(keys);
+  add_net_keys(keys);
   add_raft_keys(keys);
   add_consumer_group_keys(keys);
+  add_transaction_keys(keys);
   add_limit_keys(keys);
   return keys;
 }

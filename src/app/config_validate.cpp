@@ -1,4 +1,5 @@
 // Relations between keys, each with the arithmetic an operator needs to repair it.
+#include <arpa/inet.h>
 #include <fmt/format.h>
 
 #include <bit>
@@ -169,6 +170,23 @@ void check_consumer_groups(const ConsumerGroupTuning& groups, Problems& problems
   }
 }
 
+void check_lane(const NetTuning& net, Problems& problems) {
+  if (in_addr ip{}; !net.lane_address.empty() &&
+                    (::inet_pton(AF_INET, net.lane_address.c_str(), &ip) != 1 || ip.s_addr == 0)) {
+    problems.push_back(fmt::format(
+        "tuning.net.lane_address = \"{}\": write an IPv4 address of this node, such as \"10.0.1.1\"",
+        net.lane_address));
+  }
+  if (net.lane == LanePort::dpdk && (net.lane_device.empty() || net.lane_address.empty())) {
+    problems.emplace_back(
+        "tuning.net.lane = \"dpdk\" needs tuning.net.lane_device, the card, and tuning.net.lane_address, a "
+        "free "
+        "address of its network");
+  }
+  if (net.lane_port == 0 && (net.lane == LanePort::xdp || net.lane == LanePort::dpdk))
+    problems.emplace_back("tuning.net.lane_port = 0 is for lane = \"udp\": name a port, such as 9400");
+}
+
 void check_cores(const TuningConfig& tuning, Problems& problems) {
   const std::size_t listed = tuning.cpu_list.count();
   if (listed > 0 && tuning.cores > listed) {
@@ -198,6 +216,7 @@ Status validate(const Config& config) {
   check_memory(config.tuning, problems);
   check_log(config.tuning, problems);
   check_messages(config, problems);
+  check_lane(config.tuning.net, problems);
   check_raft(config.tuning.raft, problems);
   check_consumer_groups(config.tuning.consumer_groups, problems);
   if (problems.empty()) return {};

@@ -9,6 +9,7 @@
 
 #include "esc/base/text.h"
 #include "esc/io/own_addresses.h"
+#include "lane.h"
 #include "listening.h"
 #include "requirements.h"
 
@@ -36,6 +37,23 @@ Finding judge_cpus(const Result<topo::Plan>& plan) {
   finding.says = fmt::format("{}", fmt::join(plan->warnings, " "));
   finding.fix = "escd --print-plan shows the whole plan";
   return finding;
+}
+
+void judge_lane(const Config& config, const topo::Plan& placement, std::vector<Finding>& findings) {
+  if (config.tuning.net.lane == LanePort::off) return;
+  const LanePlan lane = plan_lane(config, placement);
+  Finding finding{.subject = "lane",
+                  .event = "",
+                  .says = fmt::format("{} on {}", to_string(lane.port), lane.ports.card.name)};
+  if (lane.port == LanePort::off || !lane.warnings.empty()) finding.grade = Grade::advice;
+  if (lane.port == LanePort::off) {
+    const auto [cause, fix] = cause_and_fix(lane.why_not);
+    finding.says = fmt::format("all goes by TCP, as {}", cause);
+    finding.fix = fix;
+  } else {
+    finding.fix = fmt::format("{}", fmt::join(lane.warnings, " "));
+  }
+  findings.push_back(std::move(finding));
 }
 
 // Names that nobody knows are found out here, and not when a node fails.
@@ -110,6 +128,7 @@ int examine(const Config& config, const topo::Topology& topology, const Result<t
   std::vector<Finding> findings =
       judge_machine(config, cores, read_machine(config, topology.memory_bytes_max));
   findings.push_back(judge_cpus(plan));
+  if (plan) judge_lane(config, *plan, findings);
   judge_names(config, findings);
   fmt::print("{}", json ? document(findings) : table(findings));
   const Grade worst = std::ranges::max(findings, {}, &Finding::grade).grade;

@@ -10,6 +10,7 @@
 #include "esc/app/node.h"
 #include "esc/topo/placement.h"
 #include "forced_start.h"
+#include "lane.h"
 #include "machine_facts.h"
 #include "requirements.h"
 
@@ -63,8 +64,9 @@ int run(int argc, char** argv) {
     return 2;
   }
   if (command->action == app::Action::print_plan) {
-    print(stdout,
-          command->json ? topo::format_plan_json(*topology, *plan) : topo::format_plan(*topology, *plan));
+    const std::string network = app::format_network_plan(*config, *plan, command->json);
+    print(stdout, command->json ? topo::format_plan_json(*topology, *plan, network)
+                                : topo::format_plan(*topology, *plan) + network);
     return 0;
   }
   const auto facts = app::read_machine(*config, topology->memory_bytes_max);

@@ -40,6 +40,7 @@
 #include "esc/shard/side_thread.h"
 #include "http_access.h"
 #include "issuer_keys.h"
+#include "lane.h"
 #include "listening.h"
 #include "logins.h"
 #include "own_address.h"
@@ -51,6 +52,9 @@ namespace esc::app {
 namespace {
 
 constexpr std::uint32_t kMeshCapacity = 1024;
+// The kernel's limit. No wait is longer, so that a core that spins never gets to the sleep behind the
+// polling.
+constexpr Nanos kCardPolling = 10 * kMillisecond;
 constexpr int kHousekeepingMs = 50;
 constexpr std::uint32_t kHttpConnectionsMax = 512;  // twice the streams, so that metrics find a place
 constexpr std::int64_t kMessageBytesLimit = 32 * std::int64_t{kMiB};  // for a topic that says so
@@ -87,6 +91,14 @@ coord::Options coordinator_options(const TuningConfig& tuning) {
   options.offsets_retention_ms = groups.offsets_retention_ms;
   // A command must fit a frame, whose rest is headers and padding.
   options.command_bytes_max = std::min(options.command_bytes_max, tuning.batch.frame_bytes_max / 2);
+  return options;
+}
+
+txn::Options transaction_options(const TransactionTuning& tuning) {
+  txn::Options options;
+  options.timeout_max_ms = static_cast<std::int32_t>(tuning.timeout_max_ms);
+  options.id_expiration_ms = tuning.id_expiration_ms;
+  options.state_bytes_max = tuning.state_bytes_max;
   return options;
 }
 
@@ -209,6 +221,7 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   broker.response_pool_bytes = tuning.memory.fetch_bytes;
   broker.receive_buffers = tuning.memory.receive_buffer_count;
   broker.groups_options = coordinator_options(tuning);
+  broker.transactions = transaction_options(tuning.transactions);
   broker.log_level = to_level(config.log.level);
   broker.file_settings = file_settings(config);
   return broker;
@@ -261,6 +274,9 @@ io::LoopOptions loop_options(const Config& config, const topo::Plan& plan, std::
   options.receive_buffers = config.tuning.memory.receive_buffer_count;
   options.receive_buffer_bytes = config.tuning.memory.receive_buffer_bytes;
   options.spin_yield = plan.idle != topo::IdleStrategy::park;
+  if (may_poll_cards(config, plan)) options.poll_cards = options.sleep_max = kCardPolling;
+  options.polls_card =
+      &metrics.gauge("esc_polls_card", "1 while the core polls a network card when it spins.");
   options.worker_cpus = plan.io_worker_cpus.to_vector();
   if (!config.tuning.net.zero_copy_send) options.zero_copy_bytes_min = 0;
   options.data_directory = config.data_dir;
@@ -346,6 +362,7 @@ class Node {
   io::LoopWaker waker_;
   std::optional<CertificateFiles> certificate_;  // where a listener, or HTTP, has TLS
   std::optional<IssuerKeys> issuer_keys_;        // where clients log in by tokens
+  io::Ports ports_;                              // of the first cores, for their lanes
   std::vector<std::unique_ptr<io::UringLoop>> loops_;
   std::unique_ptr<shard::Mesh> mesh_;
   std::vector<std::unique_ptr<shard::Shard>> shards_;
@@ -450,14 +467,18 @@ Status Node::start(const NodeIdentity& identity) {
       connections_of_core(descriptors, cores, config_.tuning.limits.connections_max);
   const std::vector<replica::User> users = node_users(secret_, config_.cluster.previous_secret);
   mesh_ = std::make_unique<shard::Mesh>(cores, kMeshCapacity, waker_);
+  ports_ = open_lane(config_, plan_, log_);
   for (std::uint32_t core = 0; core < cores; ++core) {
     obs::Scope& metrics = registry_.scope({{"cluster", identity.cluster_id}, {"core", std::to_string(core)}});
-    auto loop = io::UringLoop::create(loop_options(config_, plan_, connections, metrics));
+    io::LoopOptions of_loop = loop_options(config_, plan_, connections, metrics);
+    if (core < ports_.size()) of_loop.port = ports_[core].get();
+    auto loop = io::UringLoop::create(of_loop);
     if (!loop) return std::unexpected(std::move(loop.error()));
     waker_.add(**loop);
     loops_.push_back(std::move(*loop));
     const std::string name = "core" + std::to_string(core);
     shard::ShardOptions options = shard_options(config_, identity, plan_, core);
+    options.group.lane.port = of_loop.port;
     options.broker.node_users = users;
     if (issuer_keys_) options.broker.tokens = &*issuer_keys_;
     if (certificate_) options.credentials = &certificate_->credentials();
@@ -612,6 +633,8 @@ int Node::finish(DataDirectory& directory) {
     if (control_.starts_anew.load(std::memory_order_relaxed)) {
       log_.warn("starting_anew", {{"cause", control_.failure()}});
       const Status changed = take_groups(directory);
+      // DPDK's descriptors would keep its card.
+      if (config_.tuning.net.lane == LanePort::dpdk) ::close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
       const std::string why = changed ? start_anew() : changed.error().message;
       log_.error("cannot_start_anew", {{"cause", why}, {"fix", "start escd again"}});
     }

@@ -40,12 +40,12 @@ Finding judge_kernel(const MachineFacts& facts) {
 
 Finding judge_io_uring(const MachineFacts& facts) {
   if (facts.io_uring_trouble.empty()) return {.subject = "io_uring", .event = "", .says = "works"};
-  const std::size_t fix = facts.io_uring_trouble.find(": ");
+  const auto [cause, fix] = cause_and_fix(facts.io_uring_trouble);
   return {.grade = Grade::failure,
           .subject = "io_uring",
           .event = "",
-          .says = facts.io_uring_trouble.substr(0, fix),
-          .fix = fix == std::string::npos ? "see dmesg" : facts.io_uring_trouble.substr(fix + 2)};
+          .says = std::string(cause),
+          .fix = std::string(fix.empty() ? "see dmesg" : fix)};
 }
 
 // linux/magic.h, and file systems that have their numbers elsewhere.
@@ -234,6 +234,11 @@ std::vector<Finding> judge_machine(const Config& config, std::size_t cores, cons
   findings.push_back(judge_memory(config, count, facts));
   findings.push_back(judge_clock(facts));
   return findings;
+}
+
+std::pair<std::string_view, std::string_view> cause_and_fix(std::string_view trouble) {
+  const std::size_t colon = std::min(trouble.find(": "), trouble.size());
+  return {trouble.substr(0, colon), trouble.substr(std::min(colon + 2, trouble.size()))};
 }
 
 }  // namespace esc::app

@@ -5,6 +5,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "esc/app/config.h"
@@ -31,5 +32,8 @@ struct Finding {
 // `cores`: data cores, as planned.
 [[nodiscard]] std::vector<Finding> judge_machine(const Config& config, std::size_t cores,
                                                  const MachineFacts& facts);
+
+// The parts of "what is wrong: what to do"; the second one may be empty.
+[[nodiscard]] std::pair<std::string_view, std::string_view> cause_and_fix(std::string_view trouble);
 
 }  // namespace esc::app

@@ -19,6 +19,7 @@
 #include "requests/clients.h"
 #include "requests/login.h"
 #include "requests/quotas.h"
+#include "transactions/transactions.h"
 
 namespace esc::broker {
 
@@ -32,6 +33,7 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       controller_(std::make_unique<Controller>(context_)),
       metadata_receiver_(std::make_unique<MetadataReceiver>(context_, *clients_)),
       coordinators_(std::make_unique<Coordinators>(context_)),
+      transactions_(std::make_unique<Transactions>(context_, *coordinators_, metrics)),
       late_catalog_(std::make_unique<LateCatalog>(context_, desk_)),
       leader_news_(std::make_unique<LeaderNews>(context_, desk_)),
       canaries_(std::make_unique<Canaries>(context_)),
@@ -63,6 +65,7 @@ void Broker::close_all() {
 void Broker::begin_shutdown() {
   context_.begin_shutdown();
   coordinators_->begin_shutdown();
+  transactions_->begin_shutdown();
   clients_->hurry();
 }
 
@@ -79,7 +82,9 @@ std::uint32_t Broker::do_work(Nanos now) {
   work += desk_.do_work(now);
   clients_->do_work(now);
   context_.audit().do_work(now);
-  return work + audit_topic_->do_work(now) + canaries_->do_work(now);
+  work += audit_topic_->do_work(now) + canaries_->do_work(now);
+  // Last: it takes along what this turn has brought, and leaves the links to the others first.
+  return work + transactions_->do_work(now);
 }
 
 }  // namespace esc::broker

@@ -11,12 +11,14 @@
 #include "esc/broker/services.h"
 #include "groups/coordinators.h"
 #include "produce/producer_ids.h"
+#include "transactions/transactions.h"
 
 namespace esc::broker {
 namespace {
 
 // Before there were consumer groups the catalog stood alone, and begins with its own version, 1.
 constexpr std::uint32_t kMetadataVersion = 2;
+constexpr std::uint32_t kWithTransactions = 3;  // only where there have been any
 
 Status judge(bool known, GroupId group, Index index) {
   if (known) return {};
@@ -36,6 +38,15 @@ Status Broker::on_coordinator(GroupId group, Index index, WallMs timestamp, Byte
   return judge(coordinators_->on_committed(group, index, timestamp, command), group, index);
 }
 
+Status Broker::on_transactional_id(GroupId group, Index index, WallMs timestamp, ByteView command) {
+  return judge(transactions_->on_committed(group, index, timestamp, command), group, index);
+}
+
+void Broker::on_share_ended(GroupId group, Index index, WallMs timestamp, std::int64_t producer,
+                            txn::Verdict verdict) {
+  coordinators_->of(group).end_transaction(index, timestamp, producer, verdict == txn::Verdict::commit);
+}
+
 void Broker::on_level(GroupId group, Level level) {
   // Before the start of the controller not every core can be told.
   if (group == GroupId(0) && controller_->live()) controller_->upgrade().on_level(level);
@@ -44,12 +55,15 @@ void Broker::on_level(GroupId group, Level level) {
 void Broker::save_metadata(GroupId group, std::vector<std::byte>& out) {
   std::vector<std::byte> part;
   if (group == GroupId(0)) controller_->save(part);
+  std::vector<std::byte> ids;
+  transactions_->save(group, ids);
   ByteWriter writer(out);
-  writer.number(kMetadataVersion);
+  writer.number(ids.empty() ? kMetadataVersion : kWithTransactions);
   writer.blob(part);
   part.clear();
   coordinators_->save(group, part);
   writer.blob(part);
+  if (!ids.empty()) writer.blob(ids);
 }
 
 Status Broker::load_metadata(GroupId group, ByteView state) {
@@ -57,16 +71,18 @@ Status Broker::load_metadata(GroupId group, ByteView state) {
   ByteReader reader(state);
   const auto version = reader.number<std::uint32_t>();
   if (version < kMetadataVersion && group == GroupId(0)) return controller_->load(state);
-  if (version != kMetadataVersion) {
+  if (version != kMetadataVersion && version != kWithTransactions) {
     return fail(Errc::unsupported, "the metadata in the checkpoint has version " + std::to_string(version) +
-                                       ", this build reads version 2: use the build that wrote it");
+                                       ", this build reads versions 2 and 3: use the build that wrote it");
   }
   const ByteView catalog = reader.blob();
   const ByteView groups = reader.blob();
+  const ByteView ids = version == kWithTransactions ? reader.blob() : ByteView();
   if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint does not decode");
   if (group == GroupId(0)) {
     if (Status status = controller_->load(catalog); !status) return status;
   }
+  if (Status status = transactions_->load(group, ids); !status) return status;
   return groups.empty() ? Status{} : coordinators_->load(group, groups);
 }
 
@@ -74,19 +90,38 @@ void Broker::on_partition(GroupId, replica::Partition& partition) {
   metadata_receiver_->on_partition(partition);
 }
 
+// The one table of the messages between brokers.
 void Broker::on_service(GroupId group, NodeId from, peer::Service service, ByteView payload) {
-  if (service.kind == kServiceProducerIdRequest || service.kind == kServiceProducerId)
-    return producer_ids_->on_service(group, from, service, payload);
-  if (service.kind == kServiceAudit || service.kind == kServiceAuditStored)
-    return audit_topic_->on_service(group, from, service, payload);
-  if (service.kind == kServiceInSync) return replica_watch_->on_in_sync(group, from, service.tag, payload);
-  if (service.kind == kServiceBalance) return context_.group(group)->hurry_balance();
+  switch (service.kind) {
+    case kServiceProducerIdRequest:
+    case kServiceProducerId: return producer_ids_->on_service(group, from, service, payload);
+    case kServiceAudit:
+    case kServiceAuditStored: return audit_topic_->on_service(group, from, service, payload);
+    case kServiceInSync: return replica_watch_->on_in_sync(group, from, service.tag, payload);
+    case kServiceBalance: return context_.group(group)->hurry_balance();
+    case kServiceTransactions: return transactions_->on_service(group, payload);
+    default: break;
+  }
   if (group != GroupId(0)) return;
-  if (service.kind == kServiceQuorumRequest || service.kind == kServiceQuorum)
-    return quorum_news_->on_service(from, service, payload);
-  if (service.kind == kServiceQuestion || service.kind == kServiceAnswer)
-    return late_catalog_->on_service(from, service, payload);
-  controller_->on_service(from, service, payload);
+  switch (service.kind) {
+    case kServiceQuorumRequest:
+    case kServiceQuorum: return quorum_news_->on_service(from, service, payload);
+    case kServiceQuestion:
+    case kServiceAnswer: return late_catalog_->on_service(from, service, payload);
+    default: break;
+  }
+  if (!controller_->live()) return;
+  switch (service.kind) {
+    case kServiceCreateTopics: return controller_->on_wishes(payload);
+    case kServiceAdmin: return controller_->on_orders(from, service.tag, payload);
+    case kServiceAdminDone: return controller_->relay().on_outcomes(service.tag, payload);
+    case kServiceLevels: return controller_->upgrade().on_heard(payload);
+    case kServiceCatalogKnown: return controller_->queue().known_at(from, Index(service.tag));
+    case kServiceHome: return controller_->node_admin().on_home(from, payload);
+    case kServiceLease:
+    case kServiceLeaseGiven: return controller_->rights().on_service(from, service, payload);
+    default: break;
+  }
 }
 
 void Broker::on_leading(GroupId group, Term term) {

@@ -9,6 +9,7 @@ module_sources = files(
   'produce/producer_ids.cpp', 'produce/record_reader.cpp',
   'fetch/failed_read.cpp', 'fetch/fetch_call.cpp', 'fetch/fetch_session.cpp',
   'groups/coordinators.cpp', 'groups/group_metrics.cpp', 'groups/lag_metrics.cpp', 'groups/lag_survey.cpp',
+  'transactions/transaction_post.cpp', 'transactions/transactions.cpp',
   'admin/admin_queue.cpp', 'admin/admin_relay.cpp', 'admin/controller.cpp', 'admin/metadata_receiver.cpp',
   'admin/audit_topic.cpp', 'admin/canaries.cpp', 'admin/node_admin.cpp', 'admin/node_homes.cpp', 'admin/order_audit.cpp', 'admin/order_codec.cpp',
   'admin/order_judge.cpp', 'admin/reconciler.cpp', 'admin/rights_watch.cpp', 'admin/upgrade.cpp',
@@ -21,6 +22,6 @@ module_sources = files(
   'api/fetch.cpp', 'api/find_coordinator.cpp', 'api/init_producer_id.cpp', 'api/list_offsets.cpp',
   'api/metadata.cpp', 'api/mutations.cpp', 'api/node_status.cpp', 'api/offset_for_leader_epoch.cpp', 'api/produce.cpp',
   'api/raise_groups.cpp', 'api/reassignments.cpp', 'api/refusals.cpp', 'api/sasl.cpp', 'api/shown_settings.cpp', 'api/topics.cpp',
-  'api/transactions.cpp', 'api/upgrade.cpp', 'api/users.cpp',
+  'api/transactional_producers.cpp', 'api/transactions.cpp', 'api/upgrade.cpp', 'api/users.cpp', 'api/write_txn_markers.cpp',
 )
-module_needs = ['base', 'obs', 'wire', 'dedup', 'auth', 'io', 'coord', 'store', 'peer', 'replica']
+module_needs = ['base', 'obs', 'wire', 'dedup', 'auth', 'io', 'coord', 'store', 'peer', 'txn', 'replica']

@@ -67,10 +67,10 @@ Result<BlockingClient> BlockingCluster::controller(Deadline deadline) {
   return BlockingClient::connect(address, speaker_, deadline, deadline);
 }
 
-Result<Coordinator> BlockingCluster::coordinator_of(std::string_view group, Deadline deadline) {
+Result<Coordinator> BlockingCluster::coordinator_of(std::string_view name, Deadline deadline, KeyType type) {
   auto client = any(deadline);
   if (!client) return std::unexpected(client.error());
-  const auto answer = client->call<wire::FindCoordinatorResponse>(ask_for_coordinator(group));
+  const auto answer = client->call<wire::FindCoordinatorResponse>(ask_for_coordinator(name, type));
   if (!answer) return std::unexpected(answer.error());
   return coordinator_in(answer->message);
 }

@@ -58,8 +58,8 @@ TopicMap map_of(const wire::MetadataResponse& metadata, const wire::MetadataResp
   return map;
 }
 
-wire::FindCoordinatorRequest ask_for_coordinator(const wire::String& group) {
-  return {.key = group, .coordinator_keys = {&group, 1}};
+wire::FindCoordinatorRequest ask_for_coordinator(const wire::String& name, KeyType type) {
+  return {.key = name, .key_type = static_cast<std::int8_t>(type), .coordinator_keys = {&name, 1}};
 }
 
 Coordinator coordinator_in(const wire::FindCoordinatorResponse& answer) {

@@ -163,9 +163,10 @@ void encode_consumers(const ConsumerChange& change, std::vector<std::byte>& out)
 }
 
 void encode_commit(std::string_view group, const std::vector<OffsetToCommit>& offsets,
-                   std::vector<std::byte>& out) {
+                   std::vector<std::byte>& out, std::optional<std::int64_t> producer) {
   ByteWriter writer(out);
-  put_kind(writer, CommandKind::commit);
+  put_kind(writer, producer ? CommandKind::stage : CommandKind::commit);
+  if (producer) writer.number(*producer);
   writer.text(group);
   writer.number(static_cast<std::uint32_t>(offsets.size()));
   for (const OffsetToCommit& offset : offsets) {
@@ -235,6 +236,7 @@ std::optional<State::Decoded> State::decode(ByteView bytes) {
       }
       break;
     }
+    case CommandKind::stage: command.producer = reader.number<std::int64_t>(); [[fallthrough]];
     case CommandKind::commit: {
       command.group = reader.text();
       const std::uint32_t count = reader.count(kOffsetBytesMin);
@@ -291,12 +293,15 @@ std::string describe_command(ByteView bytes) {
       }
       for (const std::string& id : command->gone) text += (text.back() == '[' ? "" : " ") + id + " gone";
       return text + "]";
+    case CommandKind::stage:
+      text = "producer " + std::to_string(command->producer) + " stages ";
+      [[fallthrough]];
     case CommandKind::commit:
     case CommandKind::forget:
-      text = (command->kind == CommandKind::commit ? "commit " : "forget ") + command->group;
+      text += (command->kind == CommandKind::forget ? "forget " : "commit ") + command->group;
       for (const State::Decoded::Offset& offset : command->offsets) {
         text += " " + offset.topic + "-" + std::to_string(offset.partition);
-        if (command->kind == CommandKind::commit) text += "=" + std::to_string(offset.value.offset);
+        if (command->kind != CommandKind::forget) text += "=" + std::to_string(offset.value.offset);
       }
       return text;
     case CommandKind::remove: return "remove " + command->group;

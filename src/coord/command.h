@@ -16,8 +16,9 @@ enum class CommandKind : std::uint8_t {
   forget = 3,
   remove = 4,
   expire = 5,
-  nothing = 6,   // of earlier versions, which proposed it before they told offsets
-  consumers = 7  // since level 2
+  nothing = 6,    // of earlier versions, which proposed it before they told offsets
+  consumers = 7,  // since level 2
+  stage = 8       // since level 3
 };
 
 // The smallest encodings, which array counts are held against.
@@ -39,6 +40,7 @@ struct State::Decoded {
   std::vector<std::string> gone;
   std::vector<Offset> offsets;
   std::int64_t until_ms = 0;
+  std::int64_t producer = -1;
 };
 
 void put_member(ByteWriter& writer, const Member& member);

@@ -22,7 +22,7 @@
 
 #include "assignor.h"
 #include "esc/coord/coordinator.h"
-#include "topic_pattern.h"
+#include "esc/coord/topic_pattern.h"
 
 namespace esc::coord {
 

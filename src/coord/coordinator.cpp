@@ -32,11 +32,7 @@ Coordinator& Coordinator::operator=(Coordinator&&) noexcept = default;
 
 bool Coordinator::committed(Index index, WallMs timestamp, ByteView command, Nanos now) {
   if (!state_.apply(index, timestamp, command)) return false;
-  while (!in_flight_.empty() && in_flight_.front().index <= index) {
-    Completion completion = std::move(in_flight_.front().completion);
-    in_flight_.pop_front();
-    complete(completion, ErrorCode::none, now);
-  }
+  while (auto completion = ledger_.take_committed(index)) complete(*completion, ErrorCode::none, now);
   return true;
 }
 
@@ -62,15 +58,11 @@ void Coordinator::lost_leadership() {
       answer(member.sync, ErrorCode::not_coordinator);
     }
   }
-  const auto give_up = [this](const Completion& completion) {
-    answer_member(completion.token, ErrorCode::not_coordinator, completion.member);
-    for (const Answer& waiting : completion.answers)
+  while (const auto completion = ledger_.give_up()) {
+    answer_member(completion->token, ErrorCode::not_coordinator, completion->member);
+    for (const Answer& waiting : completion->answers)
       answer_member(waiting.token, ErrorCode::not_coordinator, waiting.member_id);
-  };
-  for (const InFlight& entry : in_flight_) give_up(entry.completion);
-  for (const Proposal& proposal : proposals_) give_up(proposal.completion);
-  in_flight_.clear();
-  proposals_.clear();
+  }
   live_.clear();
   consumers_.clear();
   due_.clear();
@@ -81,17 +73,11 @@ void Coordinator::propose(std::vector<std::byte> command, Completion completion)
     completion.counted = true;
     ++group->in_flight;
   }
-  proposals_.push_back({std::move(command), std::move(completion)});
-}
-
-void Coordinator::proposed(Index index) {
-  in_flight_.push_back({index, std::move(proposals_.front().completion)});
-  proposals_.pop_front();
+  ledger_.propose(std::move(command), std::move(completion));
 }
 
 void Coordinator::refused(ErrorCode code) {
-  Completion completion = std::move(proposals_.front().completion);
-  proposals_.pop_front();
+  Completion completion = ledger_.take_refused();
   std::vector<Answer> waiting = std::exchange(completion.answers, {});
   complete(completion, code, now_);
   for (Answer& each : waiting) {
@@ -160,13 +146,8 @@ void Coordinator::complete(Completion& completion, ErrorCode code, Nanos now) {
 
 // Sends the answer when everything that has been proposed is committed: it may tell of it.
 void Coordinator::reply(Answer result) {
-  if (!proposals_.empty()) {
-    proposals_.back().completion.answers.push_back(std::move(result));
-  } else if (!in_flight_.empty()) {
-    in_flight_.back().completion.answers.push_back(std::move(result));
-  } else {
-    answers_.push_back(std::move(result));
-  }
+  Completion* const newest = ledger_.newest();
+  (newest != nullptr ? newest->answers : answers_).push_back(std::move(result));
 }
 
 void Coordinator::answer(Token token, ErrorCode code) {

@@ -40,6 +40,15 @@ void add_old_offsets(const std::string& name, const TopicOffsets& topic, std::in
   old.push_back({name, kAllPartitions});
 }
 
+// KIP-447: a producer that names no member is fenced by its transactional id alone, and one that does has to
+// finish its transaction while the group rebalances.
+ErrorCode in_transaction(ErrorCode code, const CommitRequest& request) {
+  const bool anonymous = request.generation < 0 && request.member.empty() && !request.instance;
+  if ((anonymous && !request.group.empty()) || code == ErrorCode::rebalance_in_progress)
+    return ErrorCode::none;
+  return code == ErrorCode::stale_member_epoch ? ErrorCode::illegal_generation : code;
+}
+
 }  // namespace
 
 ErrorCode Coordinator::check_commit(const Live* group, const CommitRequest& request) const {
@@ -99,9 +108,10 @@ void Coordinator::commit(Token token, const CommitRequest& request, Nanos now) {
   Live* const group = consumers == nullptr ? find(request.group, now) : nullptr;
   ErrorCode code =
       consumers == nullptr ? check_commit(group, request) : check_commit(*consumers, request, now);
+  if (request.producer) code = in_transaction(code, request);
   std::vector<std::byte> command;
   if (code == ErrorCode::none) {
-    encode_commit(request.group, request.offsets, command);
+    encode_commit(request.group, request.offsets, command, request.producer);
     const bool full = state_.bytes() + command.size() > options_.state_bytes_max;
     if (full || command.size() > options_.command_bytes_max ||
         (timed(request.group) == nullptr && too_many_groups()))
@@ -180,10 +190,7 @@ std::optional<Coordinator::TopicNames> Coordinator::read_by(const Live& group) {
 }
 
 bool Coordinator::commits_are_under_way(std::string_view group) const {
-  const auto commits = [group](const auto& each) {
-    return each.completion.offsets > 0 && each.completion.group == group;
-  };
-  return std::ranges::any_of(proposals_, commits) || std::ranges::any_of(in_flight_, commits);
+  return ledger_.any_of([group](const Completion& each) { return each.offsets > 0 && each.group == group; });
 }
 
 bool Coordinator::forget_left_topics(std::int64_t until_ms) {

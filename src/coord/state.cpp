@@ -9,9 +9,9 @@ namespace esc::coord {
 namespace {
 
 // 2 also has groups whose coordinator assigns the partitions, which exist since the cluster's level 2. A
-// state without them is written as 1.
+// state without them is written as 1. 3 also has staged offsets, and is written only with them.
 constexpr std::uint32_t kStateVersion = 1;
-constexpr std::uint32_t kStateVersionMax = 2;
+constexpr std::uint32_t kStateVersionMax = 3;
 // What a node of a map and the strings in it take beside their bytes, about.
 constexpr std::uint64_t kNodeBytes = 96;
 
@@ -141,13 +141,12 @@ bool State::apply(Index index, WallMs timestamp, ByteView bytes) {
   if (index <= applied_) return true;
   auto command = decode(bytes);
   if (!command) return false;
-  applied_ = index;
-  if (was_far_ahead(log_time_ms_, timestamp)) end_times_by(timestamp);
-  log_time_ms_ = log_time_after(log_time_ms_, timestamp);
+  advance(index, timestamp);
   switch (command->kind) {
     case CommandKind::members: set_members(*command, log_time_ms_); break;
     case CommandKind::consumers: change_consumers(*command, log_time_ms_); break;
-    case CommandKind::commit: commit(*command, log_time_ms_); break;
+    case CommandKind::commit: commit(*command, index, log_time_ms_); break;
+    case CommandKind::stage: stage(*command, index); break;
     case CommandKind::forget: forget(*command); break;
     case CommandKind::remove:
       if (const auto found = groups_.find(command->group); found != groups_.end()) drop(found);
@@ -156,6 +155,12 @@ bool State::apply(Index index, WallMs timestamp, ByteView bytes) {
     case CommandKind::nothing: break;
   }
   return true;
+}
+
+void State::advance(Index index, WallMs timestamp) {
+  applied_ = index;
+  if (was_far_ahead(log_time_ms_, timestamp)) end_times_by(timestamp);
+  log_time_ms_ = log_time_after(log_time_ms_, timestamp);
 }
 
 // What was remembered at a time that was wrong counts from now on.
@@ -214,10 +219,11 @@ void State::change_consumers(Decoded& command, std::int64_t now_ms) {
   group.empty_since_ms = now_ms;
 }
 
-void State::commit(Decoded& command, std::int64_t now_ms) {
+void State::commit(Decoded& command, Index index, std::int64_t now_ms) {
   const auto [at, created] = groups_.try_emplace(command.group);
   if (created) bytes_ += group_bytes(at->first, at->second);
   for (Decoded::Offset& offset : command.offsets) {
+    drop_staged_before(index, command.group, offset.topic, offset.partition);
     const auto [topic, first] = at->second.topics.try_emplace(offset.topic);
     TopicOffsets& offsets = topic->second;
     if (!first && offsets.topic_id != offset.topic_id) {
@@ -277,12 +283,13 @@ void State::save(std::vector<std::byte>& out) const {
   ByteWriter writer(out);
   const bool any_assigned_here =
       std::ranges::any_of(groups_, [](const auto& group) { return group.second.assigned_here; });
-  const std::uint32_t version = any_assigned_here ? kStateVersionMax : kStateVersion;
+  const std::uint32_t version = !staged_.empty() ? 3 : any_assigned_here ? 2 : kStateVersion;
   writer.number(version);
   writer.number(applied_.value());
   writer.number(log_time_ms_);
   writer.number(static_cast<std::uint32_t>(groups_.size()));
   for (const auto& [name, group] : groups_) put_group(writer, name, group, version);
+  if (version >= 3) save_staged(writer);
 }
 
 Status State::load(ByteView state) {
@@ -304,6 +311,7 @@ Status State::load(ByteView state) {
     if (!loaded.groups_.try_emplace(std::move(name), std::move(group)).second)
       return fail(Errc::corruption, "the consumer groups in the checkpoint name a group twice");
   }
+  if (version >= 3) loaded.load_staged(reader);
   if (!reader.at_end()) return fail(Errc::corruption, "the consumer groups in the checkpoint do not decode");
   *this = std::move(loaded);
   return {};

@@ -1,4 +1,4 @@
-#include "topic_pattern.h"
+#include "esc/coord/topic_pattern.h"
 
 #include <re2/re2.h>
 

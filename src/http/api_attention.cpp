@@ -10,6 +10,7 @@
 #include "groups.h"
 #include "handlers.h"
 #include "services.h"
+#include "transactions.h"
 #include "watching.h"
 
 namespace esc::http {
@@ -40,6 +41,8 @@ Json topics_json(const NeedsYou& need) {
 Json need_json(const NeedsYou& need) {
   Json json = {{"level", word_of(need.level)}, {"kind", need.kind}, {"sentence", need.sentence}};
   if (!need.group.empty()) json["group"] = need.group;
+  if (!need.transactional_id.empty()) json["transactional_id"] = need.transactional_id;
+  if (!need.topic.empty()) json["topic"] = need.topic;
   if (need.node) json["node"] = *need.node;
   if (!need.topics.empty()) json["topics"] = topics_json(need);
   json["next"] = need.next;
@@ -129,9 +132,18 @@ Task<void> add_groups(Call& call, std::vector<NeedsYou>& needs) {
   for (const auto& [name, group] : groups) add_need(needs, judge_group(name, group, wall_ms()));
 }
 
+// Asked anew, with the rights of the user.
+Task<void> add_transactions(Call& call, std::vector<NeedsYou>& needs) {
+  if (!call.services.house.survey.has_long_transactions()) co_return;
+  const TransactionWish wish{.longer_than_ms = kLongTransactionMs};
+  const auto found = co_await open_transactions(call.kafka, wish);
+  for (const client::Transaction& one : found) add_need(needs, judge_transaction(one, wall_ms()));
+}
+
 Task<Answer> attention_page(Call& call) {
   std::vector<NeedsYou> needs;
   co_await add_cluster(call, needs);
+  co_await add_transactions(call, needs);
   co_await add_groups(call, needs);
   std::ranges::stable_sort(needs, std::greater(), &NeedsYou::level);
   if (needs.size() > kNeedsMax) needs.resize(kNeedsMax);

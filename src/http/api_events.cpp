@@ -59,7 +59,7 @@ std::int64_t between(const Offsets& from, const Offsets& to) {
 Task<Outcome<Offsets>> edge_of(Kafka& kafka, const std::string& topic, const PageWish& wish,
                                const Offsets& firsts, const Offsets& ends) {
   const std::string& position = wish.before.empty() ? wish.after : wish.before;
-  if (position.empty()) co_return co_await offsets_of(kafka, topic, wish.at, ends);
+  if (position.empty()) co_return co_await begins_of(kafka, topic, wish.at, ends);
   Offsets edge = wish.before.empty() ? firsts : ends;
   if (!go_to(position, topic, edge)) co_return refuse(400, "this is no position that an answer has named");
   for (auto& [spot, offset] : edge) {

@@ -30,6 +30,7 @@ struct RecordsWish {
   std::int64_t limit = 0;       // 0: none
   std::int64_t per_second = 0;  // 0: all; else what is more is passed over
   EventLook look;
+  Isolation isolation = Isolation::read_committed;
   bool until_end = false;
 
   [[nodiscard]] static Outcome<RecordsWish> of(const Call& call) {
@@ -40,7 +41,8 @@ struct RecordsWish {
                      .filter = EventFilter::of(query),
                      .limit = query.number("limit").value_or(0),
                      .per_second = query.number("per_second").value_or(0),
-                     .look = EventLook::of(query)};
+                     .look = EventLook::of(query),
+                     .isolation = wanted_isolation(query, "isolation")};
     const auto until = query.text("until");
     wish.until_end = until == "end";
     if (until && !wish.until_end) query.refuse_field("until", "can only be end");
@@ -88,7 +90,8 @@ class Tail {
 
   // Who wants any of many gets them from short answers, and nothing is fetched ahead.
   static Feed::Options options_of(const RecordsWish& wish) {
-    Feed::Options options{.growing_topic = wish.filter.partition ? "" : wish.topic};
+    Feed::Options options{.growing_topic = wish.filter.partition ? "" : wish.topic,
+                          .isolation = wish.isolation};
     if (wish.per_second > 0 && !wish.filter.searches()) {
       options.fetch_bytes = kSampleBytes;
       options.held_bytes_max = 1;
@@ -184,9 +187,9 @@ Task<Outcome<void>> stream_records(Call& call, ops::HttpExchange& exchange) {
   if (!place) co_return std::unexpected(place.error());
   const auto wish = RecordsWish::of(call);
   if (!wish) co_return std::unexpected(wish.error());
-  auto ends = co_await ends_of(call.kafka, wish->topic, wish->filter);
+  auto ends = co_await ends_of(call.kafka, wish->topic, wish->filter, wish->isolation);
   if (!ends) co_return std::unexpected(std::move(ends.error()));
-  auto begins = co_await offsets_of(call.kafka, wish->topic, wish->from, *ends);
+  auto begins = co_await begins_of(call.kafka, wish->topic, wish->from, *ends, wish->isolation);
   if (!begins) co_return std::unexpected(std::move(begins.error()));
   const std::string_view after = last.empty() ? std::string_view(wish->after) : last;
   if (!after.empty() && !go_to(after, wish->topic, *begins))

@@ -58,9 +58,9 @@ struct SearchRange {
 Task<Outcome<SearchRange>> range_of(Call& call, const SearchWish& wish) {
   const auto ends = co_await ends_of(call.kafka, wish.topic, wish.filter);
   if (!ends) co_return std::unexpected(ends.error());
-  auto from = co_await offsets_of(call.kafka, wish.topic, wish.from, *ends);
+  auto from = co_await begins_of(call.kafka, wish.topic, wish.from, *ends);
   if (!from) co_return std::unexpected(std::move(from.error()));
-  auto to = co_await offsets_of(call.kafka, wish.topic, wish.to, *ends);
+  auto to = co_await begins_of(call.kafka, wish.topic, wish.to, *ends);
   if (!to) co_return std::unexpected(std::move(to.error()));
   SearchRange range{std::move(*from), std::move(*to)};
   Offsets& edge = wish.newest_first ? range.to : range.from;

@@ -11,6 +11,7 @@
 #include "esc/base/moment.h"
 #include "esc/base/text.h"
 #include "esc/client/health.h"
+#include "transactions.h"
 
 namespace esc::http {
 
@@ -148,6 +149,36 @@ std::optional<NeedsYou> judge_follower(std::int32_t node, const std::vector<doub
                               slow, behind_ms.size());
   need.next = "Measure whether its disk or its network holds it up.";
   need.commands = {{"cluster", "slow"}};
+  return need;
+}
+
+std::optional<NeedsYou> judge_transaction(const client::Transaction& transaction, WallMs now) {
+  const std::int64_t open_ms = transaction.open_ms(now);
+  if (open_ms < kLongTransactionMs) return std::nullopt;
+  NeedsYou need{.kind = "transaction_open", .transactional_id = transaction.id};
+  std::string held_up;
+  if (!transaction.partitions.empty()) {
+    need.topic = transaction.partitions.begin()->first;
+    held_up = fmt::format(": consumers of {}{} that read what is committed wait for it", shown(need.topic),
+                          transaction.partitions.size() > 1 ? " and other topics" : "");
+  }
+  need.sentence = fmt::format("The transaction of {} has been open for {}{}.", shown(transaction.id),
+                              duration_text(open_ms), held_up);
+  const auto command = [&](const char* verb) {
+    std::vector<std::string> words{"transaction", verb};
+    if (transaction.id.starts_with('-')) words.emplace_back("--");
+    words.push_back(transaction.id);
+    return words;
+  };
+  if (transaction.state != "Ongoing") {
+    need.level = Level::bad;
+    need.next = "It is decided, and ends as soon as all Raft groups commit.";
+    need.commands = {command("describe"), {"cluster", "status"}};
+    return need;
+  }
+  need.next = fmt::format("See what holds its producer up, or abort it. Its timeout is {}.",
+                          duration_text(transaction.timeout_ms));
+  need.commands = {command("describe"), command("abort")};
   return need;
 }
 

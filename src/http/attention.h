@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "esc/base/units.h"
+#include "esc/client/transactions.h"
 #include "judgement.h"
 #include "survey.h"
 
@@ -20,6 +21,8 @@ struct NeedsYou {
   std::string sentence{};
   std::string group{};  // or a node, or neither
   std::optional<std::int32_t> node{};
+  std::string transactional_id{};
+  std::string topic{};  // the first one that its transaction has written to
   // On which the group is behind: those with partitions that nobody reads first, then the largest lag.
   std::vector<std::pair<std::string, TopicLag>> topics{};
   std::string next{};                                // what to do
@@ -40,6 +43,9 @@ struct DiskCurve {
 
 // How far a node was behind the leaders, one value a minute.
 [[nodiscard]] std::optional<NeedsYou> judge_follower(std::int32_t node, const std::vector<double>& behind_ms);
+
+// Nothing: it is not open, or not for long.
+[[nodiscard]] std::optional<NeedsYou> judge_transaction(const client::Transaction& transaction, WallMs now);
 
 // A sentence of client::Health, as it stands there.
 [[nodiscard]] NeedsYou from_health(const std::string& sentence, Level level);

@@ -232,9 +232,13 @@ class ConditionReader {
       part.path = std::move(*path);
       return true;
     }
-    constexpr std::pair<std::string_view, About> kAbouts[] = {
-        {"value", About::value},   {"key", About::key},   {"partition", About::partition},
-        {"offset", About::offset}, {"time", About::time}, {"size", About::size}};
+    constexpr std::pair<std::string_view, About> kAbouts[] = {{"value", About::value},
+                                                              {"key", About::key},
+                                                              {"partition", About::partition},
+                                                              {"offset", About::offset},
+                                                              {"time", About::time},
+                                                              {"size", About::size},
+                                                              {"transaction", About::transaction}};
     const std::string first = std::move(path->front());
     path->erase(path->begin());
     if (first == "header" && !path->empty()) {
@@ -257,9 +261,17 @@ class ConditionReader {
     if (part.about == About::time) number = parse_moment(part.literal.text, now_);
     if (part.about == About::size) number = parse_size(part.literal.text);
     if (number) part.literal = Condition::literal_of(std::to_string(*number), false);
+    if (part.about == About::transaction) return check_fate(part);
     const bool counts = part.about != About::value && part.about != About::key && part.about != About::header;
     if (counts && (!part.literal.is_number || part.sign == Sign::contains))
       refuse("this can only be compared with a number, a time or a size");
+  }
+  void check_fate(const Part& part) {
+    const auto is = [&](Fate fate) { return part.literal.text == word_of(fate); };
+    const bool is_fate =
+        part.literal.is_null || is(Fate::aborted) || is(Fate::undecided) || is(Fate::unknown);
+    if (!is_fate || part.sign != Sign::equal)
+      refuse("this is aborted, undecided, unknown or null, or is not");
   }
 
   std::string_view text_;
@@ -310,6 +322,7 @@ bool Condition::compare(const Part& part, const EventView& event) {
     case About::offset: return compare_value(part, std::to_string(event.offset));
     case About::time: return compare_value(part, std::to_string(event.timestamp));
     case About::size: return compare_value(part, std::to_string(event.size()));
+    case About::transaction: return word_of(event.fate) == (part.literal.is_null ? "" : part.literal.text);
     case About::header: break;
   }
   bool found = false;

@@ -29,7 +29,7 @@ class Condition {
   friend class ConditionReader;
 
   enum class Kind : std::uint8_t { both, either, opposite, has_text, compares };
-  enum class About : std::uint8_t { value, key, header, partition, offset, time, size };
+  enum class About : std::uint8_t { value, key, header, partition, offset, time, size, transaction };
   enum class Sign : std::uint8_t { equal, less, at_most, more, at_least, contains };
 
   // What a value is compared with.

@@ -61,9 +61,9 @@ Task<Outcome<Offsets>> Consumer::places(const std::set<Spot>& partitions) {
     } else if (committed && committed->contains(spot)) {
       places[spot] = committed->at(spot);
     } else {
-      const auto offset =
-          co_await find_offset(kafka_, spot.topic, spot.partition,
-                               options_.from_first ? wire::kEarliestTimestamp : wire::kLatestTimestamp);
+      const auto offset = co_await find_offset(
+          kafka_, spot.topic, spot.partition,
+          options_.from_first ? wire::kEarliestTimestamp : wire::kLatestTimestamp, options_.isolation);
       if (!offset) co_return std::unexpected(offset.error());
       places[spot] = *offset;
     }
@@ -86,8 +86,9 @@ Task<Outcome<void>> Consumer::prepare(Nanos at_most) {
   auto from = co_await places(now);
   if (!from) co_return std::unexpected(std::move(from.error()));
   positions_ = *from;
-  feed_ =
-      std::make_unique<Feed>(kafka_, std::move(*from), Feed::Options{.restart_at_end = !options_.from_first});
+  feed_ = std::make_unique<Feed>(
+      kafka_, std::move(*from),
+      Feed::Options{.restart_at_end = !options_.from_first, .isolation = options_.isolation});
   co_return Outcome<void>();
 }
 
@@ -127,6 +128,8 @@ Task<void> Consumer::settle() {
     for (const auto& [spot, offset] : behind) positions_[spot] = offset;
   }
   if (std::exchange(not_delivered_, 0) > 0 || !taken) feed_.reset();
+  // Else the group would stay behind by what was aborted at the end of a partition.
+  if (feed_ != nullptr) positions_ = feed_->positions();
 }
 
 Task<Outcome<Offsets>> Consumer::commit(const Offsets* offsets) {

@@ -28,6 +28,7 @@ class Consumer {
     bool from_first = false;  // where nothing is committed; else from the end
     bool auto_commit = true;  // what the client has, when it asks for more
     Nanos wait = kSecond;     // for records, unless a request says how long
+    Isolation isolation = Isolation::read_committed;
   };
   Consumer(Kafka& kafka, Options options) : kafka_(kafka), options_(std::move(options)) {}
   Consumer(const Consumer&) = delete;

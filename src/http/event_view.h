@@ -10,6 +10,24 @@
 
 namespace esc::http {
 
+// What has become of the transaction that an event was written in.
+enum class Fate : std::uint8_t {
+  counts,  // it was committed, or there was none
+  aborted,
+  undecided,  // it is open, or an older one in the partition is: brokers tell of no end before that one's
+  unknown,    // it was read without isolation, and then brokers tell of no aborts
+};
+// Empty: the event counts.
+[[nodiscard]] constexpr std::string_view word_of(Fate fate) {
+  switch (fate) {
+    case Fate::counts: break;
+    case Fate::aborted: return "aborted";
+    case Fate::undecided: return "undecided";
+    case Fate::unknown: return "unknown";
+  }
+  return "";
+}
+
 struct EventView {
   using Bytes = std::optional<std::string_view>;  // nothing: null
 
@@ -19,6 +37,7 @@ struct EventView {
   Bytes key{};
   Bytes value{};
   std::vector<std::pair<std::string_view, Bytes>> headers{};
+  Fate fate = Fate::counts;
 
   // Of key, value and headers.
   [[nodiscard]] std::size_t size() const {

@@ -11,6 +11,7 @@
 #include "esc/base/quantity.h"
 #include "esc/base/text.h"
 #include "esc/base/wall_clock.h"
+#include "look_back.h"
 #include "points.h"
 
 namespace esc::http {
@@ -20,6 +21,7 @@ namespace {
 constexpr std::size_t kPartitionsMax = 1'000;  // their positions are the id of every event
 constexpr std::size_t kFieldsMax = 20;
 constexpr std::size_t kFieldBytesMax = 1'000;
+constexpr std::int64_t kLookedForMax = 10'000;  // events of all partitions: they are read twice
 
 // Text that people can read, line ends and tabs too; anything else is base64.
 bool readable(std::string_view bytes) {
@@ -87,7 +89,8 @@ EventView view_of(const ReadRecord& record) {
                   .offset = record.offset,
                   .timestamp = record.timestamp,
                   .key = view(record.key),
-                  .value = view(record.value)};
+                  .value = view(record.value),
+                  .fate = record.fate};
   for (const auto& [name, value] : record.headers) event.headers.emplace_back(name, view(value));
   return event;
 }
@@ -100,6 +103,7 @@ Json event_json(const EventView& event, const EventLook& look) {
   for (const auto& [name, value] : event.headers)
     json["headers"].push_back({{"name", utf8(name)}, {"value", bytes_json(value, look.cut)}});
   json["size"] = event.size();
+  if (event.fate != Fate::counts) json["transaction"] = word_of(event.fate);
   if (look.fields.empty()) return json;
   Json fields = Json::array();
   for (const JsonPath& path : look.fields) fields.push_back(field_json(event.value, path));
@@ -129,14 +133,23 @@ bool go_to(std::string_view id, const std::string& topic, Offsets& positions) {
   return true;
 }
 
-Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic, const EventFilter& filter) {
+Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic, const EventFilter& filter,
+                               Isolation isolation) {
   std::set<std::int32_t> only;
   if (filter.partition) only.insert(*filter.partition);
-  auto ends = co_await ends_of(kafka, topic, only);
+  auto ends = co_await ends_of(kafka, topic, only, isolation);
   if (ends && ends->size() > kPartitionsMax)
     co_return refuse(
         400, fmt::format("a stream has at most {} partitions: name one with partition=", kPartitionsMax));
   co_return std::move(ends);
+}
+
+Task<Outcome<Offsets>> begins_of(Kafka& kafka, const std::string& topic, Point point, const Offsets& ends,
+                                 Isolation isolation) {
+  const bool are_few = point.kind == Point::Kind::last && point.value > 0 &&
+                       point.value <= kLookedForMax / std::max<std::int64_t>(std::ssize(ends), 1);
+  if (are_few) co_return co_await begin_of_last(kafka, topic, ends, point.value, isolation);
+  co_return co_await offsets_of(kafka, topic, point, ends);
 }
 
 }  // namespace esc::http

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "condition.h"
+#include "esc/base/point.h"
 #include "event_view.h"
 #include "fields.h"
 #include "json.h"
@@ -49,6 +50,11 @@ struct EventLook {
 
 // Of each partition that the filter wants.
 [[nodiscard]] Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic,
-                                             const EventFilter& filter);
+                                             const EventFilter& filter,
+                                             Isolation isolation = Isolation::read_uncommitted);
+// Where a reader begins at this place. As offsets_of(), but the last few events are looked for.
+[[nodiscard]] Task<Outcome<Offsets>> begins_of(Kafka& kafka, const std::string& topic, Point point,
+                                               const Offsets& ends,
+                                               Isolation isolation = Isolation::read_uncommitted);
 
 }  // namespace esc::http

@@ -109,6 +109,7 @@ Task<Outcome<bool>> Feed::fetch_once(const std::string& address, const Spots& sp
   request.max_wait_ms = kFetchWaitMs;
   request.min_bytes = 1;
   request.max_bytes = options_.fetch_bytes;
+  request.isolation_level = static_cast<std::int8_t>(options_.isolation);
   request.topics = topics;
   auto lease = co_await kafka_.connect(address);
   if (!lease) co_return std::unexpected(lease.error());
@@ -132,19 +133,19 @@ Task<Outcome<bool>> Feed::fetch_once(const std::string& address, const Spots& sp
 void Feed::take(const Spot& spot, const wire::FetchResponse::Partition& partition) {
   const auto position = fetched_.find(spot);
   if (position == fetched_.end()) return;
+  const std::int64_t end = client::readable_end(partition, options_.isolation);
   if (partition.error_code == ErrorCode::offset_out_of_range) {
     const bool lost = position->second < partition.log_start_offset;  // to retention: what is left is next
-    position->second = lost || !options_.restart_at_end
-                           ? std::max<std::int64_t>(partition.log_start_offset, 0)
-                           : partition.high_watermark;
+    position->second =
+        lost || !options_.restart_at_end ? std::max<std::int64_t>(partition.log_start_offset, 0) : end;
   }
   refused_ = partition.error_code == ErrorCode::topic_authorization_failed;
   if (partition.error_code != ErrorCode::none) return;
   ReadAnswer answer{.records = {}, .next = position->second};
   // What cannot be read holds nobody up: it is passed over like a batch without records.
-  (void)take_records(partition.records.bytes, spot, position->second, SIZE_MAX, answer);
+  (void)take_records(partition, options_.isolation, spot, position->second, SIZE_MAX, answer);
   position->second = answer.next;
-  ends_[spot] = std::max(answer.next, partition.high_watermark);
+  ends_[spot] = std::max(answer.next, end);
   for (ReadRecord& record : answer.records) {
     held_bytes_ += record.size();
     held_.push_back(std::move(record));
@@ -188,6 +189,9 @@ Task<std::vector<ReadRecord>> Feed::next(Nanos at_most, std::size_t bytes_max) {
     given_[{record.topic, record.partition}] = record.offset + 1;
     records.push_back(std::move(record));
     held_.pop_front();
+  }
+  if (held_.empty()) {
+    for (const auto& [spot, position] : fetched_) given_[spot] = position;
   }
   co_return std::move(records);
 }

@@ -33,6 +33,7 @@ class Feed {
     std::string growing_topic{};
     std::int32_t fetch_bytes = kFetchBytes;
     std::size_t held_bytes_max = kHeldBytesMax;  // 1: nothing is fetched ahead
+    Isolation isolation = Isolation::read_uncommitted;
   };
   Feed(Kafka& kafka, std::map<Spot, std::int64_t> positions, Options options);
   Feed(const Feed&) = delete;
@@ -42,7 +43,7 @@ class Feed {
   [[nodiscard]] Task<std::vector<ReadRecord>> next(Nanos at_most, std::size_t bytes_max);
   // next() gives what there is.
   void interrupt() { arrived_.ring(); }
-  // Behind what next() has given.
+  // Behind what next() has given; once it has given all, also behind markers and aborted records.
   [[nodiscard]] const std::map<Spot, std::int64_t>& positions() const { return given_; }
   // Passes over what the brokers had when they answered last, but for the newest `leave` of each partition,
   // and asks them for nothing until then. Returns how many events that were.

@@ -95,6 +95,9 @@ Task<Answer> api_topic(Call& call);
 // api_events.cpp
 Task<Answer> api_topic_events(Call& call);
 
+// api_transactions.cpp
+Task<Answer> api_topic_transactions(Call& call);
+
 // api_search.cpp
 Task<Outcome<void>> stream_search(Call& call, ops::HttpExchange& exchange);
 

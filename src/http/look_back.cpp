@@ -23,8 +23,9 @@ constexpr Nanos kSilenceBefore = 10 * kSecond;  // then a partition has no leade
 using Take = std::function<void(ReadRecord&)>;
 
 // All events of the partitions from one offset up to another.
-Task<Outcome<void>> read_between(Kafka& kafka, const Offsets& from, const Offsets& to, const Take& take) {
-  Feed feed(kafka, from, {});
+Task<Outcome<void>> read_between(Kafka& kafka, const Offsets& from, const Offsets& to, Isolation isolation,
+                                 const Take& take) {
+  Feed feed(kafka, from, {.isolation = isolation});
   auto heard = std::chrono::steady_clock::now();
   while (!feed.ended() && !feed.past(to)) {
     std::vector<ReadRecord> records = co_await feed.next(kReadPause, kChunkAtOnce);
@@ -53,7 +54,7 @@ Offsets window_before(const Offsets& to, const Offsets& firsts, std::int64_t siz
 }  // namespace
 
 Task<Outcome<Offsets>> begin_of_last(Kafka& kafka, const std::string& topic, const Offsets& ends,
-                                     std::int64_t count) {
+                                     std::int64_t count, Isolation isolation) {
   const auto firsts = co_await offsets_at(kafka, topic, wire::kEarliestTimestamp);
   if (!firsts) co_return std::unexpected(firsts.error());
   const auto has_first = [&](const auto& end) { return firsts->contains(end.first); };
@@ -73,7 +74,7 @@ Task<Outcome<Offsets>> begin_of_last(Kafka& kafka, const std::string& topic, con
       last.push_back(record.offset);
       if (std::cmp_greater(last.size(), left[spot])) last.pop_front();
     };
-    const auto read = co_await read_between(kafka, from, to, take);
+    const auto read = co_await read_between(kafka, from, to, isolation, take);
     if (!read) co_return std::unexpected(read.error());
     to.clear();
     for (const auto& [spot, offset] : from) {

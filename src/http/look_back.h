@@ -1,4 +1,5 @@
-// Where the last events of a compacted topic are: offsets have gaps there, so nobody can count back by them.
+// Where the last events of a topic are. Compaction and aborted transactions leave gaps between their offsets,
+// so nobody can count back by these.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +13,7 @@ namespace esc::http {
 
 // Where the last `count` events of each partition begin.
 [[nodiscard]] Task<Outcome<Offsets>> begin_of_last(Kafka& kafka, const std::string& topic,
-                                                   const Offsets& ends, std::int64_t count);
+                                                   const Offsets& ends, std::int64_t count,
+                                                   Isolation isolation = Isolation::read_uncommitted);
 
 }  // namespace esc::http

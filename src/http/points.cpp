@@ -60,7 +60,7 @@ std::optional<Offsets> offsets_within(Point point, const Offsets& found, const O
 }
 
 Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic,
-                               const std::set<std::int32_t>& partitions) {
+                               const std::set<std::int32_t>& partitions, Isolation isolation) {
   const auto patience = std::chrono::steady_clock::now() + kPointPatience;
   const auto wanted = [&partitions](std::int32_t partition) {
     return partitions.empty() || partitions.contains(partition);
@@ -71,7 +71,7 @@ Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic,
     const auto count = std::ranges::count_if(metadata->message.topics[0].partitions, wanted,
                                              &wire::MetadataResponse::Partition::partition_index);
     if (count == 0) co_return refuse(404, 40402, "topic " + topic + " has no such partition");
-    auto ends = co_await offsets_at(kafka, topic, wire::kLatestTimestamp);
+    auto ends = co_await offsets_at(kafka, topic, wire::kLatestTimestamp, isolation);
     if (!ends) co_return std::unexpected(std::move(ends.error()));
     std::erase_if(*ends, [&wanted](const auto& end) { return !wanted(end.first.partition); });
     if (std::cmp_greater_equal(ends->size(), count)) co_return std::move(*ends);

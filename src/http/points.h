@@ -28,7 +28,8 @@ namespace esc::http {
 // Of these partitions, or of all when there are none. Leaders are waited for: a partition that came later
 // would begin anywhere.
 [[nodiscard]] Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic,
-                                             const std::set<std::int32_t>& partitions);
+                                             const std::set<std::int32_t>& partitions,
+                                             Isolation isolation = Isolation::read_uncommitted);
 
 // In each of these partitions: the first event that is there or behind it, and the end when there is none.
 // Leaders are waited for.

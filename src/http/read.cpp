@@ -1,6 +1,7 @@
 #include "read.h"
 
 #include <algorithm>
+#include <chrono>
 
 #include "esc/wire/api/fetch.h"
 #include "esc/wire/api/list_offsets.h"
@@ -43,7 +44,43 @@ std::string place_text(const std::string& topic, std::int32_t partition) {
   return "partition " + std::to_string(partition) + " of topic " + topic;
 }
 
+Task<Outcome<ReadAnswer>> read_once(Kafka& kafka, const ReadRequest& request) {
+  const wire::FetchRequest::Partition partition{.partition = request.partition,
+                                                .fetch_offset = request.offset,
+                                                .partition_max_bytes = request.bytes_max};
+  const wire::FetchRequest::Topic topic{.topic = request.topic, .partitions = {&partition, 1}};
+  wire::FetchRequest fetch;
+  fetch.max_wait_ms = request.wait_ms;
+  fetch.min_bytes = 1;
+  fetch.max_bytes = request.bytes_max;
+  fetch.isolation_level = static_cast<std::int8_t>(request.isolation);
+  fetch.topics = {&topic, 1};
+  const Nanos patience = Kafka::kPatience + request.wait_ms * kMillisecond;
+  const auto reply = co_await kafka.ask<wire::FetchResponse>(Place::leader(request.topic, request.partition),
+                                                             fetch, code_of_fetch, kFetchByName, patience);
+  if (!reply) co_return std::unexpected(reply.error());
+  const std::string what = place_text(request.topic, request.partition);
+  if (const ErrorCode code = code_of_fetch(reply->message); code != ErrorCode::none)
+    co_return std::unexpected(trouble_of(code, what));
+  const auto& found = reply->message.responses[0].partitions[0];
+  ReadAnswer answer{.records = {},
+                    .next = request.offset,
+                    .first = found.log_start_offset,
+                    .end = client::readable_end(found, request.isolation)};
+  const Errc read = take_records(found, request.isolation, {request.topic, request.partition}, request.offset,
+                                 request.records_max, answer);
+  if (read == Errc::too_large) co_return refuse(413, what + ": a batch is too long when it is unpacked");
+  if (read != Errc::ok) co_return refuse(500, 50002, what + ": a batch cannot be read");
+  co_return std::move(answer);
+}
+
 }  // namespace
+
+Isolation wanted_isolation(Fields& fields, std::string_view name, int code) {
+  const auto isolation = client::isolation_named(fields.text(name).value_or("read_committed"));
+  if (!isolation) fields.refuse_field(name, "is read_committed or read_uncommitted", code);
+  return isolation.value_or(Isolation::read_committed);
+}
 
 ErrorCode code_of_fetch(const wire::FetchResponse& response) {
   return response.error_code != ErrorCode::none ? response.error_code : code_of_partition(response.responses);
@@ -55,12 +92,15 @@ std::size_t ReadRecord::size() const {
   return bytes;
 }
 
-Errc take_records(ByteView bytes, const Spot& spot, std::int64_t from, std::size_t records_max,
-                  ReadAnswer& answer) {
-  wire::BatchIterator batches(bytes);
+Errc take_records(const wire::FetchResponse::Partition& fetched, Isolation isolation, const Spot& spot,
+                  std::int64_t from, std::size_t records_max, ReadAnswer& answer) {
+  wire::BatchIterator batches(fetched.records.bytes);
+  client::AbortedBatches aborted(fetched);
   wire::PlainRecords plain;
   while (const auto batch = batches.next()) {
-    if (!batch->control() && batch->next_offset() > from) {
+    const bool is_aborted = isolation == Isolation::read_committed && aborted.next_is_one(*batch);
+    const bool is_unknown = isolation == Isolation::read_uncommitted && batch->transactional();
+    if (!is_aborted && !batch->control() && batch->next_offset() > from) {
       const auto records = plain.of(*batch);
       if (!records) return records.error();
       wire::RecordIterator iterator(*records, batch->record_count());
@@ -69,6 +109,7 @@ Errc take_records(ByteView bytes, const Spot& spot, std::int64_t from, std::size
         if (offset < from) continue;
         if (answer.records.size() >= records_max) return Errc::ok;
         answer.records.push_back(copy_of(*batch, *record, spot));
+        if (is_unknown) answer.records.back().fate = Fate::unknown;
         answer.next = offset + 1;
       }
     }
@@ -77,38 +118,28 @@ Errc take_records(ByteView bytes, const Spot& spot, std::int64_t from, std::size
   return Errc::ok;
 }
 
+// Clients go on behind the last record that they got: an empty answer would leave them where they are.
 Task<Outcome<ReadAnswer>> read_records(Kafka& kafka, ReadRequest request) {
-  const wire::FetchRequest::Partition partition{.partition = request.partition,
-                                                .fetch_offset = request.offset,
-                                                .partition_max_bytes = request.bytes_max};
-  const wire::FetchRequest::Topic topic{.topic = request.topic, .partitions = {&partition, 1}};
-  wire::FetchRequest fetch;
-  fetch.max_wait_ms = request.wait_ms;
-  fetch.min_bytes = 1;
-  fetch.max_bytes = request.bytes_max;
-  fetch.topics = {&topic, 1};
-  const Nanos patience = Kafka::kPatience + request.wait_ms * kMillisecond;
-  const auto reply = co_await kafka.ask<wire::FetchResponse>(Place::leader(request.topic, request.partition),
-                                                             fetch, code_of_fetch, kFetchByName, patience);
-  if (!reply) co_return std::unexpected(reply.error());
-  const std::string what = place_text(request.topic, request.partition);
-  if (const ErrorCode code = code_of_fetch(reply->message); code != ErrorCode::none)
-    co_return std::unexpected(trouble_of(code, what));
-  const auto& found = reply->message.responses[0].partitions[0];
-  ReadAnswer answer{
-      .records = {}, .next = request.offset, .first = found.log_start_offset, .end = found.high_watermark};
-  const Errc read = take_records(found.records.bytes, {request.topic, request.partition}, request.offset,
-                                 request.records_max, answer);
-  if (read == Errc::too_large) co_return refuse(413, what + ": a batch is too long when it is unpacked");
-  if (read != Errc::ok) co_return refuse(500, 50002, what + ": a batch cannot be read");
-  co_return std::move(answer);
+  using Clock = std::chrono::steady_clock;
+  const auto until = Clock::now() + std::chrono::milliseconds(request.wait_ms);
+  std::int64_t end = INT64_MAX;  // when it began
+  while (true) {
+    auto answer = co_await read_once(kafka, request);
+    if (!answer || !answer->records.empty() || answer->next == request.offset) co_return std::move(answer);
+    end = std::min(end, answer->end);
+    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(until - Clock::now()).count();
+    if (answer->next >= end && left <= 0) co_return std::move(answer);
+    request.offset = answer->next;
+    request.wait_ms = static_cast<std::int32_t>(std::max<std::int64_t>(left, 0));
+  }
 }
 
 Task<Outcome<std::int64_t>> find_offset(Kafka& kafka, const std::string& topic, std::int32_t partition,
-                                        std::int64_t timestamp) {
+                                        std::int64_t timestamp, Isolation isolation) {
   const wire::ListOffsetsRequest::Partition wanted{.partition_index = partition, .timestamp = timestamp};
   const wire::ListOffsetsRequest::Topic of{.name = topic, .partitions = {&wanted, 1}};
   wire::ListOffsetsRequest request;
+  request.isolation_level = static_cast<std::int8_t>(isolation);
   request.topics = {&of, 1};
   const auto reply = co_await kafka.ask<wire::ListOffsetsResponse>(Place::leader(topic, partition), request,
                                                                    code_of_offsets);

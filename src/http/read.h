@@ -9,7 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "esc/client/transactions.h"
 #include "esc/wire/api/fetch.h"
+#include "event_view.h"
+#include "fields.h"
 #include "kafka.h"
 #include "task.h"
 #include "trouble.h"
@@ -18,6 +21,10 @@ namespace esc::http {
 
 // Of Fetch: later versions know topics by their ids.
 inline constexpr std::int16_t kFetchByName = 12;
+
+using client::Isolation;
+// The field of this name. Unless they say otherwise, programs read what is committed.
+[[nodiscard]] Isolation wanted_isolation(Fields& fields, std::string_view name, int code = 0);
 
 using Bytes = std::optional<std::string>;  // nothing: null
 using Headers = std::vector<std::pair<std::string, Bytes>>;
@@ -30,6 +37,7 @@ struct ReadRecord {
   Bytes key;
   Bytes value;
   Headers headers;
+  Fate fate = Fate::counts;
 
   [[nodiscard]] std::size_t size() const;  // about what it takes in memory
 };
@@ -52,21 +60,25 @@ struct ReadRequest {
   std::int32_t bytes_max = 0;  // one batch comes whole, however long it is
   std::int32_t wait_ms = 0;    // for the first record
   std::size_t records_max = SIZE_MAX;
+  Isolation isolation = Isolation::read_committed;
 };
 
 struct ReadAnswer {
   std::vector<ReadRecord> records;
   std::int64_t next = 0;   // where to read on
   std::int64_t first = 0;  // of the log
-  std::int64_t end = 0;    // of what is committed
+  std::int64_t end = 0;    // of what can be read
 };
 
 // Adds the records of a fetched partition that are not before `from`, at most up to so many in the answer,
-// and moves `next` behind them. too_large: a batch is too long when it is unpacked; corruption.
-[[nodiscard]] Errc take_records(ByteView batches, const Spot& spot, std::int64_t from,
-                                std::size_t records_max, ReadAnswer& answer);
+// and moves `next` behind them, and behind markers and aborted batches. `isolation` is that of the Fetch.
+// too_large: a batch is too long when it is unpacked; corruption.
+[[nodiscard]] Errc take_records(const wire::FetchResponse::Partition& fetched, Isolation isolation,
+                                const Spot& spot, std::int64_t from, std::size_t records_max,
+                                ReadAnswer& answer);
 
-// At the leader. Trouble when the offset is outside the log: 400, code 40002.
+// At the leader. Without a record only when there is none up to the end: what was aborted is passed over.
+// Trouble when the offset is outside the log: 400, code 40002.
 [[nodiscard]] Task<Outcome<ReadAnswer>> read_records(Kafka& kafka, ReadRequest request);
 
 struct Bounds {
@@ -75,7 +87,8 @@ struct Bounds {
 };
 // One of ListOffsets' timestamps, or a time in milliseconds: the first record that is not older; -1: none.
 [[nodiscard]] Task<Outcome<std::int64_t>> find_offset(Kafka& kafka, const std::string& topic,
-                                                      std::int32_t partition, std::int64_t timestamp);
+                                                      std::int32_t partition, std::int64_t timestamp,
+                                                      Isolation isolation = Isolation::read_uncommitted);
 [[nodiscard]] Task<Outcome<Bounds>> bounds_of(Kafka& kafka, const std::string& topic, std::int32_t partition);
 
 }  // namespace esc::http

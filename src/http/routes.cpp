@@ -39,6 +39,7 @@ constexpr Route kRoutes[] = {
     {"GET",    "/api/history",                                                             reads,   api_history},
     {"GET",    "/api/topics/*/events",                                                     reads,   api_topic_events},
     {"POST",   "/api/topics/*/events",                                                     reads,   api_topic_events},
+    {"GET",    "/api/topics/*/transactions",                                               reads,   api_topic_transactions},
     {"POST",   "/api/topics/*/empty",                                                      changes, api_empty_topic},
     {"POST",   "/api/topics/*/copy",                                                       changes, api_copy_topic},
     {"GET",    "/api/groups",                                                              reads,   api_groups},

@@ -17,7 +17,7 @@ using Partitions = std::map<std::string, std::vector<std::int32_t>>;
 using TakeFound = std::function<void(const Spot&, const wire::ListOffsetsResponse::Partition&)>;
 
 Task<void> ask_offsets(Kafka& kafka, std::string address, const Partitions& led, std::int64_t timestamp,
-                       const TakeFound& take) {
+                       const TakeFound& take, Isolation isolation = Isolation::read_uncommitted) {
   std::vector<std::vector<wire::ListOffsetsRequest::Partition>> partitions;
   std::vector<wire::ListOffsetsRequest::Topic> topics;
   for (const auto& [topic, indexes] : led) {
@@ -27,6 +27,7 @@ Task<void> ask_offsets(Kafka& kafka, std::string address, const Partitions& led,
     topics.push_back({.name = topic, .partitions = wanted});
   }
   wire::ListOffsetsRequest request;
+  request.isolation_level = static_cast<std::int8_t>(isolation);
   request.topics = topics;
   auto lease = co_await kafka.connect(std::move(address));
   if (!lease) co_return;
@@ -42,7 +43,7 @@ Task<void> ask_offsets(Kafka& kafka, std::string address, const Partitions& led,
 
 // Of all partitions of a topic, from those who lead them right now.
 Task<Outcome<void>> ask_leaders(Kafka& kafka, const std::string& topic, std::int64_t timestamp,
-                                const TakeFound& take) {
+                                const TakeFound& take, Isolation isolation = Isolation::read_uncommitted) {
   const auto metadata = co_await kafka.metadata_of(topic);
   if (!metadata) co_return std::unexpected(metadata.error());
   std::map<std::string, Partitions> by_leader;
@@ -50,17 +51,18 @@ Task<Outcome<void>> ask_leaders(Kafka& kafka, const std::string& topic, std::int
     const std::string address = client::address_in(metadata->message, partition.leader_id);
     if (!address.empty()) by_leader[address][topic].push_back(partition.partition_index);
   }
-  for (const auto& [address, led] : by_leader) co_await ask_offsets(kafka, address, led, timestamp, take);
+  for (const auto& [address, led] : by_leader)
+    co_await ask_offsets(kafka, address, led, timestamp, take, isolation);
   co_return Outcome<void>();
 }
 
 }  // namespace
 
 Task<Outcome<std::map<Spot, std::int64_t>>> offsets_at(Kafka& kafka, const std::string& topic,
-                                                       std::int64_t timestamp) {
+                                                       std::int64_t timestamp, Isolation isolation) {
   std::map<Spot, std::int64_t> offsets;
   const TakeFound take = [&](const Spot& spot, const auto& found) { offsets[spot] = found.offset; };
-  const auto asked = co_await ask_leaders(kafka, topic, timestamp, take);
+  const auto asked = co_await ask_leaders(kafka, topic, timestamp, take, isolation);
   if (!asked) co_return std::unexpected(asked.error());
   co_return std::move(offsets);
 }

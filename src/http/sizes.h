@@ -19,8 +19,9 @@ struct Size {
 
 // Of all partitions of a topic, for one of ListOffsets' timestamps or a time: the first record that is not
 // older, -1 when there is none. Those that nobody leads right now are missing.
-[[nodiscard]] Task<Outcome<std::map<Spot, std::int64_t>>> offsets_at(Kafka& kafka, const std::string& topic,
-                                                                     std::int64_t timestamp);
+[[nodiscard]] Task<Outcome<std::map<Spot, std::int64_t>>> offsets_at(
+    Kafka& kafka, const std::string& topic, std::int64_t timestamp,
+    Isolation isolation = Isolation::read_uncommitted);
 
 // Of the event with the newest time; -1: there is none, or nobody who leads.
 [[nodiscard]] Task<Outcome<std::int64_t>> newest_time(Kafka& kafka, const std::string& topic);

@@ -16,6 +16,7 @@
 #include "groups.h"
 #include "json_view.h"
 #include "sizes.h"
+#include "transactions.h"
 
 namespace esc::http {
 
@@ -131,6 +132,7 @@ Survey::Survey(Kafka& nodes, const SiteOptions& options)
   if (history_ == nullptr) return;
   running_.run(watch_nodes());
   running_.run(watch_groups());
+  running_.run(watch_transactions());
   running_.run(watch_topics());
 }
 
@@ -360,6 +362,15 @@ Task<Outcome<void>> Survey::measure_groups() {
     co_await nodes_.pause(kBreath);
   }
   co_return Outcome<void>();
+}
+
+Task<void> Survey::watch_transactions() {
+  const TransactionWish wish{.longer_than_ms = kLongTransactionMs};
+  while (true) {
+    co_await nodes_.pause(kListsEvery);
+    const auto found = co_await open_transactions(nodes_, wish);
+    has_long_transactions_ = !found.empty();
+  }
 }
 
 Task<void> Survey::watch_topics() {

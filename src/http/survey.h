@@ -78,6 +78,8 @@ class Survey {
   [[nodiscard]] const TopicFacts* topic(const std::string& name) const;
   [[nodiscard]] const GroupFacts* group(const std::string& name) const;
   [[nodiscard]] const std::map<std::string, GroupFacts>& groups() const { return groups_; }
+  // One was open for longer than kLongTransactionMs when it looked last.
+  [[nodiscard]] bool has_long_transactions() const { return has_long_transactions_; }
   // Of the cluster, also those that do not answer.
   [[nodiscard]] std::vector<std::int32_t> nodes() const;
   // Null: there is none.
@@ -121,6 +123,7 @@ class Survey {
 
   Task<void> watch_groups();
   [[nodiscard]] Task<Outcome<void>> measure_groups();
+  Task<void> watch_transactions();
   Task<void> watch_topics();
   // Returns how many partitions there are.
   [[nodiscard]] Task<Outcome<std::int64_t>> measure_topics();
@@ -131,6 +134,7 @@ class Survey {
   State state_;
   Begin begin_;
   bool caught_up_ = false;
+  bool has_long_transactions_ = false;
   Clock::time_point asked_others_{};
   std::map<std::int32_t, bool> answered_;                   // by node, last time
   std::vector<std::pair<std::int32_t, std::int64_t>> led_;  // leader and term by Raft group, last time

@@ -94,7 +94,8 @@ Task<Answer> seek_to(Call& call, std::int64_t timestamp) {
   auto spots = spots_of(call, "partitions");
   if (!spots) co_return std::unexpected(std::move(spots.error()));
   for (auto& [spot, offset] : *spots) {
-    const auto found = co_await find_offset(call.kafka, spot.topic, spot.partition, timestamp);
+    const auto found = co_await find_offset(call.kafka, spot.topic, spot.partition, timestamp,
+                                            (*consumer)->options().isolation);
     if (!found) co_return std::unexpected(found.error());
     offset = *found;
   }
@@ -147,8 +148,9 @@ Task<Answer> v2_create_consumer(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 422);
-  // Events are never held back here, and there are no transactions.
-  fields.pass_over({"fetch.min.bytes", "responseMinBytes", "isolation.level"});
+  // Events are never held back here.
+  fields.pass_over({"fetch.min.bytes", "responseMinBytes"});
+  const Isolation isolation = wanted_isolation(fields, "isolation.level", kWrongOption);
   const std::string format = fields.text("format").value_or("binary");
   const std::string reset = fields.text("auto.offset.reset").value_or("latest");
   const auto commits = fields.truth("auto.commit.enable");
@@ -166,7 +168,8 @@ Task<Answer> v2_create_consumer(Call& call) {
   Consumer::Options options{.group = call.parts[0],
                             .format = *known,
                             .from_first = reset == "earliest",
-                            .auto_commit = commits.value_or(also_commits.value_or(true))};
+                            .auto_commit = commits.value_or(also_commits.value_or(true)),
+                            .isolation = isolation};
   if (const auto given = wait_ms ? wait_ms : old_wait_ms)
     options.wait = std::min(*given, kWaitMsMax) * kMillisecond;
   const bool elsewhere = (given_id || given_name) && co_await is_elsewhere(call, name);
@@ -259,10 +262,11 @@ Task<Answer> v2_seek(Call& call) {
   const Offsets times = spots_in(fields, "timestamps");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   if (places.empty() && times.empty()) co_return refuse(422, "either offsets or timestamps has to be there");
+  const Isolation isolation = (*consumer)->options().isolation;
   for (const auto& [spot, time] : times) {
-    auto found = co_await find_offset(call.kafka, spot.topic, spot.partition, time);
+    auto found = co_await find_offset(call.kafka, spot.topic, spot.partition, time, isolation);
     if (found && *found < 0)  // nothing is as young
-      found = co_await find_offset(call.kafka, spot.topic, spot.partition, wire::kLatestTimestamp);
+      found = co_await find_offset(call.kafka, spot.topic, spot.partition, wire::kLatestTimestamp, isolation);
     if (!found) co_return std::unexpected(found.error());
     places[spot] = *found;
   }

@@ -110,12 +110,13 @@ Task<Answer> v2_read(Call& call) {
   const std::int64_t bytes = std::min(query.number("max_bytes", 1).value_or(kReadBytes), kReadBytesMax);
   const std::int64_t wait_ms = std::min(query.number("timeout").value_or(0), kReadWaitMsMax);
   const std::int64_t count = std::min(query.number("max_records", 1).value_or(INT64_MAX), kReadRecordsMax);
+  const Isolation isolation = wanted_isolation(query, "isolation");
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   std::int64_t offset = from.value_or(-1);
   if (!from) {
-    auto found = co_await find_offset(call.kafka, call.parts[0], *partition, time);
+    auto found = co_await find_offset(call.kafka, call.parts[0], *partition, time, isolation);
     if (found && *found < 0)
-      found = co_await find_offset(call.kafka, call.parts[0], *partition, wire::kLatestTimestamp);
+      found = co_await find_offset(call.kafka, call.parts[0], *partition, wire::kLatestTimestamp, isolation);
     if (!found) co_return std::unexpected(found.error());
     offset = *found;
   }
@@ -124,7 +125,8 @@ Task<Answer> v2_read(Call& call) {
                       .offset = offset,
                       .bytes_max = static_cast<std::int32_t>(bytes),
                       .wait_ms = static_cast<std::int32_t>(wait_ms),
-                      .records_max = static_cast<std::size_t>(count)};
+                      .records_max = static_cast<std::size_t>(count),
+                      .isolation = isolation};
   const auto read = co_await read_records(call.kafka, std::move(request));
   if (!read) co_return std::unexpected(read.error());
   const v2::Embedded embedded = v2::embed(read->records, format);

@@ -197,7 +197,7 @@ Task<Outcome<void>> Walk::read_between(Lane& lane, Part part) {
     auto began = Clock::now();
     const auto reply = co_await next_reply(lane, part);
     if (!reply) co_return std::unexpected(reply.error());
-    const auto& told = reply->message.responses[0].partitions[0];
+    const auto& told = reply->told();
     const bool is_gone = told.error_code == ErrorCode::offset_out_of_range;  // by retention
     if (is_gone) lane.first = std::max(lane.first, told.log_start_offset);
     const std::int64_t next = is_gone ? told.log_start_offset : measure(lane, told.records.bytes, part);
@@ -213,7 +213,7 @@ Task<Outcome<void>> Walk::read_between(Lane& lane, Part part) {
     read_ahead(lane, end < part.to ? Part{end, part.to}
                                    : part_at(lane, options_.newest_first ? whole.from : whole.to));
     while (part.from < end) {
-      part.from = look_at(lane, told.records.bytes, {part.from, end});
+      part.from = look_at(lane, *reply, {part.from, end});
       if (!options_.newest_first) lane.first = std::max(lane.first, part.from);
       if (!options_.newest_first && has_enough(lane)) co_return Outcome<void>();
       co_await give_way(lane, began);
@@ -260,6 +260,17 @@ Task<Outcome<void>> Walk::find_leaders() {
 }
 
 Task<Walk::Fetched> Walk::fetch(std::int32_t partition, std::int64_t offset, std::int32_t bytes_max) {
+  auto stable = co_await fetch_as(Isolation::read_committed, partition, offset, bytes_max);
+  if (!stable) co_return std::move(stable);
+  const auto& told = stable->told();
+  const bool is_held_back = told.error_code == ErrorCode::none && offset < told.high_watermark &&
+                            offset >= client::readable_end(told, Isolation::read_committed);
+  if (!is_held_back) co_return std::move(stable);
+  co_return co_await fetch_as(Isolation::read_uncommitted, partition, offset, bytes_max);
+}
+
+Task<Walk::Fetched> Walk::fetch_as(Isolation isolation, std::int32_t partition, std::int64_t offset,
+                                   std::int32_t bytes_max) {
   const wire::FetchRequest::Partition wanted{
       .partition = partition, .fetch_offset = offset, .partition_max_bytes = bytes_max};
   const wire::FetchRequest::Topic topic{.topic = topic_, .partitions = {&wanted, 1}};
@@ -267,6 +278,7 @@ Task<Walk::Fetched> Walk::fetch(std::int32_t partition, std::int64_t offset, std
   request.max_wait_ms = 0;
   request.min_bytes = 1;
   request.max_bytes = bytes_max;
+  request.isolation_level = static_cast<std::int8_t>(isolation);
   request.topics = {&topic, 1};
   const auto patience = Clock::now() + std::chrono::nanoseconds(kLeaderWait);
   while (true) {
@@ -280,7 +292,10 @@ Task<Walk::Fetched> Walk::fetch(std::int32_t partition, std::int64_t offset, std
       if (lease) {
         auto reply = co_await (*lease)->call<wire::FetchResponse>(request, kLeaderWait, kFetchByName);
         const ErrorCode code = reply ? code_of_fetch(reply->message) : ErrorCode::request_timed_out;
-        if (code == ErrorCode::none || code == ErrorCode::offset_out_of_range) co_return std::move(*reply);
+        if (code == ErrorCode::none || code == ErrorCode::offset_out_of_range) {
+          Read read{.reply = std::move(*reply), .is_stable = isolation == Isolation::read_committed};
+          co_return std::move(read);
+        }
         if (!client::passes(code)) co_return std::unexpected(trouble_of(code, "topic " + topic_));
       }
     }
@@ -302,10 +317,13 @@ std::int64_t Walk::measure(Lane& lane, ByteView bytes, Part part) {
   return next;
 }
 
-std::int64_t Walk::look_at(Lane& lane, ByteView bytes, Part part) {
+std::int64_t Walk::look_at(Lane& lane, const Read& read, Part part) {
   const auto until = Clock::now() + kLookAtOnce;
-  wire::BatchIterator batches(bytes);
+  wire::BatchIterator batches(read.told().records.bytes);
+  client::AbortedBatches aborted(read.told());
   while (const auto batch = batches.next()) {
+    event_.fate = aborted.next_is_one(*batch) ? Fate::aborted : Fate::counts;
+    if (!read.is_stable && batch->transactional()) event_.fate = Fate::undecided;
     if (batch->next_offset() <= part.from || batch->control()) continue;
     if (batch->base_offset() >= part.to) break;
     const auto records = plain_.of(*batch);

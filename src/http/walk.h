@@ -3,7 +3,8 @@
 // be shown. So a walk over 100 GB holds little. A partition that is read alone is read ahead: the disk works
 // while the last read is looked at.
 //
-// Within a partition the order of the log counts. Threading: the server's thread.
+// Within a partition the order of the log counts. Events of transactions are given whatever has become of
+// them, and say so. Threading: the server's thread.
 #pragma once
 
 #include <chrono>
@@ -90,7 +91,15 @@ class Walk {
     std::int64_t from = 0;
     std::int64_t to = 0;
   };
-  using Fetched = Outcome<client::Reply<wire::FetchResponse>>;
+  struct Read {
+    client::Reply<wire::FetchResponse> reply;
+    bool is_stable = true;  // no open transaction begins before its batches: aborts are listed
+
+    [[nodiscard]] const wire::FetchResponse::Partition& told() const {
+      return reply->responses[0].partitions[0];
+    }
+  };
+  using Fetched = Outcome<Read>;
 
   [[nodiscard]] bool comes_first(std::int64_t time, std::int64_t other) const;
   [[nodiscard]] Lane* lane_of_next();
@@ -104,13 +113,16 @@ class Walk {
   static void size_next_part(Lane& lane, std::int64_t events);
   [[nodiscard]] Task<Fetched> next_reply(const Lane& lane, Part part);
   void read_ahead(const Lane& lane, Part part);
-  // From whoever leads the partition, which is waited for.
+  // What is committed; behind that, what there is.
   [[nodiscard]] Task<Fetched> fetch(std::int32_t partition, std::int64_t offset, std::int32_t bytes_max);
+  // From whoever leads the partition, which is waited for.
+  [[nodiscard]] Task<Fetched> fetch_as(Isolation isolation, std::int32_t partition, std::int64_t offset,
+                                       std::int32_t bytes_max);
   [[nodiscard]] Task<Outcome<void>> find_leaders();
   // Counts what has come, and returns where to read on.
   std::int64_t measure(Lane& lane, ByteView batches, Part part);
   // Returns where to go on; the end of the part: all of it was looked at.
-  std::int64_t look_at(Lane& lane, ByteView batches, Part part);
+  std::int64_t look_at(Lane& lane, const Read& read, Part part);
   // To others who want the server's thread, and for a while to producers, after work since then.
   Task<void> give_way(const Lane& lane, Clock::time_point began);
   void keep(Lane& lane, const EventView& event);

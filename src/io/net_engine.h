@@ -60,6 +60,8 @@ class NetEngine {
   void complete_send(const Completion& completion);
   void complete_connect(const Completion& completion);
 
+  [[nodiscard]] int socket_of(const Completion& completion) { return owner_of(completion).fd; }
+
   // Closings whose requests are over, and receives that waited for buffers. Returns closings done.
   std::uint32_t run_deferred(Nanos now);
 

@@ -24,6 +24,13 @@ constexpr int kSubmitAttemptsMax = 1000;
 constexpr unsigned kEnterNoIowait = 1u << 7;     // IORING_ENTER_NO_IOWAIT
 constexpr unsigned kFeatureNoIowait = 1u << 17;  // IORING_FEAT_NO_IOWAIT
 
+// Of Linux 6.9, likewise.
+constexpr unsigned kRegisterNapi = 27;  // IORING_REGISTER_NAPI
+struct NapiSettings {                   // io_uring_napi
+  std::uint32_t busy_poll_us = 0;
+  std::array<std::uint32_t, 3> defaults{};
+};
+
 // "6.1": a number of two parts, so that releases compare.
 bool kernel_is_at_least(int major, int minor) {
   utsname name{};
@@ -119,6 +126,11 @@ void SubmissionRing::start() {
   // Optional comfort: without it every enter looks the descriptor up.
   (void)io_uring_register_ring_fd(&ring_);
   limit_workers();
+}
+
+bool SubmissionRing::poll_cards(Nanos time) {
+  NapiSettings settings{.busy_poll_us = static_cast<std::uint32_t>(time / kMicrosecond)};
+  return io_uring_register(static_cast<unsigned>(ring_.ring_fd), kRegisterNapi, &settings, 1) == 0;
 }
 
 void SubmissionRing::limit_workers() {

@@ -56,6 +56,9 @@ class SubmissionRing {
   // Before teardown: the kernel lets go of all memory that requests point to.
   void cancel_all();
 
+  // From now on waits poll network cards first. False: the kernel cannot.
+  [[nodiscard]] bool poll_cards(Nanos time);
+
   [[nodiscard]] bool supports(unsigned opcode) const;
   [[nodiscard]] io_uring& raw() { return ring_; }
   [[nodiscard]] int fd() const { return ring_.ring_fd; }

@@ -20,6 +20,7 @@ enum class RequestKind : std::uint8_t {
   wake_event,    // the eventfd was written
   wake_message,  // posted here by another loop's ring message
   wake_refused,  // pointer: the loop that our ring message did not reach
+  port,          // datagrams have come
 };
 
 inline constexpr std::uint32_t kTagSlotBits = 24;

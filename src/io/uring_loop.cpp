@@ -1,6 +1,7 @@
 // UringLoop: composes the ring, the disk and net engines, the timers and the wake-ups.
 #include "esc/io/uring_loop.h"
 
+#include <poll.h>
 #include <sched.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -9,10 +10,14 @@
 #include <cerrno>
 #include <cstring>
 #include <ctime>
+#include <utility>
 
+#include "card_watch.h"
 #include "disk_engine.h"
 #include "esc/base/assert.h"
 #include "esc/io/disk_report.h"
+#include "esc/io/ports.h"
+#include "esc/obs/metrics.h"
 #include "net_engine.h"
 #include "submission_ring.h"
 #include "tag.h"
@@ -24,6 +29,7 @@ namespace esc::io {
 namespace {
 
 constexpr std::uint32_t kBatchesPerPoll = 8;  // bounds the callbacks of one turn
+constexpr Nanos kNap = 100 * kMicrosecond;    // between looks at a port that wakes nobody
 
 Nanos read_clock(clockid_t clock) {
   timespec time{};
@@ -48,7 +54,12 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   [[nodiscard]] Status open();
 
   std::uint32_t poll(Nanos wait_until) override;
-  void flush() override { ring_.submit(); }
+  void flush() override {
+    if (port_ != nullptr) port_->flush();
+    ring_.submit();
+  }
+  // The kernel would not give way to the worker that finishes a write: see spin_yield.
+  bool polls_card() const override { return cards_.seen(now_) && disk_.writes_in_flight() == 0; }
   void wake() override;
   void wake_from(Loop& sender) override;
 
@@ -107,6 +118,9 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   std::uint32_t dispatch_completions();
   void dispatch(const Completion& completion);
   void listen_for_wakes();
+  void listen_for_datagrams();
+  std::uint32_t take_datagrams();
+  void look_for_card(int socket);
 
   const LoopOptions options_;
   LoopStats stats_;
@@ -119,6 +133,10 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   DiskEngine disk_;
   NetEngine net_;
   TcpTransport transport_{net_};
+  Port* const port_ = options_.port;
+  bool listens_for_datagrams_ = false;
+  bool may_poll_cards_ = false;
+  CardWatch cards_;
 };
 
 Status UringLoopImpl::open() {
@@ -135,6 +153,9 @@ Status UringLoopImpl::open() {
                 std::string("cannot make an eventfd: ") + std::strerror(errno) + "; raise RLIMIT_NOFILE");
   }
   listen_for_wakes();
+  // While the kernel polls, nobody would look at a port that wakes nobody.
+  may_poll_cards_ = options_.poll_cards > 0 && (port_ == nullptr || port_->descriptor() >= 0) &&
+                    ring_.poll_cards(options_.poll_cards);
   return {};
 }
 
@@ -147,6 +168,21 @@ DiskReport UringLoopImpl::report_disk() const {
 void UringLoopImpl::listen_for_wakes() {
   io_uring_prep_read(&ring_.next_sqe(make_tag(RequestKind::wake_event)), wake_fd_, &wake_value_,
                      sizeof wake_value_, 0);
+}
+
+void UringLoopImpl::listen_for_datagrams() {
+  if (port_->descriptor() < 0 || std::exchange(listens_for_datagrams_, true)) return;
+  io_uring_prep_poll_add(&ring_.next_sqe(make_tag(RequestKind::port)), port_->descriptor(), POLLIN);
+}
+
+std::uint32_t UringLoopImpl::take_datagrams() {
+  const std::uint32_t count = port_->receive();
+  if (count > 0) look_for_card(port_->descriptor());
+  return count;
+}
+
+void UringLoopImpl::look_for_card(int socket) {
+  if (may_poll_cards_ && cards_.wants_look(now_)) cards_.look(socket, now_);
 }
 
 void UringLoopImpl::wake() {
@@ -167,11 +203,14 @@ void UringLoopImpl::wake_from(Loop& sender) {
 std::uint32_t UringLoopImpl::poll(Nanos wait_until) {
   ++stats_.polls;
   std::uint32_t work = net_.run_deferred(now_);
+  if (port_ != nullptr) port_->flush();
   submit_and_maybe_wait(wait_until, work > 0);
   now_ = read_clock(CLOCK_MONOTONIC);
+  if (port_ != nullptr) work += take_datagrams();
   work += dispatch_completions();
   const std::uint32_t fired = timers_.fire_due(now_);
   stats_.timers_fired += fired;
+  if (may_poll_cards_ && options_.polls_card != nullptr) options_.polls_card->set(cards_.seen(now_) ? 1 : 0);
   work += fired;
   work += net_.run_deferred(now_);
   if (work == 0 && options_.spin_yield && disk_.writes_in_flight() > 0) {
@@ -188,7 +227,10 @@ void UringLoopImpl::submit_and_maybe_wait(Nanos wait_until, bool work_waits) {
     const Nanos wait_ns = deadline - read_clock(CLOCK_MONOTONIC);
     if (wait_ns > 0) {
       ++stats_.waits;
-      return ring_.submit_and_wait(std::min(wait_ns, options_.sleep_max), disk_.in_flight() > 0);
+      if (port_ != nullptr) listen_for_datagrams();
+      const bool naps = port_ != nullptr && port_->descriptor() < 0;
+      return ring_.submit_and_wait(std::min(wait_ns, naps ? kNap : options_.sleep_max),
+                                   disk_.in_flight() > 0);
     }
   }
   ring_.submit_and_collect();
@@ -210,7 +252,9 @@ void UringLoopImpl::dispatch(const Completion& completion) {
     case RequestKind::ignored: return;
     case RequestKind::disk: return disk_.complete(*tag_pointer<DiskOp>(completion.tag), completion.result);
     case RequestKind::accept: return net_.complete_accept(completion);
-    case RequestKind::receive: return net_.complete_receive(completion);
+    case RequestKind::receive:
+      look_for_card(net_.socket_of(completion));
+      return net_.complete_receive(completion);
     case RequestKind::send: return net_.complete_send(completion);
     case RequestKind::connect: return net_.complete_connect(completion);
     case RequestKind::wake_event: ++stats_.wakes_received; return listen_for_wakes();
@@ -218,6 +262,7 @@ void UringLoopImpl::dispatch(const Completion& completion) {
     case RequestKind::wake_refused:
       ++stats_.wakes_fallback;
       return tag_pointer<UringLoopImpl>(completion.tag)->wake();
+    case RequestKind::port: listens_for_datagrams_ = false; return;
   }
   ESC_UNREACHABLE("completion with an unknown tag");
 }
@@ -228,6 +273,13 @@ Result<std::unique_ptr<UringLoop>> UringLoop::create(const LoopOptions& options)
   auto loop = std::make_unique<UringLoopImpl>(options);
   if (Status status = loop->open(); !status) return std::unexpected(std::move(status.error()));
   return loop;
+}
+
+bool UringLoop::kernel_polls_cards() {
+  const LoopOptions options{.submission_entries = 1, .completion_entries = 2};
+  LoopStats stats;
+  SubmissionRing ring(options, stats);
+  return ring.open() && ring.poll_cards(kMicrosecond);
 }
 
 }  // namespace esc::io

@@ -7,6 +7,7 @@
 
 #include "esc/base/assert.h"
 #include "esc/base/crc32c.h"
+#include "esc/obs/metrics.h"
 
 namespace esc::peer {
 
@@ -93,6 +94,7 @@ void Links::Channel::close(Errc reason) {
 void Links::Channel::on_closed(Errc reason) {
   for (const Held& held : held_) links_.env_.transport.release(held.loan);
   held_.clear();
+  end_lane();
   if (close_reason_ != Errc::ok) reason = close_reason_;
   state_ = State::free;
   sending_ = false;
@@ -249,6 +251,7 @@ void Links::Channel::go_up() {
   const std::string other_side = links_.env_.transport.peer_address(connection_);
   if (!other_side.starts_with("127.") && !other_side.starts_with("[::1]"))
     links_.env_.transport.allow_zero_copy(connection_);
+  begin_lane();
   links_.handler_.on_link_up(peer_->address.node);
   if (held_.empty()) return;
   // Moved out: what the handler does now may close this channel.
@@ -261,6 +264,7 @@ void Links::Channel::go_up() {
 // --- sending ---
 
 void Links::Channel::on_sent() {
+  if (own_send_) return on_own_sent();
   sending_ = false;
   if (state_ == State::ready) return links_.try_promote(*peer_);
   if (state_ == State::up) links_.handler_.on_sent(peer_->address.node);
@@ -279,7 +283,6 @@ void Links::Channel::on_zero_copy_ended(bool copied) {
 void Links::Channel::send(std::span<const Outgoing> messages) {
   ESC_ASSERT(up() && !sending_);
   ESC_ASSERT(!messages.empty() && messages.size() <= kMessagesPerSend);
-  const Route route{.from = links_.options_.self, .to = peer_->address.node, .group = links_.options_.group};
   std::vector<struct iovec>& pieces = links_.pieces_;
   pieces.clear();
   std::size_t at = 0;
@@ -304,13 +307,14 @@ void Links::Channel::send(std::span<const Outgoing> messages) {
     ESC_ASSERT_MSG(bytes <= links_.options_.payload_bytes_max, "a payload above the link's limit");
     ESC_ASSERT_MSG(pieces.size() <= kMessagesPerSend + kPiecesPerSend, "too many pieces in a send");
     payload.bytes = static_cast<std::uint32_t>(bytes);
-    std::visit([&](const auto& message) { encode(route, message, payload, header); }, outgoing.message);
+    std::visit([&](const auto& message) { encode(route(), message, payload, header); }, outgoing.message);
     at += kHeaderBytes;
     links_.stats_.bytes_sent += kHeaderBytes + bytes;
   }
   links_.stats_.messages_sent += messages.size();
   ++links_.stats_.sends;
   sending_ = true;
+  if (lane_ != nullptr) return send_beside_lane(pieces, static_cast<std::uint32_t>(messages.size()));
   links_.env_.transport.send(connection_, pieces);
 }
 
@@ -372,20 +376,36 @@ ByteView Links::Channel::assemble(ByteView bytes) {
 }
 
 void Links::Channel::deliver(const Header& header, ByteView payload) {
+  if (!is_sound(header, payload) || is_for_lane(header, payload)) return;
+  hand_over(header, payload);
+  if (lane_ == nullptr) return;
+  take_parcels();  // those that have overtaken it
+  watch_lane();
+}
+
+bool Links::Channel::is_sound(const Header& header, ByteView payload) {
   const Route expected{
       .from = peer_->address.node, .to = links_.options_.self, .group = links_.options_.group};
-  if (header.route != expected) return protocol_error("a message of or for somebody else");
-  if (crc32c(payload) != header.payload.crc) return protocol_error("a payload whose checksum is wrong");
+  if (header.route != expected) {
+    protocol_error("a message of or for somebody else");
+  } else if (crc32c(payload) != header.payload.crc) {
+    protocol_error("a payload whose checksum is wrong");
+  }
+  return up();
+}
+
+void Links::Channel::hand_over(const Header& header, ByteView payload) {
   ++links_.stats_.messages_received;
   if (const auto* message = std::get_if<raft::Message>(&header.message)) {
     links_.handler_.on_message(*message, payload);
   } else {
-    links_.handler_.on_service(expected.from, std::get<Service>(header.message), payload);
+    links_.handler_.on_service(header.route.from, std::get<Service>(header.message), payload);
   }
 }
 
 void Links::Channel::protocol_error(std::string_view what) {
   ++links_.stats_.protocol_errors;
+  if (lane_ != nullptr) links_.options_.lane.metrics->broken.add();
   links_.log_.log_limited(
       peer_->refusal_limiter, obs::Level::error, "peer_protocol_error",
       {{"group", links_.options_.group},

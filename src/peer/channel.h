@@ -15,6 +15,7 @@
 
 #include "esc/io/transport.h"
 #include "esc/peer/links.h"
+#include "lane.h"
 
 namespace esc::peer {
 
@@ -45,7 +46,7 @@ struct Links::Peer {
   obs::LogLimiter outage_limiter = kOncePerOutage;
 };
 
-class Links::Channel final : public io::TransportHandler {
+class Links::Channel final : public io::TransportHandler, public io::DatagramHandler {
  public:
   enum class State : std::uint8_t {
     free,
@@ -59,6 +60,9 @@ class Links::Channel final : public io::TransportHandler {
   };
 
   explicit Channel(Links& links) : links_(links) {}
+  ~Channel() override { end_lane(); }
+  Channel(const Channel&) = delete;
+  Channel& operator=(const Channel&) = delete;
 
   [[nodiscard]] Errc dial(Peer& peer);
   // `peer` may be null with a refusal.
@@ -102,6 +106,8 @@ class Links::Channel final : public io::TransportHandler {
     io::ReceiveLoan loan;
   };
 
+  enum class LaneNews : std::uint8_t { none, open, silent };
+
   void on_connected() override;
   void on_received(ByteView bytes, io::ReceiveLoan loan) override;
   void on_sent() override;
@@ -122,8 +128,27 @@ class Links::Channel final : public io::TransportHandler {
   [[nodiscard]] ByteView assemble(ByteView bytes);
   void take_messages(ByteView bytes);
   void deliver(const Header& header, ByteView payload);
+  [[nodiscard]] bool is_sound(const Header& header, ByteView payload);
+  void hand_over(const Header& header, ByteView payload);
   void protocol_error(std::string_view what);
+  [[nodiscard]] Route route() const {
+    return {.from = links_.options_.self, .to = peer_->address.node, .group = links_.options_.group};
+  }
   [[nodiscard]] Nanos now() const { return links_.env_.clock.now(); }
+
+  // channel_lane.cpp
+  void begin_lane();
+  void end_lane();
+  void send_beside_lane(std::span<const struct iovec> pieces, std::uint32_t messages);
+  void pour(std::span<const struct iovec> pieces, std::uint32_t messages);
+  void on_own_sent();
+  void on_datagram(ByteSpan bytes) override;
+  void take_parcels();
+  // Of a message by TCP: it is the lane's own, or has come by it before.
+  [[nodiscard]] bool is_for_lane(const Header& header, ByteView payload);
+  void watch_lane();
+  void on_lane_timer();
+  void tell_of_lane();
 
   Links& links_;
   Peer* peer_ = nullptr;  // null: being refused
@@ -147,6 +172,17 @@ class Links::Channel final : public io::TransportHandler {
   std::array<std::byte, kMessagesPerSend * kHeaderBytes> headers_{};
   std::unique_ptr<std::byte[]> assembly_;  // kHeaderBytes + payload_bytes_max
   std::size_t assembled_ = 0;
+
+  std::unique_ptr<Lane> lane_;  // of a link that is up, where this node has a port
+  io::Timer lane_timer_;
+  LaneNews lane_told_ = LaneNews::none;
+  bool sent_by_lane_ = false;  // on_sent is due
+  // TCP carries an offer or late parcels. The handler does not know, and its send waits.
+  bool own_send_ = false;
+  std::vector<struct iovec> waiting_;
+  std::uint32_t waiting_messages_ = 0;
+  std::vector<struct iovec> poured_;
+  std::array<std::byte, kHeaderBytes + LaneOffer::kBytes> own_words_{};  // the offer, or a mark
 };
 
 }  // namespace esc::peer

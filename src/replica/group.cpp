@@ -129,7 +129,7 @@ bool Group::stopped() const {
   if (parts.segments.disk_full() || parts.checkpointer.disk_full()) return true;
   // In the middle of a snapshot the old checkpoint stays: the files are ahead of the log. A log that is kept
   // whole is replayed.
-  const Index last = std::min(parts.machine.commit(), parts.log.core().durable_index());
+  const Index last = std::min(parts.commit, parts.log.core().durable_index());
   const bool checkpointed =
       parts.snapshots.holds_state() || parts.checkpointer.held() || parts.checkpointer.covered() == last;
   return parts.segments.idle() && checkpointed;
@@ -149,8 +149,17 @@ bool Group::disk_full() const {
 }
 
 std::expected<Appended, Errc> Group::append_batch(Partition& partition, ByteView batch, const BatchIds& ids,
-                                                  std::optional<WallMs> max_timestamp) {
-  return parts_->proposals.append_batch(partition, batch, ids, max_timestamp);
+                                                  std::optional<WallMs> max_timestamp,
+                                                  const txn::Writer* writer) {
+  return parts_->proposals.append_batch(partition, batch, ids, max_timestamp, writer);
+}
+
+bool Group::holds_up(const Partition& partition, const BatchIds& ids, const txn::Writer* writer) const {
+  return parts_->proposals.waits_for_transaction(partition, ids, writer) != Errc::ok;
+}
+
+Participant& Group::participant() {
+  return parts_->participant;
 }
 
 std::expected<Index, Errc> Group::append_command(logfmt::EntryKind kind, PartitionId partition,
@@ -296,12 +305,13 @@ bool Group::in_tail(const Partition& partition, Offset offset) const {
   return parts_->tails.has(partition, offset);
 }
 
-TailRead Group::read_tail(const Partition& partition, Offset offset, ByteSpan into) const {
-  return parts_->tails.read(partition, offset, into);
+TailRead Group::read_tail(const Partition& partition, Offset offset, ByteSpan into, Offset until) const {
+  return parts_->tails.read(partition, offset, into, until);
 }
 
-std::uint64_t Group::tail_bytes_from(const Partition& partition, Offset offset, std::uint64_t limit) const {
-  return parts_->tails.bytes_from(partition, offset, limit);
+std::uint64_t Group::tail_bytes_from(const Partition& partition, Offset offset, std::uint64_t limit,
+                                     Offset until) const {
+  return parts_->tails.bytes_from(partition, offset, limit, until);
 }
 
 const EntryRecord* Group::tail_at_time(const Partition& partition, WallMs timestamp, Offset from) const {
@@ -325,7 +335,13 @@ std::uint64_t Group::producers_evicted() const {
 }
 
 std::vector<ProducerInfo> Group::producers_of(const Partition& partition) const {
-  return parts_->memories.producers().of(partition.id());
+  std::vector<ProducerInfo> producers = parts_->memories.producers().of(partition.id());
+  for (const OpenTransaction& open : partition.memory().transactions.open) {
+    const auto known = std::ranges::find(producers, open.owner.producer, &ProducerInfo::id);
+    (known != producers.end() ? *known : producers.emplace_back(open.owner.producer, open.owner.epoch))
+        .open_since = open.first;
+  }
+  return producers;
 }
 
 EventIdStats Group::event_id_stats() const {
@@ -333,7 +349,7 @@ EventIdStats Group::event_id_stats() const {
 }
 
 void Group::report_damage(std::string_view what) {
-  parts_->report_damage(what);
+  parts_->context.report_damage(what);
 }
 
 // --- how it is
@@ -344,7 +360,7 @@ GroupId Group::id() const {
 }
 
 bool Group::leading() const {
-  return parts_->leadership.leading();
+  return parts_->leading;
 }
 
 NodeId Group::leader() const {
@@ -360,11 +376,11 @@ Term Group::term() const {
 }
 
 Index Group::commit_index() const {
-  return parts_->machine.commit();
+  return parts_->commit;
 }
 
 bool Group::caught_up() const {
-  return core().caught_up() && core().commit_index() <= parts_->machine.commit();
+  return core().caught_up() && core().commit_index() <= parts_->commit;
 }
 
 std::uint64_t Group::newest_start(NodeId node) const {

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 
 #include "esc/io/env.h"
 #include "esc/obs/log.h"
@@ -41,6 +42,10 @@ struct GroupContext {
   }
   // Unrecoverable: the group fails. `what` names cause and fix.
   std::function<void(const std::string& what)> fail{};
+  // See Group::report_damage.
+  std::function<void(std::string_view what)> report_damage{};
+  // The data here are marked as damaged, and the group ends: whoever opens it next puts them aside.
+  std::function<void(const std::string& what)> leave_damaged{};
 };
 
 }  // namespace esc::replica

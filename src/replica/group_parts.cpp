@@ -6,30 +6,20 @@ namespace esc::replica {
 
 GroupParts::GroupParts(io::Env env, obs::LogSource logger, const GroupOptions& options,
                        GroupListener& listener, GroupOwner& owner)
-    : context{.env = env, .logger = logger, .options = options, .listener = listener, .owner = owner},
-      ring(options.ring_memory, options.frame_bytes_max),
-      tails(ring),
-      partitions(env.files, env.disk,
-                 {.directory = options.data_directory + "/partitions",
-                  .store = options.store,
-                  .burying = [this](Partition& partition) { memories.ids().bury(partition); }}),
-      segments(ring, logger,
-               {.group = options.id,
-                .directory = options.data_directory,
-                .written = [](Partition& partition) { partition.catch_up_with_log_start(); },
-                .failed = [this](const std::string& cause) { fail(cause); }}),
-      memories(context, partitions),
-      log(context, ring, tails, *this),
+    : GroupState({.env = env, .logger = logger, .options = options, .listener = listener, .owner = owner},
+                 *this),
       machine(*this),
       waiters(*this),
-      proposals(*this),
       leadership(*this),
-      expiry(*this),
       checkpointer(*this),
-      compactor(*this),
-      snapshots(*this),
-      timekeeper(*this) {
+      proposals(*this, checkpointer),
+      expiry(*this, proposals),
+      compactor(*this, checkpointer, snapshots, source),
+      snapshots(*this, {machine, checkpointer, compactor, repair, peers}),
+      timekeeper(*this, peers) {
   context.fail = [this](const std::string& what) { fail(what); };
+  context.report_damage = [this](std::string_view what) { report_damage(what); };
+  context.leave_damaged = [this](const std::string& what) { leave_damaged(what); };
 }
 
 std::uint32_t GroupParts::write_segments() {
@@ -43,7 +33,7 @@ std::uint32_t GroupParts::write_segments() {
 void GroupParts::fail(const std::string& what) {
   if (context.failed) return;
   context.failed = true;
-  leadership.end();
+  leading = false;
   context.owner.on_failed(context.options.id, what);
   waiters.fail(Errc::io_error);
 }
@@ -60,7 +50,7 @@ void GroupParts::leave_damaged(const std::string& what) {
     return fail(what + "; the mark for putting it aside could not be written: " + marked.error().message);
   }
   context.failed = true;
-  leadership.end();
+  leading = false;
   context.owner.on_damaged(context.options.id, what);
   waiters.fail(Errc::io_error);
 }

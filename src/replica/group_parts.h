@@ -1,5 +1,5 @@
-// What a group consists of. Each part owns its state; those that work across several get all of them, and use
-// what the others offer to everybody. Private to the group.
+// What a group consists of: its state, and the parts that work on it. Only those that pass on what happens
+// (machine, leadership, checkpointer, peers, recovery) get all of them. Private to the group.
 //
 //   proposals --> log --> machine --> segments, memories, waiters
 //                  ^----- peers, leadership, membership, admission, snapshots, repair
@@ -11,20 +11,15 @@
 #include <string>
 #include <string_view>
 
-#include "group_context.h"
+#include "group_state.h"
 #include "leadership.h"
 #include "log/checkpointer.h"
-#include "log/replicated_log.h"
 #include "members/admission.h"
 #include "members/membership.h"
 #include "members/peers.h"
 #include "members/repair.h"
-#include "memory/memories.h"
 #include "partitions/compactor.h"
 #include "partitions/expiry.h"
-#include "partitions/partition_set.h"
-#include "partitions/segment_writer.h"
-#include "partitions/tails.h"
 #include "proposals.h"
 #include "snapshot/snapshot_source.h"
 #include "snapshot/snapshots.h"
@@ -34,7 +29,7 @@
 
 namespace esc::replica {
 
-struct GroupParts : private ReplicatedLog::Owner {
+struct GroupParts : private ReplicatedLog::Owner, GroupState {
   GroupParts(io::Env env, obs::LogSource logger, const GroupOptions& options, GroupListener& listener,
              GroupOwner& owner);
   GroupParts(const GroupParts&) = delete;
@@ -42,24 +37,13 @@ struct GroupParts : private ReplicatedLog::Owner {
 
   // Committed batches go to their files.
   std::uint32_t write_segments();
-  // See Group::report_damage.
-  void report_damage(std::string_view what);
-  // The data here are marked as damaged, and the group ends: whoever opens it next puts them aside.
-  void leave_damaged(const std::string& what);
 
-  GroupContext context;
-  FrameRing ring;
-  Tails tails;
-  PartitionSet partitions;
-  SegmentWriter segments;
-  Memories memories;
-  ReplicatedLog log;
   StateMachine machine;
   Waiters waiters;
-  Proposals proposals;
   Leadership leadership;
-  Expiry expiry;
   Checkpointer checkpointer;
+  Proposals proposals;
+  Expiry expiry;
   Compactor compactor;
   Snapshots snapshots;
   Timekeeper timekeeper;
@@ -71,7 +55,10 @@ struct GroupParts : private ReplicatedLog::Owner {
   std::unique_ptr<Peers> peers;
 
  private:
+  // See GroupContext.
   void fail(const std::string& what);
+  void report_damage(std::string_view what);
+  void leave_damaged(const std::string& what);
 
   // What the core of the log wants done.
   void send(const raft::Message& message) override;
@@ -83,7 +70,7 @@ struct GroupParts : private ReplicatedLog::Owner {
   void on_contradiction(const raft::Contradiction& contradiction) override;
   void on_snapshot_wanted(const raft::SnapshotRequest& request) override { snapshots.begin(request); }
   void on_read_answer(const raft::ReadAnswer& answer) override { waiters.answer(answer); }
-  [[nodiscard]] Index carried_out() const override { return machine.commit(); }
+  [[nodiscard]] Index carried_out() const override { return commit; }
   [[nodiscard]] std::uint64_t pinned_frame() const override;
 };
 

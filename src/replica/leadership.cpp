@@ -18,12 +18,12 @@ constexpr std::uint64_t kEntriesBehindMax = 1024;
 void Leadership::change(const raft::LeadershipChange& change) {
   GroupContext& context = parts_.context;
   // Also a leader whose no-op is not committed yet has an open frame and followers to forget about.
-  if (change.stepped_down || (leading_ && !change.is_leader)) lose();
+  if (change.stepped_down || (parts_.leading && !change.is_leader)) lose();
   if (change.is_leader) {
     noop_term_ = change.term;
     noop_index_ = change.noop_index;
     balance_at_ = 0;
-    if (context.planted(Plant::leads_before_noop)) leading_ = true;
+    if (context.planted(Plant::leads_before_noop)) parts_.leading = true;
   }
   const GroupId group = context.options.id;
   context.logger.info("group_leader", {{"group", group}, {"term", change.term}, {"leader", change.leader}});
@@ -33,7 +33,8 @@ void Leadership::change(const raft::LeadershipChange& change) {
 void Leadership::committed(Index index) {
   if (noop_index_ == Index(0) || index < noop_index_ || !catalog_current_) return;
   noop_index_ = Index(0);
-  leading_ = true;
+  parts_.leading = true;
+  parts_.participant.begin_leadership();
   const GroupContext& context = parts_.context;
   const GroupId group = context.options.id;
   context.logger.info("group_leading", {{"group", group}, {"term", noop_term_}, {"commit", index}});
@@ -42,15 +43,16 @@ void Leadership::committed(Index index) {
 
 void Leadership::set_catalog_current(bool current) {
   catalog_current_ = current;
-  if (current) committed(parts_.machine.commit());
+  if (current) committed(parts_.commit);
 }
 
 void Leadership::lose() {
   const GroupContext& context = parts_.context;
-  leading_ = false;
+  parts_.leading = false;
   noop_index_ = Index(0);
   parts_.proposals.lose_leadership();
   parts_.memories.lose_leadership();
+  parts_.participant.lose_leadership();
   // Uncommitted batches hold no offsets except at a leader.
   if (!context.planted(Plant::offsets_kept_at_step_down))
     parts_.tails.take_back(std::max(parts_.machine.next_serial(), parts_.ring.entry_front()));
@@ -81,9 +83,9 @@ NodeId Leadership::preferred() const {
 
 void Leadership::balance(Nanos now) {
   const GroupOptions& options = parts_.context.options;
-  hurried_ = hurried_ && leading_;
+  hurried_ = hurried_ && parts_.leading;
   const bool due = options.rebalance_after != 0 || hurried_;
-  if (!leading_ || parts_.context.shutting_down || !due || handing_over()) return;
+  if (!parts_.leading || parts_.context.shutting_down || !due || handing_over()) return;
   const raft::Core& core = parts_.log.core();
   const NodeId wanted = preferred();
   const auto& peers = core.peers();
@@ -128,7 +130,7 @@ void Leadership::judge_fitness(Nanos now) {
     full_since_ = 0;
   } else if (full_since_ == 0) {
     full_since_ = now;
-  } else if (leading_ && !handing_over() && now - full_since_ >= context.options.timeouts.disk_stall) {
+  } else if (parts_.leading && !handing_over() && now - full_since_ >= context.options.timeouts.disk_stall) {
     full_since_ = now;  // when nobody takes over, try again after as long
     if (parts_.log.transfer_leadership(NodeId(0))) {
       context.logger.warn("leadership_offered", {{"group", context.options.id}, {"why", "the disk is full"}});

@@ -19,14 +19,10 @@ class Leadership {
  public:
   explicit Leadership(GroupParts& parts) : parts_(parts) {}
 
-  // May assign offsets.
-  [[nodiscard]] bool leading() const { return leading_; }
   void change(const raft::LeadershipChange& change);
   void committed(Index index);
   // What was not proposed is given up; what was may still be committed by the next leader, or truncated.
   void lose();
-  // The group has failed.
-  void end() { leading_ = false; }
 
   // --- who should ------------------------------------------------------------------------------------
 
@@ -52,9 +48,8 @@ class Leadership {
   [[nodiscard]] bool stays(NodeId node) const;
 
   GroupParts& parts_;
-  bool leading_ = false;
   Term noop_term_;
-  Index noop_index_;  // leading_ turns true when this is committed
+  Index noop_index_;  // it leads when this is committed
   bool catalog_current_ = true;
   Nanos handover_deadline_ = 0;
   NodeId preferred_;  // 0: nobody has said

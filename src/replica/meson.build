@@ -1,5 +1,5 @@
 module_sources = files(
-    'catalog.cpp', 'catalog_command.cpp', 'commands.cpp', 'group.cpp', 'group_parts.cpp', 'leadership.cpp', 'proposals.cpp', 'recovery.cpp',
+    'catalog.cpp', 'catalog_command.cpp', 'commands.cpp', 'group.cpp', 'group_parts.cpp', 'group_state.cpp', 'leadership.cpp', 'proposals.cpp', 'recovery.cpp',
     'state_machine.cpp', 'timekeeper.cpp', 'waiters.cpp',
     'log/checkpoint_format.cpp', 'log/checkpointer.cpp', 'log/file_saver.cpp', 'log/frame_ring.cpp', 'log/readable.cpp',
     'log/replicated_log.cpp', 'log/replicated_log_core.cpp',
@@ -12,6 +12,7 @@ module_sources = files(
     'members/repair.cpp', 'members/starts.cpp',
     'snapshot/snapshot_fetch.cpp', 'snapshot/snapshot_messages.cpp', 'snapshot/snapshot_source.cpp',
     'snapshot/snapshots.cpp',
+    'transactions/leader_shares.cpp', 'transactions/shares.cpp',
 )
-module_needs = ['base', 'obs', 'raft', 'wire', 'logfmt', 'dedup', 'auth', 'io', 'wal', 'store', 'peer']
+module_needs = ['base', 'obs', 'raft', 'wire', 'logfmt', 'dedup', 'auth', 'io', 'wal', 'store', 'peer', 'txn']
 module_deps = [dep_fmt]

@@ -5,80 +5,125 @@
 
 #include "commands.h"
 #include "esc/wire/record_batch.h"
-#include "group_parts.h"
+#include "group_state.h"
+#include "log/checkpointer.h"
 
 namespace esc::replica {
 
 Errc Proposals::accepting() const {
   if (const Errc code = refusal(); code != Errc::ok) return code;
-  if (parts_.segments.disk_full()) return Errc::no_space;
+  if (group_.segments.disk_full()) return Errc::no_space;
   // At its own limit the log waits for the checkpoint that makes room.
-  if (parts_.log.disk_is_short())
-    return parts_.checkpointer.makes_room(parts_.context.now) ? Errc::busy : Errc::no_space;
+  if (group_.log.disk_is_short())
+    return checkpointer_.makes_room(group_.context.now) ? Errc::busy : Errc::no_space;
   return Errc::ok;
 }
 
 Errc Proposals::refusal() const {
-  if (parts_.context.failed) return Errc::io_error;
-  return parts_.leadership.leading() && !parts_.context.shutting_down ? Errc::ok : Errc::not_leader;
+  if (group_.context.failed) return Errc::io_error;
+  return group_.leading && !group_.context.shutting_down ? Errc::ok : Errc::not_leader;
 }
 
 std::expected<Appended, Errc> Proposals::append_batch(Partition& partition, ByteView batch,
                                                       const BatchIds& ids,
-                                                      std::optional<WallMs> max_timestamp) {
+                                                      std::optional<WallMs> max_timestamp,
+                                                      const txn::Writer* writer) {
   if (const Errc code = accepting(); code != Errc::ok) return std::unexpected(code);
   if (partition.deleted()) return std::unexpected(Errc::not_found);
   auto sequenced = producer_batch(partition.id(), batch);
   if (sequenced) {
-    const auto repeated = answer_repeated(*sequenced);
+    const auto repeated = answer_repeated(*sequenced, writer);
     if (!repeated) return std::unexpected(repeated.error());
     if (*repeated) return **repeated;
   }
+  if (const Errc code = waits_for_transaction(partition, ids, writer); code != Errc::ok)
+    return std::unexpected(code);
+  const auto share = writer != nullptr ? enter(*writer, *sequenced, ids) : Index(0);
+  if (!share) return std::unexpected(share.error());
   confirm_clock(partition, batch, max_timestamp);
-  const auto sifted = parts_.memories.ids().sift(partition, batch, ids);
+  const auto sifted = group_.memories.ids().sift(partition, batch, ids);
   if (!sifted) return std::unexpected(sifted.error());
-  GroupStats& stats = parts_.context.stats;
+  GroupStats& stats = group_.context.stats;
   stats.event_ids_looked_up += ids.ids.size();
   stats.event_ids_seen_before += sifted->duplicates;
-  if (sifted->batch.empty()) return answer_dropped(partition, *sifted, sequenced ? &*sequenced : nullptr);
+  if (sifted->batch.empty()) {
+    auto answer = answer_dropped(partition, *sifted, sequenced ? &*sequenced : nullptr);
+    if (answer) answer->share = *share;
+    return answer;
+  }
   if (sifted->batch.data() != batch.data()) max_timestamp.reset();  // that of what is left is in its header
   const auto serial = write(partition, *sifted, ids, max_timestamp);
   if (!serial) {
-    parts_.memories.ids().take_back(partition, ids);
+    group_.memories.ids().take_back(partition, ids);
     return std::unexpected(serial.error());
   }
-  const EntryRecord& record = parts_.ring.entry(*serial);
+  const EntryRecord& record = group_.ring.entry(*serial);
   if (sequenced) {
     place(*sequenced, record);
-    parts_.memories.producers().appended(*sequenced);
+    group_.memories.producers().appended(*sequenced);
   }
-  parts_.log.count_events(static_cast<std::uint32_t>(record.last_offset.next() - record.base_offset));
+  if (writer != nullptr)
+    group_.participant.wrote(*writer, partition, ids.ids.empty() ? ids.ids : group_.memories.ids().kept());
+  group_.log.count_events(static_cast<std::uint32_t>(record.last_offset.next() - record.base_offset));
   ++stats.batches_appended;
   stats.bytes_appended += sifted->batch.size();
   const WallMs append_time = partition.log_append_time() ? record.max_timestamp : -1;
-  return Appended{record.index, record.base_offset, false, sifted->duplicates, append_time};
+  return Appended{record.index, record.base_offset, false, sifted->duplicates, append_time, *share};
+}
+
+// An event whose id is in another open transaction is a duplicate only if that one commits.
+Errc Proposals::waits_for_transaction(const Partition& partition, const BatchIds& ids,
+                                      const txn::Writer* writer) const {
+  if (writer != nullptr && group_.participant.holds_up(*writer)) return Errc::timeout;
+  const PartitionIds* const known = partition.memory().ids.get();
+  if (known == nullptr || known->undecided.empty()) return Errc::ok;
+  const Index own = writer != nullptr ? group_.participant.share_of(*writer) : Index(0);
+  const auto is_anothers = [&](dedup::Id id) {
+    const auto share = id.none() ? std::nullopt : known->undecided.find(id);
+    return share && static_cast<std::uint64_t>(share->value()) != own.value();
+  };
+  return std::ranges::any_of(ids.ids, is_anothers) ? Errc::already_exists : Errc::ok;
+}
+
+// Of a producer that the partition does not know any sequence is taken, but not in a transaction that would
+// then lack a batch, or have one twice: its epoch begins at 0, or the producer was forgotten on the way.
+std::expected<Index, Errc> Proposals::enter(const txn::Writer& writer, const ProducerBatch& batch,
+                                            const BatchIds& ids) {
+  const bool in_the_middle = (writer.second_version && batch.batch.first_sequence != 0) ||
+                             group_.participant.has_written(writer, batch.key.partition);
+  if (in_the_middle && !group_.memories.producers().knows(batch.key))
+    return std::unexpected(Errc::out_of_order);
+  if (!group_.participant.has_room_for_ids(ids.ids.size())) return std::unexpected(Errc::no_space);
+  return group_.participant.enter(writer);
 }
 
 // A producer stamps its records with its own clock.
 void Proposals::confirm_clock(const Partition& partition, ByteView batch,
                               std::optional<WallMs> max_timestamp) {
-  if (!parts_.context.clock.doubts() || partition.log_append_time()) return;
+  if (!group_.context.clock.doubts() || partition.log_append_time()) return;
   const auto view = wire::BatchView::parse(batch);
-  parts_.context.clock.confirm(max_timestamp.value_or(view ? view->max_timestamp() : -1), parts_.context.now);
+  group_.context.clock.confirm(max_timestamp.value_or(view ? view->max_timestamp() : -1), group_.context.now);
 }
 
-std::expected<std::optional<Appended>, Errc> Proposals::answer_repeated(const ProducerBatch& batch) {
-  const ProducerVerdict verdict = parts_.memories.producers().judge(batch);
+std::expected<std::optional<Appended>, Errc> Proposals::answer_repeated(const ProducerBatch& batch,
+                                                                        const txn::Writer* writer) {
+  const ProducerVerdict verdict = group_.memories.producers().judge(batch);
   switch (verdict.code) {
     case Errc::ok: return std::nullopt;
     case Errc::busy: return std::unexpected(Errc::busy);
     case Errc::already_exists: {
-      ++parts_.context.stats.duplicate_batches;
-      const bool early = parts_.context.planted(Plant::duplicate_without_commit);
-      return Appended{early ? parts_.machine.commit() : verdict.original->index,
-                      verdict.original->base_offset, true};
+      // The original counts only while its share is open.
+      const Index share = writer != nullptr ? group_.participant.share_of(*writer) : Index(0);
+      if (writer != nullptr && (share == Index(0) || verdict.original->index < share))
+        return std::unexpected(Errc::stale_epoch);
+      ++group_.context.stats.duplicate_batches;
+      const bool early = group_.context.planted(Plant::duplicate_without_commit);
+      return Appended{.index = early ? group_.commit : verdict.original->index,
+                      .base_offset = verdict.original->base_offset,
+                      .duplicate = true,
+                      .share = share};
     }
-    default: ++parts_.context.stats.sequence_errors; return std::unexpected(verdict.code);
+    default: ++group_.context.stats.sequence_errors; return std::unexpected(verdict.code);
   }
 }
 
@@ -86,10 +131,10 @@ std::expected<std::optional<Appended>, Errc> Proposals::answer_repeated(const Pr
 // would be out of order.
 std::expected<Appended, Errc> Proposals::answer_dropped(Partition& partition, const Sifted& sifted,
                                                         const ProducerBatch* sequenced) {
-  Appended answer{parts_.machine.commit(), sifted.first_original, true, sifted.duplicates};
-  const bool early = parts_.context.planted(Plant::event_id_without_commit);
+  Appended answer{group_.commit, sifted.first_original, true, sifted.duplicates};
+  const bool early = group_.context.planted(Plant::event_id_without_commit);
   if (sifted.newest_original >= partition.high_watermark() && !early)
-    answer.index = parts_.tails.entry_of(partition, sifted.newest_original).index;
+    answer.index = group_.tails.entry_of(partition, sifted.newest_original).index;
   if (sequenced == nullptr) return answer;
   ProducerBatch advanced = *sequenced;
   advanced.batch.base_offset = sifted.first_original;
@@ -97,8 +142,8 @@ std::expected<Appended, Errc> Proposals::answer_dropped(Partition& partition, co
   const auto index = append_command(logfmt::EntryKind::sequence, partition.id(), encode_sequence(advanced));
   if (!index) return std::unexpected(index.error());
   advanced.batch.index = *index;
-  advanced.batch.time = parts_.context.time();
-  parts_.memories.producers().appended(advanced);
+  advanced.batch.time = group_.context.time();
+  group_.memories.producers().appended(advanced);
   answer.index = *index;
   return answer;
 }
@@ -106,32 +151,32 @@ std::expected<Appended, Errc> Proposals::answer_dropped(Partition& partition, co
 std::expected<std::uint64_t, Errc> Proposals::write(Partition& partition, const Sifted& sifted,
                                                     const BatchIds& ids,
                                                     std::optional<WallMs> max_timestamp) {
-  EventIds& event_ids = parts_.memories.ids();
+  EventIds& event_ids = group_.memories.ids();
   const std::size_t batch_bytes = sifted.batch.size();
   const bool with_ids = !ids.ids.empty();
   const std::size_t body_bytes = with_ids ? event_ids.body_bytes(batch_bytes) : batch_bytes;
-  if (!parts_.log.takes(body_bytes)) return std::unexpected(Errc::too_large);
+  if (!group_.log.takes(body_bytes)) return std::unexpected(Errc::too_large);
   const auto entry_bytes = static_cast<std::uint32_t>(body_bytes);
-  auto allocation = parts_.log.allocate(entry_bytes, ReplicatedLog::For::producers);
+  auto allocation = group_.log.allocate(entry_bytes, ReplicatedLog::For::producers);
   if (!allocation) return std::unexpected(allocation.error());
   const ByteSpan body(allocation->entry + logfmt::kEntryHeaderBytes, batch_bytes);
   std::memcpy(body.data(), sifted.batch.data(), batch_bytes);
   wire::stamp_base_offset(body, partition.next_offset().value());
-  wire::stamp_leader_epoch(body, static_cast<std::int32_t>(parts_.log.term().value()));
+  wire::stamp_leader_epoch(body, static_cast<std::int32_t>(group_.log.term().value()));
   if (max_timestamp) wire::stamp_max_timestamp(body, *max_timestamp);
-  if (partition.log_append_time()) wire::stamp_log_append_time(body, parts_.context.present());
-  parts_.log.finish(*allocation, logfmt::EntryKind::batch, partition.id(), entry_bytes);
-  if (with_ids) event_ids.write(parts_.ring.entry(allocation->serial), sifted, ids.limits);
-  parts_.tails.add(partition, allocation->serial);
+  if (partition.log_append_time()) wire::stamp_log_append_time(body, group_.context.present());
+  group_.log.finish(*allocation, logfmt::EntryKind::batch, partition.id(), entry_bytes);
+  if (with_ids) event_ids.write(group_.ring.entry(allocation->serial), sifted, ids.limits);
+  group_.tails.add(partition, allocation->serial);
   return allocation->serial;
 }
 
 std::expected<Index, Errc> Proposals::append_command(logfmt::EntryKind kind, PartitionId partition,
                                                      ByteView body) {
   if (const Errc code = refusal(); code != Errc::ok) return std::unexpected(code);
-  if (logfmt::since(kind) > parts_.context.level && kind != logfmt::EntryKind::level)
+  if (logfmt::since(kind) > group_.context.level && kind != logfmt::EntryKind::level)
     return std::unexpected(Errc::unsupported);
-  return parts_.log.append(kind, partition, body);
+  return group_.log.append(kind, partition, body);
 }
 
 std::expected<Index, Errc> Proposals::set_log_start(PartitionId id, Offset start) {
@@ -140,7 +185,7 @@ std::expected<Index, Errc> Proposals::set_log_start(PartitionId id, Offset start
 
 std::expected<std::int64_t, Errc> Proposals::take_producer_id() {
   if (const Errc code = refusal(); code != Errc::ok) return std::unexpected(code);
-  Producers& producers = parts_.memories.producers();
+  Producers& producers = group_.memories.producers();
   if (const auto id = producers.take_id()) return *id;
   const auto block = producers.block_to_ask_for();
   if (!block) return std::unexpected(block.error());
@@ -152,9 +197,9 @@ std::expected<std::int64_t, Errc> Proposals::take_producer_id() {
 }
 
 void Proposals::raise_level(Level level) {
-  const GroupContext& context = parts_.context;
+  const GroupContext& context = group_.context;
   ESC_ASSERT(level <= context.options.level_max);
-  if (!parts_.leadership.leading() || level <= std::max(context.level, level_proposed_)) return;
+  if (!group_.leading || level <= std::max(context.level, level_proposed_)) return;
   if (append_command(logfmt::EntryKind::level, PartitionId(0), encode_level(level))) level_proposed_ = level;
 }
 

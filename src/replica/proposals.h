@@ -14,16 +14,21 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
+class Checkpointer;
 
 class Proposals {
  public:
-  explicit Proposals(GroupParts& parts) : parts_(parts) {}
+  Proposals(GroupState& group, Checkpointer& checkpointer) : group_(group), checkpointer_(checkpointer) {}
 
   [[nodiscard]] Errc accepting() const;
   [[nodiscard]] std::expected<Appended, Errc> append_batch(Partition& partition, ByteView batch,
                                                            const BatchIds& ids,
-                                                           std::optional<WallMs> max_timestamp);
+                                                           std::optional<WallMs> max_timestamp,
+                                                           const txn::Writer* writer);
+  // ok: it does not.
+  [[nodiscard]] Errc waits_for_transaction(const Partition& partition, const BatchIds& ids,
+                                           const txn::Writer* writer) const;
   [[nodiscard]] std::expected<Index, Errc> append_command(logfmt::EntryKind kind, PartitionId partition,
                                                           ByteView body);
   [[nodiscard]] std::expected<Index, Errc> set_log_start(PartitionId id, Offset start);
@@ -35,7 +40,10 @@ class Proposals {
   [[nodiscard]] Errc refusal() const;
   void confirm_clock(const Partition& partition, ByteView batch, std::optional<WallMs> max_timestamp);
   // Nothing: the batch is the next one of its producer.
-  [[nodiscard]] std::expected<std::optional<Appended>, Errc> answer_repeated(const ProducerBatch& batch);
+  [[nodiscard]] std::expected<std::optional<Appended>, Errc> answer_repeated(const ProducerBatch& batch,
+                                                                             const txn::Writer* writer);
+  [[nodiscard]] std::expected<Index, Errc> enter(const txn::Writer& writer, const ProducerBatch& batch,
+                                                 const BatchIds& ids);
   [[nodiscard]] std::expected<Appended, Errc> answer_dropped(Partition& partition, const Sifted& sifted,
                                                              const ProducerBatch* sequenced);
   // Returns the number of the entry's record in the ring.
@@ -43,7 +51,8 @@ class Proposals {
                                                          const BatchIds& ids,
                                                          std::optional<WallMs> max_timestamp);
 
-  GroupParts& parts_;
+  GroupState& group_;
+  Checkpointer& checkpointer_;
   Level level_proposed_;  // by this leader; 0: none
 };
 

@@ -20,7 +20,7 @@ Status Recovery::run() {
   if (Status status = load_checkpoint(); !status) return status;
 
   context.recovering = true;
-  parts_.machine.begin_at(checkpoint_.through);
+  parts_.commit = checkpoint_.through;
   last_index_ = checkpoint_.through;
   wal::RecoveryReport report;
   if (Status status = open_log(report); !status) return status;
@@ -49,7 +49,7 @@ Status Recovery::run() {
   context.logger.info("group_recovered", {{"group", context.options.id},
                                           {"checkpoint", checkpoint_.through},
                                           {"last_index", last_index_},
-                                          {"commit", parts_.machine.commit()},
+                                          {"commit", parts_.commit},
                                           {"entries_replayed", entries_},
                                           {"partitions", parts_.partitions.list().size()},
                                           {"milliseconds", (now - started) / kMillisecond}});
@@ -218,7 +218,7 @@ Status Recovery::make_room() {
 }
 
 Status Recovery::commit(Index index) {
-  if (index > parts_.machine.commit()) parts_.machine.advance(index);
+  if (index > parts_.commit) parts_.machine.advance(index);
   if (parts_.context.failed)
     return fail(Errc::io_error, "replaying the write-ahead log failed, see the line before");
   return {};
@@ -235,7 +235,7 @@ void Recovery::truncate(Index from) {
 
 // A snapshot has replaced the log.
 void Recovery::discard() {
-  parts_.ring.truncate(parts_.machine.commit().next());
+  parts_.ring.truncate(parts_.commit.next());
   runs_.clear();
   configurations_.clear();
   last_index_ = checkpoint_.through;
@@ -248,9 +248,9 @@ void Recovery::discard() {
 Status Recovery::open_membership(const wal::RecoveryReport& report) {
   GroupContext& context = parts_.context;
   if (context.options.peers.empty()) return check_never_member();
-  parts_.membership = std::make_unique<Membership>(parts_);
-  parts_.admission = std::make_unique<Admission>(parts_);
-  parts_.repair = std::make_unique<Repair>(parts_);
+  parts_.membership = std::make_unique<Membership>(parts_, parts_.peers);
+  parts_.admission = std::make_unique<Admission>(parts_, parts_.leadership, parts_.membership, parts_.peers);
+  parts_.repair = std::make_unique<Repair>(parts_, parts_.leadership, parts_.snapshots, parts_.peers);
   const bool blank = checkpoint_.through == Index(0) && report.last_index == Index(0) &&
                      report.reset_index == Index(0) && report.hard_state == wal::HardState{};
   const auto put_aside = count_put_aside(context.env.files, context.options.data_directory);
@@ -287,7 +287,7 @@ void Recovery::start_core(const wal::RecoveryReport& report) {
   restored.snapshot_term = checkpoint_.through_term;
   restored.runs = runs_;
   restored.last_index = last_index_;
-  restored.commit = restored.applied = parts_.machine.commit();
+  restored.commit = restored.applied = parts_.commit;
   restored.configuration =
       checkpoint_.configuration.voters.empty() ? initial_members() : checkpoint_.configuration;
   std::span<const raft::ConfigurationEntry> configurations = configurations_;
@@ -317,15 +317,14 @@ raft::Configuration Recovery::initial_members() const {
 // Nobody else can make room here by a word on what is committed: room for the first entry of a term is made
 // now. Others wait for it as they run, since they may have given their last room to another's first entry.
 bool Recovery::votes_alone() const {
-  const raft::Configuration& members =
-      parts_.log.core().configurations().in_force_at(parts_.machine.commit());
+  const raft::Configuration& members = parts_.log.core().configurations().in_force_at(parts_.commit);
   return members.voters.size() == 1 && members.voters[0] == parts_.context.options.node;
 }
 
 void Recovery::open_links() {
   if (parts_.context.options.peers.empty()) return;
   parts_.peers = std::make_unique<Peers>(parts_);
-  parts_.source = std::make_unique<SnapshotSource>(parts_);
+  parts_.source = std::make_unique<SnapshotSource>(parts_, parts_.checkpointer, parts_.peers);
   // Before the first tick, which may begin a term.
   parts_.leadership.judge_fitness(parts_.context.env.clock.now());
 }

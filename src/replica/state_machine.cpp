@@ -3,18 +3,19 @@
 #include <algorithm>
 
 #include "commands.h"
+#include "esc/base/fields.h"
 #include "esc/wire/record_batch.h"
 #include "group_parts.h"
 
 namespace esc::replica {
 
 void StateMachine::advance(Index index) {
-  ESC_ASSERT(index >= commit_);
+  ESC_ASSERT(index >= parts_.commit);
   if (parts_.snapshots.holds_state()) {
     held_commit_ = std::max(held_commit_, index);
     return;
   }
-  commit_ = index;
+  parts_.commit = index;
   ++parts_.context.stats.commits;
   parts_.log.set_commit(index);
   // What was superseded may have been reclaimed before anything behind it was committed.
@@ -33,7 +34,7 @@ void StateMachine::advance(Index index) {
 }
 
 void StateMachine::go_on() {
-  if (held_commit_ > commit_) advance(held_commit_);
+  if (held_commit_ > parts_.commit) advance(held_commit_);
   held_commit_ = Index(0);
 }
 
@@ -61,11 +62,15 @@ void StateMachine::carry_out(std::uint64_t serial) {
       break;
     }
     case logfmt::EntryKind::partition_create: create_partition(record.index, partition, body); break;
-    case logfmt::EntryKind::partition_delete: delete_partition(partition, commit_); break;
+    case logfmt::EntryKind::partition_delete: delete_partition(partition, parts_.commit); break;
     case logfmt::EntryKind::coordinator:
       // The leader's clock when it appended the entry: the only time that state may depend on.
       known = listener.on_coordinator(group, record.index, header_of(record).timestamp_ms, body);
       break;
+    case logfmt::EntryKind::transactional_id:
+      known = listener.on_transactional_id(group, record.index, header_of(record).timestamp_ms, body);
+      break;
+    case logfmt::EntryKind::share: commit_share(record); break;
     case logfmt::EntryKind::metadata: known = listener.on_metadata(group, record.index, body); break;
     case logfmt::EntryKind::log_start: move_log_start(partition, body); break;
   }
@@ -76,6 +81,8 @@ void StateMachine::carry_out(std::uint64_t serial) {
 void StateMachine::commit_batch(std::uint64_t serial) {
   EntryRecord& record = parts_.ring.entry(serial);
   if (record.settled) return;  // of a deleted partition
+  // Readers wait at a leader only, whose batches have their partition.
+  const Offset stable = record.partition != nullptr ? record.partition->last_stable_offset() : Offset(0);
   Status status = parts_.memories.remember_batch(record);
   if (status && record.partition == nullptr) status = take_offsets(serial);
   if (!status) return parts_.context.fail(status.error().message);
@@ -83,7 +90,18 @@ void StateMachine::commit_batch(std::uint64_t serial) {
   if (partition == nullptr) return;
   partition->set_high_watermark(record.last_offset.next());
   parts_.segments.add(partition->backlog(), serial, parts_.context.now);
-  partition->notify(record.body_bytes, Errc::ok);
+  if (stable == record.base_offset && partition->memory().transactions.open.empty())
+    return partition->notify(record.body_bytes, Errc::ok);
+  partition->notify(record.body_bytes, Errc::ok, Readers::of_uncommitted);
+  parts_.memories.shares().tell_stable(*partition, stable);
+}
+
+void StateMachine::commit_share(const EntryRecord& record) {
+  ByteReader reader(ByteView(record.body, record.body_bytes));
+  const auto entry = read_fields<ShareEntry>(reader);
+  ESC_ASSERT_MSG(reader.at_end(), "a committed share entry decodes");
+  parts_.memories.shares().remember(record.index, header_of(record).timestamp_ms, entry);
+  parts_.participant.committed(entry);
 }
 
 // A leader's batch has its offsets since it was appended; everywhere else they are taken now, when the
@@ -114,7 +132,7 @@ Status StateMachine::take_offsets(std::uint64_t serial) {
 void StateMachine::adopt_level(Level level, WallMs at_ms) {
   GroupContext& context = parts_.context;
   if (level <= context.level) return;
-  if (context.level == kLevelFirst) upgraded_ms_ = at_ms;
+  if (context.level == kLevelFirst) parts_.upgraded_ms = at_ms;
   context.level = level;
   if (parts_.peers != nullptr) parts_.peers->set_version_min(level);
   context.logger.info("group_level", {{"group", context.options.id}, {"level", level}});

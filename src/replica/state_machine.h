@@ -18,17 +18,11 @@ class StateMachine {
  public:
   explicit StateMachine(GroupParts& parts) : parts_(parts) {}
 
-  // Everything up to here is carried out.
-  [[nodiscard]] Index commit() const { return commit_; }
   // The first entry of the ring that is not committed.
   [[nodiscard]] std::uint64_t next_serial() const { return next_serial_; }
-  // When the log got a level above 1, by the clock of its leader then.
-  [[nodiscard]] WallMs upgraded_ms() const { return upgraded_ms_; }
   // What the release that began the log could do; 1 when that is not known (any more).
   [[nodiscard]] Level begun_at() const { return begun_at_; }
 
-  // A checkpoint has everything up to `index`.
-  void begin_at(Index index) { commit_ = index; }
   void advance(Index index);
   // What was committed while a snapshot was fetched.
   void go_on();
@@ -42,15 +36,14 @@ class StateMachine {
   void carry_out(std::uint64_t serial);
   void commit_batch(std::uint64_t serial);
   [[nodiscard]] Status take_offsets(std::uint64_t serial);
+  void commit_share(const EntryRecord& record);
   void create_partition(Index index, PartitionId id, ByteView body);
   void move_log_start(PartitionId id, ByteView body);
   void set_rolling(PartitionId id, ByteView body);
 
   GroupParts& parts_;
-  Index commit_{0};
   Index held_commit_{0};  // committed while a snapshot is being fetched
   std::uint64_t next_serial_ = 0;
-  WallMs upgraded_ms_ = 0;
   Level begun_at_ = kLevelFirst;
 };
 

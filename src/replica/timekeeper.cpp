@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "esc/base/byte_codec.h"
-#include "group_parts.h"
+#include "group_state.h"
+#include "members/peers.h"
 #include "snapshot/snapshot_messages.h"
 
 namespace esc::replica {
@@ -19,9 +20,9 @@ constexpr WallMs kSetMs = 1000;  // somebody has set the clock: it is not only c
 std::uint32_t Timekeeper::do_work(Nanos now) {
   if (now < next_look_ && to_tell_.empty()) return 0;
   next_look_ = now + kLookEvery;
-  GroupContext& context = parts_.context;
+  GroupContext& context = group_.context;
   const WallMs wall_ms = context.env.clock.wall_ms();
-  context.clock.read(wall_ms, now, parts_.log.core().configuration().voters, context.options.node);
+  context.clock.read(wall_ms, now, group_.log.core().configuration().voters, context.options.node);
   report(context.clock.ahead_ms());
   context.owner.on_clocks(context.options.id, context.clock.heard());
   const WallMs distance = wall_ms - now / kMillisecond;
@@ -35,16 +36,16 @@ std::uint32_t Timekeeper::do_work(Nanos now) {
 }
 
 std::uint32_t Timekeeper::tell(WallMs wall_ms) {
-  if (parts_.peers == nullptr || to_tell_.empty()) return 0;
+  if (peers_ == nullptr || to_tell_.empty()) return 0;
   std::vector<std::byte> payload;
   ByteWriter writer(payload);
   writer.number(wall_ms);
-  writer.number(parts_.context.clock.known_time(parts_.context.now));
+  writer.number(group_.context.clock.known_time(group_.context.now));
   std::vector<NodeId> later;
   std::uint32_t work = 0;
   for (const NodeId peer : std::exchange(to_tell_, {})) {
-    if (!parts_.peers->up(peer)) continue;
-    if (parts_.peers->queue_service(peer, {kMemberClock, 0}, payload)) {
+    if (!peers_->up(peer)) continue;
+    if (peers_->queue_service(peer, {kMemberClock, 0}, payload)) {
       ++work;
     } else {
       later.push_back(peer);
@@ -59,14 +60,14 @@ void Timekeeper::on_told(NodeId from, ByteView payload) {
   const auto time = reader.number<WallMs>();
   const auto group_time = reader.number<WallMs>();
   if (!reader.at_end()) return;
-  parts_.context.clock.hear(from, time, group_time, parts_.context.now);
+  group_.context.clock.hear(from, time, group_time, group_.context.now);
   next_look_ = 0;
 }
 
 // Once per node: every node has group 0.
 void Timekeeper::report(WallMs ahead_ms) {
-  GroupContext& context = parts_.context;
-  const bool alone = parts_.peers == nullptr;
+  GroupContext& context = group_.context;
+  const bool alone = peers_ == nullptr;
   const bool was_off = !std::exchange(began_, true) && alone && ahead_ms > 0;
   if (differs_ == (ahead_ms != 0)) return;
   differs_ = ahead_ms != 0;

@@ -3,6 +3,7 @@
 // Threading: the group's core.
 #pragma once
 
+#include <memory>
 #include <vector>
 
 #include "esc/base/bytes.h"
@@ -11,11 +12,12 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
+class Peers;
 
 class Timekeeper {
  public:
-  explicit Timekeeper(GroupParts& parts) : parts_(parts) {}
+  Timekeeper(GroupState& group, const std::unique_ptr<Peers>& peers) : group_(group), peers_(peers) {}
 
   std::uint32_t do_work(Nanos now);
   void on_link_up(NodeId peer) { to_tell_.push_back(peer); }
@@ -26,7 +28,8 @@ class Timekeeper {
   std::uint32_t tell(WallMs wall_ms);
   void report(WallMs ahead_ms);
 
-  GroupParts& parts_;
+  GroupState& group_;
+  const std::unique_ptr<Peers>& peers_;  // null until the group is recovered, and in a group of one
   std::vector<NodeId> to_tell_;
   Nanos next_look_ = 0;
   Nanos tell_again_at_ = 0;

@@ -1,15 +1,15 @@
 #include "waiters.h"
 
-#include "group_parts.h"
+#include "group_state.h"
 
 namespace esc::replica {
 
 void Waiters::wait_committed(CommitWaiter& waiter) {
-  if (parts_.context.failed) {
+  if (group_.context.failed) {
     waiter.done(waiter, Errc::io_error);
-  } else if (!parts_.leadership.leading() || waiter.term != parts_.log.term()) {
+  } else if (!group_.leading || waiter.term != group_.log.term()) {
     waiter.done(waiter, Errc::not_leader);
-  } else if (waiter.index <= parts_.machine.commit()) {
+  } else if (waiter.index <= group_.commit) {
     waiter.done(waiter, Errc::ok);
   } else {
     commits_.push_back(waiter);
@@ -33,8 +33,7 @@ void Waiters::fail(Errc code) {
 }
 
 void Waiters::confirm_leadership(CommitWaiter& waiter) {
-  if (!parts_.leadership.leading())
-    return waiter.done(waiter, parts_.context.failed ? Errc::io_error : Errc::not_leader);
+  if (!group_.leading) return waiter.done(waiter, group_.context.failed ? Errc::io_error : Errc::not_leader);
   reads_waiting_.push_back(waiter);
   if (reads_asked_.empty()) ask();
 }
@@ -42,7 +41,7 @@ void Waiters::confirm_leadership(CommitWaiter& waiter) {
 // One request at a time: who comes meanwhile waits for the next one, whose heartbeats are sent after it came.
 void Waiters::ask() {
   while (!reads_waiting_.empty()) reads_asked_.push_back(reads_waiting_.pop_front());
-  const auto asked = parts_.log.read_index(++request_);
+  const auto asked = group_.log.read_index(++request_);
   if (!asked) answer({request_, asked.error(), Index(0)});
 }
 
@@ -50,12 +49,12 @@ void Waiters::answer(const raft::ReadAnswer& answer) {
   if (answer.request != request_) return;  // failed with the leadership it was asked under
   IntrusiveList<CommitWaiter> answered;
   while (!reads_asked_.empty()) answered.push_back(reads_asked_.pop_front());
-  ESC_ASSERT(answer.code != Errc::ok || answer.index <= parts_.machine.commit());
+  ESC_ASSERT(answer.code != Errc::ok || answer.index <= group_.commit);
   while (!answered.empty()) {
     CommitWaiter& waiter = answered.pop_front();
     waiter.done(waiter, answer.code);
   }
-  if (parts_.leadership.leading() && reads_asked_.empty() && !reads_waiting_.empty()) ask();
+  if (group_.leading && reads_asked_.empty() && !reads_waiting_.empty()) ask();
 }
 
 }  // namespace esc::replica

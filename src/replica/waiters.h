@@ -10,11 +10,11 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
 
 class Waiters {
  public:
-  explicit Waiters(GroupParts& parts) : parts_(parts) {}
+  explicit Waiters(GroupState& group) : group_(group) {}
 
   // See Group::wait_committed.
   void wait_committed(CommitWaiter& waiter);
@@ -28,7 +28,7 @@ class Waiters {
  private:
   void ask();
 
-  GroupParts& parts_;
+  GroupState& group_;
   IntrusiveList<CommitWaiter> commits_;
   // Reads: those the core was asked for, as one request, and those that come with the next one.
   IntrusiveList<CommitWaiter> reads_asked_;

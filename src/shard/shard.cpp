@@ -68,6 +68,7 @@ Shard::Shard(const ShardOptions& options, io::Loop& loop, io::Files& files, Mesh
       env_{loop, files_, loop, links_, loop, prng_},
       put_aside_(metrics.gauge("esc_put_aside_directories",
                                "Directories of damaged groups beside those in use, when the node started.")),
+      lane_metrics_(metrics),
       broker_(env_of_clients(), log, metrics, options.broker, *this) {
   outbox_.reserve(1024);
 }
@@ -294,6 +295,7 @@ Status Shard::open_groups() {
     group.ring_memory = arena_.subspan(i * bytes, bytes);
     group.seed = options_.seed + owned[i].value();
     group.peers = options_.peers;
+    group.lane.metrics = &lane_metrics_;
     const std::uint32_t first_groups = options_.groups - options_.later_groups;
     group.groups = static_cast<std::uint16_t>(first_groups);
     // The nodes that the cluster has by then found it.
@@ -543,12 +545,13 @@ Nanos Shard::next_deadline(Nanos now) const {
   return deadline;
 }
 
-// Busy: no waiting. Otherwise the idle strategy decides between polling and sleeping.
+// Busy: no waiting. Otherwise the idle strategy decides between polling and sleeping. Only the kernel can
+// poll a network card: then the core spins there, in what is a wait here.
 void Shard::wait(std::uint32_t work, Nanos now) {
   if (work > 0) last_work_ = now;
   const bool spin = options_.idle == Idle::spin ||
                     (options_.idle == Idle::adaptive && now - last_work_ < options_.idle_spin);
-  if (work > 0 || spin || !outbox_.empty()) {
+  if (work > 0 || (spin && !loop_.polls_card()) || !outbox_.empty()) {
     if (loop_.poll(0) > 0) last_work_ = now;
     return;
   }

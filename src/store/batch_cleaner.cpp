@@ -1,6 +1,7 @@
 #include "batch_cleaner.h"
 
 #include <algorithm>
+#include <array>
 
 #include "esc/base/assert.h"
 #include "esc/wire/rewrite.h"
@@ -19,6 +20,9 @@ std::expected<ByteView, Errc> BatchCleaner::records_of(wire::BatchView batch) {
 }
 
 std::expected<bool, Errc> BatchCleaner::note(wire::BatchView batch) {
+  const BatchFate known = fate(batch);
+  if (known == BatchFate::unknown) return std::unexpected(Errc::busy);
+  if (known == BatchFate::aborted) return true;
   const auto records = records_of(batch);
   if (!records) return std::unexpected(records.error());
   wire::RecordIterator iterator(*records, batch.record_count());
@@ -65,7 +69,15 @@ Errc BatchCleaner::clean(wire::BatchView batch, bool last) {
   const auto count = static_cast<std::uint64_t>(batch.record_count());
   if (taken_) ready_.clear();
   taken_ = false;
-  if (Offset(batch.base_offset()) >= map_end_ && any()) {
+  const BatchFate known = fate(batch);
+  if (known == BatchFate::unknown) return Errc::busy;
+  committed_ = known == BatchFate::committed;
+  const Offset anchor = any() ? Offset(load_be<std::int64_t>(pending_.data())) : settings_.from;
+  const bool needs_mark = Offset(batch.last_offset()) - anchor > settings_.gap_max || (last && !any());
+  if (known == BatchFate::aborted || count == 0) {
+    records_removed_ += count;
+    if (needs_mark) leave_empty(batch);
+  } else if (Offset(batch.base_offset()) >= map_end_ && any()) {
     records_kept_ += count;
     add(batch.bytes());
   } else {
@@ -75,12 +87,10 @@ Errc BatchCleaner::clean(wire::BatchView batch, bool last) {
     if (!verdict) return verdict.error();
     records_kept_ += verdict->kept;
     records_removed_ += count - verdict->kept;
-    const Offset anchor = any() ? Offset(load_be<std::int64_t>(pending_.data())) : settings_.from;
-    const bool too_far = Offset(batch.last_offset()) - anchor > settings_.gap_max;
     Errc code = Errc::ok;
     if (verdict->kept > 0) {
       code = rewrite(batch, *records, *verdict);
-    } else if (too_far || (last && !any())) {
+    } else if (needs_mark) {
       code = leave_mark(batch, *records);
     }
     if (code != Errc::ok) return code;
@@ -158,6 +168,13 @@ Errc BatchCleaner::leave_mark(wire::BatchView batch, ByteView records) {
   return rewrite(built, built.payload(), {.kept = 1, .tombstones = false});
 }
 
+// A tombstone for an aborted key would delete its committed value. Kafka leaves batches without records, too.
+void BatchCleaner::leave_empty(wire::BatchView batch) {
+  std::array<std::byte, wire::kBatchHeaderBytes> empty{};
+  wire::write_empty_batch(empty, batch, any() ? batch.base_offset() : settings_.from.value());
+  add(empty);
+}
+
 void BatchCleaner::add(ByteView batch) {
   const auto base = load_be<std::int64_t>(batch.data());
   if (any()) {
@@ -166,6 +183,7 @@ void BatchCleaner::add(ByteView batch) {
   }
   ESC_ASSERT(any() || Offset(base) == settings_.from);
   pending_.assign(batch.begin(), batch.end());
+  if (committed_) wire::clear_transactional(pending_);
 }
 
 ByteSpan BatchCleaner::take() {

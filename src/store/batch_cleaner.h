@@ -7,6 +7,10 @@
 // Offsets stay dense: a batch that survives is stretched up to where the next one begins (last offset delta),
 // and the first one begins where the range begins. So whoever walks segments finds them as he always did.
 //
+// Aborted batches and markers go, and say nothing of their keys. Committed ones are no longer marked as
+// transactional: clients hold the start of an aborted range against the last offset of a batch, and would
+// leave out one that is stretched into it.
+//
 // Threading: one owner. Memory: the map, and buffers for one batch uncompressed (wire::PlainRecords).
 #pragma once
 
@@ -20,6 +24,7 @@
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
 #include "esc/base/units.h"
+#include "esc/store/partition_log.h"
 #include "esc/wire/compression.h"
 #include "esc/wire/record_batch.h"
 #include "key_map.h"
@@ -34,6 +39,7 @@ struct CleanerSettings {
   std::uint64_t map_bytes = 0;
   std::uint64_t keys_max = 0;  // an upper bound of how many keys there can be
   dedup::IdKey hash_key;
+  FateOf fate_of{};
   // Without a survivor for so many offsets a tombstone is left as a mark: a batch spans at most 2^31 of them.
   std::int64_t gap_max = std::int64_t{1} << 30;
   std::size_t batch_bytes_max = 1'048'588;  // a batch that grows beyond it is cut in two
@@ -44,7 +50,8 @@ class BatchCleaner {
   explicit BatchCleaner(const CleanerSettings& settings)
       : settings_(settings), map_(settings.map_bytes, settings.keys_max) {}
 
-  // False: no room for all its keys; clean() may follow. Errors: the records cannot be read.
+  // False: no room for all its keys; clean() may follow. Errors: the records cannot be read; busy: see
+  // CompactOp::fate_of.
   [[nodiscard]] std::expected<bool, Errc> note(wire::BatchView batch);
   // Everything from here on stays as it is: the first offset that the map does not speak for.
   [[nodiscard]] Offset map_end() const { return map_end_; }
@@ -75,6 +82,10 @@ class BatchCleaner {
   [[nodiscard]] Errc rewrite_part(wire::BatchView batch, ByteView records, std::size_t from, std::size_t to,
                                   std::optional<WallMs> horizon);
   [[nodiscard]] Errc leave_mark(wire::BatchView batch, ByteView records);
+  void leave_empty(wire::BatchView batch);
+  [[nodiscard]] BatchFate fate(wire::BatchView batch) const {
+    return batch.transactional() && settings_.fate_of ? settings_.fate_of(batch) : BatchFate::plain;
+  }
   void add(ByteView batch);
   [[nodiscard]] bool any() const { return !pending_.empty(); }
 
@@ -89,6 +100,7 @@ class BatchCleaner {
   std::vector<std::byte> pending_;     // the newest survivor; empty: none so far
   std::vector<std::byte> ready_;
   bool taken_ = false;
+  bool committed_ = false;  // the batch at hand was in a transaction
   std::uint64_t effort_ = 0;
   std::uint64_t records_kept_ = 0;
   std::uint64_t records_removed_ = 0;

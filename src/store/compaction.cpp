@@ -34,7 +34,8 @@ Compaction::Range Compaction::range(const SegmentRow& row, const CompactionRules
     const bool dirty = segment->next > row.compacted_until;
     const bool too_young =
         dirty && rules.min_lag_ms > 0 && segment->max_timestamp > now_ms - rules.min_lag_ms;
-    if (!segment->sealed || segment->dirty || segment->syncing || too_young) break;
+    if (!segment->sealed || segment->dirty || segment->syncing || too_young || segment->next > rules.until)
+      break;
     ++range.segments;
     range.bytes += segment->bytes;
     if (!dirty) continue;
@@ -79,7 +80,8 @@ void Compaction::begin() {
                                                      .delete_retention_ms = op_.rules.delete_retention_ms,
                                                      .map_bytes = op_.memory_bytes,
                                                      .keys_max = static_cast<std::uint64_t>(dirty_offsets),
-                                                     .hash_key = {op_.hash_key[0], op_.hash_key[1]}});
+                                                     .hash_key = {op_.hash_key[0], op_.hash_key[1]},
+                                                     .fate_of = op_.fate_of});
   begin_phase(Phase::note);
 }
 
@@ -189,7 +191,7 @@ bool Compaction::walk(ByteView bytes, std::uint64_t& at) {
     if (code != Errc::ok) {
       // Its checksum is right: a client sent it so, or it unpacks to more than we hold.
       log_.files.describe(source(), position_ + at, "the records of the batch cannot be read");
-      finish(Errc::unsupported);
+      finish(code == Errc::busy ? code : Errc::unsupported);
       return false;
     }
     at += header.bytes;

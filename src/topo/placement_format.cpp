@@ -87,7 +87,7 @@ std::string format_plan(const Topology& topology, const Plan& plan) {
   return text;
 }
 
-std::string format_plan_json(const Topology& topology, const Plan& plan) {
+std::string format_plan_json(const Topology& topology, const Plan& plan, std::string_view more) {
   std::string cores;
   for (const CorePlacement& core : plan.cores) {
     cores += fmt::format(
@@ -105,6 +105,7 @@ std::string format_plan_json(const Topology& topology, const Plan& plan) {
                   json_set(plan.data_cpus), json_set(plan.housekeeping_cpus), json_set(plan.io_worker_cpus));
   text += fmt::format("  \"reasons\": {},\n  \"warnings\": {},\n", json_list(plan.reasons),
                       json_list(plan.warnings));
+  text += more;
   text += fmt::format(
       "  \"machine\": {{\"online_cpus\": {}, \"allowed_cpus\": {}, \"isolated_cpus\": {}, \"packages\": {}, "
       "\"numa_nodes\": {}, \"quota_cpus\": {}, \"wal_numa_node\": {}, \"data_numa_node\": {}, "

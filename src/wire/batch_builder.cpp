@@ -77,7 +77,8 @@ ByteView BatchBuilder::finish() {
   store_be<std::int32_t>(at + 8, static_cast<std::int32_t>(used_ - kBatchLengthEnd));
   store_be<std::int32_t>(at + 12, options_.leader_epoch);
   store_be<std::int8_t>(at + 16, kBatchMagic);
-  store_be<std::int16_t>(at + 21, options_.transactional ? kAttributeTransactional : std::int16_t{0});
+  store_be(at + 21, static_cast<std::int16_t>((options_.transactional ? kAttributeTransactional : 0) |
+                                              (options_.control ? kAttributeControl : 0)));
   store_be<std::int32_t>(at + 23, record_count_ - 1);
   store_be<std::int64_t>(at + 27, base_timestamp_);
   store_be<std::int64_t>(at + 35, max_timestamp_);

@@ -100,6 +100,7 @@ std::string_view to_string(ErrorCode code) {
     case ErrorCode::transactional_id_not_found: return "TRANSACTIONAL_ID_NOT_FOUND";
     case ErrorCode::mismatched_endpoint_type: return "MISMATCHED_ENDPOINT_TYPE";
     case ErrorCode::unsupported_endpoint_type: return "UNSUPPORTED_ENDPOINT_TYPE";
+    case ErrorCode::transaction_abortable: return "TRANSACTION_ABORTABLE";
     case ErrorCode::invalid_regular_expression: return "INVALID_REGULAR_EXPRESSION";
     case ErrorCode::rebootstrap_required: return "REBOOTSTRAP_REQUIRED";
   }

@@ -50,8 +50,11 @@ BatchVerdict check_header(BatchView batch, const ProduceBatchLimits& limits) {
     return refuse(ErrorCode::invalid_record, "producer id without an epoch");
   }
   if (batch.transactional() && !limits.transactions_supported) {
-    return refuse(ErrorCode::invalid_txn_state, "transactions are not supported");
+    return refuse(ErrorCode::invalid_txn_state,
+                  "a transactional batch needs a request with a transactional id");
   }
+  if (batch.transactional() && !batch.has_producer_id())
+    return refuse(ErrorCode::invalid_record, "transactional batch without a producer id");
   if (batch.log_append_time())
     return refuse(ErrorCode::invalid_timestamp, "clients may not set LogAppendTime");
   return {};

@@ -91,4 +91,21 @@ void stretch_batch(ByteSpan batch, std::int64_t last_offset) {
   stamp_crc(batch);
 }
 
+void clear_transactional(ByteSpan batch) {
+  const auto attributes = load_be<std::int16_t>(batch.data() + 21);
+  store_be(batch.data() + 21, static_cast<std::int16_t>(attributes & ~kAttributeTransactional));
+  stamp_crc(batch);
+}
+
+void write_empty_batch(std::span<std::byte, kBatchHeaderBytes> out, BatchView batch,
+                       std::int64_t base_offset) {
+  std::ranges::copy(batch.bytes().first(kBatchHeaderBytes), out.begin());
+  store_be(out.data(), base_offset);
+  store_be(out.data() + 8, static_cast<std::int32_t>(kBatchHeaderBytes - kBatchLengthEnd));
+  store_be(out.data() + 21, std::int16_t{0});
+  store_be(out.data() + 23, static_cast<std::int32_t>(batch.last_offset() - base_offset));
+  store_be(out.data() + 57, std::int32_t{0});
+  stamp_crc(out);
+}
+
 }  // namespace esc::wire

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "../../src/broker/admin/rights_lease.h"
 #include "esc/base/prng.h"
 #include "esc/broker/services.h"
 
@@ -235,6 +236,21 @@ TEST(AdminRelay, an_old_leader_that_stands_still_is_not_waited_for_for_ever) {
   node.turn(AdminRelay::kLastWordPatience);
   ASSERT_EQ(node.replied, std::vector<AdminCall*>{creates});
   EXPECT_EQ(creates->orders[0].outcome.code, ErrorCode::request_timed_out);
+}
+
+TEST(AdminRelay, an_old_leader_has_the_time_to_outwait_leases_when_it_has_locked_a_user) {
+  Node node;
+  Node leader;
+  node.sure = true;
+  AdminCall* const call = ask(node, {{ChangeUser{.name = "mallory", .locked = Wish::yes}}});
+  node.view.leader = NodeId(3);
+  node.turn();
+  node.turn(RightsLease::kOver);
+  EXPECT_TRUE(node.replied.empty());
+  carry_out(node, leader, ErrorCode::none, Index(0));
+  node.turn();
+  ASSERT_EQ(node.replied.size(), 1u);
+  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::none);
 }
 
 TEST(AdminRelay, release_0_1_does_not_know_whether_a_creation_was_made) {

@@ -145,6 +145,8 @@ struct AnyNumber : testing::Test {
                                                        wire::ApiKey::api_versions,
                                                        wire::ApiKey::list_groups,
                                                        wire::ApiKey::init_producer_id,
+                                                       wire::ApiKey::add_offsets_to_txn,
+                                                       wire::ApiKey::end_txn,
                                                        wire::ApiKey::offset_delete,
                                                        wire::ApiKey::describe_cluster,
                                                        wire::ApiKey::describe_log_dirs,

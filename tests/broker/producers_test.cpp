@@ -54,7 +54,7 @@ TEST(InitProducerId, every_producer_gets_an_id_of_its_own_and_epoch_0) {
   }
 }
 
-TEST(InitProducerId, transactions_are_refused) {
+TEST(InitProducerId, transactions_wait_for_the_level) {
   World world(1);
   world.lead();
   const Init answer = init(world, "payments");

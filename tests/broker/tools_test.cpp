@@ -74,7 +74,7 @@ TEST(DescribeCluster, nodes_that_are_gone_are_named_as_fenced_when_asked_for) {
   }
 }
 
-TEST(Transactions, there_are_none) {
+TEST(ListTransactions, below_their_level_there_are_none) {
   World world(1);
   const std::array<wire::String, 2> states = {"Ongoing", "Resting"};
   wire::ListTransactionsRequest list;

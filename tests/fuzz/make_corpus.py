@@ -2,18 +2,20 @@
 """Seeds corpus/request_fuzz and corpus/record_batch_fuzz from the goldens of tests/wire/golden."""
 
 import pathlib
+import re
 import struct
 
 HERE = pathlib.Path(__file__).parent
 GOLDEN = HERE.parent / "wire" / "golden"
-# Name: (key, position in kApis, first flexible version), as include/esc/wire/api.h has them.
-APIS = {
-    "Produce": (0, 0, 9), "Fetch": (1, 1, 12), "ListOffsets": (2, 2, 6), "Metadata": (3, 3, 9),
-    "OffsetCommit": (8, 4, 8), "OffsetFetch": (9, 5, 6), "FindCoordinator": (10, 6, 3), "JoinGroup": (11, 7, 6),
-    "Heartbeat": (12, 8, 4), "LeaveGroup": (13, 9, 4), "SyncGroup": (14, 10, 4), "ApiVersions": (18, 11, 3),
-    "CreateTopics": (19, 12, 5), "DeleteTopics": (20, 13, 4), "InitProducerId": (22, 14, 2),
-    "DescribeConfigs": (32, 15, 4), "CreatePartitions": (37, 16, 2), "DescribeCluster": (60, 17, 0),
+SEEDED = {
+    "Produce", "Fetch", "ListOffsets", "Metadata", "OffsetCommit", "OffsetFetch", "FindCoordinator", "JoinGroup",
+    "Heartbeat", "LeaveGroup", "SyncGroup", "ApiVersions", "CreateTopics", "DeleteTopics", "InitProducerId",
+    "DescribeConfigs", "CreatePartitions", "DescribeCluster", "AddPartitionsToTxn", "AddOffsetsToTxn", "EndTxn",
+    "WriteTxnMarkers", "TxnOffsetCommit",
 }
+ROWS = re.findall(r'api\(\w+, +"(\w+)", +(\d+), +\d+, +\d+, +(\w+),', (HERE.parents[1] / "include/esc/wire/api.h").read_text())
+# Name: (key, position in kApis, first flexible version).
+APIS = {name: (int(key), index, int(flexible)) for index, (name, key, flexible) in enumerate(ROWS) if name in SEEDED}
 
 
 def main():

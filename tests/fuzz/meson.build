@@ -11,6 +11,7 @@ if get_option('fuzz')
     'event_id_fuzz': 'wire',
     'in_sync_fuzz': 'broker',
     'json_fuzz': 'http',
+    'lane_fuzz': 'peer',
     'login_fuzz': 'auth',
     'peer_codec_fuzz': 'peer',
     'producer_table_fuzz': 'replica',

@@ -30,6 +30,25 @@ TEST(Attention, a_group_that_nobody_reads_for_is_bad_and_has_its_next_step) {
   EXPECT_EQ(need->commands.back(), (std::vector<std::string>{"group", "delete", "billing"}));
 }
 
+TEST(Attention, a_transaction_needs_somebody_after_five_minutes) {
+  client::Transaction open{.id = "-sink", .state = "Ongoing", .timeout_ms = 3'600'000, .started = kLookedAt};
+  open.partitions = {{"orders", {0}}, {"totals", {1}}};
+  EXPECT_FALSE(judge_transaction(open, kLookedAt + 4 * kAMinute));
+  const auto need = judge_transaction(open, kLookedAt + 7 * kAMinute);
+  ASSERT_TRUE(need);
+  EXPECT_EQ(need->level, Level::warn);
+  EXPECT_EQ(
+      need->sentence,
+      "The transaction of -sink has been open for 7 min: consumers of orders and other topics that read "
+      "what is committed wait for it.");
+  EXPECT_EQ(need->commands.back(), (std::vector<std::string>{"transaction", "abort", "--", "-sink"}));
+  open.state = "PrepareCommit";
+  EXPECT_EQ(judge_transaction(open, kLookedAt + 7 * kAMinute)->commands.back().front(), "cluster")
+      << "what is decided cannot be aborted";
+  open.state = "CompleteCommit";
+  EXPECT_FALSE(judge_transaction(open, kLookedAt + 7 * kAMinute));
+}
+
 TEST(Attention, consumers_that_are_restarted_have_time_to_come_back) {
   EXPECT_EQ(judge_group("g", group_with("Empty", {10}, kAMinute), kLookedAt)->level, Level::warn);
   EXPECT_FALSE(judge_group("g", group_with("Empty", {0}, 0), kLookedAt)) << "nothing waits for anybody";

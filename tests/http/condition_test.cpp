@@ -29,6 +29,16 @@ bool holds(std::string_view text, const EventView& event = paid_order()) {
   return condition && condition->holds(event);
 }
 
+TEST(Condition, asks_what_has_become_of_a_transaction) {
+  EventView event = paid_order();
+  EXPECT_TRUE(holds("@transaction = null and @transaction != aborted", event));
+  event.fate = Fate::aborted;
+  EXPECT_TRUE(holds("@transaction = aborted and @transaction != null", event));
+  EXPECT_FALSE(holds("@transaction = undecided", event));
+  for (const char* text : {"@transaction = open", "@transaction > aborted", "@transaction = \"\""})
+    EXPECT_FALSE(Condition::parse(text, kConditionNow)) << text;
+}
+
 TEST(Condition, compares_fields_of_the_value) {
   for (const char* text :
        {"status = PAID", "status=PAID and total > 100", "status = \"PAID\" AND total <= 150.5",

@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "esc/wire/api/add_offsets_to_txn.h"
+#include "esc/wire/api/add_partitions_to_txn.h"
 #include "esc/wire/api/alter_client_quotas.h"
 #include "esc/wire/api/alter_configs.h"
 #include "esc/wire/api/alter_nodes.h"
@@ -34,6 +36,7 @@
 #include "esc/wire/api/describe_user_scram_credentials.h"
 #include "esc/wire/api/describe_users.h"
 #include "esc/wire/api/elect_leaders.h"
+#include "esc/wire/api/end_txn.h"
 #include "esc/wire/api/fetch.h"
 #include "esc/wire/api/find_coordinator.h"
 #include "esc/wire/api/group_lag.h"
@@ -58,8 +61,10 @@
 #include "esc/wire/api/sasl_authenticate.h"
 #include "esc/wire/api/sasl_handshake.h"
 #include "esc/wire/api/sync_group.h"
+#include "esc/wire/api/txn_offset_commit.h"
 #include "esc/wire/api/update_features.h"
 #include "esc/wire/api/upgrade.h"
+#include "esc/wire/api/write_txn_markers.h"
 
 namespace esc::wire::test {
 
@@ -75,6 +80,9 @@ void for_each_message(Visit&& visit) {
   auto all = [&]<class... Message>() { (visit.template operator()<Message>(), ...); };
   all.template operator()<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
                           DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>();
+  all.template operator()<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse, AddPartitionsToTxnRequest,
+                          AddPartitionsToTxnResponse, EndTxnRequest, EndTxnResponse, TxnOffsetCommitRequest,
+                          TxnOffsetCommitResponse, WriteTxnMarkersRequest, WriteTxnMarkersResponse>();
   all.template operator()<
       ProduceRequest, ProduceResponse, FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse,
       MetadataRequest, MetadataResponse, OffsetCommitRequest, OffsetCommitResponse, OffsetFetchRequest,

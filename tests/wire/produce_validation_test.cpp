@@ -218,7 +218,7 @@ TEST(ProduceValidation, a_set_over_the_segment_size_is_refused) {
   EXPECT_EQ(validate(batch, limits), ErrorCode::record_list_too_large);
 }
 
-TEST(ProduceValidation, transactions_are_refused_until_supported) {
+TEST(ProduceValidation, a_transactional_batch_needs_a_request_that_may_have_one) {
   const BatchOptions options{
       .producer_id = 1, .producer_epoch = 0, .base_sequence = 0, .transactional = true};
   EXPECT_EQ(validate(make_batch(1, options)), ErrorCode::invalid_txn_state);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "esc/wire/api/create_topics.h"
 #include "esc/wire/api/metadata.h"
@@ -47,8 +48,31 @@ void Client::run() {
   }
   std::erase_if(closing_, [](const auto& link) { return link->destructible(); });
   Nanos next = work(loop_->now());
+  next = std::min(next, send_late(loop_->now()));
   for (const auto& [node, link] : links_) next = std::min(next, link->next_deadline());
   loop_->poll(std::min(next, loop_->now() + kIdle));
+}
+
+bool Client::call_late(std::int32_t node, Nanos delay, std::function<void(KafkaLink&)> call) {
+  const auto found = links_.find(node);
+  if (found == links_.end() || found->second->dead() || found->second->waiting() > 0) return false;
+  late_.push_back({std::move(found->second), loop_->now() + delay, std::move(call)});
+  links_.erase(found);
+  return true;
+}
+
+Nanos Client::send_late(Nanos now) {
+  Nanos next = INT64_MAX;
+  for (Late& late : late_) {
+    if (late.call && now >= late.at) std::exchange(late.call, nullptr)(*late.link);
+    late.link->check_timeouts();
+    next = std::min(next, late.call ? late.at : late.link->next_deadline());
+    if (late.call || late.link->waiting() > 0) continue;
+    late.link->close();
+    closing_.push_back(std::move(late.link));
+  }
+  std::erase_if(late_, [](const Late& late) { return late.link == nullptr; });
+  return next;
 }
 
 KafkaLink* Client::link_to(std::int32_t node) {
@@ -63,11 +87,16 @@ KafkaLink* Client::any_link() {
   return link_to(static_cast<std::int32_t>(prng_.between(1, world_.scenario.nodes)));
 }
 
-KafkaLink* Client::leader_link(std::int32_t partition) {
+std::int32_t Client::leader_of(std::int32_t partition) {
   const auto found = leaders_.find(partition);
-  if (found != leaders_.end()) return link_to(found->second);
+  if (found != leaders_.end()) return found->second;
   ask_metadata();
-  return nullptr;
+  return 0;
+}
+
+KafkaLink* Client::leader_link(std::int32_t partition) {
+  const std::int32_t node = leader_of(partition);
+  return node == 0 ? nullptr : link_to(node);
 }
 
 bool Client::led_together(std::int32_t partition, std::int32_t other) const {
@@ -111,10 +140,10 @@ void Client::ask_metadata() {
 }
 
 void Client::create_topic(std::span<const wire::CreateTopicsRequest::Config> configs,
-                          std::function<void(bool)> done) {
+                          std::function<void(bool)> done, std::int32_t partitions) {
   wire::CreateTopicsRequest::Topic topics[] = {{}};
   topics[0].name = topic_;
-  topics[0].num_partitions = 1;
+  topics[0].num_partitions = partitions;
   topics[0].replication_factor = -1;
   topics[0].configs = configs;
   wire::CreateTopicsRequest request;

@@ -54,6 +54,8 @@ class Client {
   virtual Nanos work(Nanos now) = 0;
   // The link to the partition's leader; null while nobody is known (metadata are being asked for).
   [[nodiscard]] KafkaLink* leader_link(std::int32_t partition);
+  // The same as a node; 0: nobody is known.
+  [[nodiscard]] std::int32_t leader_of(std::int32_t partition);
   // Whether they have the same leader, as far as is known.
   [[nodiscard]] bool led_together(std::int32_t partition, std::int32_t other) const;
   // In which the leader leads, as the newest metadata had it; -1: not to be told to anybody.
@@ -61,13 +63,17 @@ class Client {
   // What is known about the leader was wrong.
   void forget_leaders() { leaders_.clear(); }
   [[nodiscard]] bool stopping() const { return stopping_; }
-  // Creates the topic with one partition; `done` hears whether it exists.
+  // Creates the topic; `done` hears whether it exists.
   void create_topic(std::span<const wire::CreateTopicsRequest::Config> configs,
-                    std::function<void(bool)> done);
+                    std::function<void(bool)> done, std::int32_t partitions = 1);
   // Asks any node about the topic.
   void call_metadata(std::int16_t version, KafkaLink::Answer answer);
   [[nodiscard]] KafkaLink* any_link();
   [[nodiscard]] KafkaLink* link_to(std::int32_t node);
+  // A request that the network holds up: the client gives up its connection to the node, and `call` uses it
+  // after the delay. False: there is no idle connection.
+  [[nodiscard]] bool call_late(std::int32_t node, Nanos delay, std::function<void(KafkaLink&)> call);
+  [[nodiscard]] bool has_late_calls() const { return !late_.empty(); }
 
   World& world_;
   std::string_view topic_ = kTopic;
@@ -78,12 +84,19 @@ class Client {
   std::unique_ptr<sim::SimLoop> loop_;
 
  private:
+  struct Late {
+    std::unique_ptr<KafkaLink> link;
+    Nanos at = 0;
+    std::function<void(KafkaLink&)> call;  // null once it is sent
+  };
   void run();
+  [[nodiscard]] Nanos send_late(Nanos now);
   void ask_metadata();
 
   sim::FileSystem files_;
   std::map<std::int32_t, std::unique_ptr<KafkaLink>> links_;  // by node
   std::vector<std::unique_ptr<KafkaLink>> closing_;
+  std::vector<Late> late_;
   std::map<std::int32_t, std::int32_t> leaders_;  // partition -> node
   std::map<std::int32_t, std::int32_t> epochs_;   // partition -> the newest that was told
   bool asking_ = false;

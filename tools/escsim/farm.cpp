@@ -221,6 +221,8 @@ bool parse_entry(const std::string& line, FarmOptions& farm) {
   while (words >> word) {
     if (const auto age = std::ranges::find(kAges, word, &AgeName::name); age != kAges.end()) {
       farm.simulation.age = age->age;
+    } else if (word == "transactions") {
+      farm.simulation.transactions = true;
     } else if (word.starts_with("nodes=") && word.size() == 7 && word[6] >= '1' && word[6] <= '5') {
       farm.simulation.nodes = static_cast<std::uint32_t>(word[6] - '0');
     } else {
@@ -270,6 +272,7 @@ int check_plants(const FarmOptions& options) {
   int missed = 0;
   int demanded = 0;
   for (const Plant& plant : plants()) {
+    if (options.simulation.plant != nullptr && options.simulation.plant != &plant) continue;
     if (plant.seeds == 0) {
       fmt::print("{:<28} not demanded: no seed is known to find it\n", plant.name);
       continue;
@@ -284,6 +287,7 @@ int check_plants(const FarmOptions& options) {
     farm.simulation.plant = &plant;
     farm.simulation.surround = plant.surround;
     farm.simulation.age = plant.age;
+    farm.simulation.transactions = plant.transactions;
     if (plant.nodes > 0) farm.simulation.nodes = plant.nodes;
     const FarmResult found = run_seeds(farm);
     farm.judge = false;

@@ -9,6 +9,7 @@ namespace esc::escsim {
 namespace {
 
 constexpr Nanos kBootDelayMin = 5 * kMillisecond;
+constexpr std::uint32_t kLastClient = 125;
 constexpr Nanos kBootDelayMax = 1200 * kMillisecond;
 constexpr Nanos kHealBootMax = 100 * kMillisecond;
 
@@ -41,6 +42,7 @@ void Faults::begin() {
   every(s.copy_every, &Faults::copy);
   every(s.all_full_every, &Faults::fill_disks);
   every(s.sever_every, &Faults::sever);
+  every(s.lane_cut_every, &Faults::cut_lane);
 }
 
 void Faults::every(Nanos mean, Strike strike) {
@@ -99,6 +101,7 @@ void Faults::heal() {
   active_ = false;
   world_.trace.event("faults", "everything heals");
   world_.network.unblock_all();
+  world_.datagrams.mend_all();
   if (wrong_by_ != 0) set_clock_right(*wrong_clock_);
   for (const auto& host : hosts_) {
     host->heal();
@@ -191,6 +194,17 @@ void Faults::resume(Host& host) {
   cut_off_until_ = world_.clock.now();
 }
 
+// Beside every other fault: it must not count as one.
+void Faults::cut_lane() {
+  if (hosts_.size() < 2) return;
+  const Host& from = *hosts_[prng_.below(hosts_.size())];
+  const Host& to = another(from);
+  world_.trace.event(from.name(), "its datagrams do not reach {}", to.name());
+  world_.datagrams.cut(from.number(), to.number());
+  world_.clock.schedule(world_.clock.now() + prng_.between(1, 1500) * kMillisecond,
+                        [this, &from, &to] { world_.datagrams.mend(from.number(), to.number()); });
+}
+
 void Faults::partition() {
   Host* const host = victim();
   if (host == nullptr || hosts_.size() < 2) return;
@@ -198,7 +212,7 @@ void Faults::partition() {
   const bool alone = prng_.chance(2, 3);      // from everybody, or from one other node
   const bool clients = alone && prng_.chance(1, 2);
   const auto other = static_cast<std::uint32_t>(1 + prng_.below(hosts_.size()));
-  const std::uint32_t last = clients ? 120 : static_cast<std::uint32_t>(hosts_.size());
+  const std::uint32_t last = clients ? kLastClient : static_cast<std::uint32_t>(hosts_.size());
   for (std::uint32_t peer = 1; peer <= last; ++peer) {
     if (peer == host->number() || (!alone && peer != other)) continue;
     if (kind != 1) world_.network.block(peer, host->number());
@@ -247,7 +261,7 @@ void Faults::reconnect(Host& host) {
   states_[host.number() - 1].isolated = false;
   cut_off_until_ = world_.clock.now();
   world_.trace.event(host.name(), "is reachable again");
-  for (std::uint32_t peer = 1; peer <= 120; ++peer) {
+  for (std::uint32_t peer = 1; peer <= kLastClient; ++peer) {
     world_.network.unblock(peer, host.number());
     world_.network.unblock(host.number(), peer);
   }
@@ -362,13 +376,14 @@ void Faults::copy() {
   Host* const host = victim();
   if (host == nullptr || !whole() || !remembered(*host)) return;
   const bool old = host->copy_is_old(hosts_);
-  if (!old && world_.scenario.start_renewal > 0 && prng_.chance(2, 3)) return host->copy_disk();
+  const Host::Starts starts = host->starts();
+  if (!old && world_.scenario.start_renewal > 0 && prng_.chance(2, 3)) return host->copy_disk(starts);
   host->crash(sim::CrashKind::power);
   if (host->running()) return;  // in the middle of recovery, which has yet to unwind
   if (old) {
     host->put_back_copy();
   } else {
-    host->copy_disk();
+    host->copy_disk(starts);
   }
 }
 

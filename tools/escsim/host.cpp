@@ -1,6 +1,7 @@
 #include "host.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "esc/base/crc32c.h"
@@ -111,8 +112,9 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   group.batch_delay = s.batch_delay;
   group.checkpoint_interval = s.checkpoint_interval;
   group.checkpoint_bytes = s.checkpoint_bytes;
-  if (s.forgets || s.expires_after > 0) group.retention_interval = 100 * kMillisecond;
+  if (s.forgets || s.expires_after > 0 || s.output_compacted) group.retention_interval = 100 * kMillisecond;
   if (s.start_renewal > 0) group.start_renewal = s.start_renewal;
+  if (core < ports_.size()) group.lane.port = ports_[core].get();
   size_log(s, group);
 
   broker::BrokerOptions& broker = options.broker;
@@ -153,6 +155,14 @@ void Host::build() {
     options.host = number_;
     loops_.push_back(std::make_unique<sim::SimLoop>(world_.clock, world_.network, files_, host_clock_,
                                                     prng_.fork(boots_ * 16 + core + 2), options));
+  }
+  if (s.lanes && !prng_.chance(1, 8)) {
+    constexpr std::array<std::uint32_t, 4> kRooms = {576, 1472, 1472, 8972};
+    const std::uint32_t room = kRooms[prng_.below(kRooms.size())];
+    for (std::uint32_t core = 0; core < s.cores; ++core) {
+      ports_.push_back(std::make_unique<sim::SimPort>(world_.datagrams, *loops_[core], number_,
+                                                      static_cast<std::uint16_t>(kPeerPort + core), room));
+    }
   }
   mesh_ = std::make_unique<shard::Mesh>(s.cores, kMeshCapacity, *waker_);
   for (std::uint32_t core = 0; core < s.cores; ++core) {
@@ -211,6 +221,9 @@ void Host::after_step(std::uint32_t core) {
   }
   // Also of a node that has just failed: what it acknowledged before is on its way.
   for (const auto& group : shards_[core]->groups()) observe_group(*group);
+  // Raft would get over it.
+  if (shards_[core]->lane_metrics().broken.value() > 0)
+    world_.model.fail(fmt::format("{} is told nonsense on a link with a lane", name_));
   const bool failed = control_->failed.load();
   if (!failed && !std::ranges::all_of(finished_, [](bool done) { return done; })) return;
   // Not from inside the loop's own callback.
@@ -263,6 +276,7 @@ void Host::take_down() {
   world_.network.kill(number_, !powered_);
   shards_.clear();
   mesh_.reset();
+  ports_.clear();
   loops_.clear();
   registry_.reset();
   seen_.clear();
@@ -318,18 +332,21 @@ void Host::replace_disk() {
   old_.clear();
 }
 
-void Host::copy_disk() {
-  world_.trace.event(name_, "its disk is copied{}", running() ? " while it runs" : "");
-  copied_ = Copied{files_.copy(), incarnations_, boots_, {}};
+Host::Starts Host::starts() const {
+  Starts newest;
   for (std::uint32_t id = 0; id < world_.scenario.groups; ++id) {
-    if (const replica::Group* own = group(GroupId(id)))
-      copied_->starts[GroupId(id)] = own->newest_start(node());
+    if (const replica::Group* own = group(GroupId(id))) newest[GroupId(id)] = own->newest_start(node());
   }
+  return newest;
+}
+
+void Host::copy_disk(Starts last) {
+  world_.trace.event(name_, "its disk is copied{}", running() ? " while it runs" : "");
+  copied_ = Copied{files_.copy(), incarnations_, boots_, running(), std::move(last)};
 }
 
 bool Host::copy_is_old(const std::vector<std::unique_ptr<Host>>& hosts) const {
   if (!copied_ || copied_->incarnations != incarnations_) return false;
-  if (copied_->starts.empty()) return boots_ > copied_->boots;
   return std::ranges::all_of(hosts, [this](const auto& other) {
     return other.get() == this || std::ranges::all_of(copied_->starts, [&](const auto& start) {
              const replica::Group* const group = other->group(start.first);
@@ -342,7 +359,7 @@ bool Host::copy_is_old(const std::vector<std::unique_ptr<Host>>& hosts) const {
 void Host::put_back_copy() {
   ESC_ASSERT(!running() && copied_);
   world_.trace.event(name_, "gets back the copy of its disk from {} boot {}",
-                     copied_->starts.empty() ? "after" : "during", copied_->boots);
+                     copied_->ran ? "during" : "after", copied_->boots);
   files_.put_back(copied_->disk);
   promises_.clear();
   rotten_.clear();

@@ -55,6 +55,7 @@ struct World {
   const Scenario& scenario;
   sim::SimClock& clock;
   sim::Network& network;
+  sim::DatagramPaths& datagrams;
   Trace& trace;
   Model& model;
   const Plant* plant = nullptr;
@@ -119,12 +120,15 @@ class Host {
   void shift_wall(WallMs by) { host_clock_.wall_start_ms += by; }
   // The next boot dies in the middle of recovery.
   void arm_fuse(std::uint64_t operations) { fuse_ = operations; }
-  // Takes a copy of the disk, as a snapshot does when the node runs.
-  void copy_disk();
+  // How far each group of a node that runs has counted its starts.
+  using Starts = std::map<GroupId, std::uint64_t>;
+  [[nodiscard]] Starts starts() const;
+  // Takes a copy of the disk, as a snapshot does when the node runs. `last`: of the moment, or of its end.
+  void copy_disk(Starts last);
   // Only when the node is off.
   void put_back_copy();
-  // There is one, of the data that the node still has, and it has run since: so long, when it ran then, that
-  // all `hosts` know.
+  // There is one, of the data that the node still has, and all `hosts` know of a start since. One who knows
+  // is not enough: the others may elect a leader with this node before it is linked (decision 0036).
   [[nodiscard]] bool copy_is_old(const std::vector<std::unique_ptr<Host>>& hosts) const;
   // Another, blank disk. Only when the node is off.
   void replace_disk();
@@ -227,6 +231,7 @@ class Host {
   std::unique_ptr<shard::NodeControl> control_;
   std::unique_ptr<ring::Waker> waker_;
   std::vector<std::unique_ptr<sim::SimLoop>> loops_;
+  std::vector<std::unique_ptr<sim::SimPort>> ports_;  // of the first cores
   std::unique_ptr<shard::Mesh> mesh_;
   std::vector<std::unique_ptr<shard::Shard>> shards_;
   std::vector<bool> finished_;
@@ -270,7 +275,8 @@ class Host {
     sim::FileSystem::Copy disk;
     std::map<GroupId, raft::Incarnation> incarnations;
     std::uint64_t boots = 0;
-    std::map<GroupId, std::uint64_t> starts;  // of a node that ran: how far it had counted
+    bool ran = false;
+    Starts starts;
   };
   std::optional<Copied> copied_;
   std::vector<std::byte> read_buffer_;

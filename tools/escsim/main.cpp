@@ -75,19 +75,20 @@ int run(int argc, char** argv) {
   app.add_option("--time", options.seconds, "Virtual seconds with faults; 0: the seed decides");
   app.add_option("--plant", options.plant, "Plant a bug, see --list-plants");
   app.add_flag("--list-plants", options.list_plants, "List the bugs that can be planted");
-  app.add_flag("--check-plants", options.check_plants, "Show that every planted bug is found");
+  app.add_flag("--check-plants", options.check_plants,
+               "Show that every planted bug is found, or that of --plant");
   app.add_option("--stop-after", options.farm.seconds_max,
                  "Real seconds, after which no further seed is begun");
   for (const AgeName& age : kAges) {
     app.add_flag_callback(
         fmt::format("--{}", age.name), [&options, &age] { options.farm.simulation.age = age.age; }, age.what);
   }
+  app.add_flag("--transactions", options.farm.simulation.transactions, "With transactions in every seed");
   app.add_flag("--once", options.farm.once, "Do not run every seed twice");
   app.add_flag("--keep-going", options.farm.keep_going, "Do not stop at the first failing seed");
   app.add_flag("--logs", options.logs, "With --seed: the nodes' own log lines on standard error");
   CLI11_PARSE(app, argc, argv);
   if (options.list_plants) return list_plants();
-  if (options.check_plants) return check_plants(options.farm);
   options.farm.simulation.chaos_time = options.seconds * kSecond;
   if (!options.plant.empty()) {
     const Plant* const plant = plant_named(options.plant);
@@ -97,7 +98,9 @@ int run(int argc, char** argv) {
     }
     options.farm.simulation.plant = plant;
     options.farm.simulation.surround = plant->surround;
+    options.farm.simulation.transactions |= plant->transactions;
   }
+  if (options.check_plants) return check_plants(options.farm);
   if (!options.list.empty()) return run_list(options.list, options.farm);
   if (options.one) return replay(options);
   if (options.seeds.empty() || !parse_range(options.seeds, options.farm)) {

@@ -78,11 +78,13 @@ void Officer::prepare() {
     case 1:
       return alter_user({.name = "root", .action = wire::AlterUserRequest::kCreate, .administrator = 1},
                         "root's", done);
-    case 2:
-      return create_rules(
-          {rule_for("ANONYMOUS", kAllow, topic, "*"), rule_for("ANONYMOUS", kAllow, group, "*"),
-           rule_for("ANONYMOUS", kAllow, cluster, auth::kClusterName)},
-          done);
+    case 2: {
+      std::vector rules = {rule_for("ANONYMOUS", kAllow, topic, "*"),
+                           rule_for("ANONYMOUS", kAllow, group, "*"),
+                           rule_for("ANONYMOUS", kAllow, cluster, auth::kClusterName)};
+      if (world_.scenario.jobs > 0) rules.push_back(rule_for("ANONYMOUS", kAllow, transactional_id, "*"));
+      return create_rules(rules, done);
+    }
     case 3: return switch_rights_on(done);
     case 4: return give(Way::deletion, done);
     default: return give(Way::rule, done);

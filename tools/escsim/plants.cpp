@@ -66,6 +66,92 @@ void change_rights(Scenario& s) {
   s.chaos_time = 25 * kSecond;
 }
 
+// Little else than jobs, in groups whose messages to each other are often slow. No node fails.
+void only_jobs(Scenario& s) {
+  Scenario jobs;
+  jobs.groups = 3;
+  jobs.frame_arena_bytes *= 2;
+  jobs.partitions = 1;
+  jobs.producers = 1;
+  jobs.consumers = 0;
+  jobs.wide_requests = true;
+  jobs.think_max = 40 * kMillisecond;
+  jobs.chaos_time = 3 * kSecond;
+  jobs.heal_time = 10 * kSecond;
+  jobs.checkpoint_interval = 300 * kMillisecond;
+  jobs.rebalance_after = 200 * kMillisecond;
+  jobs.network.slow_one_in = 30;
+  jobs.network.slow_max = 60 * kMillisecond;
+  jobs.jobs = 2;
+  jobs.rivals = s.rivals;
+  jobs.job_names = s.job_names;
+  jobs.output_partitions = 3;
+  jobs.transaction_pause_max = 10 * kMillisecond;
+  s = jobs;
+}
+
+void jobs_lose_leaders(Scenario& s) {
+  only_jobs(s);
+  s.partition_every = s.power_every = 1200 * kMillisecond;
+  s.chaos_time = 6 * kSecond;
+  s.heal_time = Scenario().heal_time;
+}
+
+// So late that ends are sent again.
+void jobs_hear_late(Scenario& s) {
+  only_jobs(s);
+  s.rivals = 0;
+  s.network.slow_one_in = 60;
+  s.network.slow_max = 250 * kMillisecond;
+  s.heal_time = Scenario().heal_time;
+}
+
+void jobs_are_compacted(Scenario& s) {
+  only_jobs(s);
+  s.output_compacted = true;
+  s.output_partitions = 2;
+  s.record_bytes_max = 2000;
+  s.network.slow_one_in = 0;
+}
+
+void jobs_have_ids(Scenario& s) {
+  only_jobs(s);
+  s.output_ids = true;
+}
+
+void switch_on(shard::ShardOptions& options, txn::Plant plant) {
+  options.broker.transactions.plant = plant;
+}
+void switch_on(shard::ShardOptions& options, replica::Plant plant) {
+  options.group.replica_plant = plant;
+}
+void switch_on(shard::ShardOptions& options, broker::Plant plant) {
+  options.broker.plant = plant;
+}
+
+template <auto kPlant>
+constexpr Plant of_transactions(std::string_view name, std::string_view what, std::uint32_t seeds,
+                                void (*surround)(Scenario&) = only_jobs, std::string_view sign = {}) {
+  return {.name = name,
+          .what = what,
+          .seeds = seeds,
+          .apply = [](shard::ShardOptions& options) { switch_on(options, kPlant); },
+          .sign = sign,
+          .nodes = 3,
+          .surround = surround,
+          .transactions = true};
+}
+
+template <peer::Plant kPlant>
+constexpr Plant of_lanes(std::string_view name, std::string_view what, std::uint32_t seeds) {
+  return {.name = name,
+          .what = what,
+          .seeds = seeds,
+          .apply = [](shard::ShardOptions& options) { options.group.lane.plant = kPlant; },
+          .sign = "on a link with a lane",
+          .age = Age::lanes};
+}
+
 constexpr std::array kPlants = std::to_array<Plant>({
     {"vote_before_durable", "a vote is sent before it is on disk", 600,
      [](shard::ShardOptions& options) { options.group.plant = raft::Plant::vote_before_durable; }},
@@ -342,6 +428,48 @@ constexpr std::array kPlants = std::to_array<Plant>({
      .seeds = 30,
      .apply = [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::level_raised_early; },
      .age = Age::upgraded},
+    of_transactions<txn::Plant::end_before_commit>(
+        "end_before_commit", "an EndTxn is answered when its decision is appended", 200, jobs_lose_leaders),
+    of_transactions<txn::Plant::ends_not_resent>(
+        "ends_not_resent", "a new coordinator does not tell other groups of earlier ends", 200,
+        jobs_lose_leaders),
+    of_transactions<txn::Plant::old_epoch_joins>("old_epoch_joins",
+                                                 "a group joins a transaction with an epoch that is over", 60,
+                                                 only_jobs, "did not end"),
+    of_transactions<txn::Plant::over_instead_of_end>(
+        "over_instead_of_end", "a group that joins after a commit is told to abort", 200, jobs_lose_leaders),
+    of_transactions<txn::Plant::late_end_taken>(
+        "late_end_taken", "an EndTxn of an older connection ends the next transaction", 60),
+    of_transactions<txn::Plant::init_before_done>(
+        "init_before_done", "an epoch is given before all groups know the last end", 60),
+    of_transactions<txn::Plant::add_before_done>(
+        "add_before_done", "the next transaction of an epoch begins before all groups know the last end", 60),
+    of_transactions<replica::Plant::batch_ahead_of_end>(
+        "batch_ahead_of_end", "a producer's next batch overtakes the end of its last transaction", 60),
+    of_transactions<replica::Plant::ends_without_number>(
+        "ends_without_number", "a late copy of an end ends the next transaction of its epoch", 200,
+        jobs_hear_late),
+    of_transactions<replica::Plant::transactions_not_in_checkpoint>(
+        "transactions_not_in_checkpoint", "restarts and snapshots forget transactions", 60,
+        jobs_lose_leaders),
+    of_transactions<replica::Plant::aborted_keys_compacted>(
+        "aborted_keys_compacted", "aborted values replace committed ones", 60, jobs_are_compacted),
+    of_transactions<replica::Plant::survivors_stay_transactional>(
+        "survivors_stay_transactional", "what compaction keeps is taken for part of an aborted transaction",
+        60, jobs_are_compacted),
+    of_transactions<replica::Plant::aborted_ids_kept>(
+        "aborted_ids_kept", "the ids of aborted events count as seen", 60, jobs_have_ids),
+    of_transactions<broker::Plant::join_not_awaited>(
+        "join_not_awaited", "a batch is acknowledged before the coordinator knows of its group", 60,
+        jobs_lose_leaders),
+    of_transactions<broker::Plant::stable_is_high_watermark>("stable_is_high_watermark",
+                                                             "readers are served what is not decided", 60),
+    of_transactions<broker::Plant::staged_offsets_stable>(
+        "staged_offsets_stable", "offsets of a transaction that is not over count as stable", 60),
+    of_lanes<peer::Plant::not_poured>("lane_not_poured", "a send by TCP leaves open parcels behind", 150),
+    of_lanes<peer::Plant::frames_counted>("lane_frames_counted", "a doubled frame stands for a lost one", 60),
+    of_lanes<peer::Plant::held_acknowledged>("lane_held_acknowledged",
+                                             "a parcel is acknowledged before those in front of it", 60),
 });
 
 }  // namespace

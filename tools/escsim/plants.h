@@ -28,9 +28,10 @@ struct Plant {
   std::string_view sign{};
   std::uint32_t nodes = 0;  // of every cluster; 0: the seed decides
   Mistake mistake = Mistake::none;
-  Age age = Age::newest;  // of the seeds that find it
+  Age age = Age::direct;  // of the seeds that find it
   // What seeds rarely have and the bug needs to do harm; they must pass with it when nothing is planted.
   void (*surround)(Scenario& scenario) = nullptr;
+  bool transactions = false;  // in every seed
 };
 
 [[nodiscard]] std::span<const Plant> plants();

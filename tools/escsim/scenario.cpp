@@ -173,6 +173,23 @@ void choose_security(Scenario& s, Prng prng) {
   let_learners_catch_up(s, 2);
 }
 
+Scenario with_lanes(std::uint64_t seed, std::uint32_t nodes) {
+  Prng prng = Prng(seed).fork(31);
+  Scenario s = make_scenario(seed, nodes, Age::newest);
+  if (nodes == 0 && s.nodes == 1) s = make_scenario(seed, 3, Age::newest);
+  const auto one_in = [&prng] {
+    return prng.chance(1, 4) ? 0 : static_cast<std::uint32_t>(prng.between(8, 300));
+  };
+  s.lanes = true;
+  s.datagrams = {.lost_one_in = one_in(),
+                 .doubled_one_in = one_in(),
+                 .damaged_one_in = one_in(),
+                 .slow_one_in = one_in(),
+                 .slow_max = (prng.chance(1, 2) ? 1 : 300) * kMillisecond};
+  s.lane_cut_every = maybe_every(prng, 200 * kMillisecond, 2 * kSecond);
+  return s;
+}
+
 // A third of the seeds have a consumer group, so that the others stay as dense as they were.
 std::uint32_t choose_members(Prng prng) {
   return prng.chance(1, 3) ? static_cast<std::uint32_t>(prng.between(2, 4)) : 0;
@@ -203,6 +220,7 @@ void bound_work(Scenario& s, Prng prng) {
 }  // namespace
 
 Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
+  if (age == Age::lanes) return with_lanes(seed, nodes);
   const bool plain = age == Age::plain;
   const bool sound = age == Age::sound;
   Prng prng = Prng(seed).fork(1);
@@ -263,9 +281,31 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   // start.
   if (age == Age::forced && s.grows_after == 0) s.forced_after = choose_forced_start(s, Prng(seed).fork(24));
   if (s.grows_after > 0 || s.forced_after > 0) let_learners_catch_up(s, 4);
-  if (age == Age::lasting || age == Age::newest) choose_surroundings(s, Prng(seed).fork(26));
-  if (age == Age::newest) choose_passing_time(s, Prng(seed).fork(27));
+  if (age == Age::forced || age == Age::fresh) return s;
+  choose_surroundings(s, Prng(seed).fork(26));
+  if (age != Age::lasting) choose_passing_time(s, Prng(seed).fork(27));
+  if (age == Age::newest && Prng(seed).fork(29).chance(1, 3)) add_transactions(s, seed);
   return s;
+}
+
+// Other clients do less meanwhile, so that the seed stays as small as others.
+void add_transactions(Scenario& s, std::uint64_t seed) {
+  if (s.jobs > 0) return;
+  Prng prng = Prng(seed).fork(30);
+  s.jobs = static_cast<std::uint32_t>(prng.between(1, 2));
+  s.rivals = prng.chance(1, 2) ? 1 : 0;
+  s.job_names = static_cast<std::uint32_t>(prng.below(1000));
+  s.output_partitions = static_cast<std::int32_t>(prng.between(2, 3));
+  s.output_ids = prng.chance(1, 3);
+  s.output_compacted = prng.chance(1, 3);
+  s.transaction_pause_max = prng.between(5, 60) * kMillisecond;
+  if (s.groups == 1 && !prng.chance(1, 6)) {
+    s.groups = 2;
+    s.frame_arena_bytes *= 2;
+  }
+  s.partitions = std::min(s.partitions, 2);
+  bound_rate(s, kBatchesPerSecond / 4);
+  let_learners_catch_up(s, 1);
 }
 
 std::string Scenario::describe() const {
@@ -281,7 +321,8 @@ std::string Scenario::describe() const {
       "full={} "
       "rot={} wall={} fuse={} replace={} down_max={} ambush=1/{}:{}ms operator={} renew={} topics={} "
       "rules={} unreadable={} wide={} grows={}ms forced={}ms upgrades={} forgets={} days={} copy={} "
-      "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms",
+      "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
+      "jobs={} rivals={} output={} output_ids={} output_compacted={}{}",
       nodes, cores, groups, partitions, producers, idempotent_producers, event_producers, group_members,
       lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, segment_bytes, ms(checkpoint_interval),
       checkpoint_bytes, retain_bytes, ms(rebalance_after), batch_events_max, ms(batch_delay),
@@ -292,7 +333,12 @@ std::string Scenario::describe() const {
       down_max, ambush_one_in, ms(ambush_delay_max), nodes_change, ms(renew_every), topic_changes,
       rule_changes, ms(unreadable_every), wide_requests, ms(grows_after), ms(forced_after), upgrades, forgets,
       days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after), append_time,
-      ms(start_renewal), secured, ms(sever_every));
+      ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
+      output_compacted,
+      !lanes ? std::string()
+             : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
+                           datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,
+                           datagrams.slow_one_in, ms(datagrams.slow_max), ms(lane_cut_every)));
 }
 
 }  // namespace esc::escsim

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "esc/base/units.h"
+#include "esc/sim/datagrams.h"
 #include "esc/sim/loop.h"
 #include "esc/sim/network.h"
 
@@ -50,6 +51,15 @@ struct Scenario {
   Nanos think_max = 25 * kMillisecond;
   bool wide_requests = false;  // for several partitions and topics, with epochs and limits of all sizes
 
+  // Transactions.
+  std::uint32_t jobs = 0;       // transactional ids
+  std::uint32_t rivals = 0;     // of these: a second producer takes the id
+  std::uint32_t job_names = 0;  // the first number in their names, which choose their coordinators
+  std::int32_t output_partitions = 0;
+  bool output_ids = false;  // the output drops duplicates by event id
+  bool output_compacted = false;
+  Nanos transaction_pause_max = 0;
+
   sim::NetworkOptions network{};
   sim::SimLoopOptions loop{};
   Nanos clock_offset_max = 0;
@@ -85,6 +95,9 @@ struct Scenario {
   Nanos all_full_every = 0;  // the disks of several nodes, for longer
   bool upgrades = false;     // the nodes run the release before, and are replaced one by one
   bool secured = false;      // clients need rights, and one of them logs in while his change
+  bool lanes = false;        // most nodes have a port for datagrams, not always with the same room
+  sim::DatagramFates datagrams;
+  Nanos lane_cut_every = 0;  // datagrams from one node to another are lost for a while, and TCP goes on
   Nanos sever_every = 0;     // the leader of group 0 and another node lose each other for long
   // All disks but one are lost for good then, and an operator lets that node go on alone; 0: never.
   Nanos forced_after = 0;
@@ -108,10 +121,12 @@ enum class Age : std::uint8_t {
   whole,    // without clusters that begin as one node, and all below
   fresh,    // without data and clocks that go back, full clusters, topics that forget, and all below
   lasting,  // without events that expire, and copies of nodes that run
+  direct,   // without transactions
   newest,
   forced,    // with forced starts, in seeds of their own
   upgraded,  // with nodes of two releases, in seeds of their own
   secured,   // with users and rights that change, in seeds of their own
+  lanes,     // the newest, with lanes between the nodes
 };
 
 // Those that a flag, or a word in a list of seeds, asks for.
@@ -134,12 +149,16 @@ inline constexpr std::array kAges = {
             "before those"},
     AgeName{Age::lasting, "lasting",
             "Without events that expire, and copies of nodes that run, as the seeds before those"},
+    AgeName{Age::direct, "direct", "Without transactions, as the seeds before those"},
     AgeName{Age::forced, "forced", "With forced starts, when a majority's disks are lost"},
     AgeName{Age::upgraded, "upgraded", "With nodes of the release before, upgraded one by one and set back"},
     AgeName{Age::secured, "secured", "With users who log in, and lose their rights and get them back"},
+    AgeName{Age::lanes, "lanes", "With lanes, whose datagrams are lost, doubled, damaged and overtaken"},
 };
 
 // The same seed always gives the same scenario. `nodes` 0: the seed decides.
 [[nodiscard]] Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age);
+// Gives it transactions, unless it has some.
+void add_transactions(Scenario& scenario, std::uint64_t seed);
 
 }  // namespace esc::escsim

@@ -14,11 +14,13 @@
 #include "growth.h"
 #include "guest.h"
 #include "host.h"
+#include "jobs.h"
 #include "keeper.h"
 #include "lag_watcher.h"
 #include "node_operator.h"
 #include "officer.h"
 #include "tenant.h"
+#include "topics.h"
 #include "upgrader.h"
 
 namespace esc::escsim {
@@ -54,6 +56,7 @@ class Simulation {
   void tick();
   void enter(Phase phase, Nanos limit);
   void note_audited();
+  [[nodiscard]] bool consumers_have_all() const;
   [[nodiscard]] bool phase_complete();
   void advance();
   [[nodiscard]] std::string unhealthy() const;
@@ -69,6 +72,7 @@ class Simulation {
   Trace trace_;
   Model model_;
   sim::Network network_;
+  sim::DatagramPaths datagrams_{clock_, network_, Prng(options_.seed).fork(32), scenario_.datagrams};
   obs::Logger logger_;
   World world_;
   std::vector<std::unique_ptr<Host>> hosts_;
@@ -86,6 +90,7 @@ class Simulation {
   std::unique_ptr<Keeper> keeper_;          // likewise
   std::unique_ptr<Diarist> diarist_;        // likewise
   std::unique_ptr<Officer> officer_;        // likewise
+  std::unique_ptr<Jobs> jobs_;              // likewise
   Phase phase_ = Phase::chaos;
   Nanos phase_end_ = 0;
   std::vector<std::uint64_t> acknowledged_at_heal_;
@@ -96,6 +101,7 @@ class Simulation {
 
 Scenario scenario_of(const SimulationOptions& options) {
   Scenario scenario = make_scenario(options.seed, options.nodes, options.age);
+  if (options.transactions) add_transactions(scenario, options.seed);
   if (options.surround != nullptr) options.surround(scenario);
   if (options.chaos_time > 0) scenario.chaos_time = options.chaos_time;
   return scenario;
@@ -115,7 +121,8 @@ Simulation::Simulation(const SimulationOptions& options)
       trace_(clock_, options.print),
       network_(clock_, prng_.fork(1), scenario_.network),
       logger_({.level = obs::Level::info, .wall_nanos = &log_time}),
-      world_{scenario_, clock_, network_, trace_, model_, options.plant, options.logs ? &logger_ : nullptr},
+      world_{scenario_, clock_, network_,      datagrams_,
+             trace_,    model_, options.plant, options.logs ? &logger_ : nullptr},
       hosts_(make_hosts(world_, prng_.fork(2))),
       faults_(world_, hosts_, prng_.fork(3)),
       admin_(world_, kFirstClient, "admin", prng_.fork(4)) {
@@ -167,6 +174,7 @@ Simulation::Simulation(const SimulationOptions& options)
     producers_.push_back(
         std::make_unique<Guest>(world_, host, "guest", prng_.fork(host), 800'000'000ull, standing));
   }
+  if (++host; scenario_.jobs > 0) jobs_ = std::make_unique<Jobs>(world_, host, prng_, hosts_);
 }
 
 void Simulation::enter(Phase phase, Nanos limit) {
@@ -185,6 +193,23 @@ void Simulation::note_audited() {
   audited_ = read;
 }
 
+// A request that its producer has given up may arrive at any time, also behind the end that a consumer was
+// told.
+bool Simulation::consumers_have_all() const {
+  for (std::uint32_t id = 0; id < scenario_.groups; ++id) {
+    for (const replica::Partition* partition : hosts_[0]->group(GroupId(id))->partitions()) {
+      if (partition->identity().topic != kTopic) continue;
+      const auto index = static_cast<std::size_t>(partition->identity().index);
+      const auto is_behind = [&](const auto& consumer) {
+        return index < consumer->positions().size() &&
+               consumer->positions()[index] < partition->high_watermark().value();
+      };
+      if (std::ranges::any_of(consumers_, is_behind)) return false;
+    }
+  }
+  return true;
+}
+
 void Simulation::tick() {
   if (growth_ != nullptr) growth_->advance(phase_ != Phase::chaos);
   faults_.supervise();
@@ -194,6 +219,7 @@ void Simulation::tick() {
   } else if (clock_.now() >= phase_end_) {
     std::string why = phase_ == Phase::heal ? unhealed() : unhealthy();
     if (why.empty()) why = converged();
+    if (why.empty() && jobs_ != nullptr && phase_ == Phase::audit) why = jobs_->unaudited();
     for (const auto& host : hosts_) trace_.note("stuck", "{}", host->state());
     for (const auto& producer : producers_) trace_.note("stuck", "{}", producer->state());
     for (const auto& consumer : consumers_) trace_.note("stuck", "{}", consumer->state());
@@ -214,11 +240,12 @@ bool Simulation::phase_complete() {
              std::ranges::all_of(members_, [](const auto& m) { return m->quiet(); }) &&
              (watcher_ == nullptr || watcher_->quiet()) && (keeper_ == nullptr || keeper_->quiet()) &&
              (diarist_ == nullptr || diarist_->quiet()) && (tenant_ == nullptr || tenant_->quiet()) &&
-             converged().empty();
+             (jobs_ == nullptr || jobs_->quiet()) && converged().empty();
     case Phase::audit:
       return std::ranges::all_of(consumers_, [](const auto& c) { return c->at_end(); }) &&
              std::ranges::all_of(members_, [](const auto& m) { return m->audited(); }) &&
-             (tenant_ == nullptr || tenant_->audited()) && converged().empty();
+             (tenant_ == nullptr || tenant_->audited()) && (jobs_ == nullptr || jobs_->unaudited().empty()) &&
+             converged().empty() && consumers_have_all();
     case Phase::done: return false;
   }
   return false;
@@ -233,6 +260,7 @@ void Simulation::advance() {
       if (configurer_ != nullptr) configurer_->stop();
       if (officer_ != nullptr) officer_->stop();
       for (const auto& producer : producers_) acknowledged_at_heal_.push_back(producer->acknowledged());
+      if (jobs_ != nullptr) jobs_->heal();
       commits_at_heal_ = commits();
       if (tenant_ != nullptr) changes_at_heal_ = tenant_->changes();
       return enter(Phase::heal, scenario_.heal_time);
@@ -243,17 +271,20 @@ void Simulation::advance() {
       if (watcher_ != nullptr) watcher_->stop();
       if (keeper_ != nullptr) keeper_->stop();
       if (diarist_ != nullptr) diarist_->stop();
+      if (jobs_ != nullptr) jobs_->stop();
       return enter(Phase::quiet, scenario_.heal_time);
     case Phase::quiet:
       for (const auto& consumer : consumers_) consumer->rewind();
       for (const auto& member : members_) member->begin_audit();
       if (tenant_ != nullptr) tenant_->begin_audit();
+      if (jobs_ != nullptr) jobs_->begin_audit();
       return enter(Phase::audit, scenario_.heal_time);
     case Phase::audit:
       for (const auto& host : hosts_) host->observe_files();
       for (const auto& consumer : consumers_) model_.check_final(consumer->positions());
       if (tenant_ != nullptr) tenant_->report();
       if (keeper_ != nullptr) keeper_->check(hosts_);
+      if (jobs_ != nullptr) jobs_->check();
       return enter(Phase::done, scenario_.heal_time);
     case Phase::done: return;
   }
@@ -291,7 +322,7 @@ std::string Simulation::unhealed() const {
       return fmt::format("producer {} gets no acknowledgement", i);
   }
   if (!members_.empty() && commits() <= commits_at_heal_) return "no member commits its offsets";
-  return {};
+  return jobs_ == nullptr ? "" : jobs_->unhealed();
 }
 
 // Why the replicas differ, or nothing.
@@ -362,6 +393,7 @@ SimulationReport Simulation::run() {
   if (keeper_ != nullptr) keeper_->start();
   if (diarist_ != nullptr) diarist_->start();
   if (officer_ != nullptr) officer_->start();
+  if (jobs_ != nullptr) jobs_->start();
   faults_.begin();
   tick();
   while (phase_ != Phase::done && !model_.failed()) clock_.step();

@@ -19,8 +19,9 @@ struct SimulationOptions {
   void (*surround)(Scenario& scenario) = nullptr;  // changes what the seed has decided
   Nanos chaos_time = 0;                            // 0: the seed decides
   Age age = Age::newest;
-  bool print = false;  // the trace, on stdout
-  bool logs = false;   // the nodes' own log lines, on stderr
+  bool transactions = false;  // whatever the seed has decided
+  bool print = false;         // the trace, on stdout
+  bool logs = false;          // the nodes' own log lines, on stderr
 };
 
 struct SimulationReport {

@@ -24,6 +24,7 @@ void take_partitions(CLI::App& command, std::vector<std::int32_t>& partitions);
 
 void add_topic_send(CLI::App& parent, const Options& options, Command& chosen);
 void add_topic_empty(CLI::App& parent, const Options& options, Command& chosen);
+void add_transaction(CLI::App& root, const Options& options, Command& chosen);
 void add_secure(CLI::App& root, Options& options, Command& chosen);
 void add_acl(CLI::App& root, Options& options, Command& chosen);
 void add_quota(CLI::App& root, Options& options, Command& chosen);

@@ -81,6 +81,11 @@ struct GroupResetOptions {
   bool execute = false;                  // otherwise only say what would be done
   bool create = false;                   // a group that does not exist yet
 };
+struct TransactionListOptions {
+  bool open = false;                 // only those
+  std::int64_t longer_than_ms = -1;  // of these
+  std::string topic;                 // of these, those that have written to it; empty: to any
+};
 struct TopicLeadOptions {
   std::string topic;
   std::int32_t node = 0;
@@ -162,6 +167,11 @@ struct WalDumpOptions {
 // Only their offsets of this topic.
 [[nodiscard]] Status group_delete_offsets(const Options& options, const std::vector<std::string>& groups,
                                           const std::string& topic);
+[[nodiscard]] Status transaction_list(const Options& options, const TransactionListOptions& wanted);
+// Errc::not_found: no such transactional id.
+[[nodiscard]] Status transaction_describe(const Options& options, const std::string& id);
+// Fails when nothing is open, or it is committed.
+[[nodiscard]] Status transaction_abort(const Options& options, const std::string& id);
 // healthy, degraded or unhealthy.
 [[nodiscard]] Result<ExitCode> cluster_status(const Options& options);
 // Sizes of topics, and when disks are full.

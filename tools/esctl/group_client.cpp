@@ -15,16 +15,18 @@ using Clock = std::chrono::steady_clock;
 using wire::ErrorCode;
 
 constexpr auto kCoordinatorPause = std::chrono::milliseconds(20);
+constexpr auto kElectionPause = std::chrono::milliseconds(50);
 
 }  // namespace
 
-Result<ErrorCode> ask_coordinator(const Bootstrap& bootstrap, std::string_view group, Deadline deadline,
-                                  const AskCoordinator& ask) {
+Result<ErrorCode> ask_coordinator(const Bootstrap& bootstrap, std::string_view name, Deadline deadline,
+                                  const AskCoordinator& ask, client::KeyType type) {
+  const std::string_view kind = type == client::KeyType::group ? "group" : "transactional id";
   Error last{Errc::timeout,
-             fmt::format("group {} has no coordinator: esctl cluster status shows why", shown(group))};
+             fmt::format("{} {} has no coordinator: esctl cluster status shows why", kind, shown(name))};
   client::BlockingCluster cluster = cluster_at(bootstrap);
   do {
-    const auto coordinator = cluster.coordinator_of(group, deadline);
+    const auto coordinator = cluster.coordinator_of(name, deadline, type);
     if (!coordinator) return std::unexpected(coordinator.error());
     if (coordinator->error == ErrorCode::none) {
       auto client = connect_to(coordinator->address, deadline);
@@ -32,11 +34,27 @@ Result<ErrorCode> ask_coordinator(const Bootstrap& bootstrap, std::string_view g
       if (code && !client::passes(*code)) return code;
       if (!code) last = code.error();
     } else if (!client::passes(coordinator->error)) {
-      return std::unexpected(group_error(fmt::format("group {}", group), coordinator->error));
+      return std::unexpected(group_error(fmt::format("{} {}", kind, name), coordinator->error));
     }
     std::this_thread::sleep_for(kCoordinatorPause);
   } while (Clock::now() < deadline);
   return std::unexpected(last);
+}
+
+Result<Reply<wire::MetadataResponse>> coordinating_nodes(const Bootstrap& bootstrap, std::string_view what,
+                                                         Deadline deadline) {
+  for (;;) {
+    auto client = connect_any(bootstrap, deadline);
+    if (!client) return std::unexpected(client.error());
+    auto metadata = metadata_of(*client, {});
+    if (!metadata || metadata->message.controller_id >= 0) return metadata;
+    if (Clock::now() + kElectionPause >= deadline) {
+      return fail(Errc::timeout, fmt::format("no majority of the nodes can be reached, so that nobody "
+                                             "coordinates {}: see esctl cluster status",
+                                             what));
+    }
+    std::this_thread::sleep_for(kElectionPause);
+  }
 }
 
 Result<Reply<wire::GroupLagResponse>> fetch_lag(const Bootstrap& bootstrap, std::string_view group,

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <thread>
 
 #include "commands.h"
 #include "esc/base/moment.h"
@@ -27,7 +26,6 @@ using wire::ErrorCode;
 using PartitionLag = wire::GroupLagResponse::Partition;
 
 constexpr auto kListPatience = std::chrono::seconds(1);
-constexpr auto kElectionPause = std::chrono::milliseconds(50);
 
 struct ListedGroup {
   std::string state;
@@ -178,23 +176,6 @@ Result<std::vector<Unread>> find_unread(const Bootstrap& bootstrap, const Descri
   return unread;
 }
 
-// The nodes that may coordinate groups. Without a majority nobody does.
-Result<Reply<wire::MetadataResponse>> coordinating_nodes(const Options& options) {
-  const Deadline deadline = options.deadline();
-  for (;;) {
-    auto client = connect_any(options.addresses(), deadline);
-    if (!client) return std::unexpected(client.error());
-    auto metadata = metadata_of(*client, {});
-    if (!metadata || metadata->message.controller_id >= 0) return metadata;
-    if (Clock::now() + kElectionPause >= deadline) {
-      return fail(Errc::timeout,
-                  "no majority of the nodes can be reached, so that nobody coordinates groups: see esctl "
-                  "cluster status");
-    }
-    std::this_thread::sleep_for(kElectionPause);
-  }
-}
-
 // Every node tells of the groups that it coordinates. One that hangs does not use up the others' time.
 Status list_of_node(const wire::MetadataResponse::Broker& broker, Deadline deadline,
                     std::map<std::string, ListedGroup>& groups) {
@@ -213,7 +194,7 @@ Status list_of_node(const wire::MetadataResponse::Broker& broker, Deadline deadl
 }  // namespace
 
 Status group_list(const Options& options) {
-  const auto metadata = coordinating_nodes(options);
+  const auto metadata = coordinating_nodes(options.addresses(), "groups", options.deadline());
   if (!metadata) return std::unexpected(metadata.error());
   std::map<std::string, ListedGroup> groups;
   Status status;

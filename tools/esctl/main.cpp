@@ -42,7 +42,7 @@ EXIT CODES
   0  done
   1  failure: the server refused, the connection broke, or damage was found
   2  usage: the command line is wrong
-  3  not found: no such topic, directory, group, node, user, rule or quota
+  3  not found: no such topic, directory, group, transactional id, node, user, rule or quota
   5  timeout: no answer within --timeout
   10 degraded: every group commits, but a node is down, behind or cannot be relied on (cluster status, dev status)
   11 unhealthy: some group does not commit (cluster status, dev status)
@@ -57,6 +57,7 @@ EXAMPLES
   esctl --output json topic list
   esctl --bootstrap 10.0.0.5:9092 --timeout 3 cluster status
   esctl group lag billing
+  esctl transaction list --longer-than 5min
   esctl cluster disk
   esctl config show
   esctl user create alice --generate
@@ -646,8 +647,8 @@ int run(int argc, char** argv) {
   std::string command_config;
   Command chosen;
   CLI::App app(
-      "esctl - operate EventStreamCore: topics, groups, cluster, users, rights, quotas, drills, write-ahead "
-      "logs",
+      "esctl - operate EventStreamCore: topics, groups, transactions, cluster, users, rights, quotas, "
+      "drills, write-ahead logs",
       "esctl");
   app.set_version_flag("--version", app::version_line("esctl"));
   add_general(app, options, command_config);
@@ -656,6 +657,7 @@ int run(int argc, char** argv) {
   app.get_formatter()->column_width(34);
   add_topic(app, options, chosen);
   add_group(app, options, chosen);
+  add_transaction(app, options, chosen);
   add_cluster(app, options, chosen);
   add_node(app, options, chosen);
   add_config(app, options, chosen);

@@ -9,6 +9,7 @@ meson.add_install_script('install_config', meson.current_source_dir() / 'escd.to
 documents = get_option('datadir') / 'doc' / 'escd'
 install_data('copyright', install_dir: documents)
 install_data('../../CHANGELOG.md', install_dir: documents)
+install_data('lane.conf', install_dir: get_option('datadir') / 'escd')
 install_subdir('monitoring', install_dir: get_option('datadir') / 'escd')
 install_subdir('../../docs', install_dir: documents, strip_directory: true, exclude_directories: ['man', 'decisions'])
 

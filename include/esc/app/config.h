@@ -9,6 +9,7 @@
 // (`validate`), so nobody below needs to check again.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -192,9 +193,18 @@ struct CompactionTuning {
   std::uint64_t memory_bytes = 16 * kMiB;      // of a data core, for keys
 };
 
+enum class LanePort : std::uint8_t { off, udp, xdp, dpdk };
+inline constexpr std::array<std::string_view, 4> kLanePorts = {"off", "udp", "xdp", "dpdk"};
+
 // [tuning.net]
 struct NetTuning {
   bool zero_copy_send = false;  // large sends to near nodes, where the kernel does not copy in any case
+  bool busy_poll = true;        // cores that spin poll the network card
+  LanePort lane = LanePort::off;
+  std::string lane_device;   // empty: the one that has the address
+  std::string lane_address;  // empty: that of the device, or else the node's peer address
+  std::uint16_t lane_port = 9400;
+  bool lane_zero_copy = false;
 };
 
 // [tuning.raft]: how fast a cluster notices that a leader is gone. See raft::Timeouts.
@@ -216,6 +226,13 @@ struct ConsumerGroupTuning {
   std::uint32_t groups_max = 10'000;                // consumer groups of one Raft group
   std::uint64_t state_bytes_max = 32 * kMiB;        // of members and offsets, per Raft group
   std::int64_t offsets_retention_ms = 604'800'000;  // after the last member has gone
+};
+
+// [tuning.transactions]: see txn::Options.
+struct TransactionTuning {
+  std::uint32_t timeout_max_ms = 3'600'000;
+  std::int64_t id_expiration_ms = 604'800'000;
+  std::uint64_t state_bytes_max = 32 * kMiB;
 };
 
 // [tuning.limits]
@@ -247,6 +264,7 @@ struct TuningConfig {
   NetTuning net;
   RaftTuning raft;
   ConsumerGroupTuning consumer_groups;
+  TransactionTuning transactions;
   LimitTuning limits;
 };
 

@@ -36,6 +36,7 @@ inline constexpr std::array kLevelNews = {
     LevelNews{Level(3), "rules say what clients may do (kafka-acls.sh, kafka.rights)"},
     LevelNews{Level(3), "quotas say how much clients may take (esctl quota, kafka-configs.sh)"},
     LevelNews{Level(3), "who did what is in a topic, too (audit.topic)"},
+    LevelNews{Level(3), "producers can use transactions (transactional.id)"},
 };
 
 }  // namespace esc

@@ -31,6 +31,7 @@ class QuorumNews;
 class Quotas;
 class RecordReader;
 class ReplicaWatch;
+class Transactions;
 
 class Broker final : public replica::GroupListener {
  public:
@@ -52,6 +53,10 @@ class Broker final : public replica::GroupListener {
   [[nodiscard]] Status on_metadata(GroupId group, Index index, ByteView command) override;
   [[nodiscard]] Status on_coordinator(GroupId group, Index index, WallMs timestamp,
                                       ByteView command) override;
+  [[nodiscard]] Status on_transactional_id(GroupId group, Index index, WallMs timestamp,
+                                           ByteView command) override;
+  void on_share_ended(GroupId group, Index index, WallMs timestamp, std::int64_t producer,
+                      txn::Verdict verdict) override;
   void on_level(GroupId group, Level level) override;
   void save_metadata(GroupId group, std::vector<std::byte>& out) override;
   [[nodiscard]] Status load_metadata(GroupId group, ByteView state) override;
@@ -70,6 +75,7 @@ class Broker final : public replica::GroupListener {
   [[nodiscard]] Controller& controller() { return *controller_; }  // of use on the core of group 0
   [[nodiscard]] MetadataReceiver& metadata_receiver() { return *metadata_receiver_; }
   [[nodiscard]] Coordinators& coordinators() { return *coordinators_; }
+  [[nodiscard]] Transactions& transactions() { return *transactions_; }
   [[nodiscard]] LateCatalog& late_catalog() { return *late_catalog_; }
   [[nodiscard]] LeaderNews& leader_news() { return *leader_news_; }
   [[nodiscard]] ProduceQueue& produce_queue() { return *produce_queue_; }
@@ -94,6 +100,7 @@ class Broker final : public replica::GroupListener {
   std::unique_ptr<Controller> controller_;
   std::unique_ptr<MetadataReceiver> metadata_receiver_;
   std::unique_ptr<Coordinators> coordinators_;
+  std::unique_ptr<Transactions> transactions_;
   std::unique_ptr<LateCatalog> late_catalog_;
   std::unique_ptr<LeaderNews> leader_news_;
   std::unique_ptr<Canaries> canaries_;  // what it has sent may still wait in the next one

@@ -14,6 +14,7 @@
 #include "esc/obs/log.h"
 #include "esc/replica/catalog_command.h"
 #include "esc/replica/node_record.h"
+#include "esc/txn/options.h"
 
 namespace esc::broker {
 
@@ -22,21 +23,25 @@ class TokenJudge;
 // Bugs planted on purpose, so that the simulator can show that its checkers find them. Never set in service.
 enum class Plant : std::uint8_t {
   none,
-  produce_without_commit,   // answers a producer when its records are appended
-  groups_not_saved,         // leaves the consumer groups out of checkpoints
-  nodes_changed_early,      // answers an operator when a change of the nodes is proposed
-  deleted_partitions_stay,  // groups do not follow the deletion of a topic
-  level_raised_early,       // raises the level without asking who can follow
-  fetch_parts_overlap,      // one partition's records are read over the end of another's
-  own_clock_judges,         // takes for the future what is ahead of this node's own clock
-  last_change_forgotten,    // a controller that loses its office takes its last change for not made
-  lease_from_answer,        // a node goes by its rules for five seconds from the answer, not the question
-  revoked_early,            // the change of a right is answered while others may go by the old one
-  old_rights_stay,          // what rules have allowed somebody once outlives them
-  parked_fetch_unchecked,   // a fetch that has waited is answered whatever has changed
-  allow_before_deny,        // a rule that allows wins
-  half_a_change,            // of several rules that are made at once some are lost
-  nonce_by_suffix           // a login may answer another challenge that ends like the one sent
+  produce_without_commit,       // answers a producer when its records are appended
+  groups_not_saved,             // leaves the consumer groups out of checkpoints
+  nodes_changed_early,          // answers an operator when a change of the nodes is proposed
+  deleted_partitions_stay,      // groups do not follow the deletion of a topic
+  level_raised_early,           // raises the level without asking who can follow
+  fetch_parts_overlap,          // one partition's records are read over the end of another's
+  own_clock_judges,             // takes for the future what is ahead of this node's own clock
+  last_change_forgotten,        // a controller that loses its office takes its last change for not made
+  lease_from_answer,            // a node goes by its rules for five seconds from the answer, not the question
+  revoked_early,                // the change of a right is answered while others may go by the old one
+  old_rights_stay,              // what rules have allowed somebody once outlives them
+  parked_fetch_unchecked,       // a fetch that has waited is answered whatever has changed
+  allow_before_deny,            // a rule that allows wins
+  half_a_change,                // of several rules that are made at once some are lost
+  nonce_by_suffix,              // a login may answer another challenge that ends like the one sent
+  join_not_awaited,             // answers a transaction's batch before its coordinator knows of it
+  stable_is_high_watermark,     // serves open transactions to those who read committed ones
+  deposed_coordinator_answers,  // takes its successor's entries for its own until the next turn
+  staged_offsets_stable         // tells a committed offset that an open transaction may still change
 };
 
 // A line of the node's configuration file, for those who ask what the node runs with.
@@ -106,6 +111,7 @@ struct BrokerOptions {
   // While a group has no leader, clients that look for him wait this long. Longer than elections take.
   Nanos leader_patience = 500 * kMillisecond;
   coord::Options groups_options;  // of consumer groups
+  txn::Options transactions;
   obs::Level log_level = obs::Level::info;
   std::vector<FileSetting> file_settings;
   Planted<Plant> plant;

@@ -24,5 +24,6 @@ inline constexpr std::uint16_t kServiceLease = 78;
 inline constexpr std::uint16_t kServiceLeaseGiven = 79;
 inline constexpr std::uint16_t kServiceAudit = 80;
 inline constexpr std::uint16_t kServiceAuditStored = 81;
+inline constexpr std::uint16_t kServiceTransactions = 82;
 
 }  // namespace esc::broker

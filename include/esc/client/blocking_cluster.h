@@ -30,7 +30,8 @@ class BlockingCluster {
   [[nodiscard]] Result<BlockingClient> any(Deadline deadline);
   // Who creates and deletes topics. While there is no controller any node, which says so.
   [[nodiscard]] Result<BlockingClient> controller(Deadline deadline);
-  [[nodiscard]] Result<Coordinator> coordinator_of(std::string_view group, Deadline deadline);
+  [[nodiscard]] Result<Coordinator> coordinator_of(std::string_view name, Deadline deadline,
+                                                   KeyType type = KeyType::group);
   // As one node sees the topic, or as the nodes see it together: one names no leader that it does not reach.
   enum class View : std::uint8_t { of_one, of_all };
   [[nodiscard]] Result<TopicMap> find_topic(std::string_view topic, Deadline deadline, View view);

@@ -46,8 +46,11 @@ struct TopicMap {
 [[nodiscard]] TopicMap map_of(const wire::MetadataResponse& metadata,
                               const wire::MetadataResponse::Topic& topic);
 
-// `group` outlives the question.
-[[nodiscard]] wire::FindCoordinatorRequest ask_for_coordinator(const wire::String& group);
+// What a name is of, as FindCoordinator carries it.
+enum class KeyType : std::int8_t { group = 0, transactional_id = 1 };
+// `name` outlives the question.
+[[nodiscard]] wire::FindCoordinatorRequest ask_for_coordinator(const wire::String& name,
+                                                               KeyType type = KeyType::group);
 struct Coordinator {
   wire::ErrorCode error = wire::ErrorCode::none;  // why there is none
   std::string address{};

@@ -24,7 +24,6 @@
 
 #include <array>
 #include <cstdint>
-#include <deque>
 #include <expected>
 #include <functional>
 #include <limits>
@@ -38,6 +37,7 @@
 #include <vector>
 
 #include "esc/base/planted.h"
+#include "esc/coord/ledger.h"
 #include "esc/coord/state.h"
 #include "esc/coord/topics.h"
 #include "esc/wire/api/consumer_group_heartbeat.h"
@@ -134,7 +134,8 @@ struct CommitRequest {
   std::int32_t generation = -1;
   std::string_view member;
   std::optional<std::string_view> instance;
-  std::vector<OffsetToCommit> offsets;  // those whose topic is known and whose metadata fits
+  std::vector<OffsetToCommit> offsets;     // those whose topic is known and whose metadata fits
+  std::optional<std::int64_t> producer{};  // in whose transaction they are
 };
 
 struct GroupSummary {
@@ -190,6 +191,9 @@ class Coordinator {
 
   // A committed command, also on replay and on followers. False: a later release's, nothing was done.
   bool committed(Index index, WallMs timestamp, ByteView command, Nanos now);
+  void end_transaction(Index index, WallMs timestamp, std::int64_t producer, bool committed) {
+    state_.end_transaction(index, timestamp, producer, committed);
+  }
   void save(std::vector<std::byte>& out) const { state_.save(out); }
   // Of a follower or at the start; groups of a leader never come from outside.
   [[nodiscard]] Status load(ByteView state);
@@ -200,12 +204,9 @@ class Coordinator {
   void lost_leadership();
   [[nodiscard]] bool leading() const { return leading_; }
 
-  // The oldest command that is not in the log yet; null: none. The caller appends it and says where it is, or
-  // that it never will be.
-  [[nodiscard]] const std::vector<std::byte>* proposal() const {
-    return proposals_.empty() ? nullptr : &proposals_.front().command;
-  }
-  void proposed(Index index);
+  // See Ledger.
+  [[nodiscard]] const std::vector<std::byte>* proposal() const { return ledger_.proposal(); }
+  void proposed(Index index) { ledger_.proposed(index); }
   void refused(wire::ErrorCode code);
 
   // --- requests; leader only, others are answered not_coordinator --------------------------------------
@@ -284,14 +285,6 @@ class Coordinator {
     std::uint32_t offsets = 0;
     bool counted = false;           // among its group's proposals
     std::vector<Answer> answers{};  // that wait for it, see reply()
-  };
-  struct Proposal {
-    std::vector<std::byte> command;
-    Completion completion;
-  };
-  struct InFlight {
-    Index index;
-    Completion completion;
   };
 
   // coordinator.cpp
@@ -398,8 +391,7 @@ class Coordinator {
   std::map<std::string, std::unique_ptr<ConsumerGroup>, std::less<>>
       consumers_;                                // likewise; a group is in one
   std::set<std::pair<Nanos, std::string>> due_;  // of both
-  std::deque<Proposal> proposals_;
-  std::deque<InFlight> in_flight_;
+  Ledger<Completion> ledger_;
   std::vector<Answer> answers_;
   Nanos next_expiry_ = 0;
   Nanos now_ = 0;  // of the last tick

@@ -8,6 +8,7 @@
 //   consumers members that came, changed or went, of a group whose coordinator assigns the partitions
 //   commit    offsets of a group                      forget    some offsets of a group go
 //   remove    the whole group goes                    expire    what nobody has used since a point in time
+//   stage     offsets of a group that count if their producer's transaction commits
 //
 // Threading: one core per instance. Errors: commands are validated before they are proposed; a committed
 // command that does not decode is one of a later release.
@@ -16,11 +17,12 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "esc/base/bytes.h"
+#include "esc/base/byte_codec.h"
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
 #include "esc/base/units.h"
@@ -120,8 +122,9 @@ struct OffsetToCommit {
   std::int32_t leader_epoch = -1;
   std::string_view metadata;
 };
+// With a producer they are staged.
 void encode_commit(std::string_view group, const std::vector<OffsetToCommit>& offsets,
-                   std::vector<std::byte>& out);
+                   std::vector<std::byte>& out, std::optional<std::int64_t> producer = {});
 
 struct OffsetName {
   std::string_view topic;
@@ -143,30 +146,63 @@ class State {
  public:
   // False: a command of a later release, nothing was done.
   bool apply(Index index, WallMs timestamp, ByteView command);
+  // An entry of the same log has ended the producer's transaction.
+  void end_transaction(Index index, WallMs timestamp, std::int64_t producer, bool committed);
 
   void save(std::vector<std::byte>& out) const;
   [[nodiscard]] Status load(ByteView state);
 
   [[nodiscard]] const StoredGroup* find(std::string_view group) const;
   [[nodiscard]] const std::map<std::string, StoredGroup, std::less<>>& groups() const { return groups_; }
+  // Whether an open transaction may still change this offset.
+  [[nodiscard]] bool is_staged(std::string_view group, std::string_view topic, std::int32_t partition) const;
   [[nodiscard]] Index applied() const { return applied_; }
   // Of all groups, about: what limits are held against.
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
  private:
   struct Decoded;
+  struct StagedName {
+    std::string group;
+    std::string topic;
+    std::int32_t partition = 0;
+    std::int64_t producer = -1;
+    auto operator<=>(const StagedName&) const = default;
+    [[nodiscard]] bool is(std::string_view its_group, std::string_view its_topic, std::int32_t index) const {
+      return group == its_group && topic == its_topic && partition == index;
+    }
+  };
+  struct StagedOffset {
+    wire::Uuid topic_id;
+    std::uint64_t known_at = 0;
+    CommittedOffset value;
+    Index index;
+  };
+  using Staged = std::map<StagedName, StagedOffset>;
+
   friend bool valid_command(ByteView command);
   friend std::string describe_command(ByteView command);
   [[nodiscard]] static std::optional<Decoded> decode(ByteView command);
   void set_members(Decoded& command, std::int64_t now_ms);
   void change_consumers(Decoded& command, std::int64_t now_ms);
-  void commit(Decoded& command, std::int64_t now_ms);
+  void advance(Index index, WallMs timestamp);
+  void commit(Decoded& command, Index index, std::int64_t now_ms);
   void forget(Decoded& command);
   void expire(std::int64_t until_ms);
   void end_times_by(std::int64_t now_ms);
   void drop(std::map<std::string, StoredGroup, std::less<>>::iterator group);
+  // staged_offsets.cpp
+  void stage(Decoded& command, Index index);
+  void add_staged(StagedName name, StagedOffset offset);
+  Staged::iterator drop_staged(Staged::iterator staged);
+  void drop_staged_before(Index index, const std::string& group, const std::string& topic,
+                          std::int32_t partition);
+  void save_staged(ByteWriter& writer) const;
+  void load_staged(ByteReader& reader);
 
   std::map<std::string, StoredGroup, std::less<>> groups_;
+  Staged staged_;
+  std::map<std::int64_t, std::set<StagedName>> staged_by_;  // producer
   Index applied_;
   std::uint64_t bytes_ = 0;
   std::int64_t log_time_ms_ = 0;

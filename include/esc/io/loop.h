@@ -28,6 +28,9 @@ class Loop : public Disk, public Net, public Clock {
   // Hands prepared operations to the kernel now, in the middle of a turn, without running callbacks.
   virtual void flush() = 0;
 
+  // A wait would be spent polling a network card, and not asleep.
+  [[nodiscard]] virtual bool polls_card() const { return false; }
+
   // Ends the current or next wait. Any thread; async-signal-safe.
   virtual void wake() = 0;
   // The same from the core that owns `sender`, a loop of the same kind: cheaper where there is a way.

@@ -24,10 +24,13 @@
 
 namespace esc::obs {
 class Counter;
+class Gauge;
 class Histogram;
 }  // namespace esc::obs
 
 namespace esc::io {
+
+class Port;
 
 struct LoopOptions {
   std::uint32_t submission_entries = 256;   // power of two
@@ -58,6 +61,11 @@ struct LoopOptions {
   // For callers that spin (poll(0) in a loop): yield the CPU in an idle turn while a durable write is
   // outstanding, because its completion may need this very CPU.
   bool spin_yield = false;
+  // A wait polls the network cards of the loop's sockets for so long before it sleeps, where the kernel can
+  // (Linux 6.9); 10 ms at most. The disk's completions and wake-ups end it as they end a sleep.
+  Nanos poll_cards = 0;
+  obs::Gauge* polls_card = nullptr;
+  Port* port = nullptr;  // served in every turn; it outlives the loop
 };
 
 // Counters since create(). Written by the loop's thread without atomics.
@@ -106,6 +114,7 @@ struct LoopStats {
 class UringLoop : public Loop {
  public:
   [[nodiscard]] static Result<std::unique_ptr<UringLoop>> create(const LoopOptions& options);
+  [[nodiscard]] static bool kernel_polls_cards();
 
   [[nodiscard]] virtual const LoopStats& stats() const = 0;
   [[nodiscard]] virtual std::uint32_t receive_buffers_lent() const = 0;

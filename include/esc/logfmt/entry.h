@@ -24,26 +24,29 @@ inline constexpr std::uint32_t kEntryAlignment = 8;
 
 // Values are on disk and on the wire: never renumber.
 enum class EntryKind : std::uint8_t {
-  none = 0,              // never written; an all-zero header is not an entry
-  noop = 1,              // the first entry of a leader's term; empty body
-  batch = 2,             // one Kafka record batch, offset and leader epoch stamped
-  partition_create = 3,  //
-  partition_delete = 4,  //
-  partition_config = 5,  // how a partition's segments are rolled from here on
-  metadata = 6,          // a command of group 0
-  log_start = 7,         // moves a partition's log start offset
-  configuration = 8,     // members of the group (raft::Configuration)
-  coordinator = 9,       // a command of the consumer groups that this group coordinates
-  producer_ids = 10,     // this group hands out a block of producer ids
-  sequence = 11,         // an idempotent producer's sequence advances without a record
-  level = 12,            // the group's log has this level from here on: u16
+  none = 0,               // never written; an all-zero header is not an entry
+  noop = 1,               // the first entry of a leader's term; empty body
+  batch = 2,              // one Kafka record batch, offset and leader epoch stamped
+  partition_create = 3,   //
+  partition_delete = 4,   //
+  partition_config = 5,   // how a partition's segments are rolled from here on
+  metadata = 6,           // a command of group 0
+  log_start = 7,          // moves a partition's log start offset
+  configuration = 8,      // members of the group (raft::Configuration)
+  coordinator = 9,        // a command of the consumer groups that this group coordinates
+  producer_ids = 10,      // this group hands out a block of producer ids
+  sequence = 11,          // an idempotent producer's sequence advances without a record
+  level = 12,             // the group's log has this level from here on: u16
+  share = 13,             // a transaction begins or ends to write in this group
+  transactional_id = 14,  // a command of the transactional ids that this group coordinates
 };
-inline constexpr std::uint8_t kEntryKindMax = 12;
+inline constexpr std::uint8_t kEntryKindMax = 14;
 
 // From which level on a log has entries of this kind. A kind that is not known here is above all levels.
 [[nodiscard]] constexpr Level since(EntryKind kind) {
   if (kind <= EntryKind::sequence) return kLevelFirst;
-  return static_cast<std::uint8_t>(kind) <= kEntryKindMax ? Level(2) : kLevelMax.next();
+  if (kind == EntryKind::level) return Level(2);
+  return static_cast<std::uint8_t>(kind) <= kEntryKindMax ? Level(3) : kLevelMax.next();
 }
 
 // EntryHeader::flags of a batch: the ids of its records lie behind it (esc/dedup/id_block.h).

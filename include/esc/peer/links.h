@@ -12,14 +12,16 @@
 // pieces are the caller's and stay unchanged until on_sent or on_link_down. One send at a time per link.
 // Receiving: a message that lies wholly in one receive buffer is handed over in place, a longer one is
 // assembled in a buffer of the link. Payloads are valid during the call only, and not aligned.
+// Where both nodes have a port for it, small sends overtake the connection by a lane. Callers see one
+// difference: the last ones before a link is closed may be lost.
 //
 // Threading: the core that owns the group; call do_work once per turn or by next_deadline(). Callbacks come
 // from the loop, never from inside a call made here; they may call everything here but
 // do_work and destruction.
 // Memory: 13 KiB per link and an assembly buffer of payload_bytes_max, made when a connection is first up
-// and reused; nothing is allocated while a link is up. Lifetime: destroy when stopped(), or when the loop is
-// not polled any more.
-// Errors: nothing here fails for the caller; a link is up or it is not, and the log says why.
+// and reused; 256 KiB for a lane. Nothing is allocated while a link is up. Lifetime: destroy when stopped(),
+// or when the loop is not polled any more. Errors: nothing here fails for the caller; a link is up or it is
+// not, and the log says why.
 #pragma once
 
 #include <cstdint>
@@ -37,6 +39,7 @@
 #include "esc/obs/log.h"
 #include "esc/peer/codec.h"
 #include "esc/peer/handshake.h"
+#include "esc/peer/lane_setup.h"
 
 namespace esc::peer {
 
@@ -67,6 +70,7 @@ struct LinkOptions {
   Nanos connect_timeout = kSecond;
   Nanos handshake_timeout = 2 * kSecond;
   std::uint32_t silence_timeout_ms = 2'000;  // the other machine acknowledges nothing: the link is down
+  LaneSetup lane;
 };
 
 struct PeerAddress {

@@ -16,6 +16,7 @@ struct Appended {
   bool duplicate = false;
   std::uint32_t dropped = 0;  // records whose event ids were seen before
   WallMs append_time = -1;    // what the records were stamped with, where the topic says so
+  Index share{0};             // of a transaction: see Participant::standing
 };
 
 // An idempotent producer, as a partition remembers it.
@@ -24,6 +25,7 @@ struct ProducerInfo {
   std::int16_t epoch = -1;
   std::int32_t last_sequence = -1;
   WallMs last_time = -1;  // of the log
+  Offset open_since{-1};  // the first record of its open transaction
 };
 
 }  // namespace esc::replica

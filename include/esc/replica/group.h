@@ -29,6 +29,7 @@
 #include "esc/replica/group_options.h"
 #include "esc/replica/group_stats.h"
 #include "esc/replica/node_record.h"
+#include "esc/replica/participant.h"
 #include "esc/replica/partition.h"
 #include "esc/replica/tail_read.h"
 #include "esc/wal/log.h"
@@ -64,9 +65,16 @@ class Group final {
   // full, or ids have to be looked up on disk; the same batch is to be tried again, before any other of
   // this group with ids.
   // `max_timestamp` is that of the records, when the caller has looked at them: the header may say anything.
+  // A transactional batch has a `writer`, and the errors of Participant::enter, too. already_exists: another
+  // transaction that is open has one of the ids.
   [[nodiscard]] std::expected<Appended, Errc> append_batch(Partition& partition, ByteView batch,
                                                            const BatchIds& ids = {},
-                                                           std::optional<WallMs> max_timestamp = {});
+                                                           std::optional<WallMs> max_timestamp = {},
+                                                           const txn::Writer* writer = nullptr);
+  // Whether the batch would be refused for a transaction that has yet to end.
+  [[nodiscard]] bool holds_up(const Partition& partition, const BatchIds& ids,
+                              const txn::Writer* writer) const;
+  [[nodiscard]] Participant& participant();
   // A command. Has a reserve in the ring, so that deletes go on when producers are refused.
   [[nodiscard]] std::expected<Index, Errc> append_command(logfmt::EntryKind kind, PartitionId partition,
                                                           ByteView body);
@@ -143,13 +151,14 @@ class Group final {
   [[nodiscard]] PartitionId partition_max() const;
 
   // Copies whole committed batches from memory, starting with the one that contains `offset`, while they fit
-  // `into`.
-  [[nodiscard]] TailRead read_tail(const Partition& partition, Offset offset, ByteSpan into) const;
+  // `into` and begin before `until`.
+  [[nodiscard]] TailRead read_tail(const Partition& partition, Offset offset, ByteSpan into,
+                                   Offset until = Offset(INT64_MAX)) const;
   // Whether `offset` (below the high watermark) can be served by read_tail.
   [[nodiscard]] bool in_tail(const Partition& partition, Offset offset) const;
-  // Committed bytes at or after `offset` that are in the tail, counted up to `limit`.
-  [[nodiscard]] std::uint64_t tail_bytes_from(const Partition& partition, Offset offset,
-                                              std::uint64_t limit) const;
+  // The bytes of those, counted up to `limit`.
+  [[nodiscard]] std::uint64_t tail_bytes_from(const Partition& partition, Offset offset, std::uint64_t limit,
+                                              Offset until = Offset(INT64_MAX)) const;
   // Kafka's time lookup in the tail: the first batch that ends at or behind `from` and the log's start, with
   // a max timestamp >= `timestamp`; null when none.
   [[nodiscard]] const EntryRecord* tail_at_time(const Partition& partition, WallMs timestamp,

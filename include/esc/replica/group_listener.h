@@ -27,9 +27,17 @@ class GroupListener {
   [[nodiscard]] virtual Status on_coordinator(GroupId, Index, WallMs /*timestamp*/, ByteView /*command*/) {
     return {};
   }
+  // The same for a command of kind `transactional_id`.
+  [[nodiscard]] virtual Status on_transactional_id(GroupId, Index, WallMs /*timestamp*/,
+                                                   ByteView /*command*/) {
+    return {};
+  }
+  // A committed entry has ended the producer's transaction in this group.
+  virtual void on_share_ended(GroupId, Index, WallMs /*timestamp*/, std::int64_t /*producer*/, txn::Verdict) {
+  }
   // The group's log has this level from here on; also on replay, and when its checkpoint says so.
   virtual void on_level(GroupId, Level) {}
-  // Contents for, and from, the group's checkpoint: the state that on_metadata and on_coordinator have built.
+  // Contents for, and from, the group's checkpoint: the state that the calls above have built.
   virtual void save_metadata(GroupId group, std::vector<std::byte>& out) = 0;
   [[nodiscard]] virtual Status load_metadata(GroupId group, ByteView state) = 0;
   // A partition exists from now on (created, replayed, or loaded), or has been deleted.

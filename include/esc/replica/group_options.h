@@ -56,6 +56,7 @@ struct GroupOptions {
   std::string cluster_name;
   std::string cluster_secret;
   std::string previous_cluster_secret;  // accepted, too; empty: none
+  peer::LaneSetup lane;
   // A follower that lags is fed from the WAL as long as that holds at most this much for it.
   std::uint64_t retain_bytes = 256 * kMiB;
   // A group whose leader is not the preferred one (by group number, so that leaders spread) hands over once

@@ -23,6 +23,7 @@
 #include "esc/dedup/pending.h"
 #include "esc/dedup/window.h"
 #include "esc/replica/frame_ring.h"
+#include "esc/replica/partition_transactions.h"
 #include "esc/store/partition_log.h"
 
 namespace esc::replica {
@@ -63,8 +64,13 @@ struct BatchIds {
 // What a partition knows of event ids.
 struct PartitionIds {
   dedup::Window window;    // committed
-  dedup::Pending pending;  // appended by this leader
+  dedup::Pending pending;  // appended by this leader, or in a transaction that is open
+  dedup::Pending
+      undecided;  // the latter, at a leader: with the entry that began the share in an offset's place
 };
+
+// Kafka's isolation levels: who reads up to the high watermark, who up to the last stable offset.
+enum class Readers : std::uint8_t { of_uncommitted = 1, of_committed = 2, all = 3 };
 
 // Somebody waits for committed bytes of a partition (a parked fetch). Owned by the waiter, who unlinks it.
 struct FetchWaiter : ListNode<FetchWaiter> {
@@ -72,6 +78,7 @@ struct FetchWaiter : ListNode<FetchWaiter> {
   // unlink this waiter, but no other of the partition.
   void (*notify)(FetchWaiter&, std::uint64_t bytes, Errc code) = nullptr;
   void* context = nullptr;
+  Readers kind = Readers::of_uncommitted;
 };
 
 // The first record of a leader epoch.
@@ -92,6 +99,12 @@ struct PartitionMemory {
   std::unique_ptr<PartitionIds> ids;  // made when the first one comes
   std::vector<EpochStart> epochs;     // of the committed records, ascending
   Index through{0};                   // entries up to here have changed it
+  PartitionTransactions transactions;
+
+  [[nodiscard]] PartitionIds& event_ids() {
+    if (ids == nullptr) ids = std::make_unique<PartitionIds>();
+    return *ids;
+  }
 };
 
 // The newest batches of a partition, in the group's ring: the ends of their chain, see Tails.
@@ -132,6 +145,12 @@ class Partition {
   [[nodiscard]] Offset next_offset() const { return next_offset_; }
   // One past the last committed record: what consumers may read.
   [[nodiscard]] Offset high_watermark() const { return high_watermark_; }
+  // Every transaction before it is decided: what those may read who read committed ones only.
+  [[nodiscard]] Offset last_stable_offset() const {
+    const std::vector<OpenTransaction>& open = memory_.transactions.open;
+    if (open.empty()) return high_watermark_;
+    return std::min(std::max(open.front().first, log_start_offset()), high_watermark_);
+  }
   // Committed; the files may still have what lies before it.
   [[nodiscard]] Offset log_start_offset() const {
     return std::max(log_->log_start_offset(), log_start_wanted_);
@@ -163,8 +182,11 @@ class Partition {
 
   void set_next_offset(Offset next) { next_offset_ = next; }
   void set_high_watermark(Offset committed) { high_watermark_ = committed; }
-  void notify(std::uint64_t bytes, Errc code) {
-    waiters_.for_each([&](FetchWaiter& waiter) { waiter.notify(waiter, bytes, code); });
+  [[nodiscard]] bool has_waiters() const { return !waiters_.empty(); }
+  void notify(std::uint64_t bytes, Errc code, Readers whom = Readers::all) {
+    waiters_.for_each([&](FetchWaiter& waiter) {
+      if (whom == Readers::all || whom == waiter.kind) waiter.notify(waiter, bytes, code);
+    });
   }
   void mark_deleted() { deleted_ = true; }
   // The segments from this offset on end by these rules.

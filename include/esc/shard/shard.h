@@ -144,6 +144,7 @@ class Shard final : private broker::Router, private replica::GroupOwner, private
   // until the next deadline or a wake-up. False: stopped or failed, do not call again.
   [[nodiscard]] bool step();
 
+  [[nodiscard]] const peer::LaneMetrics& lane_metrics() const { return lane_metrics_; }
   [[nodiscard]] CoreId core() const { return options_.core; }
   // Any thread: as long as the core lives, it goes on growing, also without any work.
   [[nodiscard]] std::uint64_t turns() const { return turns_.load(std::memory_order_relaxed); }
@@ -203,6 +204,7 @@ class Shard final : private broker::Router, private replica::GroupOwner, private
   io::Env env_;
   std::unique_ptr<tls::TlsNet> tls_;  // where a listener has TLS
   obs::Gauge& put_aside_;
+  peer::LaneMetrics lane_metrics_;
   broker::Broker broker_;
   std::unique_ptr<store::Resources> resources_;  // outlives the groups
   std::vector<std::unique_ptr<replica::Group>> groups_;

@@ -17,6 +17,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -26,6 +27,7 @@
 #include "esc/base/result.h"
 #include "esc/base/units.h"
 #include "esc/io/disk.h"
+#include "esc/wire/record_batch.h"
 
 namespace esc::store {
 
@@ -193,8 +195,13 @@ struct CompactionRules {
   std::int64_t min_lag_ms = 0;                    // segments with a newer record stay as they are
   std::int64_t max_lag_ms = INT64_MAX;            // one that began longer ago is due, whatever it is worth
   std::uint32_t dirty_permille = 500;  // of the sealed bytes that are not compacted, before it is worth it
+  Offset until{INT64_MAX};             // segments that reach beyond it stay as they are
   bool operator==(const CompactionRules&) const = default;
 };
+
+// What has become of a batch's transaction. plain: it had none. A marker counts as aborted.
+enum class BatchFate : std::uint8_t { plain, committed, aborted, unknown };
+using FateOf = std::function<BatchFate(wire::BatchView)>;
 
 struct CompactionResult {
   std::uint64_t segments_before = 0;
@@ -212,6 +219,7 @@ struct CompactOp {
   WallMs now_ms = 0;
   std::uint64_t memory_bytes = 16 * kMiB;  // for keys: 32 bytes each
   std::uint64_t hash_key[2] = {};
+  FateOf fate_of{};  // asked for transactional batches; at one that is unknown the compaction ends with busy
   std::uint32_t slice_bytes = 64 * kKiB;  // read at once; a larger batch is read whole
   // A slice of work is done, with so many bytes read and written; it goes on with continue_compaction().
   void (*slice)(CompactOp&, std::uint64_t bytes) = nullptr;

@@ -67,7 +67,8 @@ struct Plan {
 
 // Readable table followed by reasons and warnings; ends with a newline.
 [[nodiscard]] std::string format_plan(const Topology& topology, const Plan& plan);
-// One JSON object, stable key names; ends with a newline.
-[[nodiscard]] std::string format_plan_json(const Topology& topology, const Plan& plan);
+// One JSON object, stable key names; ends with a newline. `more`: members, each with its comma.
+[[nodiscard]] std::string format_plan_json(const Topology& topology, const Plan& plan,
+                                           std::string_view more = {});
 
 }  // namespace esc::topo

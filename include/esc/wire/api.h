@@ -41,6 +41,11 @@ namespace esc::wire {
   api(delete_records,                "DeleteRecords",                  21, 0,  2,              2, 0) \
   api(init_producer_id,              "InitProducerId",                 22, 0,  6,              2, 0) \
   api(offset_for_leader_epoch,       "OffsetForLeaderEpoch",           23, 2,  4,              4, 2) \
+  api(add_partitions_to_txn,         "AddPartitionsToTxn",             24, 0,  3,              3, 0) \
+  api(add_offsets_to_txn,            "AddOffsetsToTxn",                25, 0,  4,              3, 0) \
+  api(end_txn,                       "EndTxn",                         26, 0,  5,              3, 0) \
+  api(write_txn_markers,             "WriteTxnMarkers",                27, 1,  2,              1, 1) \
+  api(txn_offset_commit,             "TxnOffsetCommit",                28, 0,  5,              3, 0) \
   api(describe_acls,                 "DescribeAcls",                   29, 1,  3,              2, 1) \
   api(create_acls,                   "CreateAcls",                     30, 1,  3,              2, 1) \
   api(delete_acls,                   "DeleteAcls",                     31, 1,  3,              2, 1) \

@@ -104,6 +104,7 @@ enum class ErrorCode : std::int16_t {
   stale_member_epoch = 113,
   mismatched_endpoint_type = 114,
   unsupported_endpoint_type = 115,
+  transaction_abortable = 120,
   invalid_regular_expression = 128,
   rebootstrap_required = 129,
 };

@@ -194,6 +194,7 @@ struct BatchOptions {
   std::int16_t producer_epoch = -1;
   std::int32_t base_sequence = -1;
   bool transactional = false;
+  bool control = false;
 };
 
 // Builds an uncompressed batch in a caller-owned buffer, for clients, tools and tests. compression.h turns

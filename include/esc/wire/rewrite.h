@@ -44,5 +44,9 @@ struct BatchRewrite {
 
 // The batch goes on, without records, to `last_offset`, which is not before its own end.
 void stretch_batch(ByteSpan batch, std::int64_t last_offset);
+void clear_transactional(ByteSpan batch);
+// A header that stands for the offsets from `base_offset` to the end of `batch`, with its epoch and time.
+void write_empty_batch(std::span<std::byte, kBatchHeaderBytes> out, BatchView batch,
+                       std::int64_t base_offset);
 
 }  // namespace esc::wire

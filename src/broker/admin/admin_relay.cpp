@@ -5,6 +5,7 @@
 #include "../core/waiting_calls.h"
 #include "esc/broker/services.h"
 #include "order_codec.h"
+#include "rights_lease.h"
 
 namespace esc::broker {
 namespace {
@@ -19,6 +20,15 @@ bool open(const CatalogOrder& order) {
 // Clients do not give metadata half a minute.
 Nanos answer_patience(const AdminCall& call) {
   return call.automatic ? AdminRelay::kLeaderPatience : AdminRelay::kAnswerPatience;
+}
+
+// What takes a user's rights away is answered when all nodes know of it. Who leads no longer is not told that
+// they do, and waits until their leases are over.
+Nanos last_word_patience(const AdminCall& call) {
+  const bool of_users = std::ranges::any_of(call.orders, [](const CatalogOrder& order) {
+    return std::holds_alternative<ChangeUser>(order.asked) || std::holds_alternative<RemoveUser>(order.asked);
+  });
+  return AdminRelay::kLastWordPatience + (of_users ? RightsLease::kOver : 0);
 }
 
 void settle(CatalogOrder& order, wire::ErrorCode code, std::string message) {
@@ -129,7 +139,7 @@ bool AdminRelay::asked_in_vain(AdminCall& call, const View& view) {
   if (call.asked == view.leader) return false;
   const auto may_repeat = [](const CatalogOrder& order) { return order.settled || order.repeatable(); };
   if (!hooks_.sure(call.asked) || std::ranges::all_of(call.orders, may_repeat)) return true;
-  if (call.last_word_until == 0) call.last_word_until = view.now + kLastWordPatience;
+  if (call.last_word_until == 0) call.last_word_until = view.now + last_word_patience(call);
   return view.now >= call.last_word_until;
 }
 

@@ -211,20 +211,8 @@ void Controller::tell_leader() {
   told_until_ = finished_;
 }
 
-void Controller::on_service(NodeId from, peer::Service service, ByteView payload) {
-  if (!live_) return;
-  switch (service.kind) {
-    case kServiceCreateTopics: return on_wishes(payload);
-    case kServiceAdminDone: return relay_.on_outcomes(service.tag, payload);
-    case kServiceLevels: return upgrade_.on_heard(payload);
-    case kServiceCatalogKnown: return queue_.known_at(from, Index(service.tag));
-    case kServiceHome: return node_admin_.on_home(from, payload);
-    case kServiceLease:
-    case kServiceLeaseGiven: return rights_.on_service(from, service, payload);
-    case kServiceAdmin: break;
-    default: return;
-  }
-  std::unique_ptr<AdminCall> call = relay_.accept(from, service.tag, payload);
+void Controller::on_orders(NodeId from, std::uint64_t tag, ByteView payload) {
+  std::unique_ptr<AdminCall> call = relay_.accept(from, tag, payload);
   if (call == nullptr) return;
   call->finish = [](Broker& origin, AdminCall& done) { origin.controller().relay_.answer(done); };
   submit_admin_call(context_, std::move(call));

@@ -44,8 +44,11 @@ class Controller {
   [[nodiscard]] AdminQueue& queue() { return queue_; }
   [[nodiscard]] NodeAdmin& node_admin() { return node_admin_; }
   [[nodiscard]] Upgrade& upgrade() { return upgrade_; }
-  // A message of another node's controller.
-  void on_service(NodeId from, peer::Service service, ByteView payload);
+  [[nodiscard]] AdminRelay& relay() { return relay_; }
+  [[nodiscard]] RightsWatch& rights() { return rights_; }
+  // Of another node's controller.
+  void on_orders(NodeId from, std::uint64_t tag, ByteView payload);
+  void on_wishes(ByteView payload);
   std::uint32_t do_work(Nanos now);
 
  private:
@@ -59,7 +62,6 @@ class Controller {
   void compare_nodes();
   std::uint32_t relay_work(Nanos now);
   [[nodiscard]] AdminRelay::Hooks relay_hooks();
-  void on_wishes(ByteView payload);
 
   CoreContext& context_;
   replica::Catalog master_;

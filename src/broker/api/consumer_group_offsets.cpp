@@ -1,4 +1,4 @@
-// OffsetCommit, OffsetFetch: what consumer groups have read.
+// OffsetCommit, TxnOffsetCommit, OffsetFetch: what consumer groups have read.
 #include <memory>
 #include <string>
 #include <vector>
@@ -9,6 +9,8 @@
 #include "../requests/respond.h"
 #include "esc/wire/api/offset_commit.h"
 #include "esc/wire/api/offset_fetch.h"
+#include "esc/wire/api/txn_offset_commit.h"
+#include "transactional_producers.h"
 
 namespace esc::broker {
 namespace {
@@ -21,13 +23,14 @@ bool by_id(const Request& request) {
 // --- OffsetCommit
 // ---------------------------------------------------------------------------------------------
 
-struct CommitCall final : CoordinatorCall {
+template <class Response>
+struct CommitCall : CoordinatorCall {
   coord::CommitRequest wanted;
-  std::span<wire::OffsetCommitResponse::Topic> topics;
-  std::span<wire::OffsetCommitResponse::Partition> partitions;  // none: waits for the group's answer
+  std::span<typename Response::Topic> topics;
+  std::span<typename Response::Partition> partitions;  // none: waits for the group's answer
 
-  void begin(coord::Coordinator& coordinator, Broker& owner) override {
-    coordinator.commit(token(), wanted, owner.context().env().clock.now());
+  void begin(coord::Coordinator& coordinator, Broker& where) override {
+    coordinator.commit(token(), wanted, where.context().env().clock.now());
   }
   void finish(Broker& broker) override {
     // Who does not coordinate the group may not know its topics yet either: the client shall look elsewhere.
@@ -36,26 +39,66 @@ struct CommitCall final : CoordinatorCall {
     for (auto& partition : partitions) {
       if (elsewhere || partition.error_code == wire::ErrorCode::none) partition.error_code = answer.code;
     }
-    wire::OffsetCommitResponse response;
+    Response response;
     response.topics = topics;
     broker.desk().respond(*request, response);
   }
 };
 
+// The offsets are the transaction's share in the group, as a batch is.
+struct StagingCall final : CommitCall<wire::TxnOffsetCommitResponse> {
+  txn::Writer writer;
+  std::int16_t version = 0;
+  Nanos deadline = 0;
+  Index share{0};
+
+  bool may_begin(CoreContext& context) override {
+    return !context.group(group)->participant().holds_up(writer) || context.env().clock.now() >= deadline;
+  }
+  void begin(coord::Coordinator& coordinator, Broker& where) override {
+    const auto entered = where.context().group(group)->participant().enter(writer);
+    share = entered.value_or(Index(0));
+    if (entered) return CommitCall::begin(coordinator, where);
+    answer.code = entered.error() == Errc::stale_epoch ? wire::ErrorCode::invalid_producer_epoch
+                                                       : wire::ErrorCode::coordinator_load_in_progress;
+    where.coordinators().finish(*this);
+  }
+  bool may_finish(CoreContext& context) override {
+    if (answer.code != wire::ErrorCode::none) return true;
+    const auto standing = context.group(group)->participant().standing(writer.owner.producer, share);
+    if (!standing && context.env().clock.now() < deadline && !context.shutting_down()) return false;
+    answer.code = standing.value_or(wire::ErrorCode::coordinator_load_in_progress);
+    if (answer.code == wire::ErrorCode::not_leader_or_follower)
+      answer.code = wire::ErrorCode::not_coordinator;
+    if (answer.code == wire::ErrorCode::transaction_abortable && version < 4)
+      answer.code = wire::ErrorCode::invalid_txn_state;
+    return true;
+  }
+};
+
+template <class Topic>
+wire::Uuid id_if_any(const Topic& topic) {
+  if constexpr (requires { topic.topic_id; })
+    return topic.topic_id;
+  else
+    return {};
+}
+
 // Sorts out what cannot be committed whatever the group says.
-bool resolve_commit(CoreContext& context, Request& request, const wire::OffsetCommitRequest& asked,
-                    CommitCall& call) {
+template <class Asked, class Response>
+bool resolve_commit(CoreContext& context, Request& request, const Asked& asked, CommitCall<Response>& call) {
   const std::size_t count = count_partitions(asked.topics);
-  call.topics = request.memory.allocate<wire::OffsetCommitResponse::Topic>(asked.topics.size());
-  call.partitions = request.memory.allocate<wire::OffsetCommitResponse::Partition>(count);
+  call.topics = request.memory.allocate<typename Response::Topic>(asked.topics.size());
+  call.partitions = request.memory.allocate<typename Response::Partition>(count);
   if (count > 0 && (call.topics.data() == nullptr || call.partitions.data() == nullptr)) return false;
   const std::size_t metadata_max = context.options().groups_options.offset_metadata_bytes_max;
   const Access access(context, request);
-  call.answer.code = access.check_group(auth::Operation::read, asked.group_id);
+  if (call.answer.code == wire::ErrorCode::none)
+    call.answer.code = access.check_group(auth::Operation::read, asked.group_id);
   std::size_t at = 0;
   for (std::size_t t = 0; t < asked.topics.size(); ++t) {
     const auto& topic = asked.topics[t];
-    const TopicView* view = find_topic(context.cluster(), by_id(request), topic.topic_id, topic.name);
+    const TopicView* view = find_topic(context.cluster(), by_id(request), id_if_any(topic), topic.name);
     // For another core: the cluster view may change meanwhile.
     const std::string_view name =
         view != nullptr && by_id(request) ? request.memory.keep(view->topic->name) : topic.name;
@@ -86,10 +129,23 @@ bool resolve_commit(CoreContext& context, Request& request, const wire::OffsetCo
       }
     }
     call.topics[t].name = topic.name;
-    call.topics[t].topic_id = topic.topic_id;
+    if constexpr (requires { topic.topic_id; }) call.topics[t].topic_id = topic.topic_id;
     call.topics[t].partitions = call.partitions.subspan(first, at - first);
   }
   return true;
+}
+
+template <class Asked, class Call>
+void submit_commit(Broker& broker, Request& request, const Asked& asked, std::unique_ptr<Call> call) {
+  call->request = &request;
+  call->wanted.group = asked.group_id;
+  call->wanted.generation = asked.generation_id_or_member_epoch;
+  call->wanted.member = asked.member_id;
+  call->wanted.instance = asked.group_instance_id;
+  if (!resolve_commit(broker.context(), request, asked, *call))
+    return broker.desk().protocol_error(request, "no memory for the offsets to commit");
+  if (call->answer.code != wire::ErrorCode::none) return call->finish(broker);
+  submit_coordinator_call(broker.context(), asked.group_id, std::move(call));
 }
 
 // --- OffsetFetch
@@ -98,6 +154,7 @@ bool resolve_commit(CoreContext& context, Request& request, const wire::OffsetCo
 struct FetchedOffset {
   std::int32_t partition = 0;
   coord::CommittedOffset committed;
+  bool unstable = false;
 };
 struct FetchedTopic {
   std::string name;
@@ -128,12 +185,11 @@ struct OffsetFetchCall final : CoordinatorCall {
   std::vector<FetchedTopic> topics;  // asked for, then found
   std::shared_ptr<OffsetFetchState> state;
   std::size_t slot = 0;
-  Broker* owner = nullptr;
+  bool require_stable = false;
   replica::CommitWaiter confirmed;
 
   // A coordinator that was deposed and does not know it yet would tell old offsets.
-  void begin(coord::Coordinator& coordinator, Broker& where) override {
-    owner = &where;
+  void begin(coord::Coordinator& coordinator, Broker&) override {
     answer.code = name.empty() ? wire::ErrorCode::invalid_group_id
                                : coordinator.check_reader(name, member, member_epoch);
     if (answer.code != wire::ErrorCode::none) return owner->coordinators().finish(*this);
@@ -145,7 +201,10 @@ struct OffsetFetchCall final : CoordinatorCall {
   }
   void on_confirmed(Errc code) {
     if (code == Errc::ok) {
-      read(owner->coordinators().of(group).state().find(name), owner->context().cluster());
+      const coord::State& stored = owner->coordinators().of(group).state();
+      read(stored.find(name), owner->context().cluster());
+      if (require_stable && owner->context().options().plant != Plant::staged_offsets_stable)
+        hide_staged(stored);
     } else {
       answer.code = wire::ErrorCode::not_coordinator;
     }
@@ -154,6 +213,7 @@ struct OffsetFetchCall final : CoordinatorCall {
   void finish(Broker& broker) override;
 
   void read(const coord::StoredGroup* stored, const ClusterView& cluster);
+  void hide_staged(const coord::State& stored);
 };
 
 // The name of a topic that is asked for by its id.
@@ -187,6 +247,13 @@ void OffsetFetchCall::read(const coord::StoredGroup* stored, const ClusterView& 
   }
 }
 
+void OffsetFetchCall::hide_staged(const coord::State& stored) {
+  for (FetchedTopic& topic : topics)
+    for (FetchedOffset& wanted : topic.partitions)
+      if (topic.code == wire::ErrorCode::none && stored.is_staged(name, topic.name, wanted.partition))
+        wanted = {wanted.partition, {}, true};
+}
+
 // Fills the shape that both generations of the response share. Room for everything is taken at once.
 template <class Topic, class Partition>
 struct TopicFiller {
@@ -216,6 +283,7 @@ struct TopicFiller {
         answer.committed_leader_epoch = found.partitions[p].committed.leader_epoch;
         answer.metadata = found.partitions[p].committed.metadata;
         answer.error_code = group.code == wire::ErrorCode::none ? found.code : group.code;
+        if (found.partitions[p].unstable) answer.error_code = wire::ErrorCode::unstable_offset_commit;
       }
       filled[t].name = found.name;
       if constexpr (requires { filled[t].topic_id; }) filled[t].topic_id = found.id;
@@ -265,18 +333,26 @@ void handle_offset_commit(Broker& broker, Request& request) {
   if (!broker.desk().detach_frame(request)) return;
   const auto* asked = broker.desk().decode<wire::OffsetCommitRequest>(request);
   if (asked == nullptr) return;
-  auto call = std::make_unique<CommitCall>();
-  call->request = &request;
-  call->wanted.group = asked->group_id;
-  call->wanted.generation = asked->generation_id_or_member_epoch;
-  call->wanted.member = asked->member_id;
-  call->wanted.instance = asked->group_instance_id;
-  if (!resolve_commit(broker.context(), request, *asked, *call)) {
-    broker.desk().protocol_error(request, "no memory for the offsets to commit");
-    return;
-  }
-  if (call->answer.code != wire::ErrorCode::none) return call->finish(broker);
-  submit_coordinator_call(broker.context(), asked->group_id, std::move(call));
+  submit_commit(broker, request, *asked, std::make_unique<CommitCall<wire::OffsetCommitResponse>>());
+}
+
+void handle_txn_offset_commit(Broker& broker, Request& request) {
+  constexpr std::int16_t kSecondVersionSince = 5;
+  if (!broker.desk().detach_frame(request)) return;
+  const auto* asked = broker.desk().decode<wire::TxnOffsetCommitRequest>(request);
+  if (asked == nullptr) return;
+  auto call = std::make_unique<StagingCall>();
+  call->version = request.header.version;
+  call->writer = {{asked->producer_id, asked->producer_epoch},
+                  txn::hash_of(asked->transactional_id),
+                  call->version >= kSecondVersionSince};
+  call->deadline = broker.context().env().clock.now() + txn::kPatience;
+  call->wanted.producer = asked->producer_id;
+  call->answer.code = check_transactional_id(broker.context(), request, asked->transactional_id);
+  if (call->answer.code == wire::ErrorCode::none &&
+      !has_coordinator(broker.context().options(), asked->producer_id))
+    call->answer.code = wire::ErrorCode::invalid_producer_id_mapping;
+  submit_commit(broker, request, *asked, std::move(call));
 }
 
 void handle_offset_fetch(Broker& broker, Request& request) {
@@ -290,6 +366,7 @@ void handle_offset_fetch(Broker& broker, Request& request) {
     call.request = &request;
     call.name = name;
     call.ids = by_id(request);
+    call.require_stable = asked->require_stable;
     call.all = !topics.has_value();
     call.answer.code = access.check_group(auth::Operation::describe, name);
     if (call.all) return call;

@@ -76,7 +76,8 @@ bool take(Request& request, const Found& found, wire::DescribeProducersResponse:
                     .producer_epoch = known.epoch,
                     .last_sequence = known.last_sequence,
                     .last_timestamp = known.last_time,
-                    .coordinator_epoch = -1};
+                    .coordinator_epoch = known.open_since < Offset(0) ? -1 : 0,
+                    .current_txn_start_offset = known.open_since.value()};
   }
   answer.error_code = found.code;
   answer.active_producers = producers;

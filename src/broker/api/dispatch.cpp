@@ -84,6 +84,11 @@ constexpr std::optional<Need> need_of(wire::ApiKey key) {
     case delete_records:
     case init_producer_id:
     case offset_for_leader_epoch:
+    case add_offsets_to_txn:
+    case add_partitions_to_txn:
+    case end_txn:
+    case txn_offset_commit:
+    case write_txn_markers:
     case describe_configs:
     case alter_configs:
     case create_partitions:
@@ -143,22 +148,29 @@ constexpr std::array<Need, wire::kApis.size()> kNeeds = {ESC_APIS(ESC_NEED)};
 
 constexpr std::int16_t kOwnKeysFrom = 20'000;
 
+constexpr bool is_of_transactions(wire::ApiKey key) {
+  return key >= wire::ApiKey::add_partitions_to_txn && key <= wire::ApiKey::txn_offset_commit;
+}
+
 // The level of the cluster from which on clients are told of it.
 constexpr Level since(wire::ApiKey key) {
   const bool assigns =
       key == wire::ApiKey::consumer_group_heartbeat || key == wire::ApiKey::consumer_group_describe;
   const bool of_level_3 = key == wire::ApiKey::describe_user_scram_credentials ||
                           key == wire::ApiKey::alter_user_scram_credentials ||
-                          key == wire::ApiKey::alter_client_quotas;
+                          key == wire::ApiKey::alter_client_quotas || is_of_transactions(key);
   return assigns ? kConsumerGroupsSince : of_level_3 ? Level(3) : kLevelFirst;
 }
 
 // As Kafka says it. The lowest version is 1 because older Java clients refuse an answer with 0.
 constexpr std::string_view kGroupFeature = "group.version";
-constexpr std::array kSupported = {
-    wire::ApiVersionsResponse::SupportedFeature{.name = kGroupFeature, .min_version = 1, .max_version = 1}};
-constexpr std::array kFinalized = {wire::ApiVersionsResponse::FinalizedFeature{
-    .name = kGroupFeature, .max_version_level = 1, .min_version_level = 1}};
+constexpr std::string_view kTransactionFeature = "transaction.version";
+constexpr std::array<wire::ApiVersionsResponse::SupportedFeature, 2> kSupported = {
+    {{.name = kGroupFeature, .min_version = 1, .max_version = 1},
+     {.name = kTransactionFeature, .min_version = 1, .max_version = 2}}};
+constexpr std::array<wire::ApiVersionsResponse::FinalizedFeature, 2> kFinalized = {
+    {{.name = kGroupFeature, .max_version_level = 1, .min_version_level = 1},
+     {.name = kTransactionFeature, .max_version_level = 2, .min_version_level = 2}}};
 
 void end_session(Broker& broker, Request& request);
 void answer_api_versions(Broker& broker, Request& request, wire::ErrorCode code);
@@ -232,12 +244,17 @@ void answer_api_versions(Broker& broker, Request& request, wire::ErrorCode code)
   const Level level = broker.context().cluster().level();
   std::vector<wire::ApiKey> keys;
   for (const wire::ApiInfo& api : wire::kApis) {
-    if (static_cast<std::int16_t>(api.key) < kOwnKeysFrom && since(api.key) <= level) keys.push_back(api.key);
+    // A client keeps this answer, and a node that has just begun with a blank disk may be its coordinator
+    // later.
+    const bool offered =
+        since(api.key) <= level || (is_of_transactions(api.key) && !broker.context().cluster().current());
+    if (static_cast<std::int16_t>(api.key) < kOwnKeysFrom && offered) keys.push_back(api.key);
   }
   response.api_keys = wire::advertised_versions(keys, request.memory.arena());
   if (level >= kConsumerGroupsSince) {
-    response.supported_features = kSupported;
-    response.finalized_features = kFinalized;
+    const std::size_t features = level >= txn::kSince ? 2 : 1;
+    response.supported_features = std::span(kSupported).first(features);
+    response.finalized_features = std::span(kFinalized).first(features);
     response.finalized_features_epoch = level.value();
   }
   broker.desk().respond(request, response);

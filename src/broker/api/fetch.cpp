@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <memory>
 
 #include "../cluster/elsewhere.h"
 #include "../cluster/leader_news.h"
@@ -33,6 +34,7 @@ struct FetchState : Scatter<FetchCall> {
   std::uint32_t parts_used = 0;
   std::uint32_t bytes_max_per_core = 0;
   std::uint64_t bytes_wanted = 0;  // of all partitions, before the wait ends
+  bool committed_only = false;
   bool hurried = false;
   bool over = false;  // the wait, however little there is
 };
@@ -40,7 +42,7 @@ struct FetchState : Scatter<FetchCall> {
 // The partitions of an answer, topic by topic.
 class AnswerList {
  public:
-  explicit AnswerList(Request& request) : request_(request) {}
+  AnswerList(Request& request, bool committed_only) : request_(request), committed_only_(committed_only) {}
 
   [[nodiscard]] bool prepare(std::size_t topics, std::size_t partitions) {
     topics_ = request_.memory.allocate<wire::FetchResponse::Topic>(topics);
@@ -56,7 +58,8 @@ class AnswerList {
     answer.partition_index = index;
     answer.error_code = item.code;
     answer.high_watermark = item.high_watermark.value();
-    answer.last_stable_offset = item.high_watermark.value();
+    answer.last_stable_offset = item.last_stable.value();
+    if (committed_only_) answer.aborted_transactions = item.aborted;
     answer.log_start_offset = item.log_start.value();
     answer.records.bytes = item.records;
     LeaderNews::note(request_, item.group, item.code, answer.current_leader);
@@ -76,6 +79,7 @@ class AnswerList {
 
  private:
   Request& request_;
+  bool committed_only_;
   std::span<wire::FetchResponse::Topic> topics_;
   std::span<wire::FetchResponse::Partition> partitions_;
   std::size_t topics_used_ = 0;
@@ -85,6 +89,7 @@ class AnswerList {
 };
 
 bool give_waiters(Request& request, FetchState& state);
+void keep_aborted(Request& request, FetchCall& call);
 bool take_items(Broker& broker, Request& request, const wire::FetchRequest& fetch, bool by_id,
                 FetchSession* session, FetchState& state);
 void locate_all(const ClusterView& cluster, const wire::FetchRequest& fetch, bool by_id, FetchState& state);
@@ -129,6 +134,9 @@ void handle_fetch(Broker& broker, Request& request) {
   const std::uint32_t bytes_max = std::min(static_cast<std::uint32_t>(std::max(fetch->max_bytes, 0)),
                                            broker.quotas().fetch_bytes_max(request.connection));
   state->bytes_max_per_core = std::max(bytes_max / std::max(state->parts_used, 1U), 1U);
+  state->committed_only = fetch->isolation_level != 0;
+  if (state->committed_only)
+    for (FetchCall& call : state->parts) call.reader = replica::Readers::of_committed;
   state->bytes_wanted = static_cast<std::uint64_t>(std::max(fetch->min_bytes, 0));
   // An error to report does not wait; neither does a client without patience.
   const auto failed = [](const FetchItem& item) { return item.code != wire::ErrorCode::none; };
@@ -215,7 +223,8 @@ void check_rights(CoreContext& context, const Request& request, const FetchSessi
     if (refusal == wire::ErrorCode::none) return;
     item.code = refusal;
     item.records = {};
-    item.high_watermark = item.log_start = Offset(-1);
+    item.aborted = {};
+    item.high_watermark = item.last_stable = item.log_start = Offset(-1);
   };
   if (session != nullptr) {
     const std::string* last = nullptr;
@@ -377,7 +386,8 @@ void finish_read(void* context) {
   Broker& broker = *request.broker;
   std::uint64_t read = 0;
   std::uint64_t needed = 0;
-  for (const FetchCall& call : state_of(request).parts) {
+  for (FetchCall& call : state_of(request).parts) {
+    keep_aborted(request, call);
     read += call.bytes_read;
     needed += call.bytes_needed;
   }
@@ -387,6 +397,22 @@ void finish_read(void* context) {
   }
   broker.desk().free_records(request);
   begin_read(broker, request);
+}
+
+// Without memory for the list the client gets those records with its next fetch.
+void keep_aborted(Request& request, FetchCall& call) {
+  const std::unique_ptr<std::remove_pointer_t<decltype(call.aborted)>> found(
+      std::exchange(call.aborted, nullptr));
+  if (found == nullptr) return;
+  for (const auto& [item, ranges] : *found) {
+    const auto kept = request.memory.allocate<AbortedRange>(ranges.size());
+    if (kept.size() < ranges.size()) {
+      item->records = {};
+      continue;
+    }
+    std::ranges::copy(ranges, kept.begin());
+    item->aborted = kept;
+  }
 }
 
 void answer_fetch(Broker& broker, Request& request) {
@@ -405,7 +431,7 @@ void answer_news(Broker& broker, Request& request, FetchState& state) {
   if (session->epoch() != state.next_epoch)
     return refuse(broker, request, wire::ErrorCode::invalid_fetch_session_epoch);
   check_again(broker.context(), request, session, state);
-  AnswerList list(request);
+  AnswerList list(request, state.committed_only);
   const std::size_t news = session->count_news(state.items);
   if (!list.prepare(news, news)) return no_memory(broker, request);
   const std::string* topic = nullptr;
@@ -424,7 +450,7 @@ void answer_news(Broker& broker, Request& request, FetchState& state) {
 // Everything that was asked for.
 void answer_all(Broker& broker, Request& request, FetchState& state) {
   check_again(broker.context(), request, nullptr, state);
-  AnswerList list(request);
+  AnswerList list(request, state.committed_only);
   if (!list.prepare(state.asked->topics.size(), state.items.size())) return no_memory(broker, request);
   std::size_t at = 0;
   for (const auto& topic : state.asked->topics) {

@@ -1,4 +1,4 @@
-// FindCoordinator: the leader of the Raft group that has the consumer group.
+// FindCoordinator: the leader of the Raft group that has the consumer group, or the transactional id.
 #include "esc/wire/api/find_coordinator.h"
 
 #include "../cluster/client_address.h"
@@ -53,18 +53,25 @@ namespace {
 Coordinator locate(CoreContext& context, const Request& request, std::int8_t key_type, std::string_view key) {
   // Clients begin a transactional producer with this. Final for all of them, and the one code with which Java
   // and librdkafka show the sentence.
-  if (key_type == kKeyTypeTransaction) {
+  if (key_type == kKeyTypeTransaction && context.cluster().level() < txn::kSince) {
     return refuse(
         wire::ErrorCode::cluster_authorization_failed,
-        "transactions are not supported: leave transactional.id unset, and where a framework sets it "
-        "choose at-least-once (processing.guarantee of Kafka Streams, exactly.once.source.support of "
-        "Kafka Connect, DeliveryGuarantee of Flink)");
+        "transactions are not supported before the upgrade of this cluster is finished: run esctl cluster "
+        "upgrade, or leave transactional.id unset");
   }
-  if (key_type != kKeyTypeGroup) return refuse(wire::ErrorCode::invalid_request, "unknown key type");
-  if (key.empty()) return refuse(wire::ErrorCode::invalid_group_id, "the group id is empty");
-  if (const auto refusal = Access(context, request).check_group(auth::Operation::describe, key);
-      refusal != wire::ErrorCode::none)
-    return refuse(refusal, "Group authorization failed: no rule gives the client the right to describe it");
+  const bool of_group = key_type == kKeyTypeGroup;
+  if (!of_group && key_type != kKeyTypeTransaction)
+    return refuse(wire::ErrorCode::invalid_request, "unknown key type");
+  if (key.empty() && of_group) return refuse(wire::ErrorCode::invalid_group_id, "the group id is empty");
+  if (key.empty()) return refuse(wire::ErrorCode::invalid_request, "the transactional id is empty");
+  const auto type = of_group ? auth::ResourceType::group : auth::ResourceType::transactional_id;
+  if (const auto refusal = Access(context, request).check(auth::Operation::describe, type, key);
+      refusal != wire::ErrorCode::none) {
+    return refuse(refusal,
+                  of_group
+                      ? "Group authorization failed: no rule gives the client the right to describe it"
+                      : "Transactional id authorization failed: no rule gives the client the right to it");
+  }
   const GroupId home = Coordinators::home(key, context.options().first_groups());
   const NodeView* leader = context.cluster().find_node(context.cluster().leader(home));
   if (leader == nullptr) {

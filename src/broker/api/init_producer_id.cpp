@@ -1,11 +1,12 @@
-// InitProducerId: an id of its own for every idempotent producer, epoch 0. Transactions are refused: there
-// are none yet.
+// InitProducerId: an id of its own for every idempotent producer, epoch 0. A transactional one gets it
+// from its coordinator.
 #include "esc/wire/api/init_producer_id.h"
 
 #include "../core/access.h"
 #include "../handlers.h"
 #include "../produce/producer_ids.h"
 #include "../requests/respond.h"
+#include "transactional_producers.h"
 
 namespace esc::broker {
 namespace {
@@ -18,11 +19,9 @@ void answer(Broker& broker, Request& request, wire::ErrorCode code, std::int64_t
 void handle_init_producer_id(Broker& broker, Request& request) {
   const auto* asked = broker.desk().decode<wire::InitProducerIdRequest>(request);
   if (asked == nullptr) return;
-  // Final for every client, as FindCoordinator says of transactions.
-  if (asked->transactional_id)
-    return answer(broker, request, wire::ErrorCode::transactional_id_authorization_failed, -1);
   if ((asked->producer_id < 0) != (asked->producer_epoch < 0))
     return answer(broker, request, wire::ErrorCode::invalid_request, -1);
+  if (asked->transactional_id) return init_transactional_producer(broker, request, *asked);
   if (const auto refusal = Access(broker.context(), request).check_producer();
       refusal != wire::ErrorCode::none)
     return answer(broker, request, refusal, -1);

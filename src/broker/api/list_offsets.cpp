@@ -25,6 +25,8 @@ struct OffsetItem {
   GroupId group;
   std::int64_t timestamp = 0;
   std::int32_t leader_epoch = -1;
+  bool committed_only = false;
+  Offset until{INT64_MAX};  // what is found by time from here on is not told
   wire::ErrorCode code = wire::ErrorCode::none;
   std::int64_t found_timestamp = -1;
   Offset offset{-1};
@@ -69,7 +71,8 @@ void handle_list_offsets(Broker& broker, Request& request) {
   using Asked = wire::ListOffsetsRequest::Partition;
   auto* const state =
       scatter_partitions<OffsetsState>(broker, request, asked->topics, auth::Operation::describe,
-                                       [](const Asked& partition, OffsetItem& item, const TopicView*) {
+                                       [asked](const Asked& partition, OffsetItem& item, const TopicView*) {
+                                         item.committed_only = asked->isolation_level != 0;
                                          item.timestamp = partition.timestamp;
                                          item.leader_epoch = partition.current_leader_epoch;
                                        });
@@ -112,10 +115,11 @@ bool is_by_time(const OffsetItem& item) {
 void answer_offsets(Broker& broker, Request& request) {
   const auto& state = *static_cast<OffsetsState*>(request.state);
   for (const OffsetItem& item : state.items) {
+    const bool told = item.offset < item.until;
     item.answer->error_code = item.code;
-    item.answer->timestamp = item.found_timestamp;
-    item.answer->offset = item.offset.value();
-    item.answer->leader_epoch = item.found_epoch;
+    item.answer->timestamp = told ? item.found_timestamp : -1;
+    item.answer->offset = told ? item.offset.value() : -1;
+    item.answer->leader_epoch = told ? item.found_epoch : -1;
   }
   broker.desk().respond(request, state.response);
 }
@@ -169,10 +173,12 @@ bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item) {
   if (item.timestamp == wire::kEarliestLocalTimestamp) item.timestamp = wire::kEarliestTimestamp;
   if (item.timestamp == wire::kEarliestTimestamp || item.timestamp == wire::kLatestTimestamp) {
     const bool earliest = item.timestamp == wire::kEarliestTimestamp;
-    item.offset = earliest ? partition->log_start_offset() : partition->high_watermark();
+    const Offset end = item.committed_only ? partition->last_stable_offset() : partition->high_watermark();
+    item.offset = earliest ? partition->log_start_offset() : end;
     item.found_epoch = epoch;
     return true;
   }
+  if (item.committed_only) item.until = partition->last_stable_offset();
   if (item.timestamp == wire::kMaxTimestamp) item.timestamp = group.max_timestamp(*partition);
   if (item.timestamp < 0 || call.scratch.empty()) return true;
   group.pin();

@@ -31,8 +31,8 @@ void handle_produce(Broker& broker, Request& request) {
   broker.quotas().use(request.connection, QuotaKind::produced_bytes, request.frame_bytes);
   ProduceState* const state = make_state(broker, request, *produce);
   if (state == nullptr) return broker.desk().protocol_error(request, "no memory for the produce request");
-  state->terms = make_terms(broker.context(), request.header.version, produce->acks, produce->timeout_ms,
-                            produce->transactional_id.has_value());
+  state->terms =
+      make_terms(broker.context(), request, produce->acks, produce->timeout_ms, produce->transactional_id);
   fill_state(broker, request, *produce, *state);
   state->round.send(broker, request, state->terms, &request, &finish);
 }

@@ -1,10 +1,16 @@
-// ListTransactions, DescribeTransactions: there are none.
+// ListTransactions, DescribeTransactions: what the coordinators of this node know, as far as it is committed.
 #include <algorithm>
 #include <array>
+#include <deque>
+#include <map>
+#include <memory>
 
 #include "../core/access.h"
+#include "../core/every_core.h"
 #include "../handlers.h"
 #include "../requests/respond.h"
+#include "../transactions/transactions.h"
+#include "esc/coord/topic_pattern.h"
 #include "esc/wire/api/describe_transactions.h"
 #include "esc/wire/api/list_transactions.h"
 
@@ -16,39 +22,163 @@ constexpr std::array<std::string_view, 8> kStates = {"Empty",        "Ongoing", 
                                                      "PrepareAbort", "CompleteCommit",   "CompleteAbort",
                                                      "Dead",         "PrepareEpochFence"};
 
+struct ListedIds {
+  wire::ErrorCode code = wire::ErrorCode::none;
+  std::vector<txn::View> views;
+};
+
+struct DescribedId {
+  std::size_t at = 0;  // in the request
+  wire::ErrorCode code = wire::ErrorCode::none;
+  txn::View view{};
+};
+
+template <class List, class T>
+bool passes_filter(const List& filter, const T& value) {
+  return filter.empty() || std::ranges::find(filter, value) != filter.end();
+}
+
+ListedIds list_transactions_of(Broker& broker, const wire::ListTransactionsRequest& asked,
+                               const coord::TopicPattern* pattern) {
+  ListedIds listed;
+  if (broker.context().cluster().level() < txn::kSince) return listed;
+  for (GroupId id(0); id < GroupId(broker.context().options().first_groups()); ++id) {
+    if (broker.context().group(id) == nullptr) continue;
+    const wire::ErrorCode code = broker.transactions().check(id);
+    if (code == wire::ErrorCode::coordinator_load_in_progress) listed.code = code;
+    if (code != wire::ErrorCode::none) continue;
+    const txn::Coordinator& coordinator = broker.transactions().of(id);
+    for (const auto& [index, stored] : coordinator.state().by_use()) {
+      txn::View view = coordinator.describe(stored.record);
+      const bool wanted = passes_filter(asked.state_filters, view.state) &&
+                          passes_filter(asked.producer_id_filters, view.owner.producer) &&
+                          (asked.duration_filter < 0 || view.open_ms.value_or(-1) >= asked.duration_filter) &&
+                          (pattern == nullptr || pattern->matches(view.id));
+      if (wanted) listed.views.push_back(std::move(view));
+    }
+  }
+  return listed;
+}
+
+std::vector<DescribedId> describe_transactions_of(Broker& broker, wire::Array<wire::String> ids) {
+  std::vector<DescribedId> all;
+  for (std::size_t at = 0; at < ids.size(); ++at) {
+    const GroupId home = home_of_transactions(broker.context(), ids[at]);
+    if (broker.context().group(home) == nullptr) continue;
+    const txn::Coordinator& coordinator = broker.transactions().of(home);
+    const txn::Record* const record = coordinator.state().find(ids[at]);
+    const bool has_any = broker.context().cluster().level() >= txn::kSince;
+    DescribedId& found =
+        all.emplace_back(at, has_any ? broker.transactions().check(home) : wire::ErrorCode::none);
+    if (found.code != wire::ErrorCode::none) continue;
+    if (record == nullptr)
+      found.code = wire::ErrorCode::transactional_id_not_found;
+    else
+      found.view = coordinator.describe(*record);
+  }
+  return all;
+}
+
+// Partitions as clients name them; the lists live as long as this does.
+class NamedPartitions {
+ public:
+  using Topic = wire::DescribeTransactionsResponse::Topic;
+
+  NamedPartitions(const ClusterView& cluster, const Access& access) : cluster_(cluster), access_(access) {}
+
+  [[nodiscard]] wire::Array<Topic> of(const std::vector<PartitionId>& partitions) {
+    if (!partitions.empty() && names_.empty()) learn_names();
+    std::map<std::string_view, std::vector<std::int32_t>> by_topic;
+    for (const PartitionId id : partitions)
+      if (const auto name = names_.find(id); name != names_.end())
+        by_topic[name->second.first].push_back(name->second.second);
+    std::vector<Topic>& topics = topics_.emplace_back();
+    for (auto& [name, indexes] : by_topic)
+      if (access_.shows_topic(name)) topics.push_back({name, indexes_.emplace_back(std::move(indexes))});
+    return topics;
+  }
+
+ private:
+  void learn_names() {
+    for (const auto& [name, topic] : cluster_.catalog().topics())
+      for (std::int32_t index = 0; const replica::PartitionAssignment& partition : topic.partitions)
+        names_[partition.id] = {topic.name, index++};
+  }
+
+  const ClusterView& cluster_;
+  const Access& access_;
+  std::map<PartitionId, std::pair<std::string_view, std::int32_t>> names_;
+  std::deque<std::vector<Topic>> topics_;
+  std::deque<std::vector<std::int32_t>> indexes_;
+};
+
 }  // namespace
 
 void handle_list_transactions(Broker& broker, Request& request) {
+  if (!broker.desk().detach_frame(request)) return;
   const auto* asked = broker.desk().decode<wire::ListTransactionsRequest>(request);
   if (asked == nullptr) return;
-  const auto unknown = request.memory.allocate<wire::String>(asked->state_filters.size());
-  if (unknown.data() == nullptr) return broker.desk().protocol_error(request, "no memory for the response");
-  const auto is_unknown = [](wire::String state) {
-    return std::ranges::find(kStates, state) == kStates.end();
-  };
-  const auto end = std::ranges::copy_if(asked->state_filters, unknown.begin(), is_unknown).out;
-  wire::ListTransactionsResponse response;
-  response.unknown_state_filters = unknown.first(static_cast<std::size_t>(end - unknown.begin()));
-  broker.desk().respond(request, response);
+  std::shared_ptr<const coord::TopicPattern> pattern;
+  if (!asked->transactional_id_pattern.value_or("").empty())
+    pattern = std::make_shared<coord::TopicPattern>(*asked->transactional_id_pattern);
+  if (pattern != nullptr && !pattern->error().empty()) {
+    wire::ListTransactionsResponse response;
+    response.error_code = wire::ErrorCode::invalid_regular_expression;
+    return broker.desk().respond(request, response);
+  }
+  ask_every_core(
+      broker.context().router(),
+      [asked, pattern](Broker& target) { return list_transactions_of(target, *asked, pattern.get()); },
+      [&broker, &request, asked](const auto& cores) {
+        const Access access(broker.context(), request);
+        wire::ListTransactionsResponse response;
+        std::vector<wire::ListTransactionsResponse::Transaction> shown;
+        for (const auto& core : cores) {
+          if (core.answer.code != wire::ErrorCode::none) response.error_code = core.answer.code;
+          for (const txn::View& view : core.answer.views)
+            if (access.shows(auth::ResourceType::transactional_id, view.id))
+              shown.push_back({view.id, view.owner.producer, view.state});
+        }
+        std::vector<wire::String> unknown;
+        for (const wire::String state : asked->state_filters)
+          if (!passes_filter(kStates, state)) unknown.push_back(state);
+        response.unknown_state_filters = unknown;
+        response.transaction_states = shown;
+        broker.desk().respond(request, response);
+      });
 }
 
 void handle_describe_transactions(Broker& broker, Request& request) {
+  if (!broker.desk().detach_frame(request)) return;
   const auto* asked = broker.desk().decode<wire::DescribeTransactionsRequest>(request);
   if (asked == nullptr) return;
-  const auto states = request.memory.allocate<wire::DescribeTransactionsResponse::Transaction>(
-      asked->transactional_ids.size());
-  if (states.data() == nullptr) return broker.desk().protocol_error(request, "no memory for the response");
-  const Access access(broker.context(), request);
-  for (std::size_t i = 0; i < states.size(); ++i) {
-    states[i].transactional_id = asked->transactional_ids[i];
-    const wire::ErrorCode refusal = access.check(
-        auth::Operation::describe, auth::ResourceType::transactional_id, asked->transactional_ids[i]);
-    states[i].error_code =
-        refusal != wire::ErrorCode::none ? refusal : wire::ErrorCode::transactional_id_not_found;
-  }
-  wire::DescribeTransactionsResponse response;
-  response.transaction_states = states;
-  broker.desk().respond(request, response);
+  const auto ids = asked->transactional_ids;
+  ask_every_core(
+      broker.context().router(), [ids](Broker& target) { return describe_transactions_of(target, ids); },
+      [&broker, &request, ids](const auto& cores) {
+        const Access access(broker.context(), request);
+        NamedPartitions partitions(broker.context().cluster(), access);
+        std::vector<wire::DescribeTransactionsResponse::Transaction> states(ids.size());
+        for (const auto& core : cores) {
+          for (const auto& [at, code, view] : core.answer) {
+            const auto refusal =
+                access.check(auth::Operation::describe, auth::ResourceType::transactional_id, ids[at]);
+            states[at] = {refusal != wire::ErrorCode::none ? refusal : code, ids[at]};
+            if (states[at].error_code != wire::ErrorCode::none) continue;
+            states[at] = {code,
+                          ids[at],
+                          view.state,
+                          view.timeout_ms,
+                          view.started_ms,
+                          view.owner.producer,
+                          view.owner.epoch,
+                          partitions.of(view.partitions)};
+          }
+        }
+        wire::DescribeTransactionsResponse response;
+        response.transaction_states = states;
+        broker.desk().respond(request, response);
+      });
 }
 
 }  // namespace esc::broker

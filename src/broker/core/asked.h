@@ -71,6 +71,11 @@ template <class Topics>
   return node == NodeId(0) ? -1 : static_cast<std::int32_t>(node.value());
 }
 
+// Whether a group that coordinates transactions can have given this producer id.
+[[nodiscard]] inline bool has_coordinator(const BrokerOptions& options, std::int64_t producer) {
+  return producer >= 0 && txn::coordinator_of(producer) < GroupId(options.first_groups());
+}
+
 // Whether this node may answer a reader of a partition that the cluster view knows. `leader_epoch` is the one
 // the client believes in, -1: none. In Kafka's order: epochs first, then leadership.
 [[nodiscard]] inline wire::ErrorCode check_reader(const replica::Group& group,

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "../core/asked.h"
+#include "esc/wire/record_batch.h"
 #include "failed_read.h"
 
 namespace esc::broker {
@@ -12,21 +13,25 @@ namespace {
 constexpr std::size_t kReadBytesMin = 4096;  // not worth a read of its own
 
 // Fills in offsets and errors. Returns the bytes that a read would find, up to `limit`.
-std::uint64_t inspect(CoreContext& context, FetchItem& item, std::uint64_t limit) {
+std::uint64_t inspect(CoreContext& context, const FetchCall& call, FetchItem& item, std::uint64_t limit) {
   replica::Group& group = *context.group(item.group);
   replica::Partition* partition = group.find(item.partition);
   item.code = check_reader(group, partition, item.leader_epoch);
   if (item.code != wire::ErrorCode::none) {
-    item.high_watermark = item.log_start = Offset(-1);
+    item.high_watermark = item.last_stable = item.log_start = Offset(-1);
     return 0;
   }
   item.high_watermark = partition->high_watermark();
+  const bool planted = context.options().plant == Plant::stable_is_high_watermark;
+  item.last_stable = planted ? item.high_watermark : partition->last_stable_offset();
   item.log_start = partition->log_start_offset();
+  item.until = call.reader == replica::Readers::of_committed ? item.last_stable : item.high_watermark;
   if (item.offset < item.log_start || item.offset > item.high_watermark) {
     item.code = wire::ErrorCode::offset_out_of_range;
   }
-  if (item.code != wire::ErrorCode::none || item.offset == item.high_watermark) return 0;
-  if (group.in_tail(*partition, item.offset)) return group.tail_bytes_from(*partition, item.offset, limit);
+  if (item.code != wire::ErrorCode::none || item.offset >= item.until) return 0;
+  if (group.in_tail(*partition, item.offset))
+    return group.tail_bytes_from(*partition, item.offset, limit, item.until);
   return limit;  // in the files: plenty
 }
 
@@ -50,6 +55,44 @@ void read_on(Broker& broker, FetchCall& call);
 void end_read(Broker& broker, FetchCall& call);
 void read_from(Broker& broker, FetchCall& call, FetchItem* first);
 
+ByteView batches_before(Offset until, ByteView records) {
+  wire::BatchIterator batches(records);
+  ByteView rest = records;
+  for (auto batch = batches.next(); batch && Offset(batch->base_offset()) < until; batch = batches.next())
+    rest = batches.rest();
+  return records.first(records.size() - rest.size());
+}
+
+// A range without its marker would make the client leave out what the producer has committed since. So the
+// records say where the list begins: compaction takes away markers together with attribute 0x10, from the
+// front.
+void list_aborted(CoreContext& context, FetchCall& call, FetchItem& item) {
+  const replica::Partition* const partition = context.group(item.group)->find(item.partition);
+  if (partition == nullptr) item.records = {};
+  if (item.records.empty() || partition->memory().transactions.known_until == Offset(0)) return;
+  const replica::PartitionTransactions& transactions = partition->memory().transactions;
+  std::optional<Offset> from;
+  Offset until;
+  wire::BatchIterator batches(item.records);
+  while (const auto batch = batches.next()) {
+    if (!from && batch->transactional()) from = Offset(batch->base_offset());
+    until = Offset(batch->next_offset());
+  }
+  if (!from) return;
+  if (*from < transactions.forgotten_until) {  // compacted or deleted while they were read
+    item.records = {};
+    return;
+  }
+  std::vector<AbortedRange> ranges;
+  transactions.each_aborted(*from, until, [&](const replica::AbortedTransaction& aborted) {
+    ranges.push_back({aborted.producer, aborted.first.value()});
+  });
+  if (ranges.empty()) return;
+  std::ranges::sort(ranges, {}, &AbortedRange::first_offset);
+  if (call.aborted == nullptr) call.aborted = new std::remove_pointer_t<decltype(call.aborted)>;
+  call.aborted->emplace_back(&item, std::move(ranges));
+}
+
 void on_file_read(store::ReadOp& op, Errc code) {
   auto& read = *static_cast<FetchRead*>(op.context);
   FetchCall& call = *read.call;
@@ -58,7 +101,8 @@ void on_file_read(store::ReadOp& op, Errc code) {
   read.item = nullptr;
   broker.context().group(item.group)->unpin();
   if (code != Errc::ok) item.code = failed_read(broker.context(), item.group, item.partition, code);
-  item.records = op.bytes;
+  item.records =
+      call.reader == replica::Readers::of_committed ? batches_before(item.until, op.bytes) : op.bytes;
   item.first_batch_bytes = op.first_batch_bytes;
   --call.reading;
   if (!call.starting) read_on(broker, call);
@@ -69,13 +113,13 @@ bool start_read(Broker& broker, FetchCall& call) {
   FetchItem& item = *call.cursor;
   item.records = {};
   item.first_batch_bytes = 0;
-  if (inspect(broker.context(), item, 1) == 0) return true;
+  if (inspect(broker.context(), call, item, 1) == 0) return true;
   replica::Group& group = *broker.context().group(item.group);
   replica::Partition& partition = *group.find(item.partition);
   const ByteSpan left = call.buffer.subspan(call.taken);
   const ByteSpan part = left.first(std::min<std::size_t>(left.size(), item.bytes_max));
   if (group.in_tail(partition, item.offset)) {
-    const auto read = group.read_tail(partition, item.offset, part);
+    const auto read = group.read_tail(partition, item.offset, part, item.until);
     item.records = part.first(read.bytes);
     item.first_batch_bytes = read.bytes == 0 ? read.needed : 0;
     call.taken += read.bytes;
@@ -128,7 +172,10 @@ void end_read(Broker& broker, FetchCall& call) {
     read_from(broker, call, first);
     return;
   }
-  for (; first != nullptr; first = first->next) call.bytes_read += first->records.size();
+  for (; first != nullptr; first = first->next) {
+    if (call.reader == replica::Readers::of_committed) list_aborted(broker.context(), call, *first);
+    call.bytes_read += first->records.size();
+  }
   broker.context().router().reply(call);
 }
 
@@ -163,7 +210,7 @@ void wait_for_records(Call& base, Broker& broker) {
   call.bytes_ready = 0;
   call.any_error = false;
   for (FetchItem* item = call.first; item != nullptr; item = item->next) {
-    call.bytes_ready += inspect(broker.context(), *item, item->bytes_max);
+    call.bytes_ready += inspect(broker.context(), call, *item, item->bytes_max);
     call.any_error = call.any_error || item->code != wire::ErrorCode::none;
   }
   if (call.any_error || call.hurried || call.bytes_ready >= call.bytes_wanted) {
@@ -176,6 +223,7 @@ void wait_for_records(Call& base, Broker& broker) {
     replica::FetchWaiter& waiter = call.waiters[i];
     waiter.context = &call;
     waiter.notify = &on_bytes;
+    waiter.kind = call.reader;
     broker.context().group(item->group)->find(item->partition)->add_waiter(waiter);
   }
 }

@@ -3,10 +3,14 @@
 #pragma once
 
 #include <span>
+#include <vector>
 
 #include "../core/scatter.h"
+#include "esc/wire/api/fetch.h"
 
 namespace esc::broker {
+
+using AbortedRange = wire::FetchResponse::AbortedTransaction;
 
 struct FetchItem {
   PartitionId partition;
@@ -16,10 +20,13 @@ struct FetchItem {
   std::uint32_t bytes_max = 0;
   wire::ErrorCode code = wire::ErrorCode::none;
   Offset high_watermark{-1};
+  Offset last_stable{-1};
   Offset log_start{-1};
+  Offset until{-1};  // one of the first two: where this reader's records end
   ByteView records;
-  std::uint32_t first_batch_bytes = 0;  // no records, because this first batch did not fit
-  FetchItem* next = nullptr;            // of the same core
+  std::span<const AbortedRange> aborted;  // that the records have a part of, in the request's memory
+  std::uint32_t first_batch_bytes = 0;    // no records, because this first batch did not fit
+  FetchItem* next = nullptr;              // of the same core
 };
 
 struct FetchCall;
@@ -37,6 +44,7 @@ struct FetchCall : Part<FetchItem> {
   Request* request = nullptr;
   std::span<replica::FetchWaiter> waiters;  // one per item of this call
   std::uint64_t bytes_wanted = 0;           // before the wait ends
+  replica::Readers reader = replica::Readers::of_uncommitted;
   // The wait. `parked` belongs to the owner's core; `out` to the origin's.
   std::uint64_t bytes_ready = 0;
   bool any_error = false;
@@ -52,6 +60,8 @@ struct FetchCall : Part<FetchItem> {
   std::uint32_t taken = 0;         // of the buffer, by the items before the cursor
   std::uint64_t bytes_read = 0;    // of records
   std::uint32_t bytes_needed = 0;  // the first batch is larger than the buffer: give me this much
+  // Of `new`, for the origin to put into the request's memory; null: no item has any.
+  std::vector<std::pair<FetchItem*, std::vector<AbortedRange>>>* aborted = nullptr;
 };
 
 // Ends a wait early. Travels separately, because the call itself is with the owner; comes back before the

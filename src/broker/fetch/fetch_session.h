@@ -37,6 +37,7 @@ class FetchSession : public ListNode<FetchSession> {
     std::int64_t offset = 0;
     // As the client was told; -1: it was not.
     std::int64_t high_watermark = -1;
+    std::int64_t last_stable = -1;
     std::int64_t log_start = -1;
   };
 
@@ -82,10 +83,10 @@ class FetchSession : public ListNode<FetchSession> {
   [[nodiscard]] static bool is_news(const Partition& partition, const FetchItem& item) {
     return item.code != wire::ErrorCode::none || !item.records.empty() ||
            item.high_watermark.value() != partition.high_watermark ||
-           item.log_start.value() != partition.log_start;
+           item.last_stable.value() != partition.last_stable || item.log_start.value() != partition.log_start;
   }
   [[nodiscard]] static bool has_waited(const FetchItem& item) {
-    return item.code == wire::ErrorCode::none && item.records.empty() && item.offset < item.high_watermark;
+    return item.code == wire::ErrorCode::none && item.records.empty() && item.offset < item.until;
   }
   [[nodiscard]] std::string_view key_of(const wire::String& name, const wire::Uuid& id) const;
   [[nodiscard]] Partition* find(std::string_view topic, std::int32_t index);
@@ -121,6 +122,7 @@ void FetchSession::take_news(std::span<const FetchItem> items, Tell&& tell) {
     // An error is told again as long as it lasts, and so is its end.
     const bool sound = item.code == wire::ErrorCode::none;
     partition.high_watermark = sound ? item.high_watermark.value() : -1;
+    partition.last_stable = item.last_stable.value();
     partition.log_start = item.log_start.value();
   }
   if (waited_after < partitions_.size()) {

@@ -1,6 +1,7 @@
 #include "coordinators.h"
 
 #include "../core/asked.h"
+#include "../core/waiting_calls.h"
 #include "../settings/node_settings.h"
 #include "esc/base/crc32c.h"
 #include "esc/broker/broker.h"
@@ -108,15 +109,18 @@ wire::ErrorCode Coordinators::check(GroupId id) {
 }
 
 void Coordinators::begin(Broker& owner, CoordinatorCall& call) {
+  call.owner = &owner;
   call.answer.code = check(call.group);
   if (call.answer.code != wire::ErrorCode::none) return finish(call);
+  if (!call.may_begin(context_)) return beginning_.push_back(call);
   Machine& here = machine(call.group);
   call.begin(*here.coordinator, owner);
   flush(here);
 }
 
 void Coordinators::finish(CoordinatorCall& call) {
-  context_.router().reply(call);
+  if (call.may_finish(context_)) return context_.router().reply(call);
+  finishing_.push_back(call);
 }
 
 std::uint32_t Coordinators::flush(Machine& machine) {
@@ -159,8 +163,11 @@ Coordinators::Totals Coordinators::totals() const {
 }
 
 bool Coordinators::on_committed(GroupId group, Index index, WallMs timestamp, ByteView command) {
+  Machine& here = machine(group);
+  // One message can end a leadership and commit another leader's entries in the places of our own.
+  if (here.term != Term(0) && context_.options().plant != Plant::deposed_coordinator_answers) follow(here);
   // Answers leave with the next turn: we are inside the group's commit here.
-  return machine(group).coordinator->committed(index, timestamp, command, context_.env().clock.now());
+  return here.coordinator->committed(index, timestamp, command, context_.env().clock.now());
 }
 
 void Coordinators::save(GroupId group, std::vector<std::byte>& out) {
@@ -183,7 +190,17 @@ std::uint32_t Coordinators::do_work(Nanos now) {
     if (check_topics) forget_topics(here);
     work += flush(here);
   }
-  return work;
+  work += look_again(beginning_, [this](Call& base) {
+    auto& call = static_cast<CoordinatorCall&>(base);
+    const bool ready = context_.shutting_down() || call.may_begin(context_);
+    if (ready) begin(*call.owner, call);
+    return ready;
+  });
+  return work + look_again(finishing_, [this](Call& call) {
+           const bool ready = static_cast<CoordinatorCall&>(call).may_finish(context_);
+           if (ready) context_.router().reply(call);
+           return ready;
+         });
 }
 
 // Offsets of topics that were deleted. A topic that this core's cluster view does not know may also be newer

@@ -32,11 +32,15 @@ struct CoordinatorCall : Call {
   // On the group's core, where it is led. Either hands token() to the coordinator, whose answer ends the
   // call, or ends it with Coordinators::finish.
   virtual void begin(coord::Coordinator& coordinator, Broker& owner) = 0;
+  // On the group's core, each turn: whether it may begin, and whether its answer may leave.
+  [[nodiscard]] virtual bool may_begin(CoreContext&) { return true; }
+  [[nodiscard]] virtual bool may_finish(CoreContext&) { return true; }
   // On the request's core; the call is deleted afterwards.
   virtual void finish(Broker& origin) = 0;
   [[nodiscard]] coord::Token token() const { return reinterpret_cast<coord::Token>(this); }
 
   Request* request = nullptr;
+  Broker* owner = nullptr;  // on the group's core
   GroupId group;
   coord::Answer answer;
 };
@@ -77,7 +81,9 @@ class Coordinators {
 
   void begin(Broker& owner, CoordinatorCall& call);
   void finish(CoordinatorCall& call);
-  [[nodiscard]] coord::Coordinator& of(GroupId group) { return *machines_[group.value()]->coordinator; }
+  [[nodiscard]] coord::Coordinator& of(GroupId group) { return *machine(group).coordinator; }
+  // That the log has had no room for so far.
+  [[nodiscard]] bool has_proposals(GroupId group) { return of(group).proposal() != nullptr; }
 
   // Of the groups that are coordinated on this core, and what was counted here since the start.
   struct Totals {
@@ -112,6 +118,8 @@ class Coordinators {
   CoreContext& context_;
   KnownTopics topics_;
   std::vector<std::unique_ptr<Machine>> machines_;  // by Raft group; null until the group is known here
+  IntrusiveList<Call> beginning_;
+  IntrusiveList<Call> finishing_;
   Nanos next_topic_check_ = 0;
 };
 

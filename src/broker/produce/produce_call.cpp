@@ -94,6 +94,48 @@ bool rights_changed(const CoreContext& context, const ProduceCall& call, const P
          (call.principal.empty() || cluster.rights_changed_at(call.principal) > *item.rights_known);
 }
 
+// It has waited for a transaction in vain. Every client sends again after NOT_ENOUGH_REPLICAS; but two
+// transactions may wait for each other's event ids, so one that can is told to abort.
+void refuse_held(ProduceItem& item, Errc why) {
+  const bool for_ids = why == Errc::already_exists;
+  const bool aborts = for_ids && item.transaction != nullptr && item.transaction->knows_abortable;
+  item.code = aborts ? wire::ErrorCode::transaction_abortable : wire::ErrorCode::not_enough_replicas;
+  item.reason = for_ids ? "an open transaction has written an event with the same id"
+                        : "the producer's last transaction has not ended here yet";
+}
+
+// Whether the transaction's coordinator has had its say on the batch, or will not in time.
+bool has_standing(CoreContext& context, ProduceItem& item, bool in_time) {
+  TransactionalItem& transaction = *item.transaction;
+  if (transaction.share == Index(0) || context.options().plant == Plant::join_not_awaited) return true;
+  const auto standing =
+      context.group(item.group)->participant().standing(transaction.writer.owner.producer, transaction.share);
+  if (!standing && in_time) return false;
+  transaction.share = Index(0);
+  item.code = standing.value_or(wire::ErrorCode::request_timed_out);
+  if (item.code != wire::ErrorCode::transaction_abortable) return true;
+  item.reason = "the partition was not added to an open transaction";
+  if (!transaction.knows_abortable) item.code = wire::ErrorCode::invalid_txn_state;
+  return true;
+}
+
+// Partition numbers only rise: one below the newest has been created before, and deleted.
+bool awaits_partition(CoreContext& context, const ProduceCall& call) {
+  const replica::Group& group = *context.group(call.cursor->group);
+  return call.cursor->partition > group.partition_max() && group.leading() && !context.shutting_down() &&
+         context.env().clock.now() < std::min(call.deadline, call.started + kCreationPatience);
+}
+
+bool awaits_transaction(CoreContext& context, const ProduceCall& call) {
+  const ProduceItem& item = *call.cursor;
+  if (item.transaction == nullptr && item.ids.ids.empty()) return false;
+  const replica::Group& group = *context.group(item.group);
+  const replica::Partition* const partition = group.find(item.partition);
+  return partition != nullptr && group.holds_up(*partition, item.ids, item.writer()) &&
+         !context.shutting_down() &&
+         context.env().clock.now() < std::min(call.deadline, call.started + txn::kPatience);
+}
+
 // Appends one item, whose partition may be missing. False: the ring is full.
 bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
   replica::Group& group = *context.group(item.group);
@@ -111,10 +153,13 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
     }
   }
   const bool may_wait = context.env().clock.now() < call.deadline;
-  const auto appended = group.append_batch(*partition, item.batch, item.ids, item.max_timestamp);
+  const auto appended =
+      group.append_batch(*partition, item.batch, item.ids, item.max_timestamp, item.writer());
   if (!appended) {
     if (appended.error() == Errc::busy && may_wait) return false;
     item.code = to_error_code(appended.error());
+    if (appended.error() == Errc::timeout || appended.error() == Errc::already_exists)
+      refuse_held(item, appended.error());
     if (item.refused_by_sequence()) return confirm_refusal(group, call, item) || !may_wait;
     return true;
   }
@@ -122,6 +167,7 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
   item.base_offset = appended->base_offset;
   item.log_start = partition->log_start_offset();
   item.append_time = appended->append_time;
+  if (item.transaction != nullptr) item.transaction->share = appended->share;
   // A repeated batch waits for the original, which may lie before what this request has appended.
   group.expect(call.waiters[item.group.value()], appended->index);
   if (!item.ids.ids.empty()) {
@@ -177,6 +223,9 @@ bool replicated(CoreContext& context, ProduceCall& call) {
   const bool in_time = context.env().clock.now() < call.deadline && !context.shutting_down();
   bool all = true;
   for (ProduceItem* item = call.first; item != nullptr; item = item->next) {
+    if (item->transaction != nullptr && item->code == wire::ErrorCode::none &&
+        !has_standing(context, *item, in_time))
+      all = false;
     if (item->replicas_min <= 1 || item->code != wire::ErrorCode::none) continue;
     const replica::Group& group = *context.group(item->group);
     const Index index = call.waiters[item->group.value()].index;
@@ -191,18 +240,15 @@ bool replicated(CoreContext& context, ProduceCall& call) {
   return all;
 }
 
-// Partition numbers only rise: one below the newest has been created before, and deleted.
-bool awaits_partition(CoreContext& context, const ProduceCall& call) {
-  const replica::Group& group = *context.group(call.cursor->group);
-  return call.cursor->partition > group.partition_max() && group.leading() && !context.shutting_down() &&
-         context.env().clock.now() < std::min(call.deadline, call.started + kCreationPatience);
+bool is_held(CoreContext& context, const ProduceCall& call) {
+  return awaits_partition(context, call) || awaits_transaction(context, call);
 }
 
 AppendedUpTo append_batches(ProduceCall& call) {
   Broker& broker = *call.owner;
   CoreContext& context = broker.context();
   while (call.cursor != nullptr) {
-    if (awaits_partition(context, call)) return AppendedUpTo::new_partition;
+    if (is_held(context, call)) return AppendedUpTo::held;
     if (!append_item(context, call, *call.cursor)) return AppendedUpTo::full_ring;
     call.cursor = call.cursor->next;
   }

@@ -21,6 +21,12 @@ struct RecordWork {
   ByteSpan packed{};
 };
 
+struct TransactionalItem {
+  txn::Writer writer;
+  bool knows_abortable = false;  // the request's version has TRANSACTION_ABORTABLE
+  Index share{0};                // that the batch is in, until its coordinator has taken that
+};
+
 struct ProduceItem {
   PartitionId partition;
   GroupId group;
@@ -33,6 +39,7 @@ struct ProduceItem {
   std::int32_t bad_record = -1;               // the one to blame...
   std::span<const std::int32_t> bad_records;  // ...or several
   RecordWork* work = nullptr;
+  TransactionalItem* transaction = nullptr;
   replica::BatchIds ids;
   Offset base_offset{-1};
   Offset log_start{-1};
@@ -49,6 +56,9 @@ struct ProduceItem {
     bad_record = verdict.record_index;
     if (verdict.max_timestamp) max_timestamp = verdict.max_timestamp;
     if (!verdict.ok()) reason = verdict.reason;
+  }
+  [[nodiscard]] const txn::Writer* writer() const {
+    return transaction != nullptr ? &transaction->writer : nullptr;
   }
   [[nodiscard]] bool refused_by_sequence() const {
     return code == wire::ErrorCode::out_of_order_sequence_number ||
@@ -71,17 +81,18 @@ struct ProduceCall : Part<ProduceItem>, ListNode<ProduceCall> {
 // What a ProduceCall runs on the owner's core.
 void run_produce(Call& call, Broker& broker);
 
-// Whether every batch of the call is on as many replicas as its topic asks for, or never will be in time;
-// then the items' codes say so.
+// Whether every batch of the call is on as many replicas as its topic asks for, and in its transaction, or
+// never will be in time; then the items' codes say so.
 [[nodiscard]] bool replicated(CoreContext& context, ProduceCall& call);
 
 // How far the batches of a call have been appended, from the cursor on.
-enum class AppendedUpTo : std::uint8_t { end, full_ring, new_partition };
+enum class AppendedUpTo : std::uint8_t { end, full_ring, held };
 
 // After `end` the call replies by itself; otherwise it is to be asked again.
 AppendedUpTo append_batches(ProduceCall& call);
 
-// The group has heard of the partition at the cursor, or will in a moment, and has yet to create it.
-[[nodiscard]] bool awaits_partition(CoreContext& context, const ProduceCall& call);
+// The batch at the cursor waits, and holds up only its own connection: the group has yet to create its
+// partition, or a transaction has yet to end there.
+[[nodiscard]] bool is_held(CoreContext& context, const ProduceCall& call);
 
 }  // namespace esc::broker

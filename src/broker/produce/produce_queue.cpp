@@ -4,39 +4,42 @@
 
 namespace esc::broker {
 
-ProduceCall* ProduceQueue::oldest_of(const Connection* connection) {
-  return uncreated_.find_if([&](const ProduceCall& call) { return call.connection == connection; });
-}
-
 void ProduceQueue::run(ProduceCall& call) {
   if (!blocked_.empty() || !go_on(call)) blocked_.push_back(call);
 }
 
 bool ProduceQueue::go_on(ProduceCall& call) {
-  if (oldest_of(call.connection) != nullptr) {
-    uncreated_.push_back(call);
+  if (const auto younger = behind_.find(call.connection); younger != behind_.end()) {
+    younger->second.push_back(call);
     return true;
   }
   const AppendedUpTo appended = append_batches(call);
-  if (appended == AppendedUpTo::new_partition) uncreated_.push_back(call);
+  if (appended == AppendedUpTo::held) {
+    held_.push_back(call);
+    behind_.try_emplace(call.connection);
+  }
   return appended != AppendedUpTo::full_ring;
 }
 
 std::uint32_t ProduceQueue::do_work() {
-  return resume_created() + resume_blocked() + reply_replicated();
+  return resume_held() + resume_blocked() + reply_replicated();
 }
 
-std::uint32_t ProduceQueue::resume_created() {
-  for (std::uint32_t work = 0;; ++work) {
-    ProduceCall* const call = uncreated_.find_if([this](ProduceCall& waiting) {
-      return !awaits_partition(context_, waiting) && oldest_of(waiting.connection) == &waiting;
-    });
-    if (call == nullptr) return work;
-    call->ListNode<ProduceCall>::unlink();
-    const AppendedUpTo appended = append_batches(*call);
-    if (appended != AppendedUpTo::end) uncreated_.push_front(*call);
-    if (appended == AppendedUpTo::full_ring) return work;
-  }
+std::uint32_t ProduceQueue::resume_held() {
+  bool full = false;
+  return look_again(held_, [&](ProduceCall& call) {
+    if (full || is_held(context_, call)) return false;
+    const Connection* const connection = call.connection;
+    const AppendedUpTo appended = append_batches(call);
+    full = appended == AppendedUpTo::full_ring;
+    if (appended != AppendedUpTo::end) return false;
+    IntrusiveList<ProduceCall>& younger = behind_.at(connection);
+    if (younger.empty())
+      behind_.erase(connection);
+    else
+      held_.push_front(younger.pop_front());
+    return true;
+  });
 }
 
 std::uint32_t ProduceQueue::resume_blocked() {

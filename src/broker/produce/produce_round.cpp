@@ -14,6 +14,9 @@ namespace esc::broker {
 namespace {
 
 constexpr std::int32_t kTimeoutMsMax = 300'000;
+// Versions of Produce: KIP-890.
+constexpr std::int16_t kAbortableSince = 11;
+constexpr std::int16_t kJoinsByItselfSince = 12;
 
 std::span<const wire::ProduceResponse::RecordError> blame(Request& request, const ProduceItem& item) {
   const std::span<const std::int32_t> bad =
@@ -25,11 +28,19 @@ std::span<const wire::ProduceResponse::RecordError> blame(Request& request, cons
 
 }  // namespace
 
-ProduceTerms make_terms(CoreContext& context, std::int16_t version, std::int16_t acks,
-                        std::int32_t timeout_ms, bool transactional) {
-  ProduceTerms terms{.version = version, .acks = acks};
+ProduceTerms make_terms(CoreContext& context, const Request& request, std::int16_t acks,
+                        std::int32_t timeout_ms, wire::NullableString transactional_id) {
+  ProduceTerms terms{.version = request.header.version, .acks = acks};
   terms.deadline = context.env().clock.now() + Nanos{std::clamp(timeout_ms, 1, kTimeoutMsMax)} * kMillisecond;
-  if (transactional) terms.refused = wire::ErrorCode::invalid_txn_state;
+  if (transactional_id && context.cluster().level() < txn::kSince) {
+    terms.refused = context.cluster().current() ? wire::ErrorCode::invalid_txn_state
+                                                : wire::ErrorCode::not_leader_or_follower;
+  } else if (transactional_id) {
+    terms.transactional_id = txn::hash_of(*transactional_id);
+    terms.refused =
+        Access(context, request)
+            .check(auth::Operation::write, auth::ResourceType::transactional_id, *transactional_id);
+  }
   if (acks < -1 || acks > 1) terms.refused = wire::ErrorCode::invalid_required_acks;
   return terms;
 }
@@ -74,6 +85,7 @@ void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& ter
   if (!find_target(terms, view, index, item)) return;
   wire::ProduceBatchLimits limits = produce_limits(broker.context(), *view);
   limits.produce_version = terms.version;
+  limits.transactions_supported = !terms.transactional_id.none();
   limits.verify_records = !RecordReader::wanted(view->settings);
   item.judge(wire::validate_produce_batch(records, limits));
   if (item.code != wire::ErrorCode::none) return;
@@ -82,6 +94,18 @@ void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& ter
   item.arrived_bytes = records->size();
   const wire::BatchView batch = *wire::BatchView::parse(item.batch);
   item.record_count = batch.record_count();
+  if (batch.transactional()) {
+    if (!has_coordinator(broker.context().options(), batch.producer_id()))
+      return item.judge(
+          {wire::ErrorCode::invalid_producer_id_mapping, "no coordinator has given this producer id"});
+    const auto kept = memory.allocate<TransactionalItem>(1);
+    if (kept.empty()) return item.judge({wire::ErrorCode::request_timed_out, "no memory for the batch"});
+    kept[0].writer = {{batch.producer_id(), batch.producer_epoch()},
+                      terms.transactional_id,
+                      terms.version >= kJoinsByItselfSince};
+    kept[0].knows_abortable = terms.version >= kAbortableSince;
+    item.transaction = kept.data();
+  }
   if (!limits.verify_records || batch.codec() != wire::Codec::none)
     broker.record_reader().read(memory, *view, limits, item);
 }

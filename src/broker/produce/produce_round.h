@@ -17,9 +17,10 @@ struct ProduceTerms {
   Nanos deadline = 0;
   wire::ErrorCode refused = wire::ErrorCode::none;  // all of them
   std::optional<Index> rights_known;                // by which `refused` says whether the client may write
+  dedup::Id transactional_id{};                     // txn::hash_of() it; none: the request has none
 };
-[[nodiscard]] ProduceTerms make_terms(CoreContext& context, std::int16_t version, std::int16_t acks,
-                                      std::int32_t timeout_ms, bool transactional);
+[[nodiscard]] ProduceTerms make_terms(CoreContext& context, const Request& request, std::int16_t acks,
+                                      std::int32_t timeout_ms, wire::NullableString transactional_id);
 
 // For the batches of one topic, to which the client may have no right. An id that is not known has no name.
 [[nodiscard]] ProduceTerms terms_of_topic(CoreContext& context, const Request& request, ProduceTerms terms,

@@ -83,8 +83,7 @@ bool ProduceStream::begin_request(const wire::ProduceFields& fields) {
     broker_.quotas().recognize(*request_.connection, request_.header.client_id.value_or(""));
     broker_.quotas().use(request_.connection, QuotaKind::produced_bytes, frame_bytes_);
   }
-  terms_ = make_terms(broker_.context(), fields.header.version, fields.acks, fields.timeout_ms,
-                      fields.transactional_id.has_value());
+  terms_ = make_terms(broker_.context(), request_, fields.acks, fields.timeout_ms, fields.transactional_id);
   if (fields.topics > frame_left_ + kRoundBytes) return false;
   topics_ = request_.memory.allocate<wire::ProduceResponse::Topic>(fields.topics);
   return topics_.data() != nullptr;

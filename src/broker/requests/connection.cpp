@@ -88,7 +88,7 @@ void Connection::open(io::ConnectionId id, ListenerId listener, Nanos now) {
   sending_bytes_ = 0;
   search_since = end_at_ = held_until_ = 0;
   quotas.reset();
-  last_progress_ = now;
+  opened_at_ = last_progress_ = now;
   watch_idle();
 }
 

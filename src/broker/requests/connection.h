@@ -57,6 +57,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   // That the client came by.
   [[nodiscard]] ListenerId listener() const { return listener_; }
   [[nodiscard]] const ClientIdentity& client() const { return client_; }
+  [[nodiscard]] Nanos opened_at() const { return opened_at_; }
   [[nodiscard]] Login& login() { return login_; }
   // The client has logged in.
   void admit(Claim claim);
@@ -138,6 +139,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   bool sending_ = false;
   std::uint32_t answers_in_send_ = 0;
   std::size_t sending_bytes_ = 0;
+  Nanos opened_at_ = 0;
   Nanos last_progress_ = 0;
   std::uint64_t acknowledged_bytes_ = 0;  // when last_progress() asked
   io::Timer idle_timer_;                  // armed while the connection is open

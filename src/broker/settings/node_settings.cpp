@@ -119,6 +119,8 @@ constexpr std::array kElsewhere = {
     Elsewhere{"num.network.threads", "tuning.cores"},
     Elsewhere{"offsets.retention.minutes", "tuning.consumer_groups.offsets_retention_ms"},
     Elsewhere{"socket.request.max.bytes", "tuning.limits.request_bytes_max"},
+    Elsewhere{"transaction.max.timeout.ms", "tuning.transactions.timeout_max_ms"},
+    Elsewhere{"transactional.id.expiration.ms", "tuning.transactions.id_expiration_ms"},
 };
 constexpr std::array<std::string_view, 3> kThrottles = {"follower.replication.throttled.rate",
                                                         "leader.replication.throttled.rate",

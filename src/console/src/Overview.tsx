@@ -43,15 +43,16 @@ export function ClusterLog({ state }: { state: ClusterState }) {
 
 type Item = Attention['items'][number]
 
-function placeOf({ kind, group, node }: Item): [string, string] | undefined {
+function placeOf({ kind, group, node, topic }: Item): [string, string] | undefined {
+  if (topic !== undefined) return [link('topics', topic, 'transactions'), 'Look at the topic']
   if (group !== undefined) return [link('groups', group), 'Look at the group']
   if (kind === 'disk_fills') return [linkWith({ sort: '-bytes_per_day' }, 'topics'), 'Look at the topics that grow']
   return node === undefined ? undefined : [link('nodes'), 'Look at the nodes']
 }
 
 // Its sentence changes with each event, and what somebody has just clicked shall stay.
-function keyOf({ kind, group, node, sentence: text }: Item): string {
-  return JSON.stringify([kind, group, node, group === undefined && node === undefined ? text : ''])
+function keyOf({ kind, group, node, transactional_id: id, sentence: text }: Item): string {
+  return JSON.stringify([kind, group ?? node ?? id ?? text])
 }
 
 function unreadOf({ unread, unread_partitions: all }: LateTopic): string {

@@ -1,4 +1,4 @@
-// A topic: its story in a few sentences, its events, who reads it, partitions and settings.
+// A topic: its story in a few sentences, its events, who reads it, transactions, partitions and settings.
 import { useEffect, useMemo, useRef, useState } from 'react'
 
 import { part, query, type Cluster, type ClusterState, type GroupPage, type History, type PartitionRow, type Topic as TopicDetail } from './api'
@@ -11,6 +11,7 @@ import { link, useListPlace } from './route'
 import { Settings } from './Settings'
 import { bytes, compact, count, duration, several } from './text'
 import { TopicActions } from './TopicActions'
+import { Transactions } from './Transactions'
 
 const LIMIT = 50
 const LIMIT_MAX = 200 // that a node gives at a time
@@ -122,7 +123,7 @@ function Story({ topic }: { topic: TopicDetail }) {
   )
 }
 
-const TABS = ['events', 'readers', 'partitions', 'settings']
+const TABS = ['events', 'readers', 'transactions', 'partitions', 'settings']
 
 export function Topic({ name, tab, state }: { name: string; tab: string; state: ClusterState | undefined }) {
   useTitle(name)
@@ -156,6 +157,7 @@ export function Topic({ name, tab, state }: { name: string; tab: string; state: 
       </nav>
       {shown === 'events' && <Events topic={name} made={made} cluster={cluster} />}
       {shown === 'readers' && <Readers name={name} />}
+      {shown === 'transactions' && <Transactions name={name} cluster={cluster} />}
       {shown === 'partitions' && <Partitions name={name} />}
       {shown === 'settings' && <Settings name={name} cluster={cluster} />}
     </>

@@ -167,6 +167,24 @@ export interface EventRecord {
   value: Bytes | null
   headers: { name: string; value: Bytes | null }[]
   size: number // of key, value and headers
+  transaction?: 'aborted' | 'undecided' | 'unknown' | undefined // without it the event counts
+}
+
+// In one partition. Null: the user may not see its id, or its coordinator has not told.
+export interface OpenTransaction {
+  transactional_id: string | null
+  producer_id: number
+  producer_epoch: number
+  partition: number
+  first_offset: number
+  open_ms: number | null
+  timeout_ms: number | null
+}
+
+export interface TransactionPage {
+  open: OpenTransaction[] // the oldest first
+  found: number
+  complete: boolean // the leaders of all partitions have answered
 }
 
 // The newest events first. A position is written as "0:12,3:7": offsets of partitions.
@@ -203,6 +221,8 @@ export interface Attention {
     commands: string[][] // the words behind `esctl`
     group?: string
     node?: number
+    transactional_id?: string
+    topic?: string // in which its transaction is open
     topics?: LateTopic[] // on which the group is behind
   }[]
 }

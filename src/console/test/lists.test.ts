@@ -3,6 +3,7 @@ import { test } from 'node:test'
 
 import { asked, others, posted, settled, streams, tell, topic, write } from './browser'
 
+import type { EventRecord } from '../src/api'
 import { Forward } from '../src/events/forward'
 import { NOTHING, type List, type Shown, type Wish } from '../src/events/listing'
 import { Newest } from '../src/events/newest'
@@ -39,6 +40,26 @@ test('the newest events are there, older ones follow, and none is missing or the
   list.close()
   await settled()
   equal(streams.length, 0)
+})
+
+test('events of an open transaction are asked for again until it has ended', async () => {
+  topic.length = 0
+  write(4)
+  const mark = (offset: number, transaction: EventRecord['transaction']) => Object.assign(topic[offset] ?? {}, { transaction })
+  for (const offset of [1, 2, 3]) mark(offset, 'undecided')
+  const { list, shown } = await opened(Newest)
+  const becomes = async (...wanted: EventRecord['transaction'][]) => {
+    const marks = () => shown().records.map((record) => record.transaction)
+    for (let round = 0; round < 100 && String(marks()) !== String(wanted); ++round) await settled()
+    deepEqual(marks(), wanted)
+  }
+  await becomes('undecided', 'undecided', 'undecided', undefined)
+  mark(1, 'aborted')
+  mark(2, undefined)
+  await becomes('undecided', undefined, 'aborted', undefined)
+  mark(3, undefined)
+  await becomes(undefined, undefined, 'aborted', undefined)
+  list.close()
 })
 
 test('what comes is on top, and waits while somebody reads', async () => {

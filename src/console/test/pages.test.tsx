@@ -40,6 +40,8 @@ test('an event in a line has its place, size and headers, and its fields as colu
   shows(line(record, ['status']), '<small>status </small>PAID')
   shows(line({ value: { base64: 'gqJpZAekcGFpZMM=', size: 11 } }), 'MessagePack', '{&quot;id&quot;: 7, &quot;paid&quot;: true}')
   shows(line({}), 'no value', 'a tombstone')
+  shows(line({ transaction: 'aborted' }), '>aborted<', 'never get it')
+  shows(line({ transaction: 'unknown' }), '>undecided<', 'href="#/topics/orders/transactions"')
 })
 
 test('a curve has gaps where nothing is known, and tells what happened', () => {

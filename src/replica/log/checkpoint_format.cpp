@@ -138,6 +138,7 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
   for (const CheckpointPartition& partition : checkpoint.partitions)
     encode_partition(writer, partition, checkpoint.level);
   if (checkpoint.level > kLevelFirst) writer.number(checkpoint.log_ms);
+  if (!checkpoint.shares.empty()) writer.blob(checkpoint.shares);
   store_le(out.data() + start + 12, static_cast<std::uint32_t>(out.size() - start - kPrefixBytes));
   writer.number(crc32c(ByteView(out).subspan(start)));
 }
@@ -185,6 +186,10 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Le
   }
   // Builds between the releases have written level 2 without it.
   if (checkpoint.level > kLevelFirst && !reader.at_end()) checkpoint.log_ms = reader.number<std::int64_t>();
+  if (checkpoint.level >= txn::kSince && !reader.at_end()) {
+    const ByteView shares = reader.blob();
+    checkpoint.shares.assign(shares.begin(), shares.end());
+  }
   if (!reader.at_end()) return damaged("its contents end early or go on too long");
   return checkpoint;
 }

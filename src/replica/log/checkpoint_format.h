@@ -44,6 +44,7 @@ struct Checkpoint {
   std::vector<std::byte> metadata;  // of the listener
   std::vector<CheckpointPartition> partitions;
   WallMs log_ms = 0;  // the time of the group's log when this was written; 0: not known, as at level 1
+  std::vector<std::byte> shares{};  // of transactions, see Shares; from level 3 on
 };
 
 // Appends to `out`.

@@ -54,7 +54,7 @@ Index Checkpointer::settled() {
     const EntryRecord& record = parts_.ring.entry(settled_cursor_);
     if (!record.settled) return record.index.prev();
   }
-  return parts_.machine.commit();
+  return parts_.commit;
 }
 
 // Committed may be more than durable here (a majority of others has it); the WAL must not be recycled beyond
@@ -172,7 +172,7 @@ void Checkpointer::on_synced(Errc code) {
 void Checkpointer::start_file() {
   phase_ = Phase::file;
   checkpoint_.level = parts_.context.level;
-  checkpoint_.upgraded_ms = parts_.machine.upgraded_ms();
+  checkpoint_.upgraded_ms = parts_.upgraded_ms;
   checkpoint_.log_ms = parts_.context.clock.known_time(parts_.context.now);
   checkpoint_.group = parts_.context.options.id;
   checkpoint_.through = target_;
@@ -186,8 +186,11 @@ void Checkpointer::start_file() {
   const std::vector<ForgottenIds> forgotten = parts_.memories.ids().collect();
   forgotten_.insert(forgotten_.end(), forgotten.begin(), forgotten.end());
   checkpoint_.producer_ids = parts_.memories.producers().ids_given();
+  parts_.memories.shares().forget_aborted(checkpoint_);
+  checkpoint_.shares.clear();
+  parts_.memories.shares().save(checkpoint_.shares);
   for (CheckpointPartition& record : checkpoint_.partitions)
-    parts_.memories.save(*parts_.partitions.find(record.identity.id), parts_.machine.commit(), record);
+    parts_.memories.save(*parts_.partitions.find(record.identity.id), parts_.commit, record);
   if (!installing_) checkpoint_.configuration = parts_.log.core().configurations().in_force_at(target_);
   checkpoint_.metadata.clear();
   parts_.context.listener.save_metadata(parts_.context.options.id, checkpoint_.metadata);

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
-#include "../group_parts.h"
+#include "../group_state.h"
+#include "../leadership.h"
 #include "../snapshot/snapshot_messages.h"
+#include "membership.h"
+#include "peers.h"
 
 namespace esc::replica {
 namespace {
@@ -17,34 +20,33 @@ constexpr Nanos kHeartbeats = 3;  // whoever has answered none of the last ones 
 }  // namespace
 
 std::uint32_t Admission::do_work(Nanos now) {
-  if (parts_.context.shutting_down || parts_.leadership.handing_over() || now < next_check_) return 0;
+  if (group_.context.shutting_down || leadership_.handing_over() || now < next_check_) return 0;
   next_check_ = now + kCheckEvery;
-  if (!parts_.leadership.leading()) return ask_to_lead(now);
+  if (!group_.leading) return ask_to_lead(now);
   ask_at_ = 0;
-  if (parts_.context.planted(Plant::blank_disk_is_member)) return 0;
-  const raft::Core& core = parts_.log.core();
+  if (group_.context.planted(Plant::blank_disk_is_member)) return 0;
+  const raft::Core& core = group_.log.core();
   if (core.configurations().current_index() > core.commit_index() || core.configurations().full()) return 0;
   // Who is new must not be fed from what is void.
-  if (core.log().snapshot_index() < parts_.membership->void_before()) return 0;
+  if (core.log().snapshot_index() < membership_->void_before()) return 0;
   if (dismiss(now)) return 1;
-  for (const peer::PeerAddress& peer : parts_.context.options.peers) {
-    if (peer.node != parts_.context.options.node && parts_.peers->nodes().stays(peer.node) &&
-        judge(peer.node, now))
+  for (const peer::PeerAddress& peer : group_.context.options.peers) {
+    if (peer.node != group_.context.options.node && peers_->nodes().stays(peer.node) && judge(peer.node, now))
       return 1;
   }
   return 0;
 }
 
 bool Admission::dismiss(Nanos now) {
-  const NodeId self = parts_.context.options.node;
-  if (!parts_.peers->nodes().stays(self)) return step_aside(now);
-  const raft::Configuration& members = parts_.log.core().configuration();
+  const NodeId self = group_.context.options.node;
+  if (!peers_->nodes().stays(self)) return step_aside(now);
+  const raft::Configuration& members = group_.log.core().configuration();
   for (const raft::MemberIncarnation& member : members.incarnations) {
-    if (parts_.peers->nodes().stays(member.node)) continue;
+    if (peers_->nodes().stays(member.node)) continue;
     if (members.is_voter(member.node) && !majority_without(member.node, now)) {
-      parts_.context.logger.log_limited(
+      group_.context.logger.log_limited(
           wait_limiter_, obs::Level::warn, "member_waits",
-          {{"group", parts_.context.options.id},
+          {{"group", group_.context.options.id},
            {"node", member.node},
            {"cause", "it is to leave, and no majority of the other voters is heard from"},
            {"fix", "start the other nodes"}});
@@ -58,32 +60,32 @@ bool Admission::dismiss(Nanos now) {
 bool Admission::step_aside(Nanos now) {
   if (now < step_aside_at_) return false;
   step_aside_at_ = now + kHandOverAgainAfter;
-  parts_.context.logger.info(
+  group_.context.logger.info(
       "leadership_offered",
-      {{"group", parts_.context.options.id}, {"to", NodeId(0)}, {"why", "this node leaves the cluster"}});
-  parts_.log.transfer_leadership(NodeId(0));
+      {{"group", group_.context.options.id}, {"to", NodeId(0)}, {"why", "this node leaves the cluster"}});
+  group_.log.transfer_leadership(NodeId(0));
   return true;
 }
 
 std::uint32_t Admission::ask_to_lead(Nanos now) {
-  const raft::Core& core = parts_.log.core();
+  const raft::Core& core = group_.log.core();
   const NodeId leader = core.leader();
-  const NodeId self = parts_.context.options.node;
-  if (leader == NodeId(0) || parts_.peers->nodes().stays(leader) || !parts_.peers->nodes().stays(self) ||
+  const NodeId self = group_.context.options.node;
+  if (leader == NodeId(0) || peers_->nodes().stays(leader) || !peers_->nodes().stays(self) ||
       !core.configuration().is_voter(self)) {
     ask_at_ = 0;
   } else if (ask_at_ == 0) {
     ask_at_ = now + kAskAfter;
   } else if (now >= ask_at_) {
     ask_at_ = now + kHandOverAgainAfter;
-    return parts_.peers->queue_service(leader, {kLeadRequest, kLeaderLeaves}, {}) ? 1 : 0;
+    return peers_->queue_service(leader, {kLeadRequest, kLeaderLeaves}, {}) ? 1 : 0;
   }
   return 0;
 }
 
 bool Admission::judge(NodeId node, Nanos now) {
-  const raft::Configuration& members = parts_.log.core().configuration();
-  const raft::Incarnation seen(parts_.peers->incarnation(node));
+  const raft::Configuration& members = group_.log.core().configuration();
+  const raft::Incarnation seen(peers_->incarnation(node));
   if (seen == raft::Incarnation(0)) return false;
   if (members.incarnation_of(node) != seen && !may_be_taken_in(node)) return false;
   if (!members.contains(node)) {
@@ -93,9 +95,9 @@ bool Admission::judge(NodeId node, Nanos now) {
   if (members.incarnation_of(node) != seen) {
     if (node == replaced_last_ && now - replaced_at_ < kReplaceAgainAfter) return false;
     if (members.is_voter(node) && !majority_without(node, now)) {
-      parts_.context.logger.log_limited(
+      group_.context.logger.log_limited(
           wait_limiter_, obs::Level::warn, "member_waits",
-          {{"group", parts_.context.options.id},
+          {{"group", group_.context.options.id},
            {"node", node},
            {"incarnation", seen},
            {"cause", "its data are new, and without it no majority of the other voters is heard from"},
@@ -113,11 +115,11 @@ bool Admission::judge(NodeId node, Nanos now) {
 
 // Data of another history would contradict the log that they get, or worse, not contradict it.
 bool Admission::may_be_taken_in(NodeId node) {
-  if (!parts_.membership->heard(node)) return false;
-  if (!parts_.membership->is_foreign(node)) return true;
-  parts_.context.logger.log_limited(
+  if (!membership_->heard(node)) return false;
+  if (!membership_->is_foreign(node)) return true;
+  group_.context.logger.log_limited(
       wait_limiter_, obs::Level::error, "member_refused",
-      {{"group", parts_.context.options.id},
+      {{"group", group_.context.options.id},
        {"node", node},
        {"cause",
         "its data are of other members than this group has: from before a forced start, or of another "
@@ -130,14 +132,14 @@ bool Admission::may_be_taken_in(NodeId node) {
 
 bool Admission::propose(const raft::ConfigurationChange& change, std::string_view cause,
                         std::string_view next) {
-  const auto index = parts_.log.change_members(change);
+  const auto index = group_.log.change_members(change);
   if (!index) return false;
   constexpr std::string_view kNames[] = {"add_learner", "promote", "remove", "replace"};
-  parts_.context.logger.info("member_change",
-                             {{"group", parts_.context.options.id},
+  group_.context.logger.info("member_change",
+                             {{"group", group_.context.options.id},
                               {"change", kNames[static_cast<std::size_t>(change.kind)]},
                               {"node", change.node},
-                              {"incarnation", parts_.log.core().configuration().incarnation_of(change.node)},
+                              {"incarnation", group_.log.core().configuration().incarnation_of(change.node)},
                               {"index", *index},
                               {"cause", cause},
                               {"next", next}});
@@ -146,7 +148,7 @@ bool Admission::propose(const raft::ConfigurationChange& change, std::string_vie
 
 // Whether a majority of the voters that remain without `node` is heard from, this node included.
 bool Admission::majority_without(NodeId node, Nanos now) const {
-  const raft::Core& core = parts_.log.core();
+  const raft::Core& core = group_.log.core();
   const raft::Configuration& members = core.configuration();
   std::size_t remaining = 0;
   std::size_t alive = 0;
@@ -155,10 +157,10 @@ bool Admission::majority_without(NodeId node, Nanos now) const {
     ++remaining;
     const auto peer = std::ranges::find(core.peers(), voter, &raft::Progress::node);
     const bool heard =
-        voter == parts_.context.options.node ||
+        voter == group_.context.options.node ||
         (peer != core.peers().end() && peer->state != raft::ProgressState::regressed &&
-         parts_.peers->incarnation(voter) == peer->incarnation &&
-         now - peer->last_contact < kHeartbeats * parts_.context.options.timeouts.heartbeat_interval);
+         peers_->incarnation(voter) == peer->incarnation &&
+         now - peer->last_contact < kHeartbeats * group_.context.options.timeouts.heartbeat_interval);
     if (heard) ++alive;
   }
   return alive >= remaining / 2 + 1;
@@ -166,7 +168,7 @@ bool Admission::majority_without(NodeId node, Nanos now) const {
 
 // It has, durably, all that was committed without it: everything up to the change that made it a learner.
 bool Admission::caught_up(NodeId node) const {
-  const raft::Core& core = parts_.log.core();
+  const raft::Core& core = group_.log.core();
   const auto peer = std::ranges::find(core.peers(), node, &raft::Progress::node);
   return peer != core.peers().end() && peer->state == raft::ProgressState::replicate &&
          peer->match >= core.configurations().current_index();

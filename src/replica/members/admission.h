@@ -12,6 +12,7 @@
 // of the voters that it leaves is heard from. Threading: the group's core.
 #pragma once
 
+#include <memory>
 #include <string_view>
 
 #include "esc/base/units.h"
@@ -20,11 +21,16 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
+class Leadership;
+class Membership;
+class Peers;
 
 class Admission {
  public:
-  explicit Admission(GroupParts& parts) : parts_(parts) {}
+  Admission(GroupState& group, const Leadership& leadership, const std::unique_ptr<Membership>& membership,
+            const std::unique_ptr<Peers>& peers)
+      : group_(group), leadership_(leadership), membership_(membership), peers_(peers) {}
 
   std::uint32_t do_work(Nanos now);
 
@@ -41,7 +47,10 @@ class Admission {
   [[nodiscard]] bool majority_without(NodeId node, Nanos now) const;
   [[nodiscard]] bool caught_up(NodeId node) const;
 
-  GroupParts& parts_;
+  GroupState& group_;
+  const Leadership& leadership_;
+  const std::unique_ptr<Membership>& membership_;
+  const std::unique_ptr<Peers>& peers_;
   Nanos next_check_ = 0;
   NodeId replaced_last_;  // not again at once: two processes may claim one id
   Nanos replaced_at_ = 0;

@@ -2,10 +2,11 @@
 
 #include <algorithm>
 
-#include "../group_parts.h"
+#include "../group_state.h"
 #include "../log/checkpoint_format.h"
 #include "../snapshot/snapshot_messages.h"
 #include "esc/base/byte_codec.h"
+#include "peers.h"
 
 namespace esc::replica {
 namespace {
@@ -63,36 +64,36 @@ std::optional<MemberStatus> decode_member_status(ByteView bytes) {
   return reader.at_end() ? std::optional(status) : std::nullopt;
 }
 
-Membership::Membership(GroupParts& parts)
-    : parts_(parts), saver_(parts.context.env.disk), starts_(parts.context) {
+Membership::Membership(GroupState& group, const std::unique_ptr<Peers>& peers)
+    : group_(group), links_(peers), saver_(group.context.env.disk), starts_(group.context) {
   set_peers();
 }
 
 void Membership::set_peers() {
-  const std::vector<peer::PeerAddress>& wanted = parts_.context.options.peers;
+  const std::vector<peer::PeerAddress>& wanted = group_.context.options.peers;
   std::erase_if(peers_, [&](const Peer& peer) {
     return std::ranges::find(wanted, peer.node, &peer::PeerAddress::node) == wanted.end();
   });
   for (const peer::PeerAddress& peer : wanted) {
-    if (peer.node != parts_.context.options.node && find(peer.node) == nullptr)
+    if (peer.node != group_.context.options.node && find(peer.node) == nullptr)
       peers_.push_back({.node = peer.node, .status = {}});
   }
 }
 
 void Membership::set_founders(const raft::Configuration& members) {
-  if (state() != State::blank || parts_.context.options.members == members) return;
-  parts_.context.options.members = members;
+  if (state() != State::blank || group_.context.options.members == members) return;
+  group_.context.options.members = members;
   tell_all();
   advance();
 }
 
 Status Membership::open(const Found& found) {
   if (Status status = starts_.open(); !status) return status;
-  const std::string path = parts_.context.options.data_directory + "/" + std::string(kIncarnationFile);
-  io::Files& files = parts_.context.env.files;
+  const std::string path = group_.context.options.data_directory + "/" + std::string(kIncarnationFile);
+  io::Files& files = group_.context.env.files;
   auto exists = files.exists(path);
   if (!exists) return std::unexpected(std::move(exists.error()));
-  const bool planted = parts_.context.planted(Plant::damage_keeps_incarnation);
+  const bool planted = group_.context.planted(Plant::damage_keeps_incarnation);
   if (*exists && (!found.log_created || planted)) {
     auto bytes = io::read_whole_file(files, path, kIncarnationFileBytesMax);
     if (!bytes) return std::unexpected(std::move(bytes.error()));
@@ -103,7 +104,7 @@ Status Membership::open(const Found& found) {
     }
     if (!found.blank) return std::unexpected(std::move(decoded.error()));
   } else if (!found.blank) {
-    if (!*exists && parts_.context.options.began_alone && found.anonymous) return take_seat(path, found);
+    if (!*exists && group_.context.options.began_alone && found.anonymous) return take_seat(path, found);
     return fail(*exists ? Errc::invalid_argument : Errc::corruption,
                 path +
                     (*exists ? " is older than the log beside it"
@@ -114,8 +115,8 @@ Status Membership::open(const Found& found) {
   // Nothing is here that anybody could have relied on. Votes of a log that is gone are forgotten: whoever
   // cast them is not this node any more.
   file_.lost = found.put_aside || *exists;
-  file_.incarnation = draw_incarnation(parts_.context.env.prng);
-  parts_.context.logger.info("group_incarnation", {{"group", parts_.context.options.id},
+  file_.incarnation = draw_incarnation(group_.context.env.prng);
+  group_.context.logger.info("group_incarnation", {{"group", group_.context.options.id},
                                                    {"incarnation", file_.incarnation},
                                                    {"why", found.put_aside ? "what was here is put aside"
                                                            : *exists       ? "the log directory is new"
@@ -126,7 +127,7 @@ Status Membership::open(const Found& found) {
 Status Membership::write(const std::string& path) const {
   std::vector<std::byte> contents;
   encode_incarnation_file(file_, contents);
-  return io::write_file_atomically(parts_.context.env.files, path, contents);
+  return io::write_file_atomically(group_.context.env.files, path, contents);
 }
 
 Status Membership::take_seat(const std::string& path, const Found& found) {
@@ -134,17 +135,17 @@ Status Membership::take_seat(const std::string& path, const Found& found) {
   if (found.blank) {
     return fail(Errc::invalid_argument,
                 path + " says that this node goes on alone with its data of group " +
-                    std::to_string(parts_.context.options.id.value()) +
+                    std::to_string(group_.context.options.id.value()) +
                     ", but there are none: put the directories of checkpoint and log back");
   }
-  file_ = {.incarnation = draw_incarnation(parts_.context.env.prng), .pledged = {}, .founded = true};
-  file_.pledged.voters.push_back(parts_.context.options.node);
-  file_.pledged.set_incarnation(parts_.context.options.node, file_.incarnation);
+  file_ = {.incarnation = draw_incarnation(group_.context.env.prng), .pledged = {}, .founded = true};
+  file_.pledged.voters.push_back(group_.context.options.node);
+  file_.pledged.set_incarnation(group_.context.options.node, file_.incarnation);
   file_.seat = {Seat::State::taken, found.last_index,
                 forced ? Term(found.term.value() + kTermsSkipped) : found.term};
-  parts_.context.logger.warn(
+  group_.context.logger.warn(
       "group_goes_on_alone",
-      {{"group", parts_.context.options.id},
+      {{"group", group_.context.options.id},
        {"incarnation", file_.incarnation},
        {"last_index", found.last_index},
        {"cause", forced ? "escd --force-sole-voter: the other members were given up"
@@ -163,7 +164,7 @@ bool Membership::is_foreign(NodeId node) const {
   if (peer == nullptr || peer->status.state != State::member || peer->status.members.incarnations.empty())
     return false;
   return std::ranges::none_of(peer->status.members.incarnations, [&](const raft::MemberIncarnation& theirs) {
-    return parts_.log.core().configuration().incarnation_of(theirs.node) == theirs.incarnation;
+    return group_.log.core().configuration().incarnation_of(theirs.node) == theirs.incarnation;
   });
 }
 
@@ -174,7 +175,7 @@ raft::Configuration Membership::base() const {
 // --- what the others say ----------------------------------------------------------------------------------
 
 Membership::State Membership::state() const {
-  const raft::Core& core = parts_.log.core();
+  const raft::Core& core = group_.log.core();
   if (file_.founded || core.term() > Term(0) || core.last_index() > Index(0)) return State::member;
   if (file_.lost) return State::lost;
   return file_.pledged.voters.empty() ? State::blank : State::pledged;
@@ -182,16 +183,16 @@ Membership::State Membership::state() const {
 
 // The configured voters with their incarnations; empty as long as one of them has not spoken.
 raft::Configuration Membership::view() const {
-  const raft::Configuration& configured = parts_.context.options.members;
+  const raft::Configuration& configured = group_.context.options.members;
   raft::Configuration members;
-  if (!configured.is_voter(parts_.context.options.node)) return members;
+  if (!configured.is_voter(group_.context.options.node)) return members;
   members.voters = configured.voters;
   for (const NodeId voter : configured.voters) {
     raft::Incarnation incarnation = file_.incarnation;
-    if (voter != parts_.context.options.node) {
+    if (voter != group_.context.options.node) {
       const Peer* const peer = find(voter);
       if (peer == nullptr || !peer->heard || knows_history(peer->status.state)) return {};
-      incarnation = parts_.peers->incarnation(voter);
+      incarnation = links_->incarnation(voter);
     }
     if (incarnation == raft::Incarnation(0)) return {};
     members.set_incarnation(voter, incarnation);
@@ -203,7 +204,7 @@ MemberStatus Membership::status() const {
   switch (state()) {
     case State::blank: return {State::blank, view()};
     case State::pledged: return {State::pledged, file_.pledged};
-    case State::member: return {State::member, parts_.log.core().configuration()};
+    case State::member: return {State::member, group_.log.core().configuration()};
     case State::lost: return {State::lost, {}};
   }
   ESC_UNREACHABLE("state");
@@ -248,13 +249,13 @@ void Membership::on_status(NodeId from, ByteView payload) {
 }
 
 void Membership::compare_starts(const Peer& peer) {
-  starts_.remember(peer.node, parts_.peers->incarnation(peer.node), peer.status.starts);
+  starts_.remember(peer.node, links_->incarnation(peer.node), peer.status.starts);
   if (known_newer_by_ != NodeId(0) || !starts_.lack(peer.status.remembered)) return;
   known_newer_by_ = peer.node;
-  parts_.log.set_electable(false);
-  parts_.context.logger.error(
+  group_.log.set_electable(false);
+  group_.context.logger.error(
       "group_data_old",
-      {{"group", parts_.context.options.id},
+      {{"group", group_.context.options.id},
        {"known_by", peer.node},
        {"cause",
         "another node has had to do with newer data of this node: an older copy was put back, or the machine "
@@ -269,13 +270,13 @@ void Membership::compare_starts(const Peer& peer) {
 
 // A disk that is not mounted looks like a new one, and learning everything again may fill the disk below.
 void Membership::tell_missing_data(const Peer& peer) {
-  const GroupOptions& options = parts_.context.options;
+  const GroupOptions& options = group_.context.options;
   const raft::Incarnation known = peer.status.members.incarnation_of(options.node);
   if (missing_told_ || options.id != GroupId(0) || state() != State::blank ||
       peer.status.state != State::member || known == raft::Incarnation(0) || known == file_.incarnation)
     return;
   missing_told_ = true;
-  parts_.context.logger.warn(
+  group_.context.logger.warn(
       "node_data_missing",
       {{"directory", std::string_view(options.data_directory)},
        {"known_by", peer.node},
@@ -287,25 +288,25 @@ void Membership::tell_missing_data(const Peer& peer) {
 }
 
 void Membership::distrust(NodeId peer) {
-  starts_.distrust(peer, parts_.peers->incarnation(peer));
+  starts_.distrust(peer, links_->incarnation(peer));
   if (Peer* const known = find(peer)) known->to_tell = true;
 }
 
 // What these data once had may have counted for a majority: until another node leads they are all there is to
 // learn from, and they count for nothing.
 std::uint32_t Membership::leave_old_data() {
-  const bool leads = parts_.log.core().is_leader();
+  const bool leads = group_.log.core().is_leader();
   if (known_newer_by_ == NodeId(0) || (!led_without_us_ && !leads)) return 0;
   const std::string what =
-      "the data of group " + std::to_string(parts_.context.options.id.value()) +
+      "the data of group " + std::to_string(group_.context.options.id.value()) +
       " are older than those that node " + std::to_string(known_newer_by_.value()) +
       " remembers: an older copy was put back, or the machine was set back to a snapshot";
   if (leads) {
-    parts_.context.fail(what +
+    group_.context.fail(what +
                         ". This node has led the group with them before it could know: what was acknowledged "
                         "since, and before, may not fit together. It stops, and keeps its data");
   } else {
-    parts_.leave_damaged(what);
+    group_.context.leave_damaged(what);
   }
   return 1;
 }
@@ -313,10 +314,10 @@ std::uint32_t Membership::leave_old_data() {
 // Whether every other one of `members` has said the same: sees the same, or has pledged itself to them.
 bool Membership::all_agree(const raft::Configuration& members, bool pledged) const {
   return std::ranges::all_of(members.voters, [&](NodeId voter) {
-    if (voter == parts_.context.options.node) return true;
+    if (voter == group_.context.options.node) return true;
     const Peer* const peer = find(voter);
     if (peer == nullptr || !peer->heard) return false;
-    if (parts_.peers->incarnation(voter) != members.incarnation_of(voter)) return false;
+    if (links_->incarnation(voter) != members.incarnation_of(voter)) return false;
     if (peer->status.state == State::member) return pledged;
     if (peer->status.state == State::lost) return false;
     if (pledged && peer->status.state != State::pledged) return false;
@@ -325,8 +326,8 @@ bool Membership::all_agree(const raft::Configuration& members, bool pledged) con
 }
 
 void Membership::advance() {
-  if (!saver_.idle() || parts_.context.failed || parts_.context.shutting_down) return;
-  if (parts_.context.planted(Plant::blank_disk_is_member)) return;
+  if (!saver_.idle() || group_.context.failed || group_.context.shutting_down) return;
+  if (group_.context.planted(Plant::blank_disk_is_member)) return;
   if (state() == State::blank) {
     const raft::Configuration members = view();
     if (members.voters.empty() || !all_agree(members, false)) return;
@@ -345,21 +346,21 @@ void Membership::save(const raft::Configuration& pledged, bool founded) {
   saver_.contents().clear();
   encode_incarnation_file(saving_, saver_.contents());
   saver_.save(
-      parts_.context.options.data_directory, kIncarnationFile,
+      group_.context.options.data_directory, kIncarnationFile,
       [](void* context, Errc code) { static_cast<Membership*>(context)->on_saved(code); }, this);
 }
 
 void Membership::on_saved(Errc code) {
-  if (parts_.context.failed) return;
+  if (group_.context.failed) return;
   if (code != Errc::ok) {
-    parts_.context.fail("writing " + parts_.context.options.data_directory + "/" +
+    group_.context.fail("writing " + group_.context.options.data_directory + "/" +
                         std::string(kIncarnationFile) + " failed (" + std::string(to_string(code)) +
                         "); check the device, then restart");
     return;
   }
   const bool founds = saving_.founded && !file_.founded;
   file_ = saving_;
-  if (founds) parts_.log.found(file_.pledged);
+  if (founds) group_.log.found(file_.pledged);
   tell_all();
   advance();
 }
@@ -372,15 +373,15 @@ std::uint32_t Membership::tell() {
   if (!starts_.ready()) return 0;
   std::uint32_t work = 0;
   for (Peer& peer : peers_) {
-    if (!peer.to_tell || !parts_.peers->up(peer.node)) continue;
+    if (!peer.to_tell || !links_->up(peer.node)) continue;
     std::vector<std::byte> payload;
     MemberStatus said = status();
     said.starts = starts_.own();
-    said.remembered = starts_.of(peer.node, parts_.peers->incarnation(peer.node));
-    encode(said, parts_.peers->level_max(peer.node) >= kLevelOfStarts, payload);
-    if (!parts_.peers->queue_service(peer.node, {kMemberStatus, 0}, payload)) continue;
+    said.remembered = starts_.of(peer.node, links_->incarnation(peer.node));
+    encode(said, links_->level_max(peer.node) >= kLevelOfStarts, payload);
+    if (!links_->queue_service(peer.node, {kMemberStatus, 0}, payload)) continue;
     peer.to_tell = false;
-    peer.told_at = parts_.context.now;
+    peer.told_at = group_.context.now;
     ++work;
   }
   return work;
@@ -389,16 +390,16 @@ std::uint32_t Membership::tell() {
 // --- messages of the core ---------------------------------------------------------------------------------
 
 bool Membership::admits(const raft::Message& message) {
-  if (parts_.context.planted(Plant::blank_disk_is_member)) return true;
+  if (group_.context.planted(Plant::blank_disk_is_member)) return true;
   // Its first words on a link say whether the data here are what it remembers.
   if (!heard(message.from)) return false;
   if (known_newer_by_ != NodeId(0)) {
     led_without_us_ = led_without_us_ || is_from_leader(message);
     return false;
   }
-  const raft::Core& core = parts_.log.core();
-  const bool planted = parts_.context.planted(Plant::incarnation_ignored);
-  const raft::Incarnation sender(parts_.peers->incarnation(message.from));
+  const raft::Core& core = group_.log.core();
+  const bool planted = group_.context.planted(Plant::incarnation_ignored);
+  const raft::Incarnation sender(links_->incarnation(message.from));
   // Only members count. (A request is Raft's usual business whoever asks: its sender needs a majority of
   // members all the same.)
   if (is_answer(message)) return planted || core.configuration().incarnation_of(message.from) == sender;
@@ -417,33 +418,33 @@ bool Membership::admits(const raft::Message& message) {
 }
 
 bool Membership::is_meant() const {
-  if (parts_.context.planted(Plant::blank_disk_is_member)) return true;
-  const raft::Configuration& members = parts_.log.core().configuration();
+  if (group_.context.planted(Plant::blank_disk_is_member)) return true;
+  const raft::Configuration& members = group_.log.core().configuration();
   return known_newer_by_ == NodeId(0) &&
-         members.incarnation_of(parts_.context.options.node) == file_.incarnation;
+         members.incarnation_of(group_.context.options.node) == file_.incarnation;
 }
 
 void Membership::seen(const raft::Message& message) {
   const auto* request = std::get_if<raft::VoteRequest>(&message.payload);
-  if (request == nullptr && !is_answer(message)) heard_at_ = parts_.context.now;
+  if (request == nullptr && !is_answer(message)) heard_at_ = group_.context.now;
   if (request == nullptr || request->pre_vote) return;
-  const raft::HardState& given = parts_.log.core().hard_state();
+  const raft::HardState& given = group_.log.core().hard_state();
   if (given.term == message.term && given.vote == message.from)
-    voted_for_ = parts_.peers->incarnation(message.from);
+    voted_for_ = links_->incarnation(message.from);
 }
 
 bool Membership::is_for_peer(const raft::Message& message) const {
-  const GroupContext& context = parts_.context;
+  const GroupContext& context = group_.context;
   if (is_answer(message) || context.planted(Plant::incarnation_ignored) ||
       context.planted(Plant::blank_disk_is_member))
     return true;
-  const raft::Incarnation meant = parts_.log.core().configuration().incarnation_of(message.to);
-  return parts_.peers->incarnation(message.to) == meant;
+  const raft::Incarnation meant = group_.log.core().configuration().incarnation_of(message.to);
+  return links_->incarnation(message.to) == meant;
 }
 
 void Membership::remind(NodeId node) {
   Peer* const peer = find(node);
-  if (peer != nullptr && parts_.context.now - peer->told_at >= kRemindEvery) peer->to_tell = true;
+  if (peer != nullptr && group_.context.now - peer->told_at >= kRemindEvery) peer->to_tell = true;
 }
 
 // --- time -------------------------------------------------------------------------------------------------
@@ -451,23 +452,23 @@ void Membership::remind(NodeId node) {
 std::uint32_t Membership::do_work(Nanos now) {
   // Without a leader, and nothing to say to anybody: a connection to a process that is gone is noticed only
   // by sending, and it is in the way of the new one.
-  if (!parts_.log.core().is_leader() && now - heard_at_ > kSilence && now >= tell_again_at_) {
+  if (!group_.log.core().is_leader() && now - heard_at_ > kSilence && now >= tell_again_at_) {
     tell_again_at_ = now + kSilence;
     tell_all();
   }
   // Nor does a leader say anything to who is no member.
-  if (parts_.log.core().is_leader() && now >= tell_again_at_) {
+  if (group_.log.core().is_leader() && now >= tell_again_at_) {
     tell_again_at_ = now + kSilence;
     for (Peer& peer : peers_)
-      peer.to_tell = peer.to_tell || !parts_.log.core().configuration().contains(peer.node);
+      peer.to_tell = peer.to_tell || !group_.log.core().configuration().contains(peer.node);
   }
   if (starts_.take_renewal()) tell_all();
   // A machine that was set back with its memory must not make up alone for what it has forgotten.
   const bool heard = known_newer_by_ == NodeId(0) && std::ranges::any_of(peers_, &Peer::heard);
   const std::uint32_t work = leave_old_data() + starts_.do_work(now, heard) + tell();
-  if (parts_.context.failed) return work;
-  const bool waits = state() != State::member || parts_.log.core().configuration().voters.empty() ||
-                     (parts_.log.core().leader() == NodeId(0) && majority_lost());
+  if (group_.context.failed) return work;
+  const bool waits = state() != State::member || group_.log.core().configuration().voters.empty() ||
+                     (group_.log.core().leader() == NodeId(0) && majority_lost());
   if (!waits) {
     waiting_since_ = 0;
   } else if (waiting_since_ == 0) {
@@ -485,9 +486,9 @@ bool Membership::majority_lost() const {
       peers_, [](const Peer& peer) { return peer.heard && peer.status.state == State::lost; });
   const std::size_t all = static_cast<std::size_t>(lost) + (state() == State::lost ? 1 : 0);
   // Who joins knows no voters before it is taken in.
-  const raft::Configuration& known = parts_.log.core().configuration();
+  const raft::Configuration& known = group_.log.core().configuration();
   const std::size_t voters =
-      known.voters.empty() ? parts_.context.options.members.voters.size() : known.voters.size();
+      known.voters.empty() ? group_.context.options.members.voters.size() : known.voters.size();
   return voters > 0 && 2 * all > voters;
 }
 
@@ -502,9 +503,9 @@ void Membership::log_waiting(Nanos now) {
   }
   founded = founded || state() == State::lost;
   if (majority_lost()) {
-    return parts_.context.logger.error(
+    return group_.context.logger.error(
         "group_stopped",
-        {{"group", parts_.context.options.id},
+        {{"group", group_.context.options.id},
          {"what", std::string_view(what)},
          {"cause",
           "too many nodes have lost data of this group: without a majority of those that still have "
@@ -514,7 +515,7 @@ void Membership::log_waiting(Nanos now) {
           "events may be nowhere else; restore a node from a copy of its data directory. Only if the "
           "cluster has never served: stop all nodes and remove this group's directories everywhere"}});
   }
-  const GroupOptions& options = parts_.context.options;
+  const GroupOptions& options = group_.context.options;
   const auto gone = std::ranges::find_if(
       file_.pledged.voters, [&](NodeId voter) { return voter != options.node && find(voter) == nullptr; });
   if (!founded && gone != file_.pledged.voters.end()) {
@@ -525,48 +526,48 @@ void Membership::log_waiting(Nanos now) {
         "nothing is stored in it yet: on each node that says so, one after the other, stop escd, remove its "
         "directory group-" +
         std::to_string(options.id.value()) + ", and start it";
-    return parts_.context.logger.warn("group_waits", {{"group", options.id},
+    return group_.context.logger.warn("group_waits", {{"group", options.id},
                                                       {"seconds", (now - waiting_since_) / kSecond},
                                                       {"what", std::string_view(what)},
                                                       {"cause", std::string_view(cause)},
                                                       {"fix", std::string_view(fix)}});
   }
   if (!founded && options.groups != 0 && options.id >= GroupId(options.groups)) {
-    return parts_.context.logger.info(
+    return group_.context.logger.info(
         "group_waits", {{"group", options.id},
                         {"seconds", (now - waiting_since_) / kSecond},
                         {"what", std::string_view(what)},
                         {"cause", "a group that the cluster got later begins when every node has opened it"},
                         {"fix", "restart the nodes that esctl cluster groups names, one after the other"}});
   }
-  parts_.context.logger.warn(
+  group_.context.logger.warn(
       "group_waits",
-      {{"group", parts_.context.options.id},
+      {{"group", group_.context.options.id},
        {"seconds", (now - waiting_since_) / kSecond},
        {"what", std::string_view(what)},
        {"cause", founded
                      ? "the data here are new, the cluster is not: it takes this node in as a learner first"
-                 : parts_.context.options.members.voters.empty()
+                 : group_.context.options.members.voters.empty()
                      ? "cluster.join: this node waits until the cluster takes it in"
                      : "a new cluster begins when all voters of cluster.nodes are there"},
        {"fix", founded
                    ? "see esctl cluster status: a leader and a majority of the old members are needed; the "
                      "leader's log has member_ lines"
-               : parts_.context.options.members.voters.empty()
+               : group_.context.options.members.voters.empty()
                    ? "esctl node add at the cluster; start its nodes; see peer_ lines"
                    : "start the missing nodes, see their logs for peer_ lines"}});
 }
 
 std::string Membership::waits_for(const Peer& peer) const {
-  if (!parts_.peers->up(peer.node)) return "no link";
+  if (!links_->up(peer.node)) return "no link";
   if (!peer.heard) return "has not spoken yet";
   switch (peer.status.state) {
     case State::member: {
-      const bool known = peer.status.members.incarnation_of(parts_.context.options.node) == file_.incarnation;
+      const bool known = peer.status.members.incarnation_of(group_.context.options.node) == file_.incarnation;
       return known ? "knows this node as a member" : "is a member, this node is not known to it";
     }
     case State::pledged:
-      return peer.status.members.incarnation_of(parts_.context.options.node) == file_.incarnation
+      return peer.status.members.incarnation_of(group_.context.options.node) == file_.incarnation
                  ? "is ready"
                  : "was about to begin with another disk of this node: if no node of the cluster has ever "
                    "served, "

@@ -23,6 +23,7 @@
 // Threading: the group's core.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -35,7 +36,8 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
+class Peers;
 
 // What a node tells the others about itself, as a service message.
 struct MemberStatus {
@@ -54,7 +56,7 @@ void encode(const MemberStatus& status, bool with_starts, std::vector<std::byte>
 
 class Membership {
  public:
-  explicit Membership(GroupParts& parts);
+  Membership(GroupState& group, const std::unique_ptr<Peers>& peers);
 
   struct Found {
     bool blank = false;        // neither log nor checkpoint hold anything
@@ -146,7 +148,8 @@ class Membership {
   [[nodiscard]] bool majority_lost() const;
   [[nodiscard]] std::string waits_for(const Peer& peer) const;
 
-  GroupParts& parts_;
+  GroupState& group_;
+  const std::unique_ptr<Peers>& links_;
   IncarnationFile file_;
   IncarnationFile saving_;  // becomes file_ when it is durable
   FileSaver saver_;

@@ -72,6 +72,7 @@ Peers::Peers(GroupParts& parts)
   options.version_min = context.level.value();
   options.version_max = context.options.level_max.value();
   options.payload_bytes_max = own_message_bytes_max();
+  options.lane = context.options.lane;
   links_ = std::make_unique<peer::Links>(context.env, context.logger, options,
                                          static_cast<peer::LinkHandler&>(*this));
   for (const peer::PeerAddress& peer : configured_) {
@@ -243,7 +244,7 @@ std::uint32_t Peers::do_work(Nanos now) {
     if (const std::string why = to->take_read_error(); !why.empty()) {
       parts_.context.logger.error(
           "wal_read_failed", {{"group", parts_.context.options.id}, {"for", to->peer()}, {"detail", why}});
-      if (to->read_damage()) parts_.report_damage(why);
+      if (to->read_damage()) parts_.context.report_damage(why);
     }
   }
   drop_slow_link(now);

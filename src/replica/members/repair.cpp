@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
-#include "../group_parts.h"
+#include "../group_state.h"
+#include "../leadership.h"
 #include "../snapshot/snapshot_messages.h"
+#include "../snapshot/snapshots.h"
+#include "peers.h"
 
 namespace esc::replica {
 namespace {
@@ -15,15 +18,17 @@ constexpr Nanos kRepairHeartbeats = 3;
 
 }  // namespace
 
-Repair::Repair(GroupParts& parts) : parts_(parts), scrub_(parts) {}
+Repair::Repair(GroupState& group, const Leadership& leadership, const Snapshots& snapshots,
+               const std::unique_ptr<Peers>& peers)
+    : group_(group), leadership_(leadership), snapshots_(snapshots), peers_(peers), scrub_(group) {}
 
 void Repair::found(std::string_view what) {
-  if (wanted() || parts_.log.core().configuration().voters.size() < 3) return;
+  if (wanted() || group_.log.core().configuration().voters.size() < 3) return;
   cause_ = what;
-  next_check_ = parts_.context.now + kRepairCheckEvery;  // whoever has read it gets his answer
-  next_step_ = parts_.context.now + kPatience;
-  parts_.context.logger.error(
-      "group_damage_found", {{"group", parts_.context.options.id},
+  next_check_ = group_.context.now + kRepairCheckEvery;  // whoever has read it gets his answer
+  next_step_ = group_.context.now + kPatience;
+  group_.context.logger.error(
+      "group_damage_found", {{"group", group_.context.options.id},
                              {"what", what},
                              {"next",
                               "as soon as the other nodes can do without this one its data of the group are "
@@ -32,19 +37,19 @@ void Repair::found(std::string_view what) {
 
 std::uint32_t Repair::do_work(Nanos now) {
   if (!wanted()) {
-    const bool settled = !parts_.snapshots.fetching() && !parts_.context.shutting_down;
+    const bool settled = !snapshots_.fetching() && !group_.context.shutting_down;
     return settled ? scrub_.do_work(now) : 0;
   }
-  if (now < next_check_ || parts_.context.shutting_down || parts_.leadership.handing_over()) return 0;
+  if (now < next_check_ || group_.context.shutting_down || leadership_.handing_over()) return 0;
   next_check_ = now + kRepairCheckEvery;
   const bool ready = others_linked();
-  if (parts_.leadership.leading() && ready && others_follow(now)) {
-    parts_.leave_damaged(cause_);
+  if (group_.leading && ready && others_follow(now)) {
+    group_.context.leave_damaged(cause_);
     return 1;
   }
   if (now < next_step_) return 0;
   next_step_ = now + kStepEvery;
-  if (parts_.leadership.leading()) {
+  if (group_.leading) {
     hand_over(now);
   } else if (ready) {
     ask_to_lead(now);
@@ -54,51 +59,50 @@ std::uint32_t Repair::do_work(Nanos now) {
 
 // All members are voters, and here: nobody learns, nobody is missing.
 bool Repair::others_linked() const {
-  const raft::Core& core = parts_.log.core();
+  const raft::Core& core = group_.log.core();
   const raft::Configuration& members = core.configuration();
   if (core.configurations().current_index() > core.commit_index() || members.voters.size() < 3 ||
-      !members.learners.empty() || !members.is_voter(parts_.context.options.node))
+      !members.learners.empty() || !members.is_voter(group_.context.options.node))
     return false;
   return std::ranges::all_of(members.voters, [&](NodeId voter) {
-    return voter == parts_.context.options.node ||
-           (parts_.peers->up(voter) && parts_.peers->incarnation(voter) == members.incarnation_of(voter));
+    return voter == group_.context.options.node ||
+           (peers_->up(voter) && peers_->incarnation(voter) == members.incarnation_of(voter));
   });
 }
 
 bool Repair::others_follow(Nanos now) const {
-  return std::ranges::all_of(parts_.log.core().peers(), [&](const raft::Progress& peer) {
+  return std::ranges::all_of(group_.log.core().peers(), [&](const raft::Progress& peer) {
     return peer.state == raft::ProgressState::replicate &&
-           now - peer.last_contact < kRepairHeartbeats * parts_.context.options.timeouts.heartbeat_interval;
+           now - peer.last_contact < kRepairHeartbeats * group_.context.options.timeouts.heartbeat_interval;
   });
 }
 
 // Who is behind may need just what is damaged here.
 void Repair::hand_over(Nanos) {
-  parts_.context.logger.log_limited(
+  group_.context.logger.log_limited(
       wait_limiter_, obs::Level::warn, "group_repair_waits",
-      {{"group", parts_.context.options.id},
+      {{"group", group_.context.options.id},
        {"cause", "a node is missing, or has not caught up: the data here may still be needed"},
        {"damage", std::string_view(cause_)},
        {"fix", "start the other nodes; leadership is offered to one that has everything"}});
-  parts_.log.transfer_leadership(NodeId(0));
+  group_.log.transfer_leadership(NodeId(0));
 }
 
 void Repair::ask_to_lead(Nanos) {
-  static_cast<void>(
-      parts_.peers->queue_service(parts_.log.core().leader(), {kLeadRequest, kDamagedHere}, {}));
+  static_cast<void>(peers_->queue_service(group_.log.core().leader(), {kLeadRequest, kDamagedHere}, {}));
 }
 
 void Repair::on_request(NodeId from, std::uint64_t tag) {
-  const auto peer = std::ranges::find(parts_.log.core().peers(), from, &raft::Progress::node);
-  if (!parts_.leadership.leading() || parts_.leadership.handing_over() ||
-      peer == parts_.log.core().peers().end() || peer->state != raft::ProgressState::replicate)
+  const auto peer = std::ranges::find(group_.log.core().peers(), from, &raft::Progress::node);
+  if (!group_.leading || leadership_.handing_over() || peer == group_.log.core().peers().end() ||
+      peer->state != raft::ProgressState::replicate)
     return;
-  parts_.context.logger.info("leadership_offered",
-                             {{"group", parts_.context.options.id},
+  group_.context.logger.info("leadership_offered",
+                             {{"group", group_.context.options.id},
                               {"to", from},
                               {"why", tag == kLeaderLeaves ? "it says that this node leaves the cluster"
                                                            : "its data are damaged, a leader can leave"}});
-  parts_.log.transfer_leadership(from);
+  group_.log.transfer_leadership(from);
 }
 
 }  // namespace esc::replica

@@ -11,6 +11,7 @@
 // Threading: the group's core.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -21,11 +22,15 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
+class Leadership;
+class Snapshots;
+class Peers;
 
 class Repair {
  public:
-  explicit Repair(GroupParts& parts);
+  Repair(GroupState& group, const Leadership& leadership, const Snapshots& snapshots,
+         const std::unique_ptr<Peers>& peers);
 
   // `what` names file and position. The first one counts.
   void found(std::string_view what);
@@ -42,7 +47,10 @@ class Repair {
   void hand_over(Nanos now);
   void ask_to_lead(Nanos now);
 
-  GroupParts& parts_;
+  GroupState& group_;
+  const Leadership& leadership_;
+  const Snapshots& snapshots_;
+  const std::unique_ptr<Peers>& peers_;
   Scrub scrub_;
   std::string cause_;
   Nanos next_check_ = 0;

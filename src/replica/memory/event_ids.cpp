@@ -2,21 +2,11 @@
 
 #include <algorithm>
 #include <cstring>
-#include <memory>
 
 #include "esc/dedup/id_block.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::replica {
-namespace {
-
-PartitionIds& ids_of(Partition& partition) {
-  std::unique_ptr<PartitionIds>& ids = partition.memory().ids;
-  if (ids == nullptr) ids = std::make_unique<PartitionIds>();
-  return *ids;
-}
-
-}  // namespace
 
 EventIds::EventIds(const GroupContext& context, const PartitionSet& partitions)
     : context_(context),
@@ -26,11 +16,12 @@ EventIds::EventIds(const GroupContext& context, const PartitionSet& partitions)
 std::expected<Sifted, Errc> EventIds::sift(Partition& partition, ByteView batch, const BatchIds& ids) {
   if (ids.ids.empty()) return Sifted{.batch = batch};
   ESC_ASSERT(ids.ids.size() == static_cast<std::size_t>(wire::BatchView::parse(batch)->record_count()));
-  return deduper_.sift(partition, ids_of(partition), partition.next_offset(), batch, ids, context_.time());
+  return deduper_.sift(partition, partition.memory().event_ids(), partition.next_offset(), batch, ids,
+                       context_.time());
 }
 
 void EventIds::take_back(Partition& partition, const BatchIds& ids) {
-  if (!ids.ids.empty()) deduper_.take_back(ids_of(partition));
+  if (!ids.ids.empty()) deduper_.take_back(partition.memory().event_ids());
 }
 
 std::size_t EventIds::body_bytes(std::size_t batch_bytes) const {
@@ -53,11 +44,14 @@ void EventIds::write(EntryRecord& record, const Sifted& sifted, const dedup::Lim
 
 void EventIds::lose_leadership() {
   for (Partition* partition : partitions_.list()) {
-    if (partition->memory().ids != nullptr) partition->memory().ids->pending.clear();
+    if (partition->memory().ids == nullptr) continue;
+    partition->memory().ids->pending.clear();
+    partition->memory().ids->undecided.clear();
   }
 }
 
-Status EventIds::remember(Partition& partition, const EntryRecord& record, const wire::BatchView& batch) {
+Status EventIds::remember(Partition& partition, const EntryRecord& record, const wire::BatchView& batch,
+                          OpenTransaction* open) {
   const logfmt::EntryHeader header = header_of(record);
   if ((header.flags & logfmt::kEntryHasIds) == 0) return {};
   const auto block = dedup::IdBlock::read(ByteView(record.body, header.size), batch.size(),
@@ -68,7 +62,14 @@ Status EventIds::remember(Partition& partition, const EntryRecord& record, const
                     std::to_string(context_.options.id.value()) +
                     " says that it holds event ids, but does not: it was written by an incompatible build");
   }
-  PartitionIds& ids = ids_of(partition);
+  if (open != nullptr) {
+    open->limits = block->limits();
+    for (std::size_t i = 0; i < block->size(); ++i)
+      if (!block->id(i).none())
+        open->ids.push_back({block->id(i), Offset(batch.base_offset()) + static_cast<std::int64_t>(i)});
+    return {};
+  }
+  PartitionIds& ids = partition.memory().event_ids();
   const bool plant = context_.planted(Plant::event_ids_by_local_clock);
   ids.window.begin(plant ? context_.env.clock.wall_ms() : header.timestamp_ms, block->limits());
   for (std::size_t i = 0; i < block->size(); ++i) ids.window.prefetch_for_insert(block->id(i));

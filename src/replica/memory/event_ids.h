@@ -33,13 +33,15 @@ class EventIds {
   // Size of an entry with a batch and the ids of what the last sift() has left; write() puts them there.
   [[nodiscard]] std::size_t body_bytes(std::size_t batch_bytes) const;
   void write(EntryRecord& record, const Sifted& sifted, const dedup::Limits& limits) const;
+  [[nodiscard]] std::span<const dedup::Id> kept() const { return deduper_.kept(); }
   void lose_leadership();
 
   // --- every member's --------------------------------------------------------------------------------
 
-  // Of a committed batch. unsupported: its entry holds something else.
-  [[nodiscard]] Status remember(Partition& partition, const EntryRecord& record,
-                                const wire::BatchView& batch);
+  // Of a committed batch; those of an `open` transaction stay with that. unsupported: its entry holds
+  // something else.
+  [[nodiscard]] Status remember(Partition& partition, const EntryRecord& record, const wire::BatchView& batch,
+                                OpenTransaction* open);
   void bury(Partition& partition);
   [[nodiscard]] EventIdStats stats() const;
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "esc/base/byte_codec.h"
+#include "esc/base/fields.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::replica {
@@ -10,7 +10,7 @@ namespace {
 
 // Sections of a partition's memory in a checkpoint (docs/formats/checkpoint.md). Values are on disk: never
 // renumber.
-enum class Section : std::uint8_t { producers = 1, duplicates = 2, epochs = 3 };
+enum class Section : std::uint8_t { producers = 1, duplicates = 2, epochs = 3, transactions = 4 };
 
 // More terms than that within what a topic retains are a sick cluster; the oldest are forgotten.
 constexpr std::size_t kEpochsMax = 256;
@@ -45,6 +45,17 @@ bool decode_epochs(ByteView bytes, std::vector<EpochStart>& epochs) {
   return reader.at_end();
 }
 
+std::optional<ByteView> find_section(ByteView memory, Section wanted) {
+  ByteReader reader(memory);
+  while (!reader.at_end()) {
+    const auto kind = static_cast<Section>(reader.number<std::uint8_t>());
+    const ByteView body = reader.blob();
+    if (reader.failed()) return std::nullopt;
+    if (kind == wanted) return body;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 // Whether the records are in the files already or not.
@@ -54,7 +65,9 @@ Status Memories::remember_batch(const EntryRecord& record) {
   if (partition == nullptr || !batch || record.index <= partition->memory().through) return {};
   note_epoch(partition->memory().epochs, batch->leader_epoch(), Offset(batch->base_offset()),
              partition->log_start_offset());
-  if (Status status = ids_.remember(*partition, record, *batch); !status) return status;
+  OpenTransaction* const open = batch->transactional() ? shares_.remember(*partition, *batch) : nullptr;
+  if (batch->control()) return {};
+  if (Status status = ids_.remember(*partition, record, *batch, open); !status) return status;
   auto sequenced = producer_batch(partition->id(), batch->bytes());
   if (!sequenced) return {};
   place(*sequenced, record);
@@ -91,6 +104,9 @@ void Memories::save(const Partition& partition, Index commit, CheckpointPartitio
   if (memory.ids != nullptr && !memory.ids->window.empty() && !plant) {
     write_section(writer, out.memory, Section::duplicates, [&] { memory.ids->window.save(out.memory); });
   }
+  if (memory.transactions.known_until > Offset(0) && !context_.planted(Plant::transactions_not_in_checkpoint))
+    write_section(writer, out.memory, Section::transactions,
+                  [&] { write_fields(writer, memory.transactions); });
   if (!memory.epochs.empty()) {
     write_section(writer, out.memory, Section::epochs, [&] {
       writer.number(static_cast<std::uint32_t>(memory.epochs.size()));
@@ -108,7 +124,10 @@ Status Memories::load(const Checkpoint& checkpoint, const std::string& path) {
     if (Status status = load(*partitions_.find(record.identity.id), record, path); !status) return status;
   }
   producers_.table().finish_load();
-  return {};
+  if (shares_.load(checkpoint.shares)) return {};
+  return fail(Errc::unsupported,
+              "checkpoint " + path +
+                  ": its open transactions cannot be read: it was written by another build; use that one");
 }
 
 Status Memories::load(Partition& partition, const CheckpointPartition& record, const std::string& path) {
@@ -120,6 +139,7 @@ Status Memories::load(Partition& partition, const CheckpointPartition& record, c
   PartitionMemory& memory = partition.memory();
   memory.epochs.clear();
   memory.ids.reset();
+  memory.transactions = {};
   ByteReader reader(record.memory);
   while (!reader.at_end()) {
     const auto kind = static_cast<Section>(reader.number<std::uint8_t>());
@@ -136,6 +156,12 @@ Status Memories::load(Partition& partition, const CheckpointPartition& record, c
         memory.ids = std::make_unique<PartitionIds>();
         if (!memory.ids->window.load(body)) return damaged("list of event ids");
         break;
+      case Section::transactions: {
+        ByteReader section(body);
+        memory.transactions = read_fields<PartitionTransactions>(section);
+        if (!section.at_end()) return damaged("list of transactions");
+        break;
+      }
       default: return damaged("memory of an unknown kind");
     }
   }
@@ -144,14 +170,12 @@ Status Memories::load(Partition& partition, const CheckpointPartition& record, c
 }
 
 std::optional<ByteView> event_ids_section(ByteView memory) {
-  ByteReader reader(memory);
-  while (!reader.at_end()) {
-    const auto kind = static_cast<Section>(reader.number<std::uint8_t>());
-    const ByteView body = reader.blob();
-    if (reader.failed()) return std::nullopt;
-    if (kind == Section::duplicates) return body;
-  }
-  return std::nullopt;
+  return find_section(memory, Section::duplicates);
+}
+
+Offset aborted_forgotten_until(ByteView memory) {
+  ByteReader reader(find_section(memory, Section::transactions).value_or(ByteView()));
+  return read_fields<PartitionTransactions>(reader).forgotten_until;
 }
 
 }  // namespace esc::replica

@@ -1,5 +1,5 @@
-// What the partitions of a group remember beside their records: event ids, idempotent producers, and where
-// leader epochs begin. Private to the group.
+// What the partitions of a group remember beside their records: event ids, idempotent producers,
+// transactions, and where leader epochs begin. Private to the group.
 //
 // Every member has the same after the same entry. Checkpoints save it, so entries that a checkpoint covers
 // change nothing when they are replayed.
@@ -10,6 +10,7 @@
 #include <string>
 
 #include "../log/checkpoint_format.h"
+#include "../transactions/shares.h"
 #include "event_ids.h"
 #include "producers.h"
 
@@ -17,16 +18,18 @@ namespace esc::replica {
 
 class Memories {
  public:
-  Memories(const GroupContext& context, const PartitionSet& partitions)
+  Memories(const GroupContext& context, const PartitionSet& partitions, const Tails& tails)
       : context_(context),
         partitions_(partitions),
         ids_(context, partitions),
-        producers_(context.options.id) {}
+        producers_(context.options.id),
+        shares_(context, partitions, tails) {}
 
   [[nodiscard]] EventIds& ids() { return ids_; }
   [[nodiscard]] const EventIds& ids() const { return ids_; }
   [[nodiscard]] Producers& producers() { return producers_; }
   [[nodiscard]] const Producers& producers() const { return producers_; }
+  [[nodiscard]] Shares& shares() { return shares_; }
 
   // A committed entry of kind `batch`, or `sequence`, in log order. unsupported: another build wrote it.
   [[nodiscard]] Status remember_batch(const EntryRecord& record);
@@ -47,10 +50,13 @@ class Memories {
   const PartitionSet& partitions_;
   EventIds ids_;
   Producers producers_;
+  Shares shares_;
 };
 
 // Of what a checkpoint says that a partition remembers: the state of its window of event ids. Nothing when
 // there is none, or the bytes make no sense.
 [[nodiscard]] std::optional<ByteView> event_ids_section(ByteView memory);
+// Likewise: PartitionTransactions::forgotten_until.
+[[nodiscard]] Offset aborted_forgotten_until(ByteView memory);
 
 }  // namespace esc::replica

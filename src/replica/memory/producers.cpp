@@ -5,7 +5,7 @@ namespace {
 
 constexpr std::uint32_t kIdsPerBlock = 1000;
 // An id is the group's number and a count: unique in the cluster without asking other groups.
-constexpr std::uint32_t kCountBits = 40;
+constexpr std::uint32_t kCountBits = txn::kProducerCountBits;
 constexpr std::uint64_t kIdsMax = (std::uint64_t{1} << kCountBits) - kIdsPerBlock;
 
 }  // namespace

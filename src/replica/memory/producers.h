@@ -26,6 +26,7 @@ class Producers {
   // Whether the batch is the next one of its producer: see replica::judge. busy: too many producers at once
   // wait for their commit.
   [[nodiscard]] ProducerVerdict judge(const ProducerBatch& batch) const;
+  [[nodiscard]] bool knows(const ProducerKey& key) const { return pending_.find(committed_, key) != nullptr; }
   void appended(const ProducerBatch& batch) { pending_.add(committed_, batch); }
   // An id that no producer of the cluster has had. Nothing: a block of ids is needed, see block_to_ask_for().
   [[nodiscard]] std::optional<std::int64_t> take_id();

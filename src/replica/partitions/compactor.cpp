@@ -1,6 +1,11 @@
 #include "compactor.h"
 
-#include "../group_parts.h"
+#include <algorithm>
+
+#include "../group_state.h"
+#include "../log/checkpointer.h"
+#include "../snapshot/snapshot_source.h"
+#include "../snapshot/snapshots.h"
 
 namespace esc::replica {
 namespace {
@@ -10,12 +15,51 @@ constexpr Nanos kCompactAfterNoSpace = 60 * kSecond;
 constexpr Nanos kRetryAfterDamage = 3600 * kSecond;
 constexpr Nanos kNever = INT64_MAX;
 
+store::CompactionRules stable_rules(const Partition& partition) {
+  store::CompactionRules rules = *partition.compaction();
+  if (!partition.memory().transactions.open.empty()) rules.until = partition.last_stable_offset();
+  return rules;
+}
+
+// As the partition's transactions stand when a compaction begins.
+class Fates {
+ public:
+  Fates(const GroupContext& context, const Partition& partition)
+      : context_(context),
+        decided_until_(
+            std::min(partition.memory().transactions.known_until, partition.last_stable_offset())) {
+    if (!context.planted(Plant::aborted_keys_compacted)) aborted_ = partition.memory().transactions.aborted;
+    std::ranges::sort(aborted_, {}, &place_of);
+  }
+
+  store::BatchFate operator()(wire::BatchView batch) const {
+    const Offset offset(batch.base_offset());
+    if (offset >= decided_until_) return store::BatchFate::unknown;  // the files are ahead of the log
+    const auto next =
+        std::ranges::lower_bound(aborted_, std::pair(batch.producer_id(), offset), {}, &place_of);
+    if (batch.control() ||
+        (next != aborted_.end() && next->producer == batch.producer_id() && next->first <= offset))
+      return store::BatchFate::aborted;
+    return context_.planted(Plant::survivors_stay_transactional) ? store::BatchFate::plain
+                                                                 : store::BatchFate::committed;
+  }
+
+ private:
+  static std::pair<std::int64_t, Offset> place_of(const AbortedTransaction& range) {
+    return {range.producer, range.marker};
+  }
+
+  const GroupContext& context_;
+  Offset decided_until_;
+  std::vector<AbortedTransaction> aborted_;
+};
+
 }  // namespace
 
 bool Compactor::may_run() const {
-  if (parts_.context.shutting_down || parts_.context.failed || parts_.segments.disk_full()) return false;
-  if (parts_.snapshots.fetching()) return false;
-  return parts_.source == nullptr || !parts_.source->serving();
+  if (group_.context.shutting_down || group_.context.failed || group_.segments.disk_full()) return false;
+  if (snapshots_.fetching()) return false;
+  return source_ == nullptr || !source_->serving();
 }
 
 std::uint32_t Compactor::do_work(Nanos now) {
@@ -37,14 +81,14 @@ Nanos Compactor::next_deadline() const {
 
 std::uint32_t Compactor::look_around(Nanos now) {
   if (now < next_look_) return 0;
-  const WallMs wall_ms = parts_.context.time();
+  const WallMs wall_ms = group_.context.time();
   for (std::size_t i = 0; i < kLookedAtPerTurn; ++i) {
-    if (cursor_ >= parts_.partitions.list().size()) {
+    if (cursor_ >= group_.partitions.list().size()) {
       cursor_ = 0;
-      next_look_ = now + parts_.context.options.retention_interval;
+      next_look_ = now + group_.context.options.retention_interval;
       return 1;
     }
-    Partition& partition = *parts_.partitions.list()[cursor_++];
+    Partition& partition = *group_.partitions.list()[cursor_++];
     if (!due(partition, now, wall_ms)) continue;
     begin(partition);
     return 1;
@@ -53,25 +97,25 @@ std::uint32_t Compactor::look_around(Nanos now) {
 }
 
 bool Compactor::due(const Partition& partition, Nanos now, WallMs wall_ms) {
-  const auto& rules = partition.compaction();
-  if (!rules.has_value()) return false;
+  if (!partition.compaction().has_value()) return false;
   if (const auto wait = waits_.find(partition.id()); wait != waits_.end()) {
-    if (now < wait->second.until || parts_.context.stats.checkpoints < wait->second.checkpoints) return false;
+    if (now < wait->second.until || group_.context.stats.checkpoints < wait->second.checkpoints) return false;
     waits_.erase(wait);
   }
-  return partition.log().compaction_due(*rules, wall_ms);
+  return partition.log().compaction_due(stable_rules(partition), wall_ms);
 }
 
 void Compactor::begin(Partition& partition) {
   partition_ = &partition;
-  started_ = parts_.context.now;
+  started_ = group_.context.now;
   paused_ = false;
   op_ = {};
-  op_.rules = *partition.compaction();
-  op_.now_ms = parts_.context.time();
-  op_.memory_bytes = parts_.context.options.compaction_memory_bytes;
-  op_.hash_key[0] = parts_.context.env.prng.next();
-  op_.hash_key[1] = parts_.context.env.prng.next();
+  op_.rules = stable_rules(partition);
+  op_.fate_of = Fates(group_.context, partition);
+  op_.now_ms = group_.context.time();
+  op_.memory_bytes = group_.context.options.compaction_memory_bytes;
+  op_.hash_key[0] = group_.context.env.prng.next();
+  op_.hash_key[1] = group_.context.env.prng.next();
   op_.context = this;
   op_.slice = [](store::CompactOp& op, std::uint64_t bytes) {
     static_cast<Compactor*>(op.context)->on_slice(bytes);
@@ -83,54 +127,54 @@ void Compactor::begin(Partition& partition) {
 void Compactor::on_slice(std::uint64_t bytes) {
   paused_ = true;
   resume_at_ =
-      parts_.context.env.clock.now() + static_cast<Nanos>(bytes * static_cast<std::uint64_t>(kSecond) /
-                                                          parts_.context.options.compaction_bytes_per_second);
+      group_.context.env.clock.now() + static_cast<Nanos>(bytes * static_cast<std::uint64_t>(kSecond) /
+                                                          group_.context.options.compaction_bytes_per_second);
 }
 
 void Compactor::on_done(Errc code) {
   Partition& partition = *std::exchange(partition_, nullptr);
   paused_ = false;
+  op_.fate_of = nullptr;
   const std::string name = partition.identity().topic + "-" + std::to_string(partition.identity().index);
   switch (code) {
     case Errc::ok: break;
     case Errc::closed: return;
     case Errc::busy:
       --cursor_;
-      next_look_ = parts_.context.now + kSecond;
-      return;  // another group of this core
-    case Errc::no_space: waits_[partition.id()].until = parts_.context.now + kCompactAfterNoSpace; return;
-    case Errc::corruption: parts_.report_damage(partition.log().last_error()); [[fallthrough]];
+      next_look_ = group_.context.now + kSecond;
+      return;  // another group of this core, or a transaction that the log has yet to bring
+    case Errc::no_space: waits_[partition.id()].until = group_.context.now + kCompactAfterNoSpace; return;
+    case Errc::corruption: group_.context.report_damage(partition.log().last_error()); [[fallthrough]];
     case Errc::unsupported:
-      waits_[partition.id()].until = parts_.context.now + kRetryAfterDamage;
-      parts_.context.logger.error("compaction_given_up",
+      waits_[partition.id()].until = group_.context.now + kRetryAfterDamage;
+      group_.context.logger.error("compaction_given_up",
                                   {{"partition", name},
                                    {"cause", partition.log().last_error()},
                                    {"effect", "the partition is not compacted, and grows"}});
       return;
     default:
       if (partition.deleted()) return;
-      return parts_.context.fail("compacting partition " + name + " failed: " + partition.log().last_error() +
+      return group_.context.fail("compacting partition " + name + " failed: " + partition.log().last_error() +
                                  "; check the device, then restart: nothing was replaced");
   }
   const store::CompactionResult& result = op_.result;
-  CompactionStats& stats = parts_.context.stats.compaction;
+  CompactionStats& stats = group_.context.stats.compaction;
   ++stats.passes;
   stats.segments += result.segments_before;
   stats.bytes_before += result.bytes_before;
   stats.bytes_after += result.bytes_after;
   stats.records_removed += result.records_removed;
-  stats.nanos += static_cast<std::uint64_t>(parts_.context.now - started_);
+  stats.nanos += static_cast<std::uint64_t>(group_.context.now - started_);
   // One that is being written may not say it yet.
-  waits_[partition.id()].checkpoints =
-      parts_.context.stats.checkpoints + (parts_.checkpointer.idle() ? 1 : 2);
-  parts_.checkpointer.files_changed();
-  parts_.context.logger.info("compacted", {{"partition", name},
+  waits_[partition.id()].checkpoints = group_.context.stats.checkpoints + (checkpointer_.idle() ? 1 : 2);
+  checkpointer_.files_changed();
+  group_.context.logger.info("compacted", {{"partition", name},
                                            {"segments", result.segments_before},
                                            {"now", result.segments_after},
                                            {"bytes", result.bytes_before},
                                            {"bytes_now", result.bytes_after},
                                            {"records_removed", result.records_removed},
-                                           {"milliseconds", (parts_.context.now - started_) / kMillisecond}});
+                                           {"milliseconds", (group_.context.now - started_) / kMillisecond}});
 }
 
 }  // namespace esc::replica

@@ -10,16 +10,22 @@
 
 #include <cstddef>
 #include <map>
+#include <memory>
 
 #include "esc/replica/partition.h"
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
+class Checkpointer;
+class Snapshots;
+class SnapshotSource;
 
 class Compactor {
  public:
-  explicit Compactor(GroupParts& parts) : parts_(parts) {}
+  Compactor(GroupState& group, Checkpointer& checkpointer, const Snapshots& snapshots,
+            const std::unique_ptr<SnapshotSource>& source)
+      : group_(group), checkpointer_(checkpointer), snapshots_(snapshots), source_(source) {}
 
   std::uint32_t do_work(Nanos now);
   // do_work has something to do by then even if nothing happens.
@@ -34,8 +40,11 @@ class Compactor {
   void on_slice(std::uint64_t bytes);
   void on_done(Errc code);
 
-  GroupParts& parts_;
-  Partition* partition_ = nullptr;  // being compacted
+  GroupState& group_;
+  Checkpointer& checkpointer_;
+  const Snapshots& snapshots_;
+  const std::unique_ptr<SnapshotSource>& source_;  // null until the group is recovered, and in a group of one
+  Partition* partition_ = nullptr;                 // being compacted
   store::CompactOp op_;
   Nanos started_ = 0;
   Nanos resume_at_ = 0;

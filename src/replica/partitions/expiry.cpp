@@ -1,6 +1,7 @@
 #include "expiry.h"
 
-#include "../group_parts.h"
+#include "../group_state.h"
+#include "../proposals.h"
 
 namespace esc::replica {
 namespace {
@@ -12,20 +13,20 @@ constexpr std::size_t kPartitionsPerTurn = 16;
 
 std::uint32_t Expiry::do_work(Nanos now) {
   if (now < next_pass_) return 0;
-  const GroupContext& context = parts_.context;
-  if (!parts_.leadership.leading() || context.shutting_down) {
+  const GroupContext& context = group_.context;
+  if (!group_.leading || context.shutting_down) {
     next_pass_ = now + context.options.retention_interval;
     return 0;
   }
   const WallMs now_ms = context.time();
   std::uint32_t work = 0;
   for (std::size_t i = 0; i < kPartitionsPerTurn; ++i) {
-    if (cursor_ >= parts_.partitions.list().size()) {
+    if (cursor_ >= group_.partitions.list().size()) {
       cursor_ = 0;
       next_pass_ = now + context.options.retention_interval;
       return work;
     }
-    if (expire(*parts_.partitions.list()[cursor_++], now_ms)) ++work;
+    if (expire(*group_.partitions.list()[cursor_++], now_ms)) ++work;
   }
   return work + 1;
 }
@@ -34,13 +35,13 @@ bool Expiry::expire(const Partition& partition, WallMs now_ms) {
   const Retention& limits = partition.retention();
   if (proposed_.contains(partition.id()) || (limits.ms == kNoLimit && limits.bytes == kNoLimit)) return false;
   store::RetentionRules rules{.ms = limits.ms, .bytes = limits.bytes, .now_ms = now_ms};
-  if (parts_.context.level >= kLevelOfQuietExpiry) {
+  if (group_.context.level >= kLevelOfQuietExpiry) {
     rules.last_too = partition.next_offset() == partition.log().next_offset();
-    rules.since_ms = parts_.machine.upgraded_ms();
+    rules.since_ms = group_.upgraded_ms;
   }
-  const Offset point = partition.log().retention_point(rules);
+  const Offset point = std::min(partition.log().retention_point(rules), partition.last_stable_offset());
   if (point <= partition.log().log_start_offset()) return false;
-  if (parts_.proposals.set_log_start(partition.id(), point)) proposed_.insert(partition.id());
+  if (proposals_.set_log_start(partition.id(), point)) proposed_.insert(partition.id());
   return true;
 }
 

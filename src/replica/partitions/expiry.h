@@ -12,14 +12,15 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
+class Proposals;
 
 // At lower ones a partition's last segment stays, and so do records without a time.
 inline constexpr Level kLevelOfQuietExpiry{2};
 
 class Expiry {
  public:
-  explicit Expiry(GroupParts& parts) : parts_(parts) {}
+  Expiry(GroupState& group, Proposals& proposals) : group_(group), proposals_(proposals) {}
 
   std::uint32_t do_work(Nanos now);
   void log_start_committed(PartitionId id) { proposed_.erase(id); }
@@ -29,7 +30,8 @@ class Expiry {
   // Whether the partition begins later from now on.
   bool expire(const Partition& partition, WallMs now_ms);
 
-  GroupParts& parts_;
+  GroupState& group_;
+  Proposals& proposals_;
   std::set<PartitionId> proposed_;  // their new beginning is not committed yet
   Nanos next_pass_ = 0;
   std::size_t cursor_ = 0;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "../group_parts.h"
+#include "../group_state.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::replica {
@@ -20,7 +20,7 @@ std::uint32_t Scrub::do_work(Nanos now) {
   if (next_ == 0) next_ = now + kFirstPassAfter;
   if (reading_ || now < next_) return 0;
   if (!under_way_) begin_pass();
-  while (partition_ <= last_ && (parts_.partitions.find(partition_) == nullptr || offset_ >= end_))
+  while (partition_ <= last_ && (group_.partitions.find(partition_) == nullptr || offset_ >= end_))
     take(partition_.next());
   if (partition_ > last_) {
     end_pass();
@@ -36,13 +36,13 @@ void Scrub::begin_pass() {
   bytes_ = 0;
   damaged_ = 0;
   partition_ = last_ = PartitionId(0);
-  for (const Partition* partition : parts_.partitions.list()) last_ = std::max(last_, partition->id());
+  for (const Partition* partition : group_.partitions.list()) last_ = std::max(last_, partition->id());
   take(partition_);
 }
 
 void Scrub::take(PartitionId id) {
   partition_ = id;
-  const Partition* const partition = parts_.partitions.find(id);
+  const Partition* const partition = group_.partitions.find(id);
   if (partition == nullptr) return;
   offset_ = partition->log().log_start_offset();
   end_ = partition->log().next_offset();
@@ -52,7 +52,7 @@ void Scrub::end_pass() {
   under_way_ = false;
   buffer_ = {};
   next_ = now_ + kPassEvery;
-  parts_.context.logger.info("scrubbed", {{"group", parts_.context.options.id},
+  group_.context.logger.info("scrubbed", {{"group", group_.context.options.id},
                                           {"bytes", bytes_},
                                           {"damaged", damaged_},
                                           {"seconds", (now_ - started_) / kSecond}});
@@ -60,7 +60,7 @@ void Scrub::end_pass() {
 
 void Scrub::read() {
   if (buffer_.empty()) buffer_.resize(kStepBytes);
-  store::PartitionLog& log = parts_.partitions.find(partition_)->log();
+  store::PartitionLog& log = group_.partitions.find(partition_)->log();
   offset_ = std::max(offset_, log.log_start_offset());  // retention may have been faster
   if (offset_ >= log.next_offset()) {
     offset_ = end_;
@@ -72,14 +72,14 @@ void Scrub::read() {
   op_.context = this;
   op_.done = [](store::ReadOp& op, Errc code) { static_cast<Scrub*>(op.context)->on_read(code); };
   reading_ = true;
-  parts_.partitions.pin();
+  group_.partitions.pin();
   log.read(op_);
 }
 
 void Scrub::on_read(Errc code) {
-  parts_.partitions.unpin();
+  group_.partitions.unpin();
   reading_ = false;
-  const Partition* const partition = parts_.partitions.find(partition_);
+  const Partition* const partition = group_.partitions.find(partition_);
   if (partition == nullptr) return;  // deleted meanwhile
   if (code == Errc::ok && op_.bytes.empty() && op_.first_batch_bytes > buffer_.size()) {
     buffer_.resize(op_.first_batch_bytes);
@@ -88,7 +88,7 @@ void Scrub::on_read(Errc code) {
   if (code == Errc::out_of_range || code == Errc::not_found) return;  // the log starts later now
   if (code != Errc::ok || op_.bytes.empty()) {
     if (code != Errc::ok && code != Errc::closed) complain(partition->log().last_error());
-    if (code == Errc::corruption) parts_.report_damage(partition->log().last_error());
+    if (code == Errc::corruption) group_.context.report_damage(partition->log().last_error());
     offset_ = end_;  // the rest of the partition is learned again, too
     return;
   }
@@ -99,8 +99,8 @@ void Scrub::on_read(Errc code) {
 }
 
 void Scrub::complain(std::string_view what) const {
-  parts_.context.logger.error("scrub_found",
-                              {{"group", parts_.context.options.id},
+  group_.context.logger.error("scrub_found",
+                              {{"group", group_.context.options.id},
                                {"partition", partition_},
                                {"what", what},
                                {"fix",

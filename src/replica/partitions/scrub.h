@@ -3,7 +3,7 @@
 // once a day. Private to the group, of a cluster only.
 //
 // Threading: the group's core. Memory: one buffer, while a pass is under way. What it finds goes to
-// GroupParts::report_damage.
+// Group::report_damage.
 #pragma once
 
 #include <vector>
@@ -14,11 +14,11 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
 
 class Scrub {
  public:
-  explicit Scrub(GroupParts& parts) : parts_(parts) {}
+  explicit Scrub(GroupState& group) : group_(group) {}
 
   // Not while a snapshot changes the files.
   std::uint32_t do_work(Nanos now);
@@ -33,7 +33,7 @@ class Scrub {
   void on_read(Errc code);
   void complain(std::string_view what) const;
 
-  GroupParts& parts_;
+  GroupState& group_;
   Nanos now_ = 0;
   bool under_way_ = false;
   bool reading_ = false;

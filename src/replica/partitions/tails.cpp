@@ -90,12 +90,13 @@ std::uint64_t Tails::find(const Partition& partition, Offset offset) const {
   return at;
 }
 
-TailRead Tails::read(const Partition& partition, Offset offset, ByteSpan into) const {
+TailRead Tails::read(const Partition& partition, Offset offset, ByteSpan into, Offset until) const {
   TailRead read;
   read.next = offset;
   if (offset >= partition.high_watermark() || !has(partition, offset)) return read;
   for (std::uint64_t at = find(partition, offset); committed(partition, at);) {
     const EntryRecord& record = ring_.entry(at);
+    if (record.base_offset >= until) break;
     if (read.needed == 0) read.needed = record.body_bytes;
     if (read.bytes + record.body_bytes > into.size()) break;
     std::memcpy(into.data() + read.bytes, record.body, record.body_bytes);
@@ -106,10 +107,12 @@ TailRead Tails::read(const Partition& partition, Offset offset, ByteSpan into) c
   return read;
 }
 
-std::uint64_t Tails::bytes_from(const Partition& partition, Offset offset, std::uint64_t limit) const {
+std::uint64_t Tails::bytes_from(const Partition& partition, Offset offset, std::uint64_t limit,
+                                Offset until) const {
   if (offset >= partition.high_watermark() || !has(partition, offset)) return 0;
   std::uint64_t bytes = 0;
-  for (std::uint64_t at = find(partition, offset); committed(partition, at) && bytes < limit;
+  for (std::uint64_t at = find(partition, offset);
+       committed(partition, at) && bytes < limit && ring_.entry(at).base_offset < until;
        at = ring_.entry(at).newer)
     bytes += ring_.entry(at).body_bytes;
   return bytes;

@@ -50,11 +50,13 @@ class Tails {
   [[nodiscard]] bool has(const Partition& partition, Offset offset) const;
   // The entry that contains `offset`, which is in the chain.
   [[nodiscard]] const EntryRecord& entry_of(const Partition& partition, Offset offset) const;
-  // Copies whole committed batches, starting with the one that contains `offset`, while they fit `into`.
-  [[nodiscard]] TailRead read(const Partition& partition, Offset offset, ByteSpan into) const;
-  // Committed bytes at or after `offset`, counted up to `limit`.
-  [[nodiscard]] std::uint64_t bytes_from(const Partition& partition, Offset offset,
-                                         std::uint64_t limit) const;
+  // Copies whole committed batches, starting with the one that contains `offset`, while they fit `into` and
+  // begin before `until`.
+  [[nodiscard]] TailRead read(const Partition& partition, Offset offset, ByteSpan into,
+                              Offset until = Offset(INT64_MAX)) const;
+  // The bytes of those, counted up to `limit`.
+  [[nodiscard]] std::uint64_t bytes_from(const Partition& partition, Offset offset, std::uint64_t limit,
+                                         Offset until = Offset(INT64_MAX)) const;
   // Kafka's time lookup: the first batch that ends at or behind `from` and the log's start, with a max
   // timestamp >= `timestamp`; null when none.
   [[nodiscard]] const EntryRecord* at_time(const Partition& partition, WallMs timestamp, Offset from) const;

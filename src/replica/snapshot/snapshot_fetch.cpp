@@ -4,7 +4,12 @@
 #include <cstring>
 #include <iterator>
 
-#include "../group_parts.h"
+#include "../group_state.h"
+#include "../log/checkpointer.h"
+#include "../members/peers.h"
+#include "../members/repair.h"
+#include "../partitions/compactor.h"
+#include "../state_machine.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::replica {
@@ -30,16 +35,21 @@ void adopt_offsets(Partition& partition, Offset log_start) {
 
 }  // namespace
 
-SnapshotFetch::SnapshotFetch(GroupParts& parts, const raft::SnapshotRequest& request, Nanos not_before)
-    : parts_(parts), wanted_(request), not_before_(not_before), started_(parts.context.now) {}
+SnapshotFetch::SnapshotFetch(GroupState& group, const SnapshotNeighbours& neighbours,
+                             const raft::SnapshotRequest& request, Nanos not_before)
+    : group_(group),
+      neighbours_(neighbours),
+      wanted_(request),
+      not_before_(not_before),
+      started_(group.context.now) {}
 
 Nanos SnapshotFetch::duration() const {
-  return parts_.context.now - started_;
+  return group_.context.now - started_;
 }
 
 // One request at a time; what is not answered is asked again, of whoever leads by then.
 void SnapshotFetch::request(std::uint16_t kind) {
-  not_before_ = parts_.context.now + kTryAgainAfter;  // when nobody leads, or the line is busy
+  not_before_ = group_.context.now + kTryAgainAfter;  // when nobody leads, or the line is busy
   std::vector<std::byte> payload;
   ByteWriter writer(payload);
   if (kind == kSnapshotStateRequest) {
@@ -49,14 +59,14 @@ void SnapshotFetch::request(std::uint16_t kind) {
     encode(SnapshotIdsRequest{next.partition, next.file.generation, id_position_}, writer);
   } else {
     const CheckpointPartition& record = checkpoint_.partitions[cursor_];
-    const Offset next = parts_.partitions.find(record.identity.id)->log().next_offset();
+    const Offset next = group_.partitions.find(record.identity.id)->log().next_offset();
     const auto have = static_cast<std::uint32_t>(batch_bytes_ > 0 ? records_.size() : 0);
     encode(SnapshotRecordsRequest{record.identity.id, next, have}, writer);
   }
-  if (!parts_.peers->queue_service(parts_.log.core().leader(), {kind, tag_ + 1}, payload)) return;
+  if (!neighbours_.peers->queue_service(group_.log.core().leader(), {kind, tag_ + 1}, payload)) return;
   ++tag_;
   waiting_ = true;
-  asked_at_ = parts_.context.now;
+  asked_at_ = group_.context.now;
 }
 
 std::uint32_t SnapshotFetch::do_work(Nanos now) {
@@ -67,11 +77,11 @@ std::uint32_t SnapshotFetch::do_work(Nanos now) {
       request(kSnapshotStateRequest);
       return 1;
     case Phase::draining:
-      if (!parts_.segments.idle() || !parts_.checkpointer.idle() || parts_.log.resetting() ||
-          parts_.repair->reading() || !files_are_idle())
+      if (!group_.segments.idle() || !neighbours_.checkpointer.idle() || group_.log.resetting() ||
+          neighbours_.repair->reading() || !files_are_idle())
         return 0;
       // Meanwhile the log may have come after all, from who leads now.
-      if (checkpoint_.through <= parts_.machine.commit()) {
+      if (checkpoint_.through <= group_.commit) {
         give_up("the log here has caught up with its checkpoint");
       } else {
         begin_records();
@@ -116,26 +126,26 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
     return;
   waiting_ = false;
   if (message->total_bytes == 0) {
-    not_before_ = parts_.context.now + kNoCheckpointYet;
+    not_before_ = group_.context.now + kNoCheckpointYet;
     return;
   }
   if (message->total_bytes > kCheckpointBytesMax) return give_up("its checkpoint is too large");
   state_.insert(state_.end(), message->part.begin(), message->part.end());
   if (state_.size() < message->total_bytes) return;
-  auto decoded = decode_checkpoint(state_, "of the leader", parts_.context.options.level_max);
+  auto decoded = decode_checkpoint(state_, "of the leader", group_.context.options.level_max);
   if (!decoded && decoded.error().code == Errc::unsupported)
-    return parts_.context.fail(decoded.error().message);
+    return group_.context.fail(decoded.error().message);
   if (!decoded) {  // parts of two files
     state_.clear();
     return give_up("its checkpoint does not decode");
   }
   checkpoint_ = std::move(*decoded);
   state_ = {};
-  if (parts_.context.planted(Plant::compaction_not_told)) {
+  if (group_.context.planted(Plant::compaction_not_told)) {
     for (CheckpointPartition& record : checkpoint_.partitions) record.state.compacted_until = Offset(0);
   }
-  if (checkpoint_.group != parts_.context.options.id) return give_up("its checkpoint is of another group");
-  if (checkpoint_.through < wanted_.index || checkpoint_.through <= parts_.machine.commit())
+  if (checkpoint_.group != group_.context.options.id) return give_up("its checkpoint is of another group");
+  if (checkpoint_.through < wanted_.index || checkpoint_.through <= group_.commit)
     return give_up("its checkpoint is older than the log here");
   phase_ = Phase::draining;
 }
@@ -143,53 +153,56 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
 // Brings the set of partitions in line. Those that the leader's log no longer reaches back to begin anew.
 void SnapshotFetch::begin_records() {
   phase_ = Phase::records;
-  parts_.tails.dissolve_all(parts_.partitions.list());
+  group_.tails.dissolve_all(group_.partitions.list());
   std::vector<PartitionId> gone;
-  for (const Partition* partition : parts_.partitions.list()) {
+  for (const Partition* partition : group_.partitions.list()) {
     const auto named = [&](const CheckpointPartition& record) {
       return record.identity.id == partition->id();
     };
     if (std::none_of(checkpoint_.partitions.begin(), checkpoint_.partitions.end(), named))
       gone.push_back(partition->id());
   }
-  for (const PartitionId id : gone) parts_.machine.delete_partition(id, checkpoint_.through);
+  for (const PartitionId id : gone) neighbours_.machine.delete_partition(id, checkpoint_.through);
   for (const CheckpointPartition& record : checkpoint_.partitions) {
-    if (parts_.partitions.find(record.identity.id) == nullptr)
-      parts_.machine.create_partition(record.identity);
-    store::PartitionLog& log = parts_.partitions.find(record.identity.id)->log();
+    if (group_.partitions.find(record.identity.id) == nullptr)
+      neighbours_.machine.create_partition(record.identity);
+    store::PartitionLog& log = group_.partitions.find(record.identity.id)->log();
     const Offset first =
         record.state.segments.empty() ? record.state.next_offset : record.state.segments.front().base_offset;
     const Offset next = log.next_offset();
+    // What the leader's compaction has removed, tombstones too, may be what deletes something here: a log
+    // that ends within the compacted part is fetched from the beginning. So is one that may still have
+    // aborted records of which the leader knows no more.
+    const Offset cleaned = std::max(log.compacted_until(), record.state.log_start_offset);
+    const bool anew = next < record.state.compacted_until || cleaned < aborted_forgotten_until(record.memory);
     if (next < first) {
       log.skip_to(first);
-    } else if (next > first && next < record.state.compacted_until) {
-      // What the leader's compaction has removed, tombstones too, may be what deletes something here: a log
-      // that ends within the compacted part is fetched from the beginning.
+    } else if (next > first && anew) {
       log.start_over(first);
     }
-    if (next <= first || next < record.state.compacted_until) from_its_beginning_.insert(record.identity.id);
+    if (next <= first || anew) from_its_beginning_.insert(record.identity.id);
   }
 }
 
 // Whoever learns from this node must know what may be missing here, too.
 void SnapshotFetch::adopt_compaction(const CheckpointPartition& record) const {
   if (!from_its_beginning_.contains(record.identity.id)) return;
-  parts_.partitions.find(record.identity.id)
+  group_.partitions.find(record.identity.id)
       ->log()
       .set_compacted(record.state.compacted_until, record.state.tombstones_until);
 }
 
 bool SnapshotFetch::files_are_idle() const {
-  return parts_.compactor.idle() && std::ranges::all_of(parts_.partitions.list(), [](Partition* partition) {
-           return partition->log().idle();
-         });
+  return neighbours_.compactor.idle() &&
+         std::ranges::all_of(group_.partitions.list(),
+                             [](Partition* partition) { return partition->log().idle(); });
 }
 
 // Moves the cursor to a partition that lacks records.
 bool SnapshotFetch::next_partition() {
   for (; cursor_ < checkpoint_.partitions.size(); ++cursor_) {
     const CheckpointPartition& record = checkpoint_.partitions[cursor_];
-    if (parts_.partitions.find(record.identity.id)->log().next_offset() < record.state.next_offset)
+    if (group_.partitions.find(record.identity.id)->log().next_offset() < record.state.next_offset)
       return true;
   }
   return false;
@@ -200,7 +213,7 @@ void SnapshotFetch::on_records(ByteView payload, std::uint64_t tag) {
   const auto message = decode_records(payload);
   const CheckpointPartition& record = checkpoint_.partitions[cursor_];
   if (!message || message->partition != record.identity.id ||
-      message->offset != parts_.partitions.find(record.identity.id)->log().next_offset())
+      message->offset != group_.partitions.find(record.identity.id)->log().next_offset())
     return;
   waiting_ = false;
   if (message->code != Errc::ok) return give_up("it no longer has what its checkpoint named");
@@ -212,14 +225,14 @@ void SnapshotFetch::on_records(ByteView payload, std::uint64_t tag) {
   bytes_fetched_ += message->records.size();
   // Never more than this beside the traffic of clients.
   not_before_ =
-      parts_.context.now + static_cast<Nanos>(message->records.size() * static_cast<std::uint64_t>(kSecond) /
-                                              parts_.context.options.recovery_bytes_per_second);
+      group_.context.now + static_cast<Nanos>(message->records.size() * static_cast<std::uint64_t>(kSecond) /
+                                              group_.context.options.recovery_bytes_per_second);
 }
 
 // The next run of batches; they were checked when they were produced, here only their frame and order.
 void SnapshotFetch::append_some() {
   const CheckpointPartition& record = checkpoint_.partitions[cursor_];
-  store::PartitionLog& log = parts_.partitions.find(record.identity.id)->log();
+  store::PartitionLog& log = group_.partitions.find(record.identity.id)->log();
   batches_.clear();
   Offset next = log.next_offset();
   while (records_used_ < records_.size() && batches_.size() < store::kAppendBatchesMax) {
@@ -258,7 +271,7 @@ void SnapshotFetch::on_appended(Errc code) {
   records_.clear();
   records_used_ = 0;
   if (code == Errc::no_space) return give_up("the disk here is full");
-  parts_.context.fail("writing segments of a snapshot in " + parts_.context.options.data_directory +
+  group_.context.fail("writing segments of a snapshot in " + group_.context.options.data_directory +
                       " failed (" + std::string(to_string(code)) + "); check the device, then restart");
 }
 
@@ -289,12 +302,12 @@ void SnapshotFetch::on_ids(ByteView payload, std::uint64_t tag) {
   const std::size_t wanted = std::size_t{next.file.entries - id_position_} * dedup::kEntryBytes;
   const ByteView entries = message->entries.first(std::min(wanted, message->entries.size()));
   windows_.at(next.partition)->window.load_entries(next.file.generation, entries);
-  IdFiles& files = parts_.memories.ids().files();
+  IdFiles& files = group_.memories.ids().files();
   keep_ids(next, entries);
   id_position_ += static_cast<std::uint32_t>(entries.size() / dedup::kEntryBytes);
   bytes_fetched_ += entries.size();
-  not_before_ = parts_.context.now + static_cast<Nanos>(entries.size() * static_cast<std::uint64_t>(kSecond) /
-                                                        parts_.context.options.recovery_bytes_per_second);
+  not_before_ = group_.context.now + static_cast<Nanos>(entries.size() * static_cast<std::uint64_t>(kSecond) /
+                                                        group_.context.options.recovery_bytes_per_second);
   if (id_position_ == next.file.entries) {
     const bool whole = windows_.at(next.partition)->window.finish_loading(next.file.generation);
     id_files_.pop_back();
@@ -315,7 +328,7 @@ void SnapshotFetch::keep_ids(const IdFile& file, ByteView entries) {
     auto chunk = std::make_shared_for_overwrite<dedup::EntryChunk>();
     std::memcpy(&(*chunk)[0], some.data(), some.size());
     const ByteView kept = chunk->bytes(0, static_cast<std::uint32_t>(some.size() / dedup::kEntryBytes));
-    parts_.memories.ids().files().add(file.partition, {.generation = file.file.generation,
+    group_.memories.ids().files().add(file.partition, {.generation = file.file.generation,
                                                        .file_offset = file_offset,
                                                        .chunk = std::move(chunk),
                                                        .bytes = kept});
@@ -328,43 +341,43 @@ void SnapshotFetch::on_ids_written(Errc code) {
   writing_ids_ = false;
   if (code == Errc::ok) return;
   if (code == Errc::no_space) return give_up("the disk here is full");
-  parts_.context.fail("writing event ids of a snapshot in " + parts_.context.options.data_directory +
+  group_.context.fail("writing event ids of a snapshot in " + group_.context.options.data_directory +
                       " failed (" + std::string(to_string(code)) + "); check the device, then restart");
 }
 
 // All records are in the files: their state is what the checkpoint says, and becomes ours.
 void SnapshotFetch::finish_records() {
   phase_ = Phase::checkpoint;
-  parts_.machine.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
-  if (Status status = parts_.context.listener.load_metadata(parts_.context.options.id, checkpoint_.metadata);
+  neighbours_.machine.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
+  if (Status status = group_.context.listener.load_metadata(group_.context.options.id, checkpoint_.metadata);
       !status)
     return give_up("its metadata does not decode");
   for (const CheckpointPartition& record : checkpoint_.partitions) {
-    Partition& partition = *parts_.partitions.find(record.identity.id);
+    Partition& partition = *group_.partitions.find(record.identity.id);
     partition.log().keep_new();
     adopt_compaction(record);
-    const bool forgets = parts_.context.planted(Plant::log_start_not_told);
+    const bool forgets = group_.context.planted(Plant::log_start_not_told);
     adopt_offsets(partition, forgets ? Offset(0) : record.state.log_start_offset);
     partition.set_rolling(partition.high_watermark(), record.identity.rolling());
   }
-  const std::vector<ForgottenIds> before = parts_.memories.ids().live();
-  if (Status status = parts_.memories.load(checkpoint_, "of the leader"); !status)
-    return parts_.context.fail(status.error().message);
-  for (auto& [partition, ids] : windows_) parts_.partitions.find(partition)->memory().ids = std::move(ids);
-  const std::vector<ForgottenIds> after = parts_.memories.ids().live();
+  const std::vector<ForgottenIds> before = group_.memories.ids().live();
+  if (Status status = group_.memories.load(checkpoint_, "of the leader"); !status)
+    return group_.context.fail(status.error().message);
+  for (auto& [partition, ids] : windows_) group_.partitions.find(partition)->memory().ids = std::move(ids);
+  const std::vector<ForgottenIds> after = group_.memories.ids().live();
   for (const ForgottenIds& ids : before) {
-    if (std::find(after.begin(), after.end(), ids) == after.end()) parts_.checkpointer.forget(ids);
+    if (std::find(after.begin(), after.end(), ids) == after.end()) neighbours_.checkpointer.forget(ids);
   }
-  parts_.memories.producers().learn_ids_given(checkpoint_.producer_ids);
-  parts_.partitions.highest_id().learn(checkpoint_.partition_max);
-  parts_.checkpointer.install(checkpoint_.through, checkpoint_.through_term, checkpoint_.configuration);
+  group_.memories.producers().learn_ids_given(checkpoint_.producer_ids);
+  group_.partitions.highest_id().learn(checkpoint_.partition_max);
+  neighbours_.checkpointer.install(checkpoint_.through, checkpoint_.through_term, checkpoint_.configuration);
 }
 
 // The leader asks again after some heartbeats, or feeds us from its log. What has come so far is committed
 // and stays: the log must know that the files have it.
 void SnapshotFetch::give_up(std::string_view why) {  // static text
   for (const CheckpointPartition& record : checkpoint_.partitions) {
-    Partition* const partition = holds_state() ? parts_.partitions.find(record.identity.id) : nullptr;
+    Partition* const partition = holds_state() ? group_.partitions.find(record.identity.id) : nullptr;
     if (partition == nullptr) continue;
     adopt_compaction(record);
     partition->log().return_to_old();

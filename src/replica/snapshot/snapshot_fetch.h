@@ -21,15 +21,17 @@
 #include "../log/checkpoint_format.h"
 #include "../memory/event_ids.h"
 #include "snapshot_messages.h"
+#include "snapshot_neighbours.h"
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
 
 class SnapshotFetch {
  public:
   // Asks for nothing before `not_before`.
-  SnapshotFetch(GroupParts& parts, const raft::SnapshotRequest& request, Nanos not_before);
+  SnapshotFetch(GroupState& group, const SnapshotNeighbours& neighbours, const raft::SnapshotRequest& request,
+                Nanos not_before);
 
   std::uint32_t do_work(Nanos now);
   // do_work has something to do by then even if nothing happens; kNever: it waits for something to happen.
@@ -77,7 +79,8 @@ class SnapshotFetch {
   void finish_records();
   void give_up(std::string_view why);
 
-  GroupParts& parts_;
+  GroupState& group_;
+  SnapshotNeighbours neighbours_;
   raft::SnapshotRequest wanted_;
   Phase phase_ = Phase::state;
   bool waiting_ = false;  // for an answer

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
-#include "../group_parts.h"
+#include "../group_state.h"
+#include "../log/checkpointer.h"
+#include "../members/peers.h"
 
 namespace esc::replica {
 namespace {
@@ -16,26 +18,41 @@ constexpr std::size_t kIdsBytes = 20'000 * dedup::kEntryBytes;
 
 // What one message holds.
 void SnapshotSource::reserve_buffer() {
-  const std::size_t bytes = parts_.peers->message_bytes_max(to_) - kMessageOverhead;
+  const std::size_t bytes = peers_->message_bytes_max(to_) - kMessageOverhead;
   if (buffer_.size() != bytes) buffer_ = std::vector<std::byte>(bytes);
   long_batch_ = {};
 }
 
 void SnapshotSource::note(NodeId from, bool begins) {
-  for (std::size_t i = 0; i < fetchers_.size(); ++i) {
-    if (fetchers_[i].node != from) continue;
-    fetchers_[i].asked_at = parts_.context.now;
-    if (begins) fetchers_[i].index = parts_.checkpointer.covered();
-    return;
+  auto* fetcher = std::ranges::find(fetchers_, from, &Fetcher::node);
+  if (fetcher != fetchers_.end()) fetcher->asked_at = group_.context.now;
+  if (!begins) return;
+  if (fetcher == fetchers_.end() && fetchers_.full()) {
+    fetcher = std::ranges::min_element(fetchers_, {}, &Fetcher::asked_at);  // of a node that has left
+  } else if (fetcher == fetchers_.end()) {
+    fetchers_.push_back({});
   }
-  if (begins && !fetchers_.full())
-    fetchers_.push_back({from, parts_.checkpointer.covered(), parts_.context.now});
+  *fetcher = {.node = from,
+              .index = checkpointer_.covered(),
+              .asked_at = group_.context.now,
+              .term = group_.log.core().term(),
+              .compactions = group_.context.stats.compaction.passes};
+}
+
+// Who fetches keeps its own records where the checkpoint says that no tombstone behind them is gone. That
+// holds for compacted files only if the checkpoint is ours, and they are as they were: each node compacts by
+// itself.
+bool SnapshotSource::fits_checkpoint_of(NodeId fetcher, const store::PartitionLog& log) const {
+  if (log.compacted_until() <= request_.offset) return true;
+  const auto* const known = std::ranges::find(fetchers_, fetcher, &Fetcher::node);
+  return known != fetchers_.end() && known->term == group_.log.core().term() &&
+         known->compactions == group_.context.stats.compaction.passes;
 }
 
 Index SnapshotSource::holds() const {
   Index held(UINT64_MAX);
   for (const Fetcher& fetcher : fetchers_) {
-    if (parts_.context.now - fetcher.asked_at < kHoldFor) held = std::min(held, fetcher.index);
+    if (group_.context.now - fetcher.asked_at < kHoldFor) held = std::min(held, fetcher.index);
   }
   return held;
 }
@@ -54,15 +71,15 @@ void SnapshotSource::on_state_request(NodeId from, std::uint64_t tag, ByteView p
 
 void SnapshotSource::load_checkpoint() {
   checkpoint_.clear();
-  if (parts_.checkpointer.covered() == Index(0)) return send_state();
-  path_ = Checkpointer::path(parts_.context.options.data_directory);
+  if (checkpointer_.covered() == Index(0)) return send_state();
+  path_ = Checkpointer::path(group_.context.options.data_directory);
   phase_ = Phase::opening;
   op_ = io::DiskOp{};
   op_.kind = io::DiskOp::Kind::open;
   op_.path = path_.c_str();
   op_.context = this;
   op_.done = [](io::DiskOp& op) { static_cast<SnapshotSource*>(op.context)->on_disk_done(); };
-  parts_.context.env.disk.submit(op_);
+  group_.context.env.disk.submit(op_);
 }
 
 // The file is replaced by renaming, so what was opened stays whole.
@@ -78,7 +95,7 @@ void SnapshotSource::on_disk_done() {
     op_.kind = io::DiskOp::Kind::read;
     op_.offset = 0;
     op_.buffer = checkpoint_;
-    return parts_.context.env.disk.submit(op_);
+    return group_.context.env.disk.submit(op_);
   }
   if (phase_ == Phase::reading) {
     const std::size_t have = op_.offset + op_.transferred;
@@ -86,12 +103,12 @@ void SnapshotSource::on_disk_done() {
       checkpoint_.resize(checkpoint_.size() * 2);
       op_.offset = have;
       op_.buffer = ByteSpan(checkpoint_).subspan(have);
-      return parts_.context.env.disk.submit(op_);
+      return group_.context.env.disk.submit(op_);
     }
     checkpoint_.resize(op_.error == Errc::ok ? have : 0);
     phase_ = Phase::closing;
     op_.kind = io::DiskOp::Kind::close;
-    return parts_.context.env.disk.submit(op_);
+    return group_.context.env.disk.submit(op_);
   }
   phase_ = Phase::idle;
   send_state();
@@ -100,7 +117,7 @@ void SnapshotSource::on_disk_done() {
 void SnapshotSource::send_state() {
   if (state_offset_ > checkpoint_.size()) return;  // of a leader before us: it begins again
   const std::size_t part =
-      std::min<std::size_t>(kPartBytes, parts_.peers->message_bytes_max(to_) - kMessageOverhead);
+      std::min<std::size_t>(kPartBytes, peers_->message_bytes_max(to_) - kMessageOverhead);
   const std::size_t bytes = std::min(part, checkpoint_.size() - state_offset_);
   out_.clear();
   ByteWriter writer(out_);
@@ -117,10 +134,10 @@ void SnapshotSource::on_records_request(NodeId from, std::uint64_t tag, ByteView
   tag_ = tag;
   request_ = *request;
   note(from, false);
-  Partition* const partition = parts_.partitions.find(request_.partition);
+  Partition* const partition = group_.partitions.find(request_.partition);
   // The files of who learns begin where ours do, also when the log starts within a segment.
   const bool held = partition != nullptr && request_.offset < partition->log().next_offset();
-  if (!held) return answer_records(Errc::not_found, {});
+  if (!held || !fits_checkpoint_of(from, partition->log())) return answer_records(Errc::not_found, {});
   const bool goes_on = request_.position > 0 && request_.partition == long_partition_ &&
                        request_.offset == long_offset_ && !long_batch_.empty();
   if (goes_on) return answer_part();
@@ -129,7 +146,7 @@ void SnapshotSource::on_records_request(NodeId from, std::uint64_t tag, ByteView
 }
 
 void SnapshotSource::read_records() {
-  Partition* const partition = parts_.partitions.find(request_.partition);
+  Partition* const partition = group_.partitions.find(request_.partition);
   phase_ = Phase::records;
   read_ = {};
   read_.offset = request_.offset;
@@ -139,24 +156,24 @@ void SnapshotSource::read_records() {
   read_.done = [](store::ReadOp& op, Errc code) {
     static_cast<SnapshotSource*>(op.context)->on_records(code);
   };
-  parts_.partitions.pin();
+  group_.partitions.pin();
   partition->log().read(read_);
 }
 
 void SnapshotSource::on_records(Errc code) {
-  parts_.partitions.unpin();
+  group_.partitions.unpin();
   phase_ = Phase::idle;
   if (code == Errc::corruption) {
-    const Partition* const partition = parts_.partitions.find(request_.partition);
-    parts_.report_damage(partition == nullptr ? "a partition that is being deleted"
-                                              : partition->log().last_error());
+    const Partition* const partition = group_.partitions.find(request_.partition);
+    group_.context.report_damage(partition == nullptr ? "a partition that is being deleted"
+                                                      : partition->log().last_error());
   }
   if (code == Errc::ok && read_.first_batch_bytes > buffer_.size() &&
-      parts_.partitions.find(request_.partition) != nullptr) {
+      group_.partitions.find(request_.partition) != nullptr) {
     buffer_ = std::vector<std::byte>(read_.first_batch_bytes);
     return read_records();
   }
-  if (code == Errc::ok && read_.bytes.size() > parts_.peers->message_bytes_max(to_) - kMessageOverhead) {
+  if (code == Errc::ok && read_.bytes.size() > peers_->message_bytes_max(to_) - kMessageOverhead) {
     long_partition_ = request_.partition;
     long_offset_ = request_.offset;
     long_batch_ = read_.bytes;
@@ -169,7 +186,7 @@ void SnapshotSource::on_records(Errc code) {
 void SnapshotSource::answer_part() {
   const std::size_t at = std::min<std::size_t>(request_.position, long_batch_.size());
   const std::size_t part =
-      std::min<std::size_t>(kPartBytes, parts_.peers->message_bytes_max(to_) - kMessageOverhead);
+      std::min<std::size_t>(kPartBytes, peers_->message_bytes_max(to_) - kMessageOverhead);
   answer_records(Errc::ok, long_batch_.subspan(at, std::min(part, long_batch_.size() - at)),
                  static_cast<std::uint32_t>(long_batch_.size()));
 }
@@ -190,13 +207,13 @@ void SnapshotSource::on_ids_request(NodeId from, std::uint64_t tag, ByteView pay
   note(from, false);
   ids_error_ = Errc::ok;
   phase_ = Phase::ids;
-  path_ = parts_.memories.ids().files().path(request->partition, request->generation);
+  path_ = group_.memories.ids().files().path(request->partition, request->generation);
   op_ = io::DiskOp{};
   op_.kind = io::DiskOp::Kind::open;
   op_.path = path_.c_str();
   op_.context = this;
   op_.done = [](io::DiskOp& op) { static_cast<SnapshotSource*>(op.context)->on_ids_step(); };
-  parts_.context.env.disk.submit(op_);
+  group_.context.env.disk.submit(op_);
 }
 
 // What a file has beyond the checkpoint's count is left to the one who asks.
@@ -211,12 +228,12 @@ void SnapshotSource::on_ids_step() {
       op_.offset = std::uint64_t{ids_request_.position} * dedup::kEntryBytes;
       op_.buffer = ByteSpan(buffer_).first(std::min(kIdsBytes, buffer_.size()) / dedup::kEntryBytes *
                                            dedup::kEntryBytes);
-      return parts_.context.env.disk.submit(op_);
+      return group_.context.env.disk.submit(op_);
     case io::DiskOp::Kind::read:
       ids_bytes_ = op_.transferred / dedup::kEntryBytes * dedup::kEntryBytes;
       op_.kind = io::DiskOp::Kind::close;
       op_.file = file_;
-      return parts_.context.env.disk.submit(op_);
+      return group_.context.env.disk.submit(op_);
     default: break;
   }
   phase_ = Phase::idle;
@@ -232,7 +249,7 @@ void SnapshotSource::answer_ids(Errc code, ByteView entries) {
 }
 
 void SnapshotSource::reply(std::uint16_t kind) {
-  static_cast<void>(parts_.peers->queue_service(to_, {kind, tag_}, out_));  // asked again when lost
+  static_cast<void>(peers_->queue_service(to_, {kind, tag_}, out_));  // asked again when lost
 }
 
 }  // namespace esc::replica

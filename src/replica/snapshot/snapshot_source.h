@@ -8,6 +8,7 @@
 // checkpoint file.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -18,11 +19,14 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
+class Checkpointer;
+class Peers;
 
 class SnapshotSource {
  public:
-  explicit SnapshotSource(GroupParts& parts) : parts_(parts) {}
+  SnapshotSource(GroupState& group, Checkpointer& checkpointer, const std::unique_ptr<Peers>& peers)
+      : group_(group), checkpointer_(checkpointer), peers_(peers) {}
 
   void on_state_request(NodeId from, std::uint64_t tag, ByteView payload);
   void on_records_request(NodeId from, std::uint64_t tag, ByteView payload);
@@ -41,9 +45,12 @@ class SnapshotSource {
     NodeId node;
     Index index;  // of the checkpoint that it got
     Nanos asked_at = 0;
+    Term term;  // when it got that
+    std::uint64_t compactions = 0;
   };
 
   void note(NodeId from, bool begins);
+  [[nodiscard]] bool fits_checkpoint_of(NodeId fetcher, const store::PartitionLog& log) const;
   void reserve_buffer();
   void load_checkpoint();
   void on_disk_done();
@@ -56,7 +63,9 @@ class SnapshotSource {
   void answer_ids(Errc code, ByteView entries);
   void reply(std::uint16_t kind);
 
-  GroupParts& parts_;
+  GroupState& group_;
+  Checkpointer& checkpointer_;
+  const std::unique_ptr<Peers>& peers_;
   Phase phase_ = Phase::idle;
   NodeId to_;
   std::uint64_t tag_ = 0;

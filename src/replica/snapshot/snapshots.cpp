@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <limits>
 
-#include "../group_parts.h"
+#include "../group_state.h"
+#include "../state_machine.h"
 #include "snapshot_fetch.h"
 
 namespace esc::replica {
@@ -15,17 +16,18 @@ constexpr Nanos kFetchPauseMax = 10 * kSecond;
 
 }  // namespace
 
-Snapshots::Snapshots(GroupParts& parts) : parts_(parts) {}
+Snapshots::Snapshots(GroupState& group, const SnapshotNeighbours& neighbours)
+    : group_(group), neighbours_(neighbours) {}
 Snapshots::~Snapshots() = default;
 
 void Snapshots::begin(const raft::SnapshotRequest& request) {
   ESC_ASSERT_MSG(fetch_ == nullptr, "one snapshot at a time");
-  const GroupContext& context = parts_.context;
-  fetch_ = std::make_unique<SnapshotFetch>(parts_, request, context.now + pause_);
+  const GroupContext& context = group_.context;
+  fetch_ = std::make_unique<SnapshotFetch>(group_, neighbours_, request, context.now + pause_);
   if (pause_ == 0)
     context.logger.info("snapshot_fetch",
                         {{"group", context.options.id}, {"from", request.from}, {"index", request.index}});
-  parts_.log.set_electable(false);  // its files will be ahead of its log for a while
+  group_.log.set_electable(false);  // its files will be ahead of its log for a while
 }
 
 std::uint32_t Snapshots::do_work(Nanos now) {
@@ -43,8 +45,8 @@ void Snapshots::give_up() {
   } else {
     pause_ = 0;
     failing_ = why;
-    parts_.context.logger.warn(
-        "snapshot_given_up", {{"group", parts_.context.options.id}, {"from", fetch_->from()}, {"why", why}});
+    group_.context.logger.warn(
+        "snapshot_given_up", {{"group", group_.context.options.id}, {"from", fetch_->from()}, {"why", why}});
   }
   end({});
 }
@@ -60,7 +62,7 @@ void Snapshots::installed() {
   done.index = checkpoint.through;
   done.index_term = checkpoint.through_term;
   done.configuration = checkpoint.configuration;
-  parts_.context.logger.info("snapshot_installed", {{"group", parts_.context.options.id},
+  group_.context.logger.info("snapshot_installed", {{"group", group_.context.options.id},
                                                     {"index", done.index},
                                                     {"partitions", checkpoint.partitions.size()},
                                                     {"milliseconds", fetch_->duration() / kMillisecond},
@@ -72,8 +74,8 @@ void Snapshots::installed() {
 
 void Snapshots::end(const raft::SnapshotDone& done) {
   fetch_.reset();
-  parts_.log.snapshot_ended(done);
-  parts_.machine.go_on();
+  group_.log.snapshot_ended(done);
+  neighbours_.machine.go_on();
 }
 
 bool Snapshots::holds_state() const {

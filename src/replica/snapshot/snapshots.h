@@ -7,15 +7,16 @@
 #include <memory>
 
 #include "esc/raft/core.h"
+#include "snapshot_neighbours.h"
 
 namespace esc::replica {
 
-struct GroupParts;
+struct GroupState;
 class SnapshotFetch;
 
 class Snapshots {
  public:
-  explicit Snapshots(GroupParts& parts);
+  Snapshots(GroupState& group, const SnapshotNeighbours& neighbours);
   ~Snapshots();
 
   void begin(const raft::SnapshotRequest& request);
@@ -37,7 +38,8 @@ class Snapshots {
   void give_up();
   void end(const raft::SnapshotDone& done);
 
-  GroupParts& parts_;
+  GroupState& group_;
+  SnapshotNeighbours neighbours_;
   std::unique_ptr<SnapshotFetch> fetch_;
   // Why the fetches before this one came to nothing, static text, and how long the next one waits. The same
   // cause twice is told once, and lasts for a while.

@@ -51,6 +51,8 @@ APIS = {
     "DescribeQuorum": (0, 2), "UpdateFeatures": (0, 2), "DescribeProducers": (0, 0), "DescribeTransactions": (0, 0),
     "ListTransactions": (0, 2), "ListConfigResources": (0, 1), "DescribeTopicPartitions": (0, 0),
     "DescribeUserScramCredentials": (0, 0), "AlterUserScramCredentials": (0, 0), "SaslAuthenticate": (0, 2),
+    "AddPartitionsToTxn": (0, 3), "AddOffsetsToTxn": (0, 4), "EndTxn": (0, 5), "WriteTxnMarkers": (1, 2),
+    "TxnOffsetCommit": (0, 5),
 }
 # Fields this project leaves to the skipping of unknown tags.
 IGNORED = {"snapshot_id"}

@@ -1,6 +1,6 @@
 # Alarms for Prometheus (rule_files). What to do about each is in docs/METRICS.md, "At 3 a.m.".
 # Several clusters may be watched by one Prometheus: each alarm is about one of them, which its labels name.
-# Limits of your own: how long acknowledgements may take, and how far consumers may be behind.
+# Limits of your own: how long acknowledgements may take, how far consumers may be behind, how long transactions may be open.
 groups:
   - name: escd
     rules:
@@ -78,6 +78,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Consumer group {{ $labels.group }} of {{ $labels.cluster }} is five minutes behind"}
+      - alert: EscdTransactionOpen
+        expr: max by (job, cluster) (esc_transaction_oldest_open_seconds) > 300
+        labels: {severity: warning}
+        annotations: {summary: "A transaction in {{ $labels.cluster }} has been open for five minutes: consumers that read what is committed wait"}
       - alert: EscdDedupWindowTooSmall
         expr: increase(esc_dedup_evicted_ids_total[1h]) > 0
         labels: {severity: warning}

@@ -5,6 +5,7 @@ import type { Cluster, EventRecord } from '../api'
 import { Trouble } from '../parts'
 import { link } from '../route'
 import { bytes, exactly, several } from '../text'
+import { isUndecided } from './fate'
 import { field } from './json'
 import { placeIn } from './position'
 import { isWhole, whole } from './record'
@@ -53,6 +54,12 @@ function Opened({ record: cut, topic, cluster, filter, stored }: LineOptions & {
   const load = () => void whole(topic, cut).then(setRecord, (error: Error) => setTrouble(error.message))
   return (
     <>
+      {cut.transaction === 'aborted' && <p>Its transaction was aborted: consumers that read what is committed never get it.</p>}
+      {isUndecided(cut) && (
+        <p>
+          Its transaction <a href={link('topics', topic, 'transactions')}>is open</a>, or an older one in this partition is.
+        </p>
+      )}
       {record.value ? <Full name="Value" bytes={record.value} filter={filter} /> : <p className="quiet">It has no value: a tombstone.</p>}
       <Headers record={record} />
       {trouble && <Trouble text={trouble} />}
@@ -70,7 +77,7 @@ export const EventLine = memo(function EventLine({ record, begin, ...options }: 
   const place = placeIn(record)
   const headers = record.headers.length
   return (
-    <li className="event">
+    <li className={record.transaction === 'aborted' ? 'event aborted' : 'event'}>
       <details
         open={open}
         onToggle={(event) => {
@@ -81,6 +88,8 @@ export const EventLine = memo(function EventLine({ record, begin, ...options }: 
         <summary>
           <time>{exactly(record.timestamp)}</time>
           <span className="place">{place}</span>
+          {record.transaction === 'aborted' && <span className="state bad">aborted</span>}
+          {isUndecided(record) && <span className="state warn">undecided</span>}
           {record.key !== null && (
             <strong>
               <Short bytes={record.key} />

@@ -1,6 +1,7 @@
 // What a list of events is made of: pages, and hits of a search. newest.ts and forward.ts say in which order.
 import { ask, part, query, Refused, type EventPage, type EventRecord, type Progress, type SearchEnd } from '../api'
 import { follow } from '../stream'
+import { decided, firstUndecided, isUndecided } from './fate'
 import { placeIn } from './position'
 import { readable } from './record'
 
@@ -34,6 +35,7 @@ const PAGE = 50
 const HITS = 200
 const CREDITS = 200
 const RETRY_MS = 1000
+const DECIDE_MS = 1000
 const ENDS = ['that was all', 'the limit is reached'] // other reasons pass by themselves
 const TOGETHER_MS = 150 // what arrives within it is shown at once
 
@@ -55,6 +57,7 @@ export function distinct(records: EventRecord[]): EventRecord[] {
 export abstract class List {
   protected shown = NOTHING
   protected closed = false
+  private deciding = false
   private readonly stops = new Set<() => void>()
   private giveUp = () => {} // the search that was begun last
 
@@ -72,6 +75,32 @@ export abstract class List {
     if (this.closed) return
     this.shown = { ...this.shown, ...change }
     this.tell(this.shown)
+    if (!this.deciding && change.records?.some(isUndecided)) void this.decide()
+  }
+
+  // Asks again for events that are shown as undecided, until there are none.
+  private async decide() {
+    this.deciding = true
+    while (!this.closed && this.shown.records.some(isUndecided)) {
+      await this.pause(DECIDE_MS)
+      for (const partition of document.hidden ? [] : firstUndecided(this.shown.records).keys()) {
+        if (!(await this.decideIn(partition))) return
+      }
+    }
+    this.deciding = false
+  }
+
+  // For the first one alone, until that is decided. False: there will be no answer.
+  private async decideIn(partition: number): Promise<boolean> {
+    let before: number | undefined
+    for (;;) {
+      const at = firstUndecided(this.shown.records).get(partition)
+      if (at === undefined || at === before) return true
+      const page = await this.page({ partition, at, limit: before === undefined ? 1 : HITS, cut: 0, key: '', text: '', where: '' })
+      if (!page) return false
+      this.show({ records: decided(this.shown.records, at, page) })
+      before = at
+    }
   }
 
   // Calls it once, soon, however often that is wished.

@@ -11,6 +11,7 @@ const RECORDS_MAX = 2000 // more would make the page slow
 const WAITING_MAX = 500
 const RETRY_MS = 1000
 const CREDITS = 200
+const ISOLATION = 'read_uncommitted' // as pages: an open transaction holds nothing back
 
 type Message =
   | { event: 'message'; id: string; data: EventRecord }
@@ -65,7 +66,7 @@ export class Newest extends List {
 
   private follow() {
     if (this.closed || this.live === '') return
-    const address = () => `/stream/records?${query({ topic: this.wish.topic, ...this.filter, per_second: PER_SECOND, after: this.live })}`
+    const address = () => `/stream/records?${query({ topic: this.wish.topic, ...this.filter, isolation: ISOLATION, per_second: PER_SECOND, after: this.live })}`
     const stop = this.ending(
       follow<Message>(address, {
         credits: CREDITS,

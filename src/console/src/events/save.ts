@@ -39,12 +39,14 @@ function time(ms: number): string {
   return Number.isNaN(date.getTime()) ? String(ms) : date.toISOString()
 }
 
+// It has a column `transaction` when some of the events do not count.
 export function saveCsv(topic: string, records: EventRecord[]) {
+  const marks = records.some((record) => record.transaction !== undefined)
   const rows = records.map((record) => {
     const headers = record.headers.map(({ name, value }) => (value === null ? name : `${name}: ${shown(value)}`)).join('\n')
     const place = [String(record.partition), String(record.offset), time(record.timestamp)].map(cell)
-    return [...place, bytesCell(record.key), bytesCell(record.value), cell(headers)]
+    return [...place, bytesCell(record.key), bytesCell(record.value), cell(headers), ...(marks ? [record.transaction ?? ''] : [])]
   })
-  const lines = [['partition', 'offset', 'time', 'key', 'value', 'headers'], ...rows].map((row) => row.join(',') + '\r\n')
+  const lines = [['partition', 'offset', 'time', 'key', 'value', 'headers', ...(marks ? ['transaction'] : [])], ...rows].map((row) => row.join(',') + '\r\n')
   save(`${topic}.csv`, 'text/csv', '\ufeff' + lines.join('')) // with the mark that Excel knows UTF-8 by
 }

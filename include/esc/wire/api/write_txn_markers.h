@@ -1,0 +1,84 @@
+// WriteTxnMarkers (key 27), versions 1-2.
+#pragma once
+
+#include "esc/wire/api.h"
+#include "esc/wire/error_code.h"
+#include "esc/wire/field.h"
+#include "esc/wire/types.h"
+
+namespace esc::wire {
+
+struct WriteTxnMarkersRequest {
+  static constexpr ApiKey kApi = ApiKey::write_txn_markers;
+  static constexpr bool kIsRequest = true;
+
+  struct Topic {
+    String name{};
+    Array<std::int32_t> partition_indexes{};
+
+    static void describe(auto& field, auto& self) {
+      field("name", self.name);
+      field("partition_indexes", self.partition_indexes);
+    }
+  };
+  struct Marker {
+    std::int64_t producer_id = 0;
+    std::int16_t producer_epoch = 0;
+    bool transaction_result = false;  // true: commit
+    Array<Topic> topics{};
+    std::int32_t coordinator_epoch = 0;
+    std::int8_t transaction_version = 0;
+
+    static void describe(auto& field, auto& self) {
+      field("producer_id", self.producer_id);
+      field("producer_epoch", self.producer_epoch);
+      field("transaction_result", self.transaction_result);
+      field("topics", self.topics);
+      field("coordinator_epoch", self.coordinator_epoch);
+      field("transaction_version", self.transaction_version, {.since = 2});
+    }
+  };
+
+  Array<Marker> markers{};
+
+  static void describe(auto& field, auto& self) { field("markers", self.markers); }
+};
+
+struct WriteTxnMarkersResponse {
+  static constexpr ApiKey kApi = ApiKey::write_txn_markers;
+  static constexpr bool kIsRequest = false;
+
+  struct Partition {
+    std::int32_t partition_index = 0;
+    ErrorCode error_code = ErrorCode::none;
+
+    static void describe(auto& field, auto& self) {
+      field("partition_index", self.partition_index);
+      field("error_code", self.error_code);
+    }
+  };
+  struct Topic {
+    String name{};
+    Array<Partition> partitions{};
+
+    static void describe(auto& field, auto& self) {
+      field("name", self.name);
+      field("partitions", self.partitions);
+    }
+  };
+  struct Marker {
+    std::int64_t producer_id = 0;
+    Array<Topic> topics{};
+
+    static void describe(auto& field, auto& self) {
+      field("producer_id", self.producer_id);
+      field("topics", self.topics);
+    }
+  };
+
+  Array<Marker> markers{};
+
+  static void describe(auto& field, auto& self) { field("markers", self.markers); }
+};
+
+}  // namespace esc::wire

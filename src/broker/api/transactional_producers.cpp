@@ -1,0 +1,146 @@
+// What a transactional producer asks of its coordinator: InitProducerId, AddPartitionsToTxn, AddOffsetsToTxn,
+// EndTxn.
+#include "transactional_producers.h"
+
+#include "../core/access.h"
+#include "../handlers.h"
+#include "../requests/connection.h"
+#include "../requests/respond.h"
+#include "../transactions/transactions.h"
+#include "esc/wire/api/add_offsets_to_txn.h"
+#include "esc/wire/api/add_partitions_to_txn.h"
+#include "esc/wire/api/end_txn.h"
+
+namespace esc::broker {
+namespace {
+
+constexpr std::int16_t kEndTxnRaisesEpochSince = 5;
+
+// Older versions know no PRODUCER_FENCED. And only where EndTxn brings the next epoch is an abort enough to
+// go on: after UNKNOWN_PRODUCER_ID the others ask for it.
+wire::ErrorCode in_version_of(const Request& request, wire::ErrorCode code) {
+  const std::int16_t version = request.header.version;
+  const bool init = request.header.api->key == wire::ApiKey::init_producer_id;
+  if (code == wire::ErrorCode::producer_fenced && version < (init ? 4 : 2))
+    return wire::ErrorCode::invalid_producer_epoch;
+  if (code == wire::ErrorCode::transaction_abortable && version < kEndTxnRaisesEpochSince)
+    return wire::ErrorCode::unknown_producer_id;
+  return code;
+}
+
+template <class Asked>
+txn::Request request_of(txn::Request::Kind kind, const Request& request, std::string_view id,
+                        const Asked& asked) {
+  return {.kind = kind,
+          .id = std::string(id),
+          .owner = {asked.producer_id, asked.producer_epoch},
+          .connected = request.connection != nullptr ? request.connection->opened_at() : 0};
+}
+
+// Answers with the refusal, or else with what the coordinator says.
+template <class Response>
+void pass_to_coordinator(Broker& broker, Request& request, wire::ErrorCode refusal, txn::Request wanted) {
+  const auto respond = [&request](Broker& origin, const txn::Answer& answer) {
+    Response response;
+    response.error_code = in_version_of(request, answer.code);
+    if constexpr (requires { response.producer_id; }) {
+      response.producer_id = answer.owner.producer;
+      response.producer_epoch = answer.owner.epoch;
+    }
+    request.close_after = answer.hang_up;
+    origin.desk().respond(request, response);
+  };
+  if (refusal != wire::ErrorCode::none) return respond(broker, {.code = refusal});
+  broker.desk().release_frame(request);
+  ask_coordinator(broker.context(), std::move(wanted), respond);
+}
+
+}  // namespace
+
+wire::ErrorCode check_transactional_id(CoreContext& context, const Request& request, std::string_view id) {
+  if (context.cluster().level() < txn::kSince) {
+    // Final for every client, as FindCoordinator says. A node that has just begun may not know the level yet.
+    return context.cluster().current() ? wire::ErrorCode::transactional_id_authorization_failed
+                                       : wire::ErrorCode::not_coordinator;
+  }
+  if (id.empty()) return wire::ErrorCode::invalid_request;
+  return Access(context, request).check(auth::Operation::write, auth::ResourceType::transactional_id, id);
+}
+
+void init_transactional_producer(Broker& broker, Request& request, const wire::InitProducerIdRequest& asked) {
+  wire::ErrorCode refusal = check_transactional_id(broker.context(), request, *asked.transactional_id);
+  // Two-phase commit (KIP-939): as a Kafka answers that has it turned off.
+  if (refusal == wire::ErrorCode::none && asked.keep_prepared_txn)
+    refusal = wire::ErrorCode::unsupported_version;
+  if (refusal == wire::ErrorCode::none && asked.enable2_pc)
+    refusal = wire::ErrorCode::transactional_id_authorization_failed;
+  txn::Request wanted = request_of(txn::Request::Kind::init, request, *asked.transactional_id, asked);
+  wanted.timeout_ms = asked.transaction_timeout_ms;
+  pass_to_coordinator<wire::InitProducerIdResponse>(broker, request, refusal, std::move(wanted));
+}
+
+void handle_add_offsets_to_txn(Broker& broker, Request& request) {
+  const auto* asked = broker.desk().decode<wire::AddOffsetsToTxnRequest>(request);
+  if (asked == nullptr) return;
+  CoreContext& context = broker.context();
+  wire::ErrorCode refusal = check_transactional_id(context, request, asked->transactional_id);
+  if (refusal == wire::ErrorCode::none)
+    refusal = Access(context, request).check_group(auth::Operation::read, asked->group_id);
+  txn::Request wanted = request_of(txn::Request::Kind::add, request, asked->transactional_id, *asked);
+  wanted.groups = {Coordinators::home(asked->group_id, context.options().first_groups())};
+  pass_to_coordinator<wire::AddOffsetsToTxnResponse>(broker, request, refusal, std::move(wanted));
+}
+
+void handle_end_txn(Broker& broker, Request& request) {
+  const auto* asked = broker.desk().decode<wire::EndTxnRequest>(request);
+  if (asked == nullptr) return;
+  txn::Request wanted = request_of(txn::Request::Kind::end, request, asked->transactional_id, *asked);
+  wanted.verdict = asked->committed ? txn::Verdict::commit : txn::Verdict::abort;
+  wanted.second_version = request.header.version >= kEndTxnRaisesEpochSince;
+  const wire::ErrorCode refusal = check_transactional_id(broker.context(), request, asked->transactional_id);
+  pass_to_coordinator<wire::EndTxnResponse>(broker, request, refusal, std::move(wanted));
+}
+
+// All or nothing.
+void handle_add_partitions_to_txn(Broker& broker, Request& request) {
+  using Response = wire::AddPartitionsToTxnResponse;
+  if (!broker.desk().detach_frame(request)) return;
+  const auto* asked = broker.desk().decode<wire::AddPartitionsToTxnRequest>(request);
+  if (asked == nullptr) return;
+  const auto topics = request.memory.allocate<Response::Topic>(asked->topics.size());
+  const auto answers = request.memory.allocate<Response::Partition>(count_partitions(asked->topics));
+  if (topics.data() == nullptr || answers.data() == nullptr)
+    return broker.desk().protocol_error(request, "no memory for the response");
+  CoreContext& context = broker.context();
+  const wire::ErrorCode refusal = check_transactional_id(context, request, asked->transactional_id);
+  txn::Request wanted = request_of(txn::Request::Kind::add, request, asked->transactional_id, *asked);
+  const Access access(context, request);
+  std::size_t at = 0;
+  for (std::size_t t = 0; t < topics.size(); ++t) {
+    const auto& topic = asked->topics[t];
+    topics[t] = {topic.name, answers.subspan(at, topic.partitions.size())};
+    const TopicView* const view = context.cluster().find(topic.name);
+    const auto code =
+        refusal != wire::ErrorCode::none ? refusal : access.check_topic(auth::Operation::write, topic.name);
+    for (const std::int32_t index : topic.partitions) {
+      const replica::PartitionAssignment* const found = ClusterView::partition(view, index);
+      const bool unknown = code == wire::ErrorCode::none && found == nullptr;
+      answers[at++] = {index, unknown ? wire::ErrorCode::unknown_topic_or_partition : code};
+      if (code != wire::ErrorCode::none || unknown) continue;
+      wanted.groups.push_back(found->group);
+      wanted.partitions.push_back(found->id);
+    }
+  }
+  const auto respond = [&request, topics, answers](Broker& origin, const txn::Answer& answer) {
+    for (Response::Partition& each : answers)
+      if (each.error_code == wire::ErrorCode::none) each.error_code = in_version_of(request, answer.code);
+    Response response;
+    response.topics = topics;
+    origin.desk().respond(request, response);
+  };
+  if (answers.empty() || wanted.partitions.size() < answers.size())
+    return respond(broker, {.code = wire::ErrorCode::operation_not_attempted});
+  ask_coordinator(context, std::move(wanted), respond);
+}
+
+}  // namespace esc::broker

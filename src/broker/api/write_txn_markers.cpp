@@ -1,0 +1,138 @@
+// WriteTxnMarkers: an operator aborts a transaction. In one partition alone that would tear it, so its
+// coordinator is asked to abort it everywhere. Any node takes the request: it is a member of the
+// coordinator's group, and sees in that log when it has happened.
+#include "esc/wire/api/write_txn_markers.h"
+
+#include "../core/access.h"
+#include "../core/every_core.h"
+#include "../handlers.h"
+#include "../requests/respond.h"
+#include "../transactions/transactions.h"
+
+namespace esc::broker {
+namespace {
+
+constexpr Nanos kAbortPatience = 5 * kSecond;
+constexpr Nanos kAbortLookEvery = 20 * kMillisecond;
+
+struct Abortion {
+  txn::Owner owner;
+  std::optional<wire::ErrorCode> outcome;
+  bool was_open = false;
+};
+
+struct AbortState {
+  std::span<Abortion> abortions;
+  std::span<wire::WriteTxnMarkersResponse::Marker> markers;
+  std::span<wire::WriteTxnMarkersResponse::Partition> partitions;  // of all markers
+  Nanos next_look = 0;
+};
+
+// On the core of the coordinator's group. As Kafka, it takes a transaction that is not open for aborted.
+void push_abortion(Broker& broker, Abortion& abortion) {
+  const GroupId home = txn::coordinator_of(abortion.owner.producer);
+  if (abortion.outcome || !broker.context().group(home)->caught_up()) return;
+  const txn::Record* const record = broker.transactions().of(home).state().find(abortion.owner.producer);
+  if (record != nullptr && record->owner == abortion.owner && record->open()) {
+    abortion.was_open = true;
+    return broker.transactions().send(
+        {.kind = txn::Message::Kind::abort, .group = home, .writer = {abortion.owner, {}}});
+  }
+  if (record == nullptr) {
+    abortion.outcome = abortion.was_open ? wire::ErrorCode::none : wire::ErrorCode::unknown_producer_id;
+  } else if (record->previous == abortion.owner && record->verdict == txn::Verdict::commit) {
+    abortion.outcome = wire::ErrorCode::invalid_txn_state;  // its producer was quicker
+  } else {
+    const bool meant =
+        record->owner == abortion.owner || record->previous == abortion.owner || abortion.was_open;
+    abortion.outcome = meant ? wire::ErrorCode::none : wire::ErrorCode::invalid_producer_epoch;
+  }
+}
+
+void answer_abortions(Broker& broker, Request& request, const AbortState& state) {
+  for (std::size_t m = 0, at = 0; m < state.markers.size(); ++m) {
+    for (const auto& topic : state.markers[m].topics)
+      for (std::size_t p = 0; p < topic.partitions.size(); ++p)
+        state.partitions[at++].error_code =
+            state.abortions[m].outcome.value_or(wire::ErrorCode::request_timed_out);
+  }
+  wire::WriteTxnMarkersResponse response;
+  response.markers = state.markers;
+  broker.desk().respond(request, response);
+}
+
+void push_abortions(io::Timer& timer) {
+  auto& request = *static_cast<Request*>(timer.context);
+  auto& state = *static_cast<AbortState*>(request.state);
+  Broker& broker = *request.broker;
+  // Its connection is in a hurry.
+  if (broker.context().env().clock.now() < state.next_look) return answer_abortions(broker, request, state);
+  ask_every_core(
+      broker.context().router(),
+      [&state](Broker& target) {
+        for (Abortion& abortion : state.abortions) {
+          const bool here = has_coordinator(target.context().options(), abortion.owner.producer) &&
+                            target.context().group(txn::coordinator_of(abortion.owner.producer)) != nullptr;
+          if (here) push_abortion(target, abortion);
+        }
+      },
+      [&broker, &request, &state](auto&) {
+        io::Clock& clock = broker.context().env().clock;
+        const bool all =
+            std::ranges::all_of(state.abortions, [](const auto& each) { return each.outcome.has_value(); });
+        if (all || clock.now() - request.started >= kAbortPatience || broker.context().shutting_down())
+          return answer_abortions(broker, request, state);
+        state.next_look = clock.now() + kAbortLookEvery;
+        clock.arm(request.timer, state.next_look);
+      });
+}
+
+std::optional<wire::ErrorCode> refusal_of_marker(const CoreContext& context,
+                                                 const wire::WriteTxnMarkersRequest::Marker& marker) {
+  if (marker.transaction_result) return wire::ErrorCode::invalid_request;  // only its producer commits
+  const bool possible =
+      context.cluster().level() >= txn::kSince && has_coordinator(context.options(), marker.producer_id);
+  return possible ? std::nullopt : std::optional(wire::ErrorCode::unknown_producer_id);
+}
+
+}  // namespace
+
+void handle_write_txn_markers(Broker& broker, Request& request) {
+  using Response = wire::WriteTxnMarkersResponse;
+  if (!broker.desk().detach_frame(request)) return;
+  const auto* asked = broker.desk().decode<wire::WriteTxnMarkersRequest>(request);
+  if (asked == nullptr) return;
+  std::size_t topic_count = 0;
+  std::size_t partition_count = 0;
+  for (const auto& marker : asked->markers) {
+    topic_count += marker.topics.size();
+    partition_count += count_partitions(marker.topics);
+  }
+  const auto states = request.memory.allocate<AbortState>(1);
+  auto topics = request.memory.allocate<Response::Topic>(topic_count);
+  const AbortState state{request.memory.allocate<Abortion>(asked->markers.size()),
+                         request.memory.allocate<Response::Marker>(asked->markers.size()),
+                         request.memory.allocate<Response::Partition>(partition_count)};
+  if (states.data() == nullptr || topics.data() == nullptr || state.abortions.data() == nullptr ||
+      state.markers.data() == nullptr || state.partitions.data() == nullptr)
+    return broker.desk().protocol_error(request, "no memory for the response");
+  const auto refusal = Access(broker.context(), request).check_cluster(auth::Operation::alter);
+  for (std::size_t m = 0, at = 0; m < asked->markers.size(); ++m) {
+    const auto& marker = asked->markers[m];
+    state.abortions[m] = {
+        {marker.producer_id, marker.producer_epoch},
+        refusal != wire::ErrorCode::none ? refusal : refusal_of_marker(broker.context(), marker)};
+    state.markers[m] = {marker.producer_id, topics.first(marker.topics.size())};
+    for (const auto& topic : marker.topics) {
+      topics.front() = {topic.name, state.partitions.subspan(at, topic.partition_indexes.size())};
+      topics = topics.subspan(1);
+      for (const std::int32_t index : topic.partition_indexes) state.partitions[at++].partition_index = index;
+    }
+  }
+  request.state = &(states[0] = state);
+  request.timer.context = &request;
+  request.timer.fire = &push_abortions;
+  push_abortions(request.timer);
+}
+
+}  // namespace esc::broker

@@ -1,0 +1,142 @@
+#include "transactions.h"
+
+#include "esc/broker/broker.h"
+
+namespace esc::broker {
+
+void ask_coordinator(CoreContext& context, txn::Request request,
+                     std::function<void(Broker&, const txn::Answer&)> finish) {
+  TransactionCall& call = *std::make_unique<TransactionCall>().release();
+  call.group = home_of_transactions(context, request.id);
+  call.request = std::move(request);
+  call.request.token = reinterpret_cast<std::uint64_t>(&call);
+  call.finish = std::move(finish);
+  call.target = context.router().core_of(call.group);
+  call.run = [](Call& base, Broker& target) {
+    target.transactions().begin(static_cast<TransactionCall&>(base));
+  };
+  call.done = [](Call& base, Broker& origin) {
+    const std::unique_ptr<TransactionCall> owned(&static_cast<TransactionCall&>(base));
+    owned->finish(origin, owned->answer);
+  };
+  context.router().send(call);
+}
+
+Transactions::Transactions(CoreContext& context, Coordinators& groups, obs::Scope& metrics)
+    : context_(context),
+      groups_(groups),
+      post_(context),
+      metrics_(metrics),
+      machines_(context.options().groups) {}
+
+Transactions::Machine& Transactions::machine(GroupId group) {
+  auto& slot = machines_[group.value()];
+  if (slot != nullptr) return *slot;
+  const auto take_id = [this, group]() -> std::optional<std::int64_t> {
+    const auto id = context_.group(group)->take_producer_id();
+    return id ? std::optional(*id) : std::nullopt;
+  };
+  slot = std::make_unique<Machine>(
+      Machine{group, Term(0), txn::Coordinator(context_.options().transactions, group, take_id)});
+  return *slot;
+}
+
+bool Transactions::follow(Machine& machine) {
+  const replica::Group& group = *context_.group(machine.group);
+  const bool leads = group.leading() && group.level() >= txn::kSince && !context_.shutting_down();
+  const Term term = leads ? group.term() : Term(0);
+  if (leads) machine.coordinator.set_time(context_.env().clock.now(), context_.router().time());
+  if (term == machine.term) return leads;
+  if (machine.term != Term(0)) machine.coordinator.lost_leadership();
+  machine.term = term;
+  if (leads) machine.coordinator.became_leader();
+  return leads;
+}
+
+wire::ErrorCode Transactions::check(GroupId group) {
+  const wire::ErrorCode code = groups_.check(group);
+  if (code != wire::ErrorCode::none || follow(machine(group))) return code;
+  return wire::ErrorCode::coordinator_load_in_progress;  // the group's log is about to get the cluster's
+                                                         // level
+}
+
+// Its commands enter the log in this turn's do_work.
+void Transactions::begin(TransactionCall& call) {
+  call.answer.code = check(call.group);
+  if (call.answer.code != wire::ErrorCode::none) return context_.router().reply(call);
+  machine(call.group).coordinator.request(std::move(call.request));
+}
+
+// One message can end a leadership and commit another leader's entries in the places of our own.
+bool Transactions::on_committed(GroupId group, Index index, WallMs timestamp, ByteView command) {
+  Machine& here = machine(group);
+  if (here.term != Term(0) && context_.options().plant != Plant::deposed_coordinator_answers) follow(here);
+  return here.coordinator.committed(index, timestamp, command);
+}
+
+std::uint32_t Transactions::do_work(Nanos now) {
+  std::uint32_t work = 0;
+  for (GroupId id(0); id < GroupId(context_.options().groups); ++id) {
+    replica::Group* const group = context_.group(id);
+    if (group == nullptr) continue;
+    for (txn::Message& message : group->participant().take_messages(now)) {
+      send(std::move(message));
+      ++work;
+    }
+  }
+  for (GroupId id(0); id < GroupId(context_.options().first_groups()); ++id) {
+    if (context_.group(id) == nullptr) continue;
+    Machine& here = machine(id);
+    if (follow(here)) here.coordinator.tick(context_.group(id)->time());
+    work += flush(here);
+    metrics_.show(id, here.coordinator, here.term != Term(0), now);
+  }
+  return work + post_.do_work();
+}
+
+std::uint32_t Transactions::flush(Machine& machine) {
+  std::uint32_t work = 0;
+  while (const std::vector<std::byte>* command = machine.coordinator.proposal()) {
+    const auto index = context_.group(machine.group)
+                           ->append_command(logfmt::EntryKind::transactional_id, PartitionId(0), *command);
+    if (!index) break;  // no room now: next turn; no longer the leader: follow() sees it
+    if (const auto end = machine.coordinator.proposed(*index)) deliver(*end);
+    ++work;
+  }
+  for (txn::Message& message : machine.coordinator.take_messages()) {
+    send(std::move(message));
+    ++work;
+  }
+  for (const txn::Answer& answer : machine.coordinator.take_answers()) {
+    auto& call = *reinterpret_cast<TransactionCall*>(answer.token);
+    call.answer = answer;
+    context_.router().reply(call);
+    ++work;
+  }
+  return work;
+}
+
+void Transactions::send(txn::Message message) {
+  if (message.to() >= GroupId(context_.options().groups) || context_.shutting_down()) return;
+  const replica::Group* const group = context_.group(message.to());
+  if (group != nullptr && group->leading()) return deliver(message);
+  post_.send(std::move(message));
+}
+
+void Transactions::on_service(GroupId group, ByteView payload) {
+  for (const txn::Message& message : TransactionPost::open(payload))
+    if (message.to() == group) deliver(message);
+}
+
+void Transactions::deliver(const txn::Message& message) {
+  if (message.is_for_coordinator()) {
+    Machine& here = machine(message.to());
+    if (follow(here)) here.coordinator.receive(message);
+    return;
+  }
+  // Offsets that were taken into a share enter the log before its end.
+  if (groups_.has_proposals(message.group) && message.kind != txn::Message::Kind::joined) return;
+  context_.group(message.group)->participant().receive(message);
+}
+
+}  // namespace esc::broker

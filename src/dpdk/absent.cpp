@@ -1,0 +1,24 @@
+// A build without DPDK.
+#include "esc/dpdk/ports.h"
+
+namespace esc::dpdk {
+namespace {
+
+auto absent() {
+  return fail(
+      Errc::unsupported,
+      "this escd was built without DPDK: take tuning.net.lane = \"xdp\", or install libdpdk-dev and build "
+      "again in an empty build directory");
+}
+
+}  // namespace
+
+Status may_open_ports(const std::string&) {
+  return absent();
+}
+
+Result<io::Ports> open_ports(const io::PortsWanted&, const std::string&) {
+  return absent();
+}
+
+}  // namespace esc::dpdk

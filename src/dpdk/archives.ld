@@ -1,0 +1,6 @@
+/* DPDK's code needs SSE 4.2, also what it would run before main(). That goes into a section of its own, which device.cpp runs
+   when DPDK is wanted and the processor can. */
+SECTIONS {
+  escd_dpdk_constructors : { KEEP(*(SORT_BY_INIT_PRIORITY(.init_array.*))) KEEP(*(.init_array)) }
+  /DISCARD/ : { *(.fini_array .fini_array.*) }
+}

@@ -1,0 +1,204 @@
+#include "device.h"
+
+#include <rte_eal.h>
+#include <rte_errno.h>
+#include <rte_ethdev.h>
+#include <rte_flow.h>
+#include <rte_log.h>
+#include <sched.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <mutex>
+#include <vector>
+
+#include "esc/dpdk/ports.h"
+
+// See archives.ld.
+using Constructor = void (*)();
+extern const Constructor first_constructor[] asm("__start_escd_dpdk_constructors");
+extern const Constructor constructors_end[] asm("__stop_escd_dpdk_constructors");
+
+namespace esc::dpdk {
+namespace {
+
+constexpr std::uint16_t kDescriptors = 512;
+constexpr std::uint32_t kBuffersOfQueue = 2048;  // both rings, and what is gathered
+
+// DPDK would write to the standard error, between the lines of the log. The first thing that it says is kept:
+// what follows are its consequences.
+class Complaints {
+ public:
+  static Complaints& all() {
+    static Complaints complaints;
+    return complaints;
+  }
+  void begin() {
+    cookie_io_functions_t functions{};
+    functions.write = [](void* self, const char* text, std::size_t bytes) {
+      static_cast<Complaints*>(self)->note({text, bytes});
+      return static_cast<ssize_t>(bytes);
+    };
+    rte_openlog_stream(::fopencookie(this, "w", functions));
+  }
+  [[nodiscard]] std::string first_or(int error) {
+    const std::lock_guard lock(mutex_);
+    return first_.empty() ? rte_strerror(error) : first_;
+  }
+
+ private:
+  void note(std::string_view text) {
+    const std::lock_guard lock(mutex_);
+    if (!first_.empty()) return;
+    first_ = text.substr(0, text.find('\n'));
+    std::erase(first_, ':');  // in a message it stands before the fix
+  }
+  std::mutex mutex_;
+  std::string first_;
+};
+
+Status refused(const std::string& what, int error) {
+  return fail(Errc::unsupported, what + " (" + Complaints::all().first_or(error) +
+                                     "): see BYPASS.md for what DPDK needs, and which cards it drives here");
+}
+
+// DPDK pins the thread that starts it, and is asked for no others.
+Status start_dpdk(const io::Card& card, const std::string& cpus) {
+  std::vector<std::string> words = {"escd", "--lcores=0@(" + cpus + ")", "--no-telemetry",
+                                    "--log-level=*:error", "--file-prefix=escd"};
+  if (card.index == 0) {
+    words.insert(words.end(), {"--in-memory", "--allow=" + card.name});
+  } else {
+    words.insert(words.end(), {"--no-huge", "--no-pci", "--no-shconf", "-m", "64",
+                               "--vdev=net_af_packet0,iface=" + card.name});
+  }
+  std::vector<char*> arguments;
+  arguments.reserve(words.size());
+  for (std::string& word : words) arguments.push_back(word.data());
+  cpu_set_t before;
+  CPU_ZERO(&before);
+  (void)::sched_getaffinity(0, sizeof before, &before);
+  for (const Constructor* construct = first_constructor; construct != constructors_end; ++construct)
+    (*construct)();
+  Complaints::all().begin();
+  const int result = rte_eal_init(static_cast<int>(arguments.size()), arguments.data());
+  (void)::sched_setaffinity(0, sizeof before, &before);
+  if (result < 0) return refused("DPDK does not start", rte_errno);
+  if (rte_eth_dev_count_avail() == 0) return refused("DPDK has no driver that takes " + card.name, ENODEV);
+  return {};
+}
+
+bool has_huge_pages() {
+  std::error_code error;
+  for (const auto& size : std::filesystem::directory_iterator("/sys/kernel/mm/hugepages", error)) {
+    // A node that runs has taken some of them.
+    if (std::uint64_t count = 0; std::ifstream(size.path() / "nr_hugepages") >> count && count > 0)
+      return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+Status may_open_ports(const std::string& device) {
+#ifdef __x86_64__
+  if (!__builtin_cpu_supports("sse4.2"))
+    return fail(Errc::unsupported,
+                "DPDK needs a processor with SSE 4.2: give a virtual machine that of its host");
+#endif
+  if (const auto card = io::find_pci_card(device)) {
+    if (card->driver != "vfio-pci")
+      return fail(Errc::unsupported,
+                  device + " is not bound to vfio-pci: driverctl set-override " + device + " vfio-pci");
+    std::error_code error;
+    const std::string group =
+        "/dev/vfio" /
+        std::filesystem::read_symlink("/sys/bus/pci/devices/" + device + "/iommu_group", error).filename();
+    if (error || ::access(group.c_str(), R_OK | W_OK) != 0)
+      return fail(Errc::unsupported, "this process may not use the IOMMU group of " + device +
+                                         ": switch the IOMMU on, and give " + group +
+                                         " to its user, as BYPASS.md does");
+    if (has_huge_pages()) return {};
+    return fail(Errc::unsupported,
+                "there are no huge pages, and DPDK needs them for a card: sysctl vm.nr_hugepages=256");
+  }
+  if (device.contains(':'))
+    return fail(Errc::unsupported, "there is no PCI device \"" + device +
+                                       "\": correct tuning.net.lane_device; lspci -D lists them");
+  if (device.find_first_of(",=[]") != std::string::npos)
+    return fail(Errc::unsupported, "DPDK cannot be told the name \"" + device + "\": rename the interface");
+  const int socket = ::socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0);
+  if (socket < 0)
+    return fail(Errc::unsupported,
+                "this process may not open packet sockets: give the service the drop-in of BYPASS.md, or run "
+                "as root");
+  ::close(socket);
+  return {};
+}
+
+Status Device::open(const io::PortsWanted& wanted, const std::string& cpus) {
+  if (Status status = start_dpdk(wanted.card, cpus); !status) return status;
+  if (const int error = start(wanted.count); error != 0)
+    return refused("DPDK cannot start " + wanted.card.name, -error);
+  for (std::uint16_t queue = 1; queue < queues_; ++queue) {
+    if (!steer(wanted, queue)) queues_ = queue;
+  }
+  return {};
+}
+
+// 0, or a negative errno.
+int Device::start(std::uint32_t queues) {
+  rte_eth_dev_info info{};
+  if (const int error = rte_eth_dev_info_get(kNumber, &info); error != 0) return error;
+  queues_ =
+      static_cast<std::uint16_t>(std::min<std::uint32_t>({queues, info.max_rx_queues, info.max_tx_queues}));
+  const int node = rte_eth_dev_socket_id(kNumber);
+  // No caches: those are for DPDK's own threads.
+  pool_ =
+      rte_pktmbuf_pool_create("lane", queues_ * kBuffersOfQueue - 1, 0, 0, RTE_MBUF_DEFAULT_BUF_SIZE, node);
+  if (pool_ == nullptr) return -rte_errno;
+  const rte_eth_conf plain{};
+  int error = rte_eth_dev_configure(kNumber, queues_, queues_, &plain);
+  for (std::uint16_t queue = 0; queue < queues_ && error == 0; ++queue) {
+    error = rte_eth_rx_queue_setup(kNumber, queue, kDescriptors, static_cast<unsigned>(node), nullptr, pool_);
+    if (error == 0)
+      error = rte_eth_tx_queue_setup(kNumber, queue, kDescriptors, static_cast<unsigned>(node), nullptr);
+  }
+  if (error == 0) error = rte_eth_dev_start(kNumber);
+  started_ = error == 0;
+  rte_ether_addr address{};
+  if (error == 0) error = rte_eth_macaddr_get(kNumber, &address);
+  std::ranges::copy(address.addr_bytes, link_.begin());
+  return error;
+}
+
+bool Device::steer(const io::PortsWanted& wanted, std::uint16_t queue) {
+  rte_flow_attr incoming{};
+  incoming.ingress = 1;
+  rte_flow_item_udp port{};
+  rte_flow_item_udp mask{};
+  port.hdr.dst_port = rte_cpu_to_be_16(static_cast<std::uint16_t>(wanted.first_port + queue));
+  mask.hdr.dst_port = 0xffff;
+  const std::array<rte_flow_item, 4> pattern = {
+      {{.type = RTE_FLOW_ITEM_TYPE_ETH},
+       {.type = RTE_FLOW_ITEM_TYPE_IPV4},
+       {.type = RTE_FLOW_ITEM_TYPE_UDP, .spec = &port, .mask = &mask},
+       {.type = RTE_FLOW_ITEM_TYPE_END}}};
+  const rte_flow_action_queue to{.index = queue};
+  const std::array<rte_flow_action, 2> actions = {
+      {{.type = RTE_FLOW_ACTION_TYPE_QUEUE, .conf = &to}, {.type = RTE_FLOW_ACTION_TYPE_END}}};
+  rte_flow_error error{};
+  return rte_flow_create(kNumber, &incoming, pattern.data(), actions.data(), &error) != nullptr;
+}
+
+// The card must not write into the memory of a process that ends.
+Device::~Device() {
+  if (started_ && rte_eth_dev_stop(kNumber) == 0) (void)rte_eth_dev_close(kNumber);
+}
+
+}  // namespace esc::dpdk

@@ -1,0 +1,31 @@
+# DPDK's archives are linked in, by name: its shared libraries are others in each Debian, and it has some hundred drivers.
+dep_dpdk = dependency('libdpdk', version: '>=22.11', required: get_option('dpdk'))
+module_needs = ['base', 'io']
+module_sources = files('absent.cpp')
+if dep_dpdk.found()
+  archives = {}
+  foreach kind, names : {'drivers': ['bus_pci', 'bus_vdev', 'mempool_ring', 'net_af_packet', 'net_iavf'],
+                         'libraries': ['common_iavf', 'security', 'cryptodev', 'hash', 'rcu', 'ethdev', 'meter', 'net', 'mbuf', 'mempool', 'ring',
+                                       'pci', 'eal', 'telemetry', 'kvargs', 'argparse', 'log']}
+    found = []
+    foreach name : names
+      archive = dep_dpdk.get_variable(pkgconfig: 'libdir') / 'librte_' + name + '.a'
+      if import('fs').exists(archive)  # releases of DPDK differ
+        found += archive
+      endif
+    endforeach
+    archives += {kind: found}
+  endforeach
+  # Nothing calls a driver: it registers itself. Of the libraries, what the drivers need, and the two names.
+  module_sources = files('device.cpp', 'port.cpp') + custom_target(
+    'dpdk_archives', input: 'archives.ld', output: 'archives.o',
+    command: [find_program('ld'), '--relocatable', '--script', '@INPUT@', '-o', '@OUTPUT@', '--undefined=rte_eal_init', '--undefined=rte_flow_create',
+              '--whole-archive', archives['drivers'], '--no-whole-archive', '--start-group', archives['libraries'], '--end-group'])
+  module_deps = [dependency('numa'), dependency('libbsd', required: false), threads]
+  # Not its -march: what these sources make of the standard library's templates may serve the whole program. Only its memcpy would
+  # need that, and is not called here.
+  directories = run_command('pkg-config', '--cflags-only-I', 'libdpdk', check: true).stdout()
+  module_private = [declare_dependency(compile_args: (' ' + directories).replace(' -I', ' -isystem').split() +
+                                                     ['-include', 'rte_config.h', '-D_RTE_MEMCPY_X86_64_H_', '-Drte_memcpy=__builtin_memcpy'])]
+  module_options = ['unity=off']
+endif

@@ -1,0 +1,22 @@
+// The parts of a group that a snapshot waits for, and that take it over. Private to the group.
+#pragma once
+
+#include <memory>
+
+namespace esc::replica {
+
+class Checkpointer;
+class Compactor;
+class Peers;
+class Repair;
+class StateMachine;
+
+struct SnapshotNeighbours {
+  StateMachine& machine;
+  Checkpointer& checkpointer;
+  const Compactor& compactor;
+  const std::unique_ptr<Repair>& repair;
+  const std::unique_ptr<Peers>& peers;
+};
+
+}  // namespace esc::replica

@@ -1,0 +1,81 @@
+// The shares of transactions as a leader has appended them: what Participant promises. Private to the group.
+//
+// It begins with what is committed, because a leader appends only after everything before its term is.
+//
+// Threading: the group's core.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "../log/replicated_log.h"
+#include "esc/replica/participant.h"
+#include "shares.h"
+
+namespace esc::replica {
+
+class LeaderShares final : public Participant {
+ public:
+  // Of one group. Every member keeps them in memory and in its checkpoints.
+  static constexpr std::size_t kOpenMax = 100'000;
+  static constexpr std::size_t kAbortedMax = 2'000'000;
+  static constexpr std::size_t kEventIdsMax = 2'000'000;
+
+  LeaderShares(const GroupContext& context, const PartitionSet& partitions, Tails& tails, ReplicatedLog& log,
+               const Shares& committed)
+      : context_(context), partitions_(partitions), tails_(tails), log_(log), committed_(committed) {}
+
+  [[nodiscard]] bool holds_up(const txn::Writer& writer) const override;
+  [[nodiscard]] std::expected<Index, Errc> enter(const txn::Writer& writer) override;
+  [[nodiscard]] std::optional<wire::ErrorCode> standing(std::int64_t producer, Index share) const override;
+  void receive(const txn::Message& message) override;
+  [[nodiscard]] std::vector<txn::Message> take_messages(Nanos now) override;
+
+  // The entry with which the writer's open share began; 0: it has none.
+  [[nodiscard]] Index share_of(const txn::Writer& writer) const;
+  [[nodiscard]] bool has_written(const txn::Writer& writer, PartitionId partition) const;
+  [[nodiscard]] bool has_room_for_ids(std::size_t ids) const { return event_ids_ + ids <= kEventIdsMax; }
+  // A batch was appended, after enter().
+  void wrote(const txn::Writer& writer, Partition& partition, std::span<const dedup::Id> ids);
+  void committed(const ShareEntry& entry);
+
+  void begin_leadership();
+  void lose_leadership();
+
+ private:
+  struct Live : Share {
+    std::set<PartitionId> partitions{};  // once it is aborted: those that lack their marker
+    std::size_t event_ids = 0;
+    bool joined = false;
+    std::uint64_t joined_after = 0;  // so many questions
+    bool aborted = false;
+    Nanos ask_at = 0;
+  };
+
+  [[nodiscard]] Errc refusal() const;
+  [[nodiscard]] std::expected<Index, Errc> append(const ShareEntry& entry);
+  [[nodiscard]] const Live* find_open(std::int64_t producer) const;
+  void on_end(const txn::Message& message);
+  void close(Live& share, txn::Verdict verdict);
+  // False: the log has no room for all.
+  [[nodiscard]] bool write_markers(Live& share);
+  void ask_at(Live& share, Nanos when);
+
+  const GroupContext& context_;
+  const PartitionSet& partitions_;
+  Tails& tails_;
+  ReplicatedLog& log_;
+  const Shares& committed_;
+  bool leading_ = false;
+  std::map<std::int64_t, Live> shares_;  // by producer
+  std::map<GroupId, std::uint64_t> ends_;
+  std::set<std::pair<Nanos, std::int64_t>> due_;           // joins to send, markers to write
+  std::deque<std::pair<Index, wire::ErrorCode>> refused_;  // the last shares that were over, and why
+  std::vector<txn::Message> messages_;
+  std::uint64_t questions_ = 0;
+  std::size_t event_ids_ = 0;
+};
+
+}  // namespace esc::replica

@@ -1,0 +1,145 @@
+#include "shares.h"
+
+#include "esc/base/fields.h"
+
+namespace esc::replica {
+namespace {
+
+// Enough to end the wait of any fetch.
+constexpr std::uint64_t kStableBytesMax = 4 * kMiB;
+
+struct SavedShares {
+  Index through;
+  std::vector<Share> open;
+  std::vector<std::pair<GroupId, std::uint64_t>> ends;
+  static void describe(auto& fields, auto& self) { fields(self.through, self.open, self.ends); }
+};
+
+void close_transaction(PartitionTransactions& transactions, const OpenTransaction& open) {
+  transactions.open.erase(transactions.open.begin() + (&open - transactions.open.data()));
+}
+
+}  // namespace
+
+OpenTransaction* Shares::remember(Partition& partition, const wire::BatchView& batch) {
+  PartitionTransactions& transactions = partition.memory().transactions;
+  const Offset base(batch.base_offset());
+  transactions.known_until = Offset(batch.next_offset());
+  OpenTransaction* const open = transactions.find_open(batch.producer_id());
+  if (!batch.control()) {
+    if (open != nullptr) return open;
+    undecided_[batch.producer_id()].push_back(partition.id());
+    transactions.open.push_back({{batch.producer_id(), batch.producer_epoch()}, base});
+    return &transactions.open.back();
+  }
+  if (open == nullptr) return nullptr;
+  const Offset first = open->first;
+  close_transaction(transactions, *open);
+  const Offset stable = transactions.open.empty() ? base.next() : transactions.open.front().first;
+  transactions.aborted.push_back({batch.producer_id(), first, base, stable});
+  ++aborted_;
+  return nullptr;
+}
+
+void Shares::remember(Index index, WallMs timestamp, const ShareEntry& entry) {
+  const std::int64_t producer = entry.writer.owner.producer;
+  const bool ends_share = !entry.begins && entry.verdict != txn::Verdict::none;
+  if (const auto found = undecided_.find(producer); ends_share && found != undecided_.end()) {
+    std::erase_if(found->second, [&](PartitionId id) {
+      Partition* const partition = partitions_.find(id);
+      if (partition == nullptr) return true;
+      if (index <= partition->memory().through) return false;  // those are of a later transaction
+      end_in(*partition, producer, entry.verdict, timestamp);
+      return true;
+    });
+    if (found->second.empty()) undecided_.erase(found);
+  }
+  if (index <= through_) return;
+  through_ = index;
+  if (entry.begins) {
+    open_[producer] = {entry.writer, entry.number, index};
+    return;
+  }
+  if (entry.number != 0) {
+    std::uint64_t& last = ends_[txn::coordinator_of(producer)];
+    last = std::max(last, entry.number);
+  }
+  if (!ends_share) return;
+  open_.erase(producer);
+  context_.listener.on_share_ended(context_.options.id, index, timestamp, producer, entry.verdict);
+}
+
+void Shares::end_in(Partition& partition, std::int64_t producer, txn::Verdict verdict,
+                    WallMs timestamp) const {
+  PartitionTransactions& transactions = partition.memory().transactions;
+  OpenTransaction* const open = transactions.find_open(producer);
+  if (open == nullptr) return;
+  const bool commit = verdict == txn::Verdict::commit;
+  if (!open->ids.empty()) {
+    PartitionIds& ids = partition.memory().event_ids();
+    const bool keep = commit || context_.planted(Plant::aborted_ids_kept);
+    if (keep) ids.window.begin(timestamp, open->limits);
+    for (const OpenTransaction::EventId& event : std::exchange(open->ids, {})) {
+      if (keep) ids.window.insert(event.id, event.offset);
+      ids.pending.erase(event.id);
+      ids.undecided.erase(event.id);
+    }
+  }
+  open->aborted = !commit;
+  if (!commit) return;
+  const Offset stable = partition.last_stable_offset();
+  close_transaction(transactions, *open);
+  tell_stable(partition, stable);
+}
+
+void Shares::tell_stable(Partition& partition, Offset before) const {
+  const Offset stable = partition.last_stable_offset();
+  if (stable <= before || !partition.has_waiters()) return;
+  const bool in_memory = tails_.has(partition, before);
+  partition.notify(
+      in_memory ? tails_.bytes_from(partition, before, kStableBytesMax, stable) : kStableBytesMax, Errc::ok,
+      Readers::of_committed);
+}
+
+// By what the checkpoint says of the files: those at hand may be compacted further, and not last.
+void Shares::forget_aborted(const Checkpoint& checkpoint) {
+  aborted_ = 0;
+  for (const CheckpointPartition& record : checkpoint.partitions) {
+    PartitionTransactions& transactions = partitions_.find(record.identity.id)->memory().transactions;
+    std::vector<AbortedTransaction>& aborted = transactions.aborted;
+    const Offset gone = std::max(record.state.log_start_offset, record.state.compacted_until);
+    const auto kept = std::ranges::lower_bound(aborted, gone, {}, &AbortedTransaction::marker);
+    if (kept != aborted.begin()) transactions.forgotten_until = std::prev(kept)->marker.next();
+    aborted.erase(aborted.begin(), kept);
+    aborted_ += aborted.size();
+  }
+}
+
+void Shares::save(std::vector<std::byte>& out) const {
+  if (through_ == Index(0) || context_.planted(Plant::transactions_not_in_checkpoint)) return;
+  SavedShares saved{through_, {}, {ends_.begin(), ends_.end()}};
+  for (const auto& [producer, share] : open_) saved.open.push_back(share);
+  ByteWriter writer(out);
+  write_fields(writer, saved);
+}
+
+bool Shares::load(ByteView state) {
+  ByteReader reader(state);
+  const auto saved = state.empty() ? SavedShares() : read_fields<SavedShares>(reader);
+  if (!reader.at_end()) return false;
+  through_ = saved.through;
+  ends_ = {saved.ends.begin(), saved.ends.end()};
+  open_.clear();
+  for (const Share& share : saved.open) open_[share.writer.owner.producer] = share;
+  undecided_.clear();
+  aborted_ = 0;
+  for (const Partition* partition : partitions_.list()) {
+    const PartitionTransactions& transactions = partition->memory().transactions;
+    aborted_ += transactions.aborted.size();
+    for (const OpenTransaction& open : transactions.open)
+      if (!open.aborted) undecided_[open.owner.producer].push_back(partition->id());
+  }
+  return true;
+}
+
+}  // namespace esc::replica

@@ -1,0 +1,103 @@
+// Arbitrary bytes as what reaches a lane: packets, offers, and frames between sends, marks and time. Nothing
+// is read or written outside, and what is handed over or poured is no larger than a parcel.
+//
+// Input: a byte of flags (1: with keys; 2: little room), then steps of 16 bytes. Frames are sealed rightly,
+// or the fuzzer would never get past the checksum.
+#include <array>
+#include <cstdlib>
+#include <memory>
+#include <vector>
+
+#include "../../src/peer/lane.h"
+#include "esc/base/crc32c.h"
+#include "esc/io/ethernet.h"
+#include "esc/obs/metrics.h"
+
+namespace esc::peer {
+namespace {
+
+constexpr std::size_t kStepBytes = 16;
+constexpr io::DatagramAddress kOwn{.link = {2, 0, 0, 0, 0, 1}, .ip = 0x0a000001, .port = 9400};
+std::array<std::byte, 2 * kParcelBytesMax> filler{};
+
+void require(bool condition) {
+  if (!condition) std::abort();
+}
+
+struct Nowhere final : io::Datagrams {
+  explicit Nowhere(std::uint32_t bytes) : memory(bytes) {}
+  io::DatagramAddress address() const override { return kOwn; }
+  std::uint32_t room() const override { return static_cast<std::uint32_t>(memory.size()); }
+  ByteSpan next() override { return memory; }
+  void send(const io::DatagramAddress&, std::uint32_t bytes) override { require(bytes <= memory.size()); }
+  std::vector<std::byte> memory;
+};
+
+void read_as_packet_and_offer(ByteView input) {
+  std::vector<std::byte> packet(input.begin(), input.end());
+  if (!io::answer_arp(kOwn, packet)) (void)crc32c(io::open_envelope(kOwn, packet));
+  const ByteView block = input.first(std::min(input.size(), LaneOffer::kBytes));
+  if (const auto offer = decode_offer(block)) {
+    std::array<std::byte, LaneOffer::kBytes> again{};
+    encode(*offer, again);
+    require(std::ranges::equal(again, block));
+  }
+}
+
+void take_step(Lane& lane, FrameSeal& other_side, const std::byte* step, Nanos now) {
+  const auto byte = [&](std::size_t at) { return load_le<std::uint8_t>(step + at); };
+  const std::size_t bytes = load_le<std::uint16_t>(step + 6);
+  const auto check = [](const Lane::Poured& poured) {
+    for (const iovec& parcel : poured.parcels) require(parcel.iov_len <= kParcelBytesMax);
+  };
+  if (byte(0) % 8 == 0) {
+    const iovec piece{filler.data(), 1 + bytes % filler.size()};
+    if (!lane.send({&piece, 1}, 1, now)) check(lane.pour(1));
+  } else if (byte(0) % 8 == 1) {
+    lane.take_mark(byte(1));
+  } else if (byte(0) % 8 == 2) {
+    (void)lane.arrives_by_tcp(bytes);
+  } else {
+    const Frame frame{.kind = static_cast<FrameKind>(byte(0) % 8 - 2),
+                      .acknowledged = byte(1),
+                      .number = load_le<std::uint64_t>(step + 8),
+                      .index = byte(2),
+                      .parcel_bytes = load_le<std::uint16_t>(step + 4),
+                      .body = ByteView(filler).first(bytes % (kParcelBytesMax + 100))};
+    std::vector<std::byte> datagram(kFrameHeadBytes + frame.body.size() + kFrameTailBytes);
+    lane.take(ByteSpan(datagram).first(other_side.write(frame, datagram)), now);
+    for (ByteView parcel; !(parcel = lane.next_parcel(now)).empty(); lane.delivered())
+      require(parcel.size() <= kParcelBytesMax &&
+              crc32c(parcel) == crc32c(ByteView(filler).first(parcel.size())));
+  }
+  if (lane.advance(now)) check(lane.pour(0));
+  require(lane.deadline() > now);
+}
+
+void run(ByteView input) {
+  static obs::Registry registry;
+  static LaneMetrics metrics(registry.scope({}));
+  read_as_packet_and_offer(input);
+  if (input.empty()) return;
+  const auto flags = std::to_integer<unsigned>(input[0]);
+  LaneOffer offer{.token = 1, .address = kOwn, .room = 1472, .key = std::nullopt};
+  if ((flags & 1) != 0) offer.key = LaneKey{std::byte{1}};
+  if ((flags & 2) != 0) offer.room = kLaneRoomMin;
+  Nowhere port(offer.room);
+  const auto lane = std::make_unique<Lane>(LaneSetup{.port = &port, .metrics = &metrics}, offer);
+  FrameSeal other_side(offer, FrameSeal::Use::write);
+  Nanos now = 0;
+  require(lane->meet(offer, now));
+  for (input = input.subspan(1); input.size() >= kStepBytes; input = input.subspan(kStepBytes)) {
+    now += std::to_integer<Nanos>(input[3]) * 10 * kMicrosecond;
+    take_step(*lane, other_side, input.data(), now);
+  }
+}
+
+}  // namespace
+}  // namespace esc::peer
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  esc::peer::run({reinterpret_cast<const std::byte*>(data), size});
+  return 0;
+}

@@ -1,0 +1,106 @@
+// The bytes of a lane, as docs/formats/lane.md has them.
+#include "../../src/peer/lane_frame.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "esc/base/crc32c.h"
+
+namespace esc::peer {
+namespace {
+
+constexpr std::string_view kSecretEvent = "what a client has produced";
+constexpr LaneOffer kPlain{.token = 0x0807060504030201,
+                           .address = {.link = {2, 0, 0, 0, 0, 9}, .ip = 0x0a000102, .port = 9400},
+                           .room = 1472,
+                           .key = std::nullopt};
+
+LaneOffer with_key() {
+  LaneOffer offer = kPlain;
+  offer.key = make_lane_key();
+  return offer;
+}
+
+std::string hex(ByteView bytes) {
+  std::string text;
+  for (const std::byte each : bytes) {
+    for (const int shift : {4, 0}) text += "0123456789abcdef"[std::to_integer<int>(each) >> shift & 15];
+  }
+  return text;
+}
+
+std::vector<std::byte> written(FrameSeal& seal, std::string_view body = kSecretEvent) {
+  std::vector<std::byte> datagram(kLaneRoomMin);
+  datagram.resize(seal.write({.kind = FrameKind::part,
+                              .acknowledged = 5,
+                              .number = 7,
+                              .index = 2,
+                              .parcel_bytes = 0x1234,
+                              .body = as_bytes(body)},
+                             datagram));
+  return datagram;
+}
+
+TEST(LaneFrame, an_offer_has_these_bytes) {
+  std::array<std::byte, LaneOffer::kBytes> bytes{};
+  encode(kPlain, bytes);
+  EXPECT_EQ(hex(bytes), "01020304050607080a000102b824c0050200000000090000" + std::string(32, '0'));
+  EXPECT_EQ(decode_offer(bytes), kPlain);
+  const LaneOffer keyed = with_key();
+  encode(keyed, bytes);
+  EXPECT_EQ(decode_offer(bytes), keyed);
+  bytes[22] = std::byte{2};
+  EXPECT_EQ(decode_offer(bytes), std::nullopt) << "another cipher";
+}
+
+TEST(LaneFrame, a_plain_frame_has_these_bytes) {
+  FrameSeal seal(kPlain, FrameSeal::Use::write);
+  const std::vector<std::byte> datagram = written(seal, "ab");
+  ASSERT_EQ(datagram.size(), 42u);
+  const ByteView sealed = ByteView(datagram).first(38);
+  EXPECT_EQ(hex(sealed), "0102030405060708010000000000000005000000000000000700000000000000010234126162");
+  EXPECT_EQ(load_le<std::uint32_t>(datagram.data() + 38), crc32c(sealed));
+}
+
+TEST(LaneFrame, no_changed_bit_and_no_cut_gets_through) {
+  for (const LaneOffer& offer : {kPlain, with_key()}) {
+    FrameSeal out(offer, FrameSeal::Use::write);
+    FrameSeal in(offer, FrameSeal::Use::read);
+    const std::vector<std::byte> datagram = written(out);
+    for (std::size_t bit = 0; bit < 8 * datagram.size(); ++bit) {
+      std::vector<std::byte> changed = datagram;
+      changed[bit / 8] ^= std::byte{1} << bit % 8;
+      EXPECT_FALSE(in.read(changed)) << "bit " << bit;
+      changed = datagram;
+      EXPECT_FALSE(in.read(ByteSpan(changed).first(bit / 8))) << "cut at " << bit / 8;
+    }
+    for (const std::string_view body : {kSecretEvent, std::string_view()}) {
+      std::vector<std::byte> whole = written(out, body);
+      const std::optional<Frame> frame = in.read(whole);
+      ASSERT_TRUE(frame);
+      EXPECT_EQ(as_text(frame->body), body);
+      EXPECT_EQ(frame->number, 7u);
+    }
+  }
+}
+
+TEST(LaneFrame, with_a_key_nobody_else_reads_or_writes) {
+  const LaneOffer offer = with_key();
+  FrameSeal out(offer, FrameSeal::Use::write);
+  const std::vector<std::byte> first = written(out);
+  const std::vector<std::byte> second = written(out);
+  EXPECT_EQ(as_text(first).find("client"), std::string_view::npos);
+  EXPECT_NE(hex(ByteView(first).subspan(kFrameHeadBytes, 8)),
+            hex(ByteView(second).subspan(kFrameHeadBytes, 8)));
+  FrameSeal in(offer, FrameSeal::Use::read);
+  for (const LaneOffer& who_saw_the_token : {kPlain, with_key()}) {
+    FrameSeal forger(who_saw_the_token, FrameSeal::Use::write);
+    std::vector<std::byte> forged = written(forger);
+    EXPECT_FALSE(in.read(forged));
+  }
+}
+
+}  // namespace
+}  // namespace esc::peer

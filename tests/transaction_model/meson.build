@@ -1,0 +1,1 @@
+transaction_model = files('checks.cpp', 'model_test.cpp', 'protocol.cpp')

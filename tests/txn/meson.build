@@ -1,0 +1,1 @@
+test_sources = files('coordinator_test.cpp')
