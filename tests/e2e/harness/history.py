@@ -13,6 +13,7 @@ from .cases import check, check_equal, eventually
 from .cluster import Cluster
 from .protocol import RawClient
 from .server import run_to_end
+from .transactions import Reader, Transactor, transaction_version
 
 Contents = dict[str, Any]
 
@@ -209,6 +210,26 @@ def write_users(cluster: Cluster, name: str) -> dict[str, str]:
     return {} if refusal else {name: PASSWORD}
 
 
+def write_transactions(cluster: Cluster, name: str) -> dict[str, list[int]]:
+    """Producer and epoch of an id that has committed and aborted. None where the release, or the cluster's level, has no transactions."""
+    if transaction_version(cluster.alive()[0]) == 0:
+        return {}
+    cluster.create_topic(name, 1, {"retention.ms": "-1"})
+    writer = Transactor(cluster, name).init()
+    writer.send(name, [0], b"committed").offset(name, name, 1).commit()
+    writer.send(name, [0], b"aborted").offset(name, name, 2).abort()
+    Reader(cluster).await_stable(name, 0)
+    return {name: [writer.producer, writer.epoch]}
+
+
+def check_transactions(cluster: Cluster, name: str, producer: int, epoch: int) -> None:
+    reader = Reader(cluster)
+    reader.check_ends_as(name, [0], b"committed")
+    check_equal(reader.stable_offset(name, name), 1, f"{name}: the offset of the transaction that committed")
+    heir = Transactor(cluster, name).init()
+    check(heir.producer == producer and heir.epoch > epoch, f"{name}: producer {heir.producer}, epoch {heir.epoch} after {producer}, {epoch}")
+
+
 def write(cluster: Cluster, name: str) -> Contents:
     topics = {kind: f"{name}.{kind}" for kind in ("records", "trimmed", "set", "table", "producer", "events", "gone")}
     write_records(cluster, topics["records"])
@@ -232,7 +253,8 @@ def write(cluster: Cluster, name: str) -> Contents:
         "tables": {topics["table"]: table_of(cluster, topics["table"])},
         "settings": {topic: settings_of(cluster, topic) for topic in topics.values() if topic != topics["gone"]},
         "offsets": [[group, topics["records"], said] for group, said in groups.items()],
-        "repeats": repeats, "gone": [topics["gone"]], "users": write_users(cluster, f"{name}.user")}
+        "repeats": repeats, "gone": [topics["gone"]], "users": write_users(cluster, f"{name}.user"),
+        "transactions": write_transactions(cluster, f"{name}.transactions")}
     for key, value in SETTINGS.items():
         check_equal(found["settings"][topics["set"]][key], insync if key == "min.insync.replicas" else value, f"{key} as it was set")
     check(len(found["records"][topics["records"]]) == 3 * len(rec.CODECS) and len(found["tables"][topics["table"]]) == 13, "all is there")
@@ -257,5 +279,7 @@ def check_contents(cluster: Cluster, contents: Contents) -> None:
         check_equal(offset_of(cluster, group, topic), said, f"{group}: committed offset")
     for user, password in contents.get("users", {}).items():  # of a release that had none
         cluster.ask(lambda client, user=user, password=password: client.log_in(user, password) == 0 or None)
+    for name, (producer, epoch) in contents.get("transactions", {}).items():
+        check_transactions(cluster, name, producer, epoch)
     for topic in contents["gone"]:
         check_equal(error_of(cluster, topic), 3, f"{topic}, which was deleted")

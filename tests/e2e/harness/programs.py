@@ -42,6 +42,13 @@ def kafka_tool(name: str) -> list[str]:
     return ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx128m", "-cp", f"{jars}/*", f"org.apache.kafka.tools.{name}"]
 
 
+def framework_program(framework: str, name: str) -> list[str]:
+    """A class of tests/e2e/frameworks, or of what they use. It logs warnings."""
+    jars = install(f"framework:{framework}")
+    return ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+            "-cp", f"{jars}/*:{jars}", name]
+
+
 def go_program(name: str) -> list[str]:
     return [str(install("go") / name)]
 

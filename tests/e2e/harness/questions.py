@@ -498,9 +498,69 @@ def ask_consumer_groups(interview: Interview) -> None:
         interview.once("ConsumerGroupHeartbeat", "last", version, {**quiet, "member_epoch": -1})
 
 
+# Transactions. The last ones: Kafka's markers take offsets, and ids would be listed.
+
+def begin(interview: Interview, name: str, adds: bool = True) -> Body:
+    """Who has a new transactional id. With `adds` it has begun with partition 0 of topic `transacted`."""
+    asked = {"transactional_id": name, "transaction_timeout_ms": 60000, "producer_id": -1, "producer_epoch": -1}
+    answer = interview.client.call("InitProducerId", 4, asked)
+    who = {"transactional_id": name, "producer_id": answer["producer_id"], "producer_epoch": answer["producer_epoch"]}
+    if adds:
+        interview.client.call("AddPartitionsToTxn", 3, {**who, "topics": [{"name": "transacted", "partitions": [0]}]})
+    return who
+
+
+def ask_transactions(interview: Interview) -> None:
+    topic_id = create(interview, "transacted", 2)
+
+    def ask(api: str, spoken: range, body: Body) -> None:
+        """Of its owner, of one who was fenced, of a stranger."""
+        def owner(version: int) -> Body:
+            return begin(interview, of_a_version(api, version)) | body
+
+        def fenced(version: int) -> Body:
+            name = of_a_version(f"{api}-fenced", version)
+            older = begin(interview, name, adds=False)
+            begin(interview, name)
+            return older | body
+
+        interview.ask(api, "usual", spoken, owner)
+        interview.ask(api, "of a producer that is fenced", spoken, fenced)
+        interview.ask(api, "of an id that is not there", spoken, {"transactional_id": "missing", "producer_id": 5, **body})
+
+    def new(what: str, timeout_ms: int) -> Callable[[int], Body]:
+        return lambda version: {"transactional_id": of_a_version(what, version), "transaction_timeout_ms": timeout_ms,
+                                "producer_id": -1, "producer_epoch": -1}
+
+    interview.ask("FindCoordinator", "of a transactional id", versions(1, 6), {"key_type": 1, "key": "id", "coordinator_keys": ["id"]})
+    interview.ask("InitProducerId", "with a transactional id", versions(0, 5), new("new", 60000))
+    interview.ask("InitProducerId", "with a timeout of a day", versions(0, 5), new("patient", 86_400_000))
+    ask("AddPartitionsToTxn", versions(0, 3), {"topics": [{"name": "transacted", "partitions": [0, 1]}]})
+    interview.ask("AddPartitionsToTxn", "one of them is not there", versions(0, 3), {
+        **begin(interview, "partly"), "topics": [{"name": "transacted", "partitions": [1, 7]}]})
+    ask("AddOffsetsToTxn", versions(0, 4), {"group_id": "transacting"})
+    ask("EndTxn", versions(0, 5), {"committed": True})
+    interview.ask("EndTxn", "a commit of nothing", versions(0, 5), {**begin(interview, "empty", adds=False), "committed": True})
+    interview.ask("EndTxn", "an abort of nothing", versions(0, 5), {**begin(interview, "empty", adds=False), "committed": False})
+
+    def offsets(what: str, **member: object) -> Callable[[int], Body]:
+        def body(version: int) -> Body:
+            who = {**begin(interview, of_a_version(what, version)), "group_id": "g"}
+            interview.client.call("AddOffsetsToTxn", 3, who)
+            return {**who, "generation_id": -1, **member, **of_topic("transacted", {"index": 0, "offset": 1, "leader_epoch": -1}, topic_id)}
+        return body
+
+    interview.ask("TxnOffsetCommit", "usual", versions(0, 6), offsets("offsets"))
+    interview.ask("TxnOffsetCommit", "of a member that is not there", versions(3, 6), offsets("stranger", generation_id=1, member_id="nobody"))
+    interview.ask("OffsetFetch", "stable ones, while a transaction has some", versions(7, 7), {
+        "group_id": "g", "topics": [{"name": "transacted", "partitions": [0, 1]}], "require_stable": True})
+    interview.ask("DescribeTransactions", "one that is open", versions(0, 0), {"transactional_ids": [begin(interview, "open")["transactional_id"]]})
+    interview.ask("WriteTxnMarkers", "nothing", versions(1, 2), {"markers": []})
+
+
 def ask_everything(interview: Interview) -> None:
     prepare(interview)
     for ask in (ask_produce, ask_idempotent, ask_fetch, ask_list_offsets, ask_epochs_and_deletion, ask_init_producer_id,
                 ask_metadata, ask_about_the_cluster, ask_create_topics, ask_other_changes, ask_configs, ask_what_is_not_there,
-                ask_quotas, ask_offsets, ask_coordinators, ask_groups, ask_classic_groups, ask_consumer_groups):
+                ask_quotas, ask_offsets, ask_coordinators, ask_groups, ask_classic_groups, ask_consumer_groups, ask_transactions):
         ask(interview)

@@ -7,6 +7,7 @@ the field's tag. Nulls need no mark: None is written as the null length.
 """
 
 from .admin_schema import TABLES as ADMIN_TABLES
+from .transaction_schema import TABLES as TRANSACTION_TABLES
 
 TABLES = """
 api 0 Produce flex 9
@@ -164,6 +165,10 @@ rsp
     min int16
     max int16
   throttle_time_ms int32 1+
+  finalized_features [] 3+ tag2
+    name string
+    max_level int16
+    min_level int16
 
 api 19 CreateTopics flex 5
 req
@@ -329,22 +334,6 @@ rsp
       partition int32
       leader_epoch int32
       end_offset int64
-
-api 22 InitProducerId flex 2
-req
-  transactional_id string
-  transaction_timeout_ms int32
-  producer_id int64 3+
-  producer_epoch int16 3+
-  two_phase_commit bool 6+
-  keep_prepared bool 6+
-rsp
-  throttle_time_ms int32
-  error_code int16
-  producer_id int64
-  producer_epoch int16
-  ongoing_producer_id int64 6+
-  ongoing_producer_epoch int16 6+
 
 api 44 IncrementalAlterConfigs flex 1
 req
@@ -792,4 +781,4 @@ def parse(text):
     return apis
 
 
-APIS = parse(TABLES + ADMIN_TABLES)
+APIS = parse(TABLES + ADMIN_TABLES + TRANSACTION_TABLES)

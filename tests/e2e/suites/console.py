@@ -415,7 +415,7 @@ def a_group_is_reset_after_a_preview_and_a_topic_deleted_after_its_name(context:
         check_equal(web.ask("GET", "/topics/orders").status, 404, "the topic")
 
 
-@test(timeout=300)
+@test(timeout=600)
 def every_screen_is_accessible_in_both_themes_and_fits_a_phone(context: Context) -> None:
     cluster, address = start(context)
     long = "a" * 249

@@ -16,7 +16,7 @@ from harness.server import run_to_end
 from suites.groups import QUICK, QUICK_TUNING, Process, committed, coordinator, kafkajs_member, one_client, produce, python_member, values
 
 Command = Callable[[Context, str, str, str], list[str]]
-MEMBER = ROOT / "tests" / "e2e" / "harness" / "group_member.py"
+MEMBER = ROOT / "tests" / "e2e" / "python" / "group_member.py"
 
 
 def confluent(_: Context, bootstrap: str, group: str, topic: str) -> list[str]:

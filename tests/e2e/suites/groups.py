@@ -36,11 +36,12 @@ class Member:
         self.ck = ck
         self.received, self.owned, self.errors = list(seen), set(), []
         self.commit, self.stopping = commit, False
+        self.uncommitted = self.committing = False
         self.consumer = ck.Consumer({
             "bootstrap.servers": bootstrap, "group.id": group, "auto.offset.reset": "earliest",
             "enable.auto.commit": False, "session.timeout.ms": 30000, "heartbeat.interval.ms": 500,
             "fetch.wait.max.ms": 100, "topic.metadata.refresh.interval.ms": 1000, "reconnect.backoff.max.ms": 500,
-            **settings})
+            "on_commit": self._committed, **settings})
         self.cooperative = settings.get("partition.assignment.strategy") == "cooperative-sticky"
         self.consumer.subscribe(topics, on_assign=self._assigned, on_revoke=self._revoked)
         self.thread = threading.Thread(target=self._run, daemon=True)
@@ -58,17 +59,24 @@ class Member:
     def _run(self):
         while not self.stopping:
             message = self.consumer.poll(0.05)
-            if message is None:
-                continue
-            if message.error():
+            if message is not None and message.error():
                 self.errors.append(str(message.error()))
-                continue
-            self.received.append((message.topic(), message.partition(), message.offset(), message.value()))
-            if self.commit:
+            elif message is not None:
+                self.received.append((message.topic(), message.partition(), message.offset(), message.value()))
+                self.uncommitted = self.commit
+            # One at a time: a commit for each message piles up behind a slow disk.
+            if self.uncommitted and not self.committing:
                 try:
-                    self.consumer.commit(message=message, asynchronous=True)
+                    self.consumer.commit(asynchronous=True)
+                    self.uncommitted, self.committing = False, True
                 except self.ck.KafkaException as error:
                     self.errors.append(str(error))
+
+    def _committed(self, error, partitions):
+        """What a coordinator that moved has not taken is committed again."""
+        self.committing = False
+        if error is not None and error.code() != self.ck.KafkaError._NO_OFFSET:
+            self.uncommitted = self.commit
 
     def commit_all(self):
         """Where it is, as far as it is still a member."""
@@ -161,7 +169,7 @@ class Process:
 def python_member(client):
     def command(context, bootstrap, group, topic):
         __import__({"confluent": "confluent_kafka", "python": "kafka"}[client])
-        return ["/usr/bin/python3", str(E2E / "harness" / "group_member.py"), client, bootstrap, group, topic]
+        return ["/usr/bin/python3", str(E2E / "python" / "group_member.py"), client, bootstrap, group, topic]
     return command
 
 
@@ -253,7 +261,8 @@ def one_client(context, who, member, send=None, generations=1, restart=None, stu
     cluster.create_topic("t", 4)
     send(cluster.bootstrap, 0, 200)
     first = Process(context, "first", member(context, cluster.bootstrap, "g", "t"))
-    eventually(lambda: len(first.values()) >= 200, what=f"{who}: the first member has everything")
+    eventually(lambda: len(first.values()) >= 200 or first.process.poll() is not None, what=f"{who}: the first member has everything")
+    check(first.process.poll() is None, f"{who}: the first member has ended: {first.log.read_text(errors='replace')[-600:]}")
     second = Process(context, "second", member(context, cluster.bootstrap, "g", "t"))
     settled = lambda: eventually(lambda: settled_generation(context, cluster, "g", 2, 4), what=f"{who}: a group of two")  # noqa: E731
     before = settled()
@@ -454,10 +463,6 @@ def every_refusal_has_its_code(context):
         two = join(group="s", **static)
         check_equal(two["error_code"], 0, "it comes back")
         check_equal(join(group="s", member=one["member_id"], **static)["error_code"], 82, "its old self is fenced")
-        found = client.call("FindCoordinator", 4, {"key_type": 1, "coordinator_keys": ["tx"]})["coordinators"][0]
-        check_equal(found["error_code"], 31, "transactions are refused")
-        for words in ("transactions are not supported", "transactional.id", "processing.guarantee"):
-            check(words in found["error_message"], f"said {found['error_message']}")
         check_equal(client.call("OffsetDelete", 0, {"group_id": "g", "topics": [
             {"name": "t", "partitions": [{"index": 0}]}]})["error_code"], 0, "offsets of an empty group are deleted")
         fetched = client.call("OffsetFetch", 8, {"groups": [{"group_id": "g", "topics": None}]})["groups"][0]

@@ -39,6 +39,12 @@ class LoginCluster(SecureCluster):
         text = node.config.read_text().replace("[kafka]\n", "[kafka]\nlogin = true\n")
         node.config.write_text(text.replace("tls = true }", "tls = true, login = true }"))
 
+    def start(self, timeout: int = 30) -> "LoginCluster":
+        """A change of a user takes six seconds when the leader of group 0 hands over meanwhile."""
+        super().start(timeout)
+        self.balance()
+        return self
+
     def create(self, topic: str, partitions: int = 1) -> None:
         self.ask(lambda client: client.create_topic(topic, partitions, replication=-1)["error_code"] in (0, 36) or None)
         for partition in range(partitions):

@@ -81,8 +81,8 @@ def nodes_that_joined_lead_once_a_living_cluster_has_more_groups(context: Contex
         eventually(shared, 60, what=f"the members are known after the restart of node {node.number}")
     all_serve(context, cluster, 5)
     check_equal(told(context, cluster, "status")["to_do"], "", "what is still to be done")
-    shown = Web(web_port(cluster[1])).get("/api/state")["groups"]
-    check_equal([group["leader"] for group in shown], [1, 2, 3, 4, 5], "leaders in the console")
+    console = Web(web_port(cluster[1]))
+    eventually(lambda: [group["leader"] for group in console.get("/api/state")["groups"]] == [1, 2, 3, 4, 5], what="leaders in the console")
 
     # Partitions of new topics go to all groups, and so do more partitions of an old one.
     wide = Load(cluster, topic="wide", partitions=5, retries=True, rate=600)

@@ -245,6 +245,30 @@ def the_page_can_be_followed_word_for_word(context: Context) -> None:
 
 
 @test(timeout=600)
+def the_service_bypasses_the_kernel_with_the_drop_in(context: Context) -> None:
+    needs()
+    package = build_package()
+    servers = Servers(context, package)
+    context.defer(servers.remove)
+    operator = Operator(servers, package, package)
+    operator.begin_anew((1, 2, 3))
+    operator.follow(CLUSTER)
+
+    def says(number: int, pattern: str) -> None:
+        log = "journalctl --no-pager --unit=escd"
+        eventually(lambda: re.search(pattern, servers.up[number].machine.shell(log)), what=f"node {number} logs {pattern}")
+
+    for number, keys in enumerate(('lane = "udp"', 'lane = "xdp"', 'lane = "dpdk"\nlane_device = "eth0"\nlane_address = "10.0.0.103"'), 1):
+        servers.up[number].run("sudo tee -a /etc/escd/escd.toml; sudo systemctl restart escd", text=f"[tuning.net]\n{keys}\n")
+        says(number, "lane_ready" if number == 1 else "no_lane .*drop-in")
+    operator.follow("The packaged service", page="docs/BYPASS.md")
+    for number in (2, 3):
+        says(number, "peer_lane_open .*peer=1 ")
+    operator.write()
+    operator.check_events("with lanes")
+
+
+@test(timeout=600)
 def everybody_logs_in_after_the_page_about_security(context: Context) -> None:
     needs()
     package = build_package()

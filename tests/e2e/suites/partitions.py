@@ -4,77 +4,19 @@ A direction is cut by giving the destination a false link-layer address: packets
 with a broken switch. Neither end is told.
 """
 
-import ctypes
-import os
 import random
-import shutil
-import subprocess
 import time
 
-from harness.cases import Skip, check, check_equal, eventually, test
+from harness.cases import check, check_equal, eventually, test
 from harness.cluster import STEADY, TUNING, Cluster, Load
+from harness.namespaces import Network
 from harness.protocol import ProtocolError
 from harness.records import batch_of
 from suites.members import log_ends
 
-CLONE_NEWNET = 0x40000000
-NOBODY = "02:00:00:00:00:99"
-
-
-def run(*command):
-    done = subprocess.run(command, capture_output=True, text=True)
-    if done.returncode != 0:
-        raise Skip(f"{' '.join(command)}: {done.stderr.strip()}")
-    return done.stdout
-
-
-class Network:
-    """The test's own process moves into a network namespace with the bridge; each node gets one of its own.
-
-    Namespaces are held by a sleeping process each instead of a name, so that nothing outlives the test.
-    """
-
-    def __init__(self, context, count=3):
-        if os.geteuid() != 0 or shutil.which("ip") is None or shutil.which("nsenter") is None:
-            raise Skip("needs root, ip and nsenter")
-        if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
-            raise Skip(f"no network namespace: {os.strerror(ctypes.get_errno())}")
-        run("ip", "link", "set", "lo", "up")
-        run("ip", "link", "add", "br0", "type", "bridge")
-        run("ip", "addr", "add", "10.77.0.254/24", "dev", "br0")
-        run("ip", "link", "set", "br0", "up")
-        self.holders, self.hosts, self.prefixes = {}, [], {}
-        for number in range(1, count + 1):
-            holder = subprocess.Popen(["unshare", "--net", "--kill-child", "sleep", "infinity"])
-            context.defer(holder.kill)
-            self.holders[number] = holder.pid
-            self.prefixes[number] = ("nsenter", "--target", str(holder.pid), "--net", "--")
-            self.hosts.append(f"10.77.0.{number}")
-            own = os.readlink("/proc/self/ns/net")
-            eventually(lambda: os.readlink(f"/proc/{holder.pid}/ns/net") != own, 30, 0.01, "namespace")
-            run("ip", "link", "add", f"v{number}", "type", "veth", "peer", "name", "eth0", "netns", str(holder.pid))
-            run("ip", "link", "set", f"v{number}", "master", "br0", "up")
-            self.inside(number, "ip", "addr", "add", f"10.77.0.{number}/24", "dev", "eth0")
-            self.inside(number, "ip", "link", "set", "eth0", "up")
-            self.inside(number, "ip", "link", "set", "lo", "up")
-
-    def inside(self, number, *command):
-        return run(*self.prefixes[number], *command)
-
-    def cut(self, source, target):
-        """From now on nothing of `source` reaches `target`."""
-        self.inside(source, "ip", "neigh", "replace", f"10.77.0.{target}", "lladdr", NOBODY, "nud", "permanent",
-                    "dev", "eth0")
-
-    def heal(self, source, target):
-        self.inside(source, "ip", "neigh", "del", f"10.77.0.{target}", "dev", "eth0")
-
-    def others(self, number):
-        return [n for n in self.holders if n != number]
-
 
 def cluster_in(context, tuning=TUNING):
-    network = Network(context)
+    network = Network(context.defer)
     return network, Cluster(context, tuning=tuning, hosts=network.hosts, prefixes=network.prefixes).start()
 
 

@@ -62,15 +62,6 @@ def kcat_with_idempotence_works(context):
     once_each(cluster, "t", 1, [line.encode() for line in lines], "kcat")
 
 
-@test()
-def transactions_are_refused_at_once(context):
-    cluster = Cluster(context, nodes=1).start()
-    with cluster[1].connect() as client:
-        answer = client.call("InitProducerId", 4, {"transactional_id": "payments", "transaction_timeout_ms": 1000,
-                                                   "producer_id": -1, "producer_epoch": -1})
-        check_equal((answer["error_code"], answer["producer_id"]), (53, -1), "InitProducerId with a transactional id")
-
-
 @test(long_timeout=900)
 def leader_sigkill_leaves_each_event_of_an_idempotent_producer_once(context):
     cluster = Cluster(context).start()

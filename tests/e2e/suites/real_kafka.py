@@ -16,18 +16,20 @@ ROOT = Path(__file__).resolve().parents[3]
 
 # Row of docs/PROTOCOL.md -> what differs, as a Difference is written.
 MEANT = {
-    "APIs that are not there": r"ApiVersions: usual .*: apis\[(24|25|26|27|28|34|38|39|40|41|64|7[6-9]|[89]\d)\]: .* escd None",
+    "APIs that are not there": r"ApiVersions: usual .*: apis\[(34|38|39|40|41|64|7[6-9]|[89]\d)\]: .* escd None",
+    "AddPartitionsToTxn 4 and 5": r"ApiVersions: usual .*: apis\[24\]: .* escd versions 0-3",
+    "TxnOffsetCommit 6": r"(TxnOffsetCommit: .* \(6\): |ApiVersions: usual .*: apis\[28\]: .* escd versions 0-5)",
+    "A commit of nothing": r"EndTxn: (a commit of nothing \(5\): |an abort of nothing \(5\): producer_epoch)",
     "An unknown codec": r"Produce: a codec that does not exist .* escd 76",
     "`LogAppendTime` set by the client": r"Produce: the time of the log, set by the client .* escd (32|None)",
     "A producer id without an epoch": r"Produce: a producer without an epoch .* escd (87|None)",
     "An idempotent batch again": r"Produce: .*log_append_time_ms: .* escd -1",
     "InitProducerId 6": r"(InitProducerId: .* \(6\): |ApiVersions: usual .*: apis\[22\]: .* escd versions 0-6)",
-    "An empty transactional id": r"InitProducerId: with an empty transactional id .* escd 53",
     "A setting without a value": r"(CreateTopics: a setting without a value|\w*AlterConfigs: no value) ",
     "An empty `cleanup.policy`": r"IncrementalAlterConfigs: take from a list .* escd (40|None)",
     "`last_fetched_epoch`": r"Fetch: a last epoch that is to come ",
     "OffsetCommit for a generation of an unknown group": r"OffsetCommit: of a generation of a group that is not there .* escd 22",
-    "Levels of features": r"UpdateFeatures: a level that does not exist .* escd (95|None)",
+    "Levels of features": r"(UpdateFeatures: a level that does not exist .* escd (95|None)|ApiVersions: .*features\[(?!transaction).* escd None)",
     "Addresses of the quorum": r"DescribeQuorum: .*: nodes",
     "Users": r"AlterUserScramCredentials: .* escd 31",
     "Logins": r"SaslHandshake: usual ",

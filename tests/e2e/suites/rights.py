@@ -10,6 +10,7 @@ from harness import records as rec
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster, Load, Node
 from harness.exposition import Exposition
+from harness.namespaces import Network
 from harness.programs import kafka_tool
 from harness.protocol import ProtocolError, RawClient, fetch_body
 from harness.server import Escd, run_to_end
@@ -18,7 +19,6 @@ from suites.group_protocols import confluent, describe
 from suites.groups import QUICK, Process
 from suites.kafka_tools import shows
 from suites.logins import JSON_EVENTS, LoginCluster, change, esctl, holds_everywhere, kcat_settings, properties, run
-from suites.partitions import Network
 from suites.secure import kcat
 
 OK, TOPIC_REFUSED, GROUP_REFUSED = 0, 29, 30
@@ -256,7 +256,7 @@ def seen_at(node: Node) -> list[str] | None:
 
 @test(timeout=300)
 def a_right_ends_at_a_node_that_is_cut_off(context: Context) -> None:
-    network = Network(context)
+    network = Network(context.defer)
     cluster = Cluster(context, tuning=STEADY, hosts=network.hosts, prefixes=network.prefixes).start()
     cluster.create_topic("secrets", 1)
     load = Load(cluster, retries=True)

@@ -13,7 +13,9 @@ from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import TUNING, Cluster, Load, Node
 from harness.programs import released
 from harness.protocol import RawClient
+from harness.records import batch_of
 from harness.server import run_to_end
+from harness.transactions import TRANSACTION, TRANSACTIONAL, Reader, Transactor, transaction_version
 from suites.current_clients import CONSUMER_GROUP_HEARTBEAT
 from suites.dedup import WINDOW, numbers_of, produce_events, stock_producer
 from suites.groups import Member, committed
@@ -26,7 +28,7 @@ OK, FAILED, USAGE = 0, 1, 2
 NOT_CONTROLLER, POLICY_VIOLATION = 41, 44
 LEVEL = 3  # of this release
 TOPIC, GROUP = 2, 32  # what can be configured
-ALTER_USER_SCRAM_CREDENTIALS = 51
+ALTER_USER_SCRAM_CREDENTIALS, END_TXN = 51, 26
 
 
 @dataclass(frozen=True)
@@ -63,6 +65,31 @@ def only_a_limit_keeps_from_more_groups(cluster: Cluster) -> bool:
     return "groups at most" in refused
 
 
+def is_refused_a_transaction(cluster: Cluster) -> bool:
+    """At once, and with words that the developer finds in a log."""
+    with cluster[1].connect() as client:
+        found = client.call("FindCoordinator", 4, {"key_type": TRANSACTION, "coordinator_keys": ["any"]})["coordinators"][0]
+        if found["error_code"] in (0, 15):
+            return False
+        begun = client.call("InitProducerId", 4, {"transactional_id": "any", "transaction_timeout_ms": 1000, "producer_id": -1, "producer_epoch": -1})
+        written = client.produce("quiet", 0, batch_of([b"x"], producer_id=5, producer_epoch=0, base_sequence=0, attributes=TRANSACTIONAL))
+    check_equal((found["error_code"], begun["error_code"]), (31, 53), "FindCoordinator and InitProducerId of a transactional id")
+    check("transactions" in found["error_message"], f"it says: {found['error_message']}")
+    check(written["error_code"] != 0, "a transactional batch is stored")
+    return True
+
+
+def transactions_work(cluster: Cluster) -> bool:
+    if is_refused_a_transaction(cluster):
+        return False
+    cluster.create_topic("transacted", 3)
+    writer = Transactor(cluster, "first").init()
+    writer.send("transacted", range(3), b"aborted").abort()
+    writer.send("transacted", range(3), b"committed").commit()
+    Reader(cluster).check_ends_as("transacted", range(3), b"committed")
+    return True
+
+
 NEWS = [
     News(2, "retention deletes the newest records of a quiet partition", quiet_is_empty, write_quiet),
     News(2, "a topic has a codec of its own", is_set(TOPIC, "quiet", "compression.type", "zstd")),
@@ -70,6 +97,9 @@ NEWS = [
     News(2, "consumers may use the newer group protocol", is_offered(CONSUMER_GROUP_HEARTBEAT)),
     News(2, "a living cluster gets more groups", only_a_limit_keeps_from_more_groups),
     News(3, "the cluster keeps users", is_offered(ALTER_USER_SCRAM_CREDENTIALS)),
+    News(3, "the requests of transactions are offered", is_offered(END_TXN)),
+    News(3, "clients are told transaction.version 2", lambda cluster: all(transaction_version(node) == 2 for node in cluster.alive())),
+    News(3, "transactions commit and abort", transactions_work),
 ]
 
 

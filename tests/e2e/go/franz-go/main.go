@@ -6,6 +6,7 @@
 //	                                             metadata once in a minute at most, and prints each offset
 //	client login BOOTSTRAP TOPIC CA MECHANISM USER PASSWORD   what package login says
 //	client tour BOOTSTRAP NAME MANY PROTOCOL...  what package tour says
+//	client transact BOOTSTRAP NAME               what suites/transaction_clients.py says
 package main
 
 import (
@@ -91,6 +92,10 @@ func main() {
 		return
 	}
 	bootstrap := strings.Split(arguments[1], ",")
+	if arguments[0] == "transact" {
+		transact(bootstrap, arguments[2])
+		return
+	}
 	if arguments[0] == "group" {
 		group(bootstrap, arguments[2], arguments[3])
 		return

@@ -2,6 +2,7 @@
 //
 //	client tour BOOTSTRAP NAME MANY PROTOCOL...               what package tour says
 //	client login BOOTSTRAP TOPIC CA MECHANISM USER PASSWORD   what package login says
+//	client transact BOOTSTRAP NAME                            what suites/transaction_clients.py says
 package main
 
 import (
@@ -196,6 +197,10 @@ func (c *client) DeleteTopic(topic string) error { return c.admin.DeleteTopic(to
 func main() {
 	if os.Args[1] == "login" {
 		login.Run(os.Args[2:], enter)
+		return
+	}
+	if os.Args[1] == "transact" {
+		transact(os.Args[2], os.Args[3])
 		return
 	}
 	tour.Run("github.com/IBM/sarama", os.Args[2:], connect)
