@@ -51,10 +51,10 @@ def steal_percent(ticks):
 class Server:
     """One escd on a free port with a directory of its own; `cluster` is the text of its [cluster] table."""
 
-    def __init__(self, options, build, profile, directory, number, port, cluster, arguments):
-        self.directory, self.number, self.port = directory, number, port
+    def __init__(self, options, build, profile, directory, number, host, port, cluster, arguments, prefix):
+        self.directory, self.number, self.host, self.port = directory, number, host, port
         directory.mkdir()
-        command = [str(build / "escd"), "--data", str(directory / "data"), "--profile", profile]
+        command = [*prefix, str(build / "escd"), "--data", str(directory / "data"), "--profile", profile]
         if cluster:
             config = directory / "escd.toml"
             config.write_text(f"{cluster}[node]\nid = {number}\n")
@@ -73,7 +73,7 @@ class Server:
         deadline = time.monotonic() + START_TIMEOUT_S
         while time.monotonic() < deadline and self.process.poll() is None:
             try:
-                socket.create_connection(("127.0.0.1", self.port), timeout=1).close()
+                socket.create_connection((self.host, self.port), timeout=1).close()
                 return
             except OSError:
                 time.sleep(0.02)
@@ -117,24 +117,26 @@ class Server:
 class Servers:
     """All nodes of a cluster, or the only one, below one temporary directory. `build` has their escd.
 
-    With `tls` clients may also come by TLS, to another port.
+    With `tls` clients may also come by TLS, to another port. With a `network` of namespaces each node is in its own.
     """
 
-    def __init__(self, options, build, profile, arguments, tls=False):
+    def __init__(self, options, build, profile, arguments, tls=False, network=None, arguments_of=lambda _: ()):
         self.options = options
         self.directory = Path(tempfile.mkdtemp(prefix="esc-perf.", dir=options.dir))
         self.administrator = self.load = None  # files that esctl and esc-bench log in by, where rights matter
         ports = free_ports(3 * options.nodes)
         self.tls_ports = {n + 1: ports[2 * options.nodes + n] for n in range(options.nodes)}
         self.certificates = Certificates(self.directory) if tls else None
-        peers = ", ".join(f'{{ id = {n + 1}, peer = "127.0.0.1:{ports[2 * n + 1]}", kafka = "127.0.0.1:{ports[2 * n]}" }}'
+        hosts = network.hosts if network else ["127.0.0.1"] * options.nodes
+        peers = ", ".join(f'{{ id = {n + 1}, peer = "{hosts[n]}:{ports[2 * n + 1]}", kafka = "{hosts[n]}:{ports[2 * n]}" }}'
                           for n in range(options.nodes))
         cluster = ""
         if options.nodes > 1:
             cluster = f"[cluster]\nid = 'perf'\nsecret = 'measured in the open'\nnodes = [{peers}]\n"
         listeners = [self.certificates.listener(self.tls_ports, n + 1) if tls else [] for n in range(options.nodes)]
-        self.nodes = [Server(options, build, profile, self.directory / f"node-{n + 1}", n + 1, ports[2 * n], cluster,
-                             [*arguments, *listeners[n]]) for n in range(options.nodes)]
+        self.nodes = [Server(options, build, profile, self.directory / f"node-{n + 1}", n + 1, hosts[n], ports[2 * n], cluster,
+                             [*arguments, *listeners[n], *arguments_of(n + 1)], network.prefixes[n + 1] if network else ())
+                      for n in range(options.nodes)]
 
     def port(self, node, tls):
         return self.tls_ports[node.number] if tls else node.port
@@ -146,7 +148,7 @@ class Servers:
     def way_in(self, node, tls):
         """Arguments of esc-bench."""
         settings = ["--command-config", str(self.certificates.settings)] if tls else []
-        return ["--bootstrap", f"127.0.0.1:{self.port(node, tls)}", *settings]
+        return ["--bootstrap", f"{node.host}:{self.port(node, tls)}", *settings]
 
     def restart(self):
         for node in self.nodes:
@@ -188,7 +190,7 @@ class Servers:
 
     def esctl(self, *words):
         login = ["--command-config", str(self.administrator)] if self.administrator else []
-        done = subprocess.run([str(self.options.build / "esctl"), "--bootstrap", f"127.0.0.1:{self.nodes[0].port}", *login,
+        done = subprocess.run([str(self.options.build / "esctl"), "--bootstrap", f"{self.nodes[0].host}:{self.nodes[0].port}", *login,
                                "--output", "json", *words], capture_output=True, text=True, timeout=60)
         if done.returncode != 0:
             raise RuntimeError(f"esctl {' '.join(words)}: {done.stderr.strip()}")

@@ -19,3 +19,6 @@ foreach noun, bench_modules : micro_benches
   executable('bench_' + noun, noun + '_bench.cpp', dependencies: bench_needs + [dep_benchmark, threads],
              override_options: quickly_built)
 endforeach
+# Of two processes, for perf/run --links.
+executable('link_round_trip', 'link_round_trip.cpp', dependencies: [libraries['peer'], libraries['dpdk'], dep_fmt, threads],
+           override_options: quickly_built)
