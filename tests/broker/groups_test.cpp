@@ -1,6 +1,7 @@
 // Consumer groups as clients see them: what each request gets of the node that coordinates the group, and of
 // one that does not. The protocol itself is the coordinator's (tests/coord).
 #include "esc/base/crc32c.h"
+#include "esc/wire/api/api_versions.h"
 #include "esc/wire/api/delete_groups.h"
 #include "esc/wire/api/delete_topics.h"
 #include "esc/wire/api/describe_groups.h"
@@ -353,6 +354,25 @@ TEST(GroupRequests, a_node_that_does_not_lead_says_where_the_group_is_not) {
   EXPECT_EQ(forget(world, "orders").group, ErrorCode::not_coordinator);
   EXPECT_EQ(lag(world).error_code, ErrorCode::not_coordinator);
   EXPECT_TRUE(list(world).empty());
+}
+
+TEST(GroupRequests, librdkafka_alone_loses_its_connection_when_it_asks_another_node_for_offsets) {
+  const auto is_ended = [](std::uint32_t voters, std::string_view name, std::string_view version) {
+    World world(voters);
+    if (voters == 1) world.lead_with_topic("orders", 1);
+    world.call<wire::ApiVersionsResponse>(
+        wire::ApiVersionsRequest{.client_software_name = name, .client_software_version = version}, 3);
+    world.ask(wire::OffsetFetchRequest{.group_id = kGroup}, 7);
+    world.turn_for(100 * kMillisecond);
+    EXPECT_NE(world.answered(), world.net.closed.contains(0)) << name;
+    return world.net.closed.contains(0);
+  };
+  EXPECT_TRUE(is_ended(3, "librdkafka", "2.0.2"));
+  EXPECT_TRUE(is_ended(3, "confluent-kafka-go", "2.12.0"));
+  EXPECT_TRUE(is_ended(3, "a-wrapper", "1.7.0-rdkafka-2.0.2"));
+  EXPECT_FALSE(is_ended(3, "apache-kafka-java", "4.4.0"));
+  EXPECT_FALSE(is_ended(3, "kgo", "1.22.4"));
+  EXPECT_FALSE(is_ended(1, "librdkafka", "2.0.2")) << "this node is the coordinator";
 }
 
 TEST(GroupMetrics, count_groups_by_state_members_rebalances_and_commits) {

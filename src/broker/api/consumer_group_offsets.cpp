@@ -1,8 +1,10 @@
 // OffsetCommit, TxnOffsetCommit, OffsetFetch: what consumer groups have read.
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "../cluster/elsewhere.h"
 #include "../core/access.h"
 #include "../groups/coordinators.h"
 #include "../handlers.h"
@@ -295,6 +297,9 @@ struct TopicFiller {
 };
 
 void answer_offset_fetch(Broker& broker, Request& request, const OffsetFetchState& state) {
+  const bool moved = std::ranges::find(state.groups, wire::ErrorCode::not_coordinator, &FetchedGroup::code) !=
+                     state.groups.end();
+  if (moved && send_to_coordinator(broker.context(), broker.desk(), request)) return;
   using Response = wire::OffsetFetchResponse;
   Response response;
   bool room = true;

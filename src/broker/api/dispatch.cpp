@@ -209,6 +209,7 @@ void run_handler(Broker& broker, Request& request) {
 void handle_api_versions(Broker& broker, Request& request) {
   const auto* asked = broker.desk().decode<wire::ApiVersionsRequest>(request);
   if (asked == nullptr) return;
+  note_software(request, asked->client_software_name, asked->client_software_version);
   answer_api_versions(broker, request, judge(broker.context(), request.header.version, *asked));
 }
 

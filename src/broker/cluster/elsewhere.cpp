@@ -21,6 +21,16 @@ void tell(CoreContext& context, const Request& request, std::string_view reason)
                              {"client_id", request.header.client_id.value_or("")}});
 }
 
+void end_unanswered(RequestDesk& desk, Request& request) {
+  request.respond = false;
+  request.close_after = true;
+  // franz-go takes an orderly end before any answer to such a question for a missing password, and gives up
+  // its events. kafkajs leaves a node from which it fetches only after an orderly end.
+  request.reset_after = asks_where(request.header.api->key);
+  request.answer.release();
+  desk.complete(request);
+}
+
 }  // namespace
 
 bool serves(const Broker& broker) {
@@ -90,13 +100,7 @@ void send_elsewhere(CoreContext& context, RequestDesk& desk, Request& request) {
             ? "this node's list of topics is not known to be as new as the cluster's"
             : "this node has heard of no leader of group 0 for 5 seconds: users and rights may have changed");
   }
-  request.respond = false;
-  request.close_after = true;
-  // franz-go takes an orderly end before any answer to such a question for a missing password, and gives up
-  // its events. kafkajs leaves a node from which it fetches only after an orderly end.
-  request.reset_after = asks_where(request.header.api->key);
-  request.answer.release();
-  desk.complete(request);
+  end_unanswered(desk, request);
 }
 
 bool still_knows(CoreContext& context, RequestDesk& desk, Request& request) {
@@ -104,6 +108,20 @@ bool still_knows(CoreContext& context, RequestDesk& desk, Request& request) {
   if (!gone && knows_client(context, request)) return true;
   send_elsewhere(context, desk, request);
   return false;
+}
+
+// Libraries that wrap it give a name of their own. Most of them have its name in theirs, or in their version.
+void note_software(Request& request, std::string_view name, std::string_view version) {
+  if (request.connection == nullptr) return;
+  request.connection->is_librdkafka =
+      name.contains("rdkafka") || version.contains("rdkafka") || name.starts_with("confluent-kafka-");
+}
+
+bool send_to_coordinator(CoreContext& context, RequestDesk& desk, Request& request) {
+  if (request.connection == nullptr || !request.connection->is_librdkafka) return false;
+  tell(context, request, "it asks for the offsets of a group that another node coordinates");
+  end_unanswered(desk, request);
+  return true;
 }
 
 }  // namespace esc::broker

@@ -11,8 +11,14 @@
 // does not know any more that is cut off, gets no answer, but the end at once: an error would make the Java
 // client forget the topics that it knows. After an end every client asks again, whatever it has asked for.
 //
+// librdkafka never asks again for committed offsets after not_coordinator: the consumer reads nothing more of
+// those partitions. Leaders move by themselves here, so it gets the end instead, looks for the coordinator
+// and asks there. Other clients need the code to look for it.
+//
 // Threading: the connection's core.
 #pragma once
+
+#include <string_view>
 
 #include "esc/base/units.h"
 #include "esc/broker/request_desk.h"
@@ -41,5 +47,9 @@ void note_search_for_leaders(CoreContext& context, Request& request);
 void send_elsewhere(CoreContext& context, RequestDesk& desk, Request& request);
 // For answers that have waited. False: the client is not known any more, and was sent elsewhere.
 [[nodiscard]] bool still_knows(CoreContext& context, RequestDesk& desk, Request& request);
+
+void note_software(Request& request, std::string_view name, std::string_view version);
+// For an OffsetFetch that another node has to answer. False: the client is to be told so.
+[[nodiscard]] bool send_to_coordinator(CoreContext& context, RequestDesk& desk, Request& request);
 
 }  // namespace esc::broker

@@ -82,7 +82,7 @@ void Connection::open(io::ConnectionId id, ListenerId listener, Nanos now) {
   if (rules.of_administrators) client_.principal = kSocketPrincipal;
   login_ = {.missing = rules.needs_login && !rules.of_administrators};
   may_show_certificate_ = rules.takes_certificates;
-  closing_ = receive_paused_ = sending_ = streamed_ = deaf_ = false;
+  closing_ = receive_paused_ = sending_ = streamed_ = deaf_ = is_librdkafka = false;
   prefix_bytes_ = frame_bytes_ = lead_bytes_ = partial_used_ = request_count_ = answers_in_send_ = 0;
   request_bytes_ = 0;
   sending_bytes_ = 0;

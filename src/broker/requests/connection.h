@@ -71,6 +71,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   std::unique_ptr<ClientQuotas> quotas;
   // Since when the client looks for leaders in vain, 0: it does not. See elsewhere.h.
   Nanos search_since = 0;
+  // As the client has named itself in ApiVersions. See elsewhere.h.
+  bool is_librdkafka = false;
 
   // For eviction: the memory that it holds because the client does not go on. Who waits for memory itself has
   // no part in that.

@@ -31,6 +31,7 @@ void SnapshotSource::note(NodeId from, bool begins) {
     fetcher = std::ranges::min_element(fetchers_, {}, &Fetcher::asked_at);  // of a node that has left
   } else if (fetcher == fetchers_.end()) {
     fetchers_.push_back({});
+    fetcher = &fetchers_.back();
   }
   *fetcher = {.node = from,
               .index = checkpointer_.covered(),

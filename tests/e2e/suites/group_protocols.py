@@ -10,17 +10,16 @@ from collections.abc import Callable
 
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import Cluster
-from harness.programs import ROOT, install, java_program
+from harness.programs import java_program, python_program
 from harness.protocol import RawClient
 from harness.server import run_to_end
 from suites.groups import QUICK, QUICK_TUNING, Process, committed, coordinator, kafkajs_member, one_client, produce, python_member, values
 
 Command = Callable[[Context, str, str, str], list[str]]
-MEMBER = ROOT / "tests" / "e2e" / "python" / "group_member.py"
 
 
 def confluent(_: Context, bootstrap: str, group: str, topic: str) -> list[str]:
-    return [str(install("python") / "bin" / "python"), str(MEMBER), "consumer", bootstrap, group, topic]
+    return [*python_program("group_member.py"), "consumer", bootstrap, group, topic]
 
 
 def java(_: Context, bootstrap: str, group: str, topic: str) -> list[str]:

@@ -5,9 +5,10 @@ from pathlib import Path
 
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster
-from harness.programs import go_program, java_program
+from harness.programs import ROOT, go_program, java_program, python_program
 from harness.records import batch_of
 from harness.server import run_to_end
+from suites.groups import coordinator
 
 
 @test()
@@ -92,6 +93,30 @@ def producers_that_begin_without_a_majority_lose_nothing(context: Context) -> No
         for client in clients.values():
             client.kill()
     cluster.stop_all()
+
+
+@test(timeout=300)
+def librdkafka_gets_committed_offsets_after_its_coordinator_has_moved(context: Context) -> None:
+    programs = [python_program("assign_later.py"), ["/usr/bin/python3", str(ROOT / "tests/e2e/python/assign_later.py")]]
+    cluster = Cluster(context, tuning=STEADY, groups=1).start()
+    cluster.create_topic("t", 1)
+    cluster.produce("t", 0, [b"before", b"committed", b"behind"])
+    cluster.balance()
+
+    def move_coordinator() -> None:
+        node = coordinator(cluster, "g") % 3 + 1
+        eventually(lambda: run_to_end(context.esctl, "--bootstrap", cluster.bootstrap, "topic", "lead", "t", "--node", str(node))[0] == 0,
+                   what="another node is chosen")
+        eventually(lambda: cluster.reigns()[0][1] == node, what="another node coordinates")
+
+    for program in programs:
+        with subprocess.Popen([*program, cluster.bootstrap, "g", "t"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as consumer:
+            check_equal(consumer.stdout.readline(), "ready\n", "the consumer has found its coordinator")
+            for _ in range(2):
+                move_coordinator()
+                print(file=consumer.stdin, flush=True)
+                check_equal(consumer.stdout.readline(), "committed\n", f"what {program[0]} reads first")
+    check(any(node.wait_log("another node coordinates", 0) for node in cluster.nodes), "no consumer has asked the old coordinator")
 
 
 @test(timeout=300)
