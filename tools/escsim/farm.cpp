@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -20,7 +21,7 @@ namespace esc::escsim {
 namespace {
 
 constexpr std::size_t kReasonBytes = 1024;
-constexpr int kStuckSeconds = 60;  // of real time, for one seed
+constexpr int kStuckSeconds = 60;  // of processor time, for one seed: the machine may be busy, or stand still
 
 // What a worker tells, one per seed when it begins and one when it has ended.
 struct Message {
@@ -71,7 +72,8 @@ Message run_seed(const FarmOptions& options, std::uint64_t seed) {
 [[noreturn]] void work(const FarmOptions& options, std::uint64_t first, int pipe, int errors) {
   ::dup2(errors, 2);
   for (std::uint64_t seed = first; seed <= options.last; seed += options.jobs) {
-    ::alarm(kStuckSeconds);
+    const itimerval limit{.it_value = {.tv_sec = kStuckSeconds}};
+    ::setitimer(ITIMER_PROF, &limit, nullptr);
     const Message begin{.seed = seed};
     if (::write(pipe, &begin, sizeof begin) != sizeof begin) break;
     const Message end = run_seed(options, seed);
@@ -167,7 +169,7 @@ void Farm::on_death(Worker& worker) {
     const off_t from = std::max<off_t>(0, size - static_cast<off_t>(sizeof text) + 1);
     if (::pread(worker.errors, text, sizeof text - 1, from) < 0) text[0] = '\0';
     std::string reason =
-        WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM
+        WIFSIGNALED(status) && WTERMSIG(status) == SIGPROF
             ? fmt::format("takes more than {} s", kStuckSeconds)
             : fmt::format("the process died ({} {}): {}", WIFSIGNALED(status) ? "signal" : "exit code",
                           WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status), text);
