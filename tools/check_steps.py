@@ -350,6 +350,8 @@ def main() -> int:
     results = Schedule(choose(STEPS, options.only, without), begin + minutes * 60, max(1.0, minutes / MINUTES)).run()
     failed = [name for name, result in results.items() if result.outcome.failed]
     show_costs(results)
+    for name in failed:   # once more: of a long log, often only the end is kept
+        print(f"\n{name}:", *(f"     {note[:600]}" for note in results[name].outcome.notes[:5]), sep="\n")
     spent = int(time.monotonic() - begin)
     print(f"\n{spent // 60} min {spent % 60} s." + (f" Failed: {', '.join(failed)}. Logs are in build/check." if failed else ""))
     counts = [sum(getattr(result.outcome, word) for result in results.values()) for word in ("passed", "failed", "skipped")]
