@@ -5,6 +5,9 @@
 //
 // An element is in at most one list per ListNode base. The list does not own its elements; an element
 // is unlinked before it dies (nodes are trivially destructible, so that they can live in an Arena).
+//
+// Or both end together, in any order: a list that dies touches no element. Cores end one after the other, and
+// the lists of one have requests in them that lie in the memory of another.
 #pragma once
 
 #include <cstddef>
@@ -43,10 +46,6 @@ class IntrusiveList {
   IntrusiveList() { head_.next_ = head_.prev_ = &head_; }
   IntrusiveList(const IntrusiveList&) = delete;
   IntrusiveList& operator=(const IntrusiveList&) = delete;
-  ~IntrusiveList() {
-    while (!empty()) pop_front();
-    head_.next_ = head_.prev_ = nullptr;
-  }
 
   [[nodiscard]] bool empty() const { return head_.next_ == &head_; }
   [[nodiscard]] T& front() {

@@ -33,10 +33,6 @@ bool revokes(const BrokerOptions& options, const CatalogOrder& order) {
 
 }  // namespace
 
-AdminQueue::~AdminQueue() {
-  while (!calls_.empty()) calls_.pop_front();
-}
-
 void AdminQueue::enqueue(AdminCall& call) {
   call.cursor = call.committed = call.expected = 0;
   call.term = Term(0);

@@ -31,7 +31,6 @@ class AdminQueue {
       : context_(context), master_(master), upgrade_(upgrade), relay_(relay), leases_(leases) {}
   AdminQueue(const AdminQueue&) = delete;
   AdminQueue& operator=(const AdminQueue&) = delete;
-  ~AdminQueue();
 
   // Orders that have a code already keep it.
   void enqueue(AdminCall& call);

@@ -69,10 +69,6 @@ std::vector<std::byte> encode_orders(AdminCall& call) {
 
 }  // namespace
 
-AdminRelay::~AdminRelay() {
-  while (!waiting_.empty()) waiting_.pop_front();
-}
-
 void AdminRelay::take(AdminCall& call, Nanos now) {
   for (CatalogOrder& order : call.orders)
     order.settled = order.settled || order.outcome.code != wire::ErrorCode::none;

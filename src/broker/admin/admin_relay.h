@@ -54,7 +54,6 @@ class AdminRelay {
 
   // Tags of a process must not be those of the one before it: they begin above `tags_from`.
   AdminRelay(Hooks hooks, std::uint64_t tags_from) : hooks_(std::move(hooks)), last_tag_(tags_from) {}
-  ~AdminRelay();
 
   // A call of this node's clients; orders that are settled, or have a code, stay as they are.
   void take(AdminCall& call, Nanos now);

@@ -37,10 +37,6 @@ bool counts(CoreContext& here, NodeId node) {
 NodeAdmin::NodeAdmin(CoreContext& context, const Upgrade& upgrade)
     : context_(context), upgrade_(upgrade), homes_(own_record(context.options())) {}
 
-NodeAdmin::~NodeAdmin() {
-  while (!orders_.empty()) orders_.pop_front();
-}
-
 replica::NodeList NodeAdmin::current(const replica::Catalog& master, const BrokerOptions& options) {
   if (!master.nodes().nodes.empty()) return master.nodes();
   return {.nodes = options.nodes, .removed = {}};

@@ -31,7 +31,6 @@ class NodeAdmin {
  public:
   // `upgrade`: what depends on the level of a new log waits for it.
   NodeAdmin(CoreContext& context, const Upgrade& upgrade);
-  ~NodeAdmin();
 
   void enqueue(NodeOrder& order) { orders_.push_back(order); }
   // `master`: what group 0 has committed; `known`: up to where every core of this node knows it.

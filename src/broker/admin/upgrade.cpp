@@ -15,10 +15,6 @@ constexpr Nanos kTellInterval = 2 * kSecond;
 
 }  // namespace
 
-Upgrade::~Upgrade() {
-  while (!orders_.empty()) orders_.pop_front();
-}
-
 std::uint32_t Upgrade::do_work(Nanos now) {
   replica::Group* const first = context_.group(GroupId(0));
   if (now >= next_look_ || !orders_.empty()) look(now);

@@ -37,7 +37,6 @@ struct UpgradeOrder : Call, ListNode<UpgradeOrder> {
 class Upgrade {
  public:
   Upgrade(CoreContext& context, const replica::Catalog& master) : context_(context), master_(master) {}
-  ~Upgrade();
 
   std::uint32_t do_work(Nanos now);
   // Its log has another level: tells every core.
