@@ -111,6 +111,7 @@ def librdkafka_gets_committed_offsets_after_its_coordinator_has_moved(context: C
 
     for program in programs:
         with subprocess.Popen([*program, cluster.bootstrap, "g", "t"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as consumer:
+            assert consumer.stdout is not None
             check_equal(consumer.stdout.readline(), "ready\n", "the consumer has found its coordinator")
             for _ in range(2):
                 move_coordinator()
