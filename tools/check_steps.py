@@ -35,6 +35,7 @@ SIM_SEEDS_FORCED = 400       # the first of these again, with a majority's disks
 SIM_SEEDS_UPGRADED = 300     # and again, with nodes that are upgraded and set back
 SIM_SEEDS_LANES = 100        # and again, each twice, with lanes between the nodes
 SIM_SEEDS_SECURED = 100      # and again, with users who lose their rights and get them back
+SIM_SEEDS_JUNK = 100         # and again, with junk in memory that is new or freed: five times as slow
 TIDY_SECONDS = 120          # for the critical files, as many as fit: every commit begins with others. Changed ones are checked in any case
 TIDY_CRITICAL = ["src/raft/*.cpp", "src/wal/*.cpp", "src/ring/*.cpp", "src/logfmt/*.cpp", "src/io/*.cpp",
                  "src/store/*.cpp", "src/replica/**/*.cpp"]
@@ -229,10 +230,10 @@ def fresh_seeds(count: int) -> str:
     return f"{first}..{first + count - 1}"
 
 
-def run_seeds(runner: Runner, seeds: str, *options: str) -> Outcome:
+def run_seeds(runner: Runner, seeds: str, *options: str, env: dict[str, str] | None = None) -> Outcome:
     """All of the range: fewer are a failure."""
     before = len(runner.text())
-    code = runner.command("build/release/escsim", "--seeds", seeds, "--jobs", JOBS, "--keep-going", *options)
+    code = runner.command("build/release/escsim", "--seeds", seeds, "--jobs", JOBS, "--keep-going", *options, env=env)
     text = runner.text()[before:]
     outcome = Outcome()
     for line in re.findall(r"^seed .*", text, re.MULTILINE):
@@ -252,6 +253,7 @@ def run_simulator(runner: Runner) -> Outcome:
                             [fresh_seeds(SIM_SEEDS_SECURED), "--once", "--secured"], [fresh_seeds(SIM_SEEDS_LANES), "--lanes"],
                             [fresh_seeds(SIM_SEEDS_FRESH), "--once"]):
         outcome += run_seeds(runner, seeds, *options)
+    outcome += run_seeds(runner, fresh_seeds(SIM_SEEDS_JUNK), "--once", env={"MALLOC_CONF": "junk:true"})
     for options, result, telling in ((["--regress", "tests/sim/seeds.txt"], r"^(\d+) listed seeds passed, (\d+) failed", r"^seed .*"),
                                      (["--check-plants", "--jobs", str(JOBS)], r"^(\d+) of (\d+) plants found", r".*(?:NOT FOUND|without it).*")):
         before = len(runner.text())
