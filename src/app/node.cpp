@@ -646,6 +646,8 @@ int Node::finish(DataDirectory& directory) {
   threads_.clear();
   logger_.set_synchronous(true);
   logger_.drain();
+  // They may still work for clients that have gone, in the memory of the cores.
+  for (auto* const thread : {&side_thread_, &handshake_thread_, &link_thread_}) thread->reset();
   shards_.clear();
   loops_.clear();
   // Not there where the file system has no sockets.

@@ -106,7 +106,6 @@ class RequestDesk {
   const Serve serve_;
   BufferPool request_pool_;
   BufferPool response_pool_;
-  // What is in a list outlives the list: a node may be taken down while clients are connected.
   std::vector<std::unique_ptr<Request[]>> slabs_;
   std::vector<Request*> free_;
   std::size_t in_use_ = 0;

@@ -39,7 +39,6 @@ class Clients {
   Broker& broker_;
   CoreContext& context_;
   RequestDesk& desk_;
-  // What is in a list outlives the list: a node may be taken down while clients are connected.
   std::vector<std::unique_ptr<Connection>> store_;
   std::vector<Connection*> free_;
   IntrusiveList<Connection> connections_;
