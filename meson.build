@@ -44,11 +44,13 @@ dep_gtest = dependency('gtest_main')
 dep_gtest_nomain = dependency('gtest')
 dep_benchmark = dependency('benchmark')
 
-# What a sanitizer instruments in large templates (GoogleTest's macros, Beast, fmt) is slow to optimise: not worth it where
-# nothing runs for long. And tests may use a name in each of their files.
-quickly_built = get_option('b_sanitize') == 'none' ? ['unity=off'] : ['unity=off', 'optimization=0']
-# Where no event passes, the first steps of optimisation are enough: the others take a third of the time.
-off_data_path = get_option('b_sanitize') == 'none' ? ['optimization=1'] : ['optimization=0']
+sanitized = get_option('b_sanitize') != 'none'
+# Instrumented templates (GoogleTest's macros, Beast, fmt) are slow to optimise, so sanitizer builds do not optimise test code.
+quickly_built = sanitized ? ['optimization=0'] : []
+# Code that handles no records gets less optimisation, which saves a third of its compile time.
+off_data_path = sanitized or get_option('optimization') == '0' ? ['optimization=0'] : ['optimization=1']
+# libFuzzer needs coverage counters in the code that it tests. Tests and programs compile faster without them.
+fuzzer_coverage = get_option('fuzz') ? ['-fsanitize=fuzzer-no-link'] : []
 
 # The house, lowest floor first. Each src/<module>/meson.build sets module_sources (files),
 # module_needs (names of modules below) and module_deps (external dependencies); module_options where it needs its own,
@@ -75,14 +77,14 @@ foreach module : modules
   foreach need : module_needs
     needs += libraries[need]
   endforeach
-  library = static_library('esc_' + module, module_sources, include_directories: include,
+  library = static_library('esc_' + module, module_sources, include_directories: include, cpp_args: fuzzer_coverage,
                            dependencies: needs + module_deps + module_private, override_options: module_options)
   libraries += {module: declare_dependency(link_with: library, include_directories: include,
                                            dependencies: needs + module_deps)}
 endforeach
 
 # Sanitizers bring their own allocator.
-allocator = get_option('b_sanitize') == 'none' ? [dep_jemalloc] : []
+allocator = sanitized ? [] : [dep_jemalloc]
 
 # Executables: tools/, perf/ and tests/ declare their own.
 subdir('tools')

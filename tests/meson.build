@@ -1,9 +1,6 @@
 # Unit tests: one gtest executable per module. Each tests/<module>/meson.build sets test_sources,
 # and, where it needs more than its own module, test_needs and test_deps.
 longest_first = {'replica': 3, 'wal': 2, 'raft': 1}  # so that no other one waits for them at the end
-# What most of a module's tests include is read once: that is two thirds of what compiling them takes.
-worlds = {'broker': 'broker/world.h', 'coord': 'coord/world.h', 'io': 'io/loop_fixture.h', 'replica': 'replica/cluster_world.h', 'store': 'store/fixture.h',
-          'wal': 'wal/world.h', 'wire': 'wire/printer.h'}
 in_parts = {'replica': 4}                            # which run side by side
 foreach module : modules
   test_sources = []
@@ -18,8 +15,7 @@ foreach module : modules
       needs += libraries[need]
     endforeach
     program = executable('test_' + module, test_sources, include_directories: include_directories('.'),
-                         dependencies: needs + test_deps + [dep_gtest, threads], override_options: quickly_built,
-                         cpp_pch: worlds.get(module, []))
+                         dependencies: needs + test_deps + [dep_gtest, threads], override_options: quickly_built)
     parts = in_parts.get(module, 1)
     foreach part : range(parts)
       test(parts == 1 ? module : '@0@-@1@'.format(module, part + 1), program, protocol: 'gtest', suite: 'unit', timeout: 300,

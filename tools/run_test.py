@@ -64,7 +64,7 @@ def end_to_end_tests() -> Tests:
     suites: dict[str, list[str]] = {name: [name] for name in listed}
     for name in listed:
         suites.setdefault(name.split("/")[0], []).append(name)
-    return {name: [Run("release", "", (program, "--build-dir", "{build}", *(f"--filter={one}" for one in members)))]
+    return {name: [Run("dev", "", (program, "--build-dir", "{build}", *(f"--filter={one}" for one in members)))]
             for name, members in suites.items()}
 
 
@@ -87,7 +87,7 @@ def seeds(name: str) -> list[Run]:
     if not re.fullmatch(r"\d+(\.\.\d+)?", name):
         return []
     many = ("--seeds", name, "--jobs", str(os.cpu_count())) if ".." in name else ("--seed", name)
-    return [Run("release", "escsim", ("{build}/escsim", *many))]
+    return [Run("dev", "escsim", ("{build}/escsim", *many))]
 
 
 def last_part(name: str) -> str:

@@ -1,4 +1,2 @@
 module_sources = files('assert.cpp', 'crc32c.cpp', 'moment.cpp', 'planted.cpp', 'point.cpp', 'prng.cpp', 'quantity.cpp', 'result.cpp', 'text.cpp')
 module_deps = [dep_isal]
-# A program's own kPlantsGrow replaces that of planted.cpp, which has to stay a file of its own then.
-module_options = ['unity=off']

@@ -1,4 +1,4 @@
 #include "esc/base/planted.h"
 
-// For programs that do not say otherwise.
-const bool esc::kPlantsGrow = true;
+// The default. The symbol is weak, so that a program can define its own value.
+[[gnu::weak]] extern const bool esc::kPlantsGrow = true;

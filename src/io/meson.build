@@ -2,5 +2,3 @@ module_sources = files('cards.cpp', 'connection_table.cpp', 'disk_engine.cpp', '
   'receive_buffers.cpp', 'socket.cpp', 'submission_ring.cpp', 'timer_heap.cpp', 'udp_port.cpp', 'uring_loop.cpp', 'whole_files.cpp', 'xdp_port.cpp', 'xdp_program.cpp')
 module_needs = ['base', 'ring', 'obs']
 module_deps = [dep_uring]
-# <linux/tcp.h> and <netinet/tcp.h> do not go together.
-module_options = ['unity=off']

@@ -25,7 +25,7 @@ if get_option('fuzz')
     'wal_scan_fuzz': 'logfmt',
   }
   foreach target, module : fuzz_targets
-    executable(target, target + '.cpp', include_directories: include_directories('..'),
+    executable(target, target + '.cpp', include_directories: include_directories('..'), cpp_args: fuzzer_coverage,
                dependencies: [libraries[module], dep_gtest_nomain], link_args: '-fsanitize=fuzzer')
   endforeach
 endif
