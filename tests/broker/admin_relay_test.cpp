@@ -21,8 +21,8 @@ struct Sent {
 };
 
 // One node: what its relay sends, carries out and replies to is collected.
-struct Node {
-  explicit Node(std::uint64_t tags_from = 0)
+struct RelayNode {
+  explicit RelayNode(std::uint64_t tags_from = 0)
       : relay({.send =
                    [this](NodeId to, peer::Service service, ByteView payload) {
                      if (link_busy) return false;
@@ -72,7 +72,7 @@ AdminCall* call_of(std::vector<CatalogOrder> orders) {
 }
 
 // A client asks for these at the node, which has had its first turn with them.
-AdminCall* ask(Node& node, std::vector<CatalogOrder> orders) {
+AdminCall* ask(RelayNode& node, std::vector<CatalogOrder> orders) {
   AdminCall* const call = call_of(std::move(orders));
   node.relay.take(*call, node.view.now);
   node.turn();
@@ -80,7 +80,7 @@ AdminCall* ask(Node& node, std::vector<CatalogOrder> orders) {
 }
 
 // Lets `leader` carry out what `asker` has sent last, all with `code`, and brings the answer back.
-void carry_out(Node& asker, Node& leader, ErrorCode code, Index index) {
+void carry_out(RelayNode& asker, RelayNode& leader, ErrorCode code, Index index) {
   ASSERT_FALSE(asker.sent.empty());
   const Sent asked = asker.sent.back();
   ASSERT_EQ(asked.service.kind, kServiceAdmin);
@@ -100,14 +100,14 @@ void carry_out(Node& asker, Node& leader, ErrorCode code, Index index) {
 }
 
 TEST(AdminRelay, a_call_arrives_at_the_leader_with_all_its_orders) {
-  Node node;
+  RelayNode node;
   AdminCall* const call = call_of({retention("orders"), creation("new")});
   call->validate_only = true;
   node.relay.take(*call, node.view.now);
   node.turn();
   ASSERT_EQ(node.sent.size(), 1u);
   EXPECT_EQ(node.sent[0].to, NodeId(2));
-  Node leader;
+  RelayNode leader;
   const auto got = leader.relay.accept(NodeId(1), 5, node.sent[0].payload);
   ASSERT_NE(got, nullptr);
   EXPECT_TRUE(got->validate_only);
@@ -117,7 +117,7 @@ TEST(AdminRelay, a_call_arrives_at_the_leader_with_all_its_orders) {
 }
 
 TEST(AdminRelay, who_has_lost_the_right_while_nobody_led_is_refused) {
-  Node node;
+  RelayNode node;
   node.view.leader = NodeId(0);
   AdminCall* const call = ask(node, {creation("new")});
   EXPECT_TRUE(node.replied.empty());
@@ -131,8 +131,8 @@ TEST(AdminRelay, who_has_lost_the_right_while_nobody_led_is_refused) {
 }
 
 TEST(AdminRelay, the_answer_leaves_when_this_node_knows_the_change) {
-  Node node;
-  Node leader;
+  RelayNode node;
+  RelayNode leader;
   AdminCall* const call = ask(node, {retention("orders")});
   carry_out(node, leader, ErrorCode::none, Index(9));
   node.turn();
@@ -145,8 +145,8 @@ TEST(AdminRelay, the_answer_leaves_when_this_node_knows_the_change) {
 }
 
 TEST(AdminRelay, a_refusal_of_the_leader_is_the_answer) {
-  Node node;
-  Node leader;
+  RelayNode node;
+  RelayNode leader;
   AdminCall* const call = ask(node, {retention("orders", "soon")});
   carry_out(node, leader, ErrorCode::invalid_config, Index(0));
   node.turn();
@@ -156,14 +156,14 @@ TEST(AdminRelay, a_refusal_of_the_leader_is_the_answer) {
 }
 
 TEST(AdminRelay, a_change_of_a_configuration_is_asked_of_the_next_leader_when_the_answer_is_lost) {
-  Node node;
+  RelayNode node;
   AdminCall* const call = ask(node, {retention("orders")});
   node.view.leader = NodeId(3);
   node.turn();
   ASSERT_EQ(node.sent.size(), 2u);
   EXPECT_EQ(node.sent[1].to, NodeId(3));
   // The first answer comes late: it is nobody's any more.
-  Node leader;
+  RelayNode leader;
   std::swap(node.sent[0], node.sent[1]);
   carry_out(node, leader, ErrorCode::unknown_topic_or_partition, Index(0));
   node.turn();
@@ -176,7 +176,7 @@ TEST(AdminRelay, a_change_of_a_configuration_is_asked_of_the_next_leader_when_th
 }
 
 TEST(AdminRelay, a_creation_whose_answer_is_lost_is_not_made_twice) {
-  Node node;
+  RelayNode node;
   AdminCall* const call = ask(node, {creation("new")});
   node.linked = false;
   node.turn();
@@ -186,8 +186,8 @@ TEST(AdminRelay, a_creation_whose_answer_is_lost_is_not_made_twice) {
 }
 
 TEST(AdminRelay, what_a_leader_has_not_done_when_it_loses_its_office_is_asked_of_the_next) {
-  Node node;
-  Node leader;
+  RelayNode node;
+  RelayNode leader;
   node.sure = true;
   AdminCall* const call = ask(node, {creation("new")});
   node.view.leader = NodeId(3);
@@ -205,8 +205,8 @@ TEST(AdminRelay, what_a_leader_has_not_done_when_it_loses_its_office_is_asked_of
 }
 
 TEST(AdminRelay, a_leader_that_has_worked_for_long_leaves_the_time_to_find_the_next) {
-  Node node;
-  Node leader;
+  RelayNode node;
+  RelayNode leader;
   node.sure = true;
   AdminCall* const call = ask(node, {creation("new")});
   node.turn(5 * kSecond);
@@ -224,7 +224,7 @@ TEST(AdminRelay, a_leader_that_has_worked_for_long_leaves_the_time_to_find_the_n
 }
 
 TEST(AdminRelay, an_old_leader_that_stands_still_is_not_waited_for_for_ever) {
-  Node node;
+  RelayNode node;
   node.sure = true;
   AdminCall* const creates = ask(node, {creation("new")});
   AdminCall* const changes = ask(node, {retention("orders")});
@@ -239,8 +239,8 @@ TEST(AdminRelay, an_old_leader_that_stands_still_is_not_waited_for_for_ever) {
 }
 
 TEST(AdminRelay, an_old_leader_has_the_time_to_outwait_leases_when_it_has_locked_a_user) {
-  Node node;
-  Node leader;
+  RelayNode node;
+  RelayNode leader;
   node.sure = true;
   AdminCall* const call = ask(node, {{ChangeUser{.name = "mallory", .locked = Wish::yes}}});
   node.view.leader = NodeId(3);
@@ -254,8 +254,8 @@ TEST(AdminRelay, an_old_leader_has_the_time_to_outwait_leases_when_it_has_locked
 }
 
 TEST(AdminRelay, release_0_1_does_not_know_whether_a_creation_was_made) {
-  Node node;
-  Node leader;
+  RelayNode node;
+  RelayNode leader;
   AdminCall* const call = ask(node, {creation("new")});
   carry_out(node, leader, ErrorCode::not_controller, Index(0));
   node.turn(AdminRelay::kAskAgainAfter);
@@ -265,8 +265,8 @@ TEST(AdminRelay, release_0_1_does_not_know_whether_a_creation_was_made) {
 }
 
 TEST(AdminRelay, whoever_leads_no_longer_says_so_and_the_change_is_asked_again) {
-  Node node;
-  Node leader;
+  RelayNode node;
+  RelayNode leader;
   ask(node, {retention("orders")});
   carry_out(node, leader, ErrorCode::not_controller, Index(0));
   node.turn(AdminRelay::kAskAgainAfter);
@@ -277,7 +277,7 @@ TEST(AdminRelay, whoever_leads_no_longer_says_so_and_the_change_is_asked_again) 
 }
 
 TEST(AdminRelay, a_node_that_has_become_the_leader_carries_it_out_itself) {
-  Node node;
+  RelayNode node;
   ask(node, {retention("orders")});
   node.view.leader = NodeId(0);
   node.turn();
@@ -289,7 +289,7 @@ TEST(AdminRelay, a_node_that_has_become_the_leader_carries_it_out_itself) {
 }
 
 TEST(AdminRelay, without_a_leader_the_client_is_told_after_a_while) {
-  Node node;
+  RelayNode node;
   node.view.leader = NodeId(0);
   AdminCall* const call = ask(node, {retention("orders")});
   EXPECT_TRUE(node.replied.empty());
@@ -300,7 +300,7 @@ TEST(AdminRelay, without_a_leader_the_client_is_told_after_a_while) {
 }
 
 TEST(AdminRelay, metadata_do_not_wait_long_for_a_topic_on_first_use) {
-  Node node;
+  RelayNode node;
   AdminCall* const call = call_of({creation("new")});
   call->automatic = true;
   node.relay.take(*call, node.view.now);
@@ -312,7 +312,7 @@ TEST(AdminRelay, metadata_do_not_wait_long_for_a_topic_on_first_use) {
 }
 
 TEST(AdminRelay, a_leader_that_does_not_answer_is_given_up) {
-  Node node;
+  RelayNode node;
   AdminCall* const call = ask(node, {retention("orders")});
   node.turn(AdminRelay::kAnswerPatience);
   node.turn();
@@ -321,7 +321,7 @@ TEST(AdminRelay, a_leader_that_does_not_answer_is_given_up) {
 }
 
 TEST(AdminRelay, a_node_that_stops_keeps_nobody_waiting) {
-  Node node;
+  RelayNode node;
   AdminCall* const call = ask(node, {retention("orders")});
   node.view.shutting_down = true;
   node.turn();
@@ -330,13 +330,13 @@ TEST(AdminRelay, a_node_that_stops_keeps_nobody_waiting) {
 }
 
 TEST(AdminRelay, what_was_refused_here_is_not_asked_of_the_leader) {
-  Node node;
+  RelayNode node;
   AdminCall* const call = call_of({retention("orders"), retention("other")});
   call->orders[0].outcome.code = ErrorCode::invalid_request;
   node.relay.take(*call, node.view.now);
   node.turn();
   ASSERT_EQ(node.sent.size(), 1u);
-  Node leader;
+  RelayNode leader;
   const auto got = leader.relay.accept(NodeId(1), 1, node.sent[0].payload);
   ASSERT_NE(got, nullptr);
   ASSERT_EQ(got->orders.size(), 1u);
@@ -344,8 +344,8 @@ TEST(AdminRelay, what_was_refused_here_is_not_asked_of_the_leader) {
 }
 
 TEST(AdminRelay, more_orders_than_a_message_has_room_for_go_in_several) {
-  Node node;
-  Node leader;
+  RelayNode node;
+  RelayNode leader;
   std::vector<CatalogOrder> orders;
   for (std::size_t i = 0; i <= AdminRelay::kOrdersMax; ++i) orders.push_back(retention(std::to_string(i)));
   orders.push_back(retention("large", std::string(2'000'000, '1')));
@@ -363,14 +363,14 @@ TEST(AdminRelay, more_orders_than_a_message_has_room_for_go_in_several) {
 }
 
 TEST(AdminRelay, a_link_that_is_busy_is_tried_again) {
-  Node node;
+  RelayNode node;
   node.link_busy = true;
   ask(node, {retention("orders")});
   EXPECT_TRUE(node.sent.empty());
   node.link_busy = false;
   node.turn();
   EXPECT_EQ(node.sent.size(), 1u);
-  Node leader;
+  RelayNode leader;
   leader.link_busy = true;
   const auto got = leader.relay.accept(NodeId(1), 1, node.sent[0].payload);
   ASSERT_NE(got, nullptr);
@@ -383,19 +383,19 @@ TEST(AdminRelay, a_link_that_is_busy_is_tried_again) {
 }
 
 TEST(AdminRelay, a_leader_takes_a_limited_number_of_calls_of_others) {
-  Node node;
+  RelayNode node;
   ask(node, {retention("orders")});
-  Node leader;
+  RelayNode leader;
   for (std::size_t i = 0; i < AdminRelay::kForOthersMax; ++i)
     ASSERT_NE(leader.relay.accept(NodeId(1), i, node.sent[0].payload), nullptr);
   EXPECT_EQ(leader.relay.accept(NodeId(1), 1, node.sent[0].payload), nullptr);
 }
 
 TEST(AdminRelay, a_message_that_is_cut_off_or_broken_is_no_call_and_no_answer) {
-  Node node;
+  RelayNode node;
   ask(node, {retention("orders"), creation("new")});
   const std::vector<std::byte> asked = node.sent[0].payload;
-  Node leader;
+  RelayNode leader;
   const auto got = leader.relay.accept(NodeId(1), node.sent[0].service.tag, asked);
   ASSERT_NE(got, nullptr);
   leader.relay.answer(*got);
@@ -411,7 +411,7 @@ TEST(AdminRelay, a_message_that_is_cut_off_or_broken_is_no_call_and_no_answer) {
     for (std::uint64_t k = 0; k <= prng.next() % 4; ++k)
       broken[prng.next() % broken.size()] = static_cast<std::byte>(prng.next());
     broken.resize(broken.size() - prng.next() % 3);
-    Node fresh;
+    RelayNode fresh;
     const auto decoded = fresh.relay.accept(NodeId(1), 1, broken);
     if (decoded == nullptr) continue;
     EXPECT_LE(decoded->orders.size(), 2u);

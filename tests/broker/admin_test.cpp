@@ -24,13 +24,13 @@ constexpr std::int8_t kDelete = 1;
 constexpr std::int8_t kAppend = 2;
 constexpr std::int8_t kSubtract = 3;
 
-struct Answer {
+struct AlterResult {
   ErrorCode code;
   std::string message;
 };
 
-Answer alter(World& world, std::int8_t operation, std::string_view key, wire::NullableString value,
-             std::string_view topic = "orders", bool validate_only = false) {
+AlterResult alter(World& world, std::int8_t operation, std::string_view key, wire::NullableString value,
+                  std::string_view topic = "orders", bool validate_only = false) {
   const std::array configs = {
       Alter::Resource::Config{.name = key, .config_operation = operation, .value = value}};
   const std::array resources = {
@@ -52,8 +52,8 @@ std::string value_of(World& world, std::string_view key) {
   return std::string(answer.results[0].configs[0].value.value_or("null"));
 }
 
-wire::ProduceResponse::Partition produce(World& world, std::size_t value_bytes = 10,
-                                         WallMs timestamp = 1234) {
+wire::ProduceResponse::Partition produce_value(World& world, std::size_t value_bytes = 10,
+                                               WallMs timestamp = 1234) {
   std::vector<std::byte> buffer(value_bytes + 1024);
   const std::vector<std::byte> value(value_bytes);
   wire::BatchBuilder builder(buffer);
@@ -71,15 +71,15 @@ TEST(AlterConfigs, a_change_holds_at_once_and_its_deletion_brings_back_the_defau
   EXPECT_EQ(world.groups[assignment.group.value()]->find(assignment.id)->retention().ms, 60000);
   EXPECT_EQ(alter(world, kSet, "max.message.bytes", "2048").code, ErrorCode::none);
   EXPECT_EQ(value_of(world, "retention.ms"), "60000") << "the other key stays";
-  EXPECT_EQ(produce(world, 4000).error_code, ErrorCode::message_too_large);
+  EXPECT_EQ(produce_value(world, 4000).error_code, ErrorCode::message_too_large);
   EXPECT_EQ(alter(world, kDelete, "max.message.bytes", std::nullopt).code, ErrorCode::none);
-  EXPECT_EQ(produce(world, 4000).error_code, ErrorCode::none);
+  EXPECT_EQ(produce_value(world, 4000).error_code, ErrorCode::none);
 }
 
 TEST(AlterConfigs, what_is_not_supported_is_refused_by_name_and_changes_nothing) {
   World world(1);
   world.lead_with_topic("orders", 1);
-  const Answer unknown = alter(world, kSet, "retention.sm", "1");
+  const AlterResult unknown = alter(world, kSet, "retention.sm", "1");
   EXPECT_EQ(unknown.code, ErrorCode::invalid_config);
   EXPECT_EQ(unknown.message, "retention.sm: unknown; did you mean retention.ms?");
   EXPECT_EQ(alter(world, kDelete, "retention.sm", std::nullopt).code, ErrorCode::invalid_config);
@@ -111,13 +111,13 @@ TEST(AlterConfigs, a_new_topic_refuses_records_from_the_future) {
   World world(1);
   world.lead_with_topic("orders", 1);
   const WallMs now = world.clock.wall_ms();
-  EXPECT_EQ(produce(world, 10, now + 59 * kMinute).error_code, ErrorCode::none);
-  EXPECT_EQ(produce(world, 10, now + 62 * kMinute).error_code, ErrorCode::invalid_timestamp);
+  EXPECT_EQ(produce_value(world, 10, now + 59 * kMinute).error_code, ErrorCode::none);
+  EXPECT_EQ(produce_value(world, 10, now + 62 * kMinute).error_code, ErrorCode::invalid_timestamp);
   ASSERT_EQ(alter(world, kSet, "message.timestamp.after.max.ms", "9223372036854775807").code,
             ErrorCode::none);
-  EXPECT_EQ(produce(world, 10, now + 62 * kMinute).error_code, ErrorCode::none);
+  EXPECT_EQ(produce_value(world, 10, now + 62 * kMinute).error_code, ErrorCode::none);
   ASSERT_EQ(alter(world, kSet, "message.timestamp.before.max.ms", "60000").code, ErrorCode::none);
-  EXPECT_EQ(produce(world, 10, now - 62 * kMinute).error_code, ErrorCode::invalid_timestamp);
+  EXPECT_EQ(produce_value(world, 10, now - 62 * kMinute).error_code, ErrorCode::invalid_timestamp);
 }
 
 TEST(AlterConfigs, what_the_future_is_the_clocks_of_all_nodes_say) {
@@ -125,10 +125,10 @@ TEST(AlterConfigs, what_the_future_is_the_clocks_of_all_nodes_say) {
   World world(1);
   world.lead_with_topic("orders", 1);
   const WallMs right = world.clock.wall_ms() + 48 * kHour;
-  EXPECT_EQ(produce(world, 10, right).error_code, ErrorCode::invalid_timestamp);
+  EXPECT_EQ(produce_value(world, 10, right).error_code, ErrorCode::invalid_timestamp);
   world.clock_behind_ms = 48 * kHour;
-  EXPECT_EQ(produce(world, 10, right).error_code, ErrorCode::none);
-  EXPECT_EQ(produce(world, 10, right + 2 * kHour).error_code, ErrorCode::invalid_timestamp);
+  EXPECT_EQ(produce_value(world, 10, right).error_code, ErrorCode::none);
+  EXPECT_EQ(produce_value(world, 10, right + 2 * kHour).error_code, ErrorCode::invalid_timestamp);
 }
 
 TEST(AlterConfigs, where_segments_end_is_changed_on_a_topic_that_lives) {
@@ -164,12 +164,12 @@ TEST(AlterConfigs, words_of_a_list_are_appended_and_subtracted) {
   EXPECT_EQ(alter(world, kSubtract, "cleanup.policy", "delete").code, ErrorCode::none);
   EXPECT_EQ(policy(), "compact");
   EXPECT_EQ(alter(world, kSubtract, "cleanup.policy", "delete").code, ErrorCode::none) << "it is not there";
-  const Answer nothing_left = alter(world, kSubtract, "cleanup.policy", "compact");
+  const AlterResult nothing_left = alter(world, kSubtract, "cleanup.policy", "compact");
   EXPECT_EQ(nothing_left.code, ErrorCode::invalid_config);
   EXPECT_NE(nothing_left.message.find("cleanup.policy"), std::string::npos);
   EXPECT_EQ(alter(world, kAppend, "cleanup.policy", "shred").code, ErrorCode::invalid_config);
   EXPECT_EQ(policy(), "compact");
-  const Answer number = alter(world, kAppend, "retention.ms", "1");
+  const AlterResult number = alter(world, kAppend, "retention.ms", "1");
   EXPECT_EQ(number.code, ErrorCode::invalid_config);
   EXPECT_NE(number.message.find("retention.ms"), std::string::npos);
   EXPECT_NE(number.message.find("not a list"), std::string::npos);
@@ -213,9 +213,9 @@ TEST(AlterConfigs, the_old_api_replaces_everything_and_knows_no_nodes) {
 TEST(LogAppendTime, stamps_records_anew_and_tells_the_producer) {
   World world(1);
   world.lead_with_topic("orders", 1);
-  EXPECT_EQ(produce(world).log_append_time_ms, -1);
+  EXPECT_EQ(produce_value(world).log_append_time_ms, -1);
   ASSERT_EQ(alter(world, kSet, "message.timestamp.type", "LogAppendTime").code, ErrorCode::none);
-  const auto answer = produce(world);
+  const auto answer = produce_value(world);
   EXPECT_EQ(answer.error_code, ErrorCode::none);
   EXPECT_GT(answer.log_append_time_ms, 1234);
   const std::array partitions = {wire::FetchRequest::Partition{
@@ -254,7 +254,7 @@ std::int64_t earliest(World& world) {
 TEST(DeleteRecords, the_log_begins_where_it_was_asked_to) {
   World world(1);
   world.lead_with_topic("orders", 1);
-  for (int i = 0; i < 10; ++i) EXPECT_EQ(produce(world).base_offset, i);
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(produce_value(world).base_offset, i);
   EXPECT_EQ(delete_records(world, 4).low_watermark, 4);
   EXPECT_EQ(earliest(world), 4);
   EXPECT_EQ(delete_records(world, 2).low_watermark, 4) << "it never moves back";
@@ -263,7 +263,7 @@ TEST(DeleteRecords, the_log_begins_where_it_was_asked_to) {
   EXPECT_EQ(delete_records(world, 5, 7).error_code, ErrorCode::unknown_topic_or_partition);
   EXPECT_EQ(delete_records(world, -1).low_watermark, 10);
   EXPECT_EQ(earliest(world), 10);
-  EXPECT_EQ(produce(world).base_offset, 10);
+  EXPECT_EQ(produce_value(world).base_offset, 10);
 }
 
 TEST(DescribeConfigs, an_empty_list_of_keys_means_all) {
@@ -304,7 +304,7 @@ TEST(CreateTopics, the_answer_tells_all_settings_with_their_sources) {
 TEST(DeleteRecords, a_topic_without_the_policy_delete_keeps_its_records) {
   World world(1);
   world.lead_with_topic("orders", 1);
-  EXPECT_EQ(produce(world).base_offset, 0);
+  EXPECT_EQ(produce_value(world).base_offset, 0);
   ASSERT_EQ(alter(world, kSet, "cleanup.policy", "compact").code, ErrorCode::none);
   EXPECT_EQ(delete_records(world, 1).error_code, ErrorCode::policy_violation);
   EXPECT_EQ(earliest(world), 0);
@@ -326,7 +326,7 @@ wire::OffsetForLeaderEpochResponse::Partition end_of(World& world, std::int32_t 
 TEST(OffsetForLeaderEpoch, tells_where_the_records_of_an_epoch_end) {
   World world(1);
   world.lead_with_topic("orders", 1);
-  for (int i = 0; i < 3; ++i) EXPECT_EQ(produce(world).error_code, ErrorCode::none);
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(produce_value(world).error_code, ErrorCode::none);
   const auto group = world.broker->context().cluster().find("orders")->topic->partitions[0].group;
   const auto epoch = static_cast<std::int32_t>(world.groups[group.value()]->term().value());
   EXPECT_EQ(end_of(world, epoch).end_offset, 3);
@@ -340,7 +340,7 @@ TEST(OffsetForLeaderEpoch, tells_where_the_records_of_an_epoch_end) {
 TEST(DescribeLogDirs, names_the_partitions_of_this_node_by_group) {
   World world(1);
   world.lead_with_topic("orders", 1);
-  ASSERT_EQ(produce(world).error_code, ErrorCode::none);
+  ASSERT_EQ(produce_value(world).error_code, ErrorCode::none);
   const auto group = world.broker->context().cluster().find("orders")->topic->partitions[0].group;
   const auto bytes = [&] {
     const auto answer = world.call<wire::DescribeLogDirsResponse>(wire::DescribeLogDirsRequest{}, 4);

@@ -12,7 +12,7 @@ namespace {
 using wire::Codec;
 using wire::ErrorCode;
 
-constexpr std::array kCodecs = {Codec::gzip, Codec::snappy, Codec::lz4, Codec::zstd};
+constexpr std::array kCompressingCodecs = {Codec::gzip, Codec::snappy, Codec::lz4, Codec::zstd};
 
 // Records that do not pack well, or, with one byte repeated, very well.
 std::vector<std::byte> batch_of(World& world, Codec codec, std::size_t value_bytes, bool repeated = false) {
@@ -42,7 +42,7 @@ struct Compressed : testing::TestWithParam<std::size_t> {
 
 TEST_P(Compressed, a_sound_batch_is_stored_and_a_broken_one_refused) {
   std::int64_t stored = 0;
-  for (const Codec codec : kCodecs) {
+  for (const Codec codec : kCompressingCodecs) {
     std::vector<std::byte> batch = batch_of(world, codec, GetParam());
     world.ask_produce(batch);
     auto answer = world.produced();
@@ -60,7 +60,7 @@ INSTANTIATE_TEST_SUITE_P(ShortAndLong, Compressed, testing::Values(500, 20'000, 
 
 // 40 MB in a few kilobytes: more than is ever held.
 TEST_F(Compressed, records_that_are_too_many_to_be_held_are_unpacked_to_their_end) {
-  for (const Codec codec : kCodecs) {
+  for (const Codec codec : kCompressingCodecs) {
     std::vector<std::byte> batch = batch_of(world, codec, 40'000'000, true);
     if (batch.size() > 1'000'000) continue;  // snappy does not pack that well
     world.ask_produce(batch);

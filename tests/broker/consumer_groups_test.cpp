@@ -17,14 +17,14 @@ namespace {
 using wire::ErrorCode;
 using Heartbeat = wire::ConsumerGroupHeartbeatRequest;
 
-constexpr std::string_view kGroup = "readers";
+constexpr std::string_view kConsumerGroup = "readers";
 
 // The only member's, which joins with epoch 0.
 wire::ConsumerGroupHeartbeatResponse heartbeat(World& world, std::int32_t epoch,
                                                std::string_view pattern = "") {
   const std::array topics = {wire::String("orders")};
   Heartbeat request;
-  request.group_id = kGroup;
+  request.group_id = kConsumerGroup;
   request.member_id = "m";
   request.member_epoch = epoch;
   if (epoch == 0) {
@@ -36,7 +36,8 @@ wire::ConsumerGroupHeartbeatResponse heartbeat(World& world, std::int32_t epoch,
   return world.call<wire::ConsumerGroupHeartbeatResponse>(request, 1);
 }
 
-wire::ConsumerGroupDescribeResponse::Group describe(World& world, std::string_view name = kGroup) {
+wire::ConsumerGroupDescribeResponse::Group describe_consumer_group(World& world,
+                                                                   std::string_view name = kConsumerGroup) {
   const std::array groups = {wire::String(name)};
   wire::ConsumerGroupDescribeRequest request;
   request.group_ids = groups;
@@ -71,7 +72,7 @@ TEST(ConsumerGroups, tell_their_members_when_to_come_again_as_the_group_is_confi
   const std::array configs = {
       Alter::Resource::Config{.name = "consumer.heartbeat.interval.ms", .value = "2000"}};
   const std::array resources = {
-      Alter::Resource{.resource_type = 32, .resource_name = kGroup, .configs = configs}};
+      Alter::Resource{.resource_type = 32, .resource_name = kConsumerGroup, .configs = configs}};
   Alter request;
   request.resources = resources;
   ASSERT_EQ(here.world.call<wire::IncrementalAlterConfigsResponse>(request, 1).responses[0].error_code,
@@ -124,7 +125,7 @@ TEST(ConsumerGroups, are_described_and_listed_as_what_they_are) {
   World2 two;
   World& world = two.world;
   ASSERT_EQ(heartbeat(world, 0).error_code, ErrorCode::none);
-  const auto group = describe(world);
+  const auto group = describe_consumer_group(world);
   EXPECT_EQ(group.group_state, "Stable");
   EXPECT_EQ(group.group_epoch, 1);
   EXPECT_EQ(group.assignor_name, "uniform");
@@ -133,9 +134,9 @@ TEST(ConsumerGroups, are_described_and_listed_as_what_they_are) {
   EXPECT_EQ(group.members[0].assignment.topic_partitions[0].topic_name, "orders");
   EXPECT_EQ(group.members[0].target_assignment.topic_partitions[0].partitions.size(), 3U);
   EXPECT_EQ(group.members[0].member_type, 1);
-  EXPECT_EQ(describe(world, "nobody").error_code, ErrorCode::group_id_not_found);
+  EXPECT_EQ(describe_consumer_group(world, "nobody").error_code, ErrorCode::group_id_not_found);
 
-  const std::array names = {wire::String(kGroup)};
+  const std::array names = {wire::String(kConsumerGroup)};
   wire::DescribeGroupsRequest classic;
   classic.groups = names;
   EXPECT_EQ(world.call<wire::DescribeGroupsResponse>(classic, 5).groups[0].group_state, "Dead");
@@ -157,9 +158,9 @@ TEST(ConsumerGroups, are_described_and_listed_as_what_they_are) {
   EXPECT_EQ(kept.error_code, ErrorCode::non_empty_group);
   EXPECT_TRUE(kept.error_message.has_value());
   EXPECT_EQ(heartbeat(world, -1).error_code, ErrorCode::none);
-  EXPECT_EQ(describe(world).group_state, "Empty");
+  EXPECT_EQ(describe_consumer_group(world).group_state, "Empty");
   EXPECT_EQ(world.call<wire::DeleteGroupsResponse>(removal, 3).results[0].error_code, ErrorCode::none);
-  EXPECT_EQ(describe(world).error_code, ErrorCode::group_id_not_found);
+  EXPECT_EQ(describe_consumer_group(world).error_code, ErrorCode::group_id_not_found);
 }
 
 struct Ask {
@@ -174,7 +175,7 @@ ErrorCode commit(World& world, const Ask& ask, std::int64_t offset) {
   const std::array topics = {
       wire::OffsetCommitRequest::Topic{.topic_id = ask.topic, .partitions = partitions}};
   wire::OffsetCommitRequest request;
-  request.group_id = kGroup;
+  request.group_id = kConsumerGroup;
   request.generation_id_or_member_epoch = ask.epoch;
   request.member_id = ask.member;
   request.topics = topics;
@@ -189,7 +190,7 @@ std::int64_t fetch(World& world, const Ask& ask) {
   const std::array topics = {
       wire::OffsetFetchRequest::GroupTopic{.topic_id = ask.topic, .partition_indexes = indexes}};
   std::array groups = {
-      wire::OffsetFetchRequest::Group{.group_id = kGroup,
+      wire::OffsetFetchRequest::Group{.group_id = kConsumerGroup,
                                       .member_epoch = ask.epoch,
                                       .topics = wire::Array<wire::OffsetFetchRequest::GroupTopic>(topics)}};
   if (!ask.member.empty()) groups[0].member_id = ask.member;
@@ -225,7 +226,7 @@ TEST(ConsumerGroups, a_node_that_does_not_lead_says_where_the_group_is_not) {
   World world(3);
   world.apply_topic("orders", {1});
   EXPECT_EQ(heartbeat(world, 0).error_code, ErrorCode::not_coordinator);
-  EXPECT_EQ(describe(world).error_code, ErrorCode::not_coordinator);
+  EXPECT_EQ(describe_consumer_group(world).error_code, ErrorCode::not_coordinator);
 }
 
 }  // namespace

@@ -30,14 +30,14 @@ struct Part {
   std::vector<std::byte> records;
 };
 
-struct Answer {
+struct SessionResponse {
   ErrorCode code = ErrorCode::none;
   std::int32_t session = 0;
   std::map<Key, Part> parts;
 };
 
 // One Fetch, made of what a test says.
-struct Ask {
+struct SessionRequest {
   std::int32_t session = 0;
   std::int32_t epoch = -1;
   std::map<Key, std::int64_t> offsets{};
@@ -49,7 +49,7 @@ struct Ask {
   std::int32_t partition_bytes_max = 1 << 20;
 };
 
-void send(World& world, const Ask& ask, std::size_t connection = 0) {
+void send(World& world, const SessionRequest& ask, std::size_t connection = 0) {
   std::map<std::string_view, std::vector<wire::FetchRequest::Partition>> parts;
   for (const auto& [key, offset] : ask.offsets) {
     parts[key.first].push_back(
@@ -77,10 +77,10 @@ void send(World& world, const Ask& ask, std::size_t connection = 0) {
   world.ask(request, ask.version, connection);
 }
 
-Answer receive(World& world, std::int16_t version = 12) {
+SessionResponse receive(World& world, std::int16_t version = 12) {
   EXPECT_TRUE(world.turn_until([&] { return world.answered(); }));
   const auto response = world.answer<wire::FetchResponse>(version);
-  Answer answer{.code = response.error_code, .session = response.session_id};
+  SessionResponse answer{.code = response.error_code, .session = response.session_id};
   std::string last;
   for (const auto& topic : response.responses) {
     std::string name(topic.topic);
@@ -100,7 +100,7 @@ Answer receive(World& world, std::int16_t version = 12) {
   return answer;
 }
 
-Answer fetch(World& world, const Ask& ask) {
+SessionResponse fetch(World& world, const SessionRequest& ask) {
   send(world, ask);
   return receive(world, ask.version);
 }
@@ -126,7 +126,7 @@ class FetchSessionTest : public testing::Test {
   }
   // Begins a session with all partitions.
   std::int32_t begin(std::int16_t version = 12) {
-    const Answer answer = fetch(world, {.epoch = 0, .offsets = all(), .version = version});
+    const SessionResponse answer = fetch(world, {.epoch = 0, .offsets = all(), .version = version});
     EXPECT_EQ(answer.code, ErrorCode::none);
     EXPECT_EQ(answer.parts.size(), std::size_t{kPartitions});
     EXPECT_GT(answer.session, 0);
@@ -137,7 +137,7 @@ class FetchSessionTest : public testing::Test {
 
 TEST_F(FetchSessionTest, names_only_what_changes) {
   const std::int32_t session = begin();
-  Answer answer = fetch(world, {.session = session, .epoch = 1});
+  SessionResponse answer = fetch(world, {.session = session, .epoch = 1});
   EXPECT_EQ(answer.code, ErrorCode::none);
   EXPECT_EQ(answer.session, session);
   EXPECT_TRUE(answer.parts.empty());
@@ -155,10 +155,10 @@ TEST_F(FetchSessionTest, names_only_what_changes) {
 TEST_F(FetchSessionTest, topics_may_be_named_by_their_ids) {
   const std::int32_t session = begin(13);
   produce(world, {"orders", 1});
-  const Answer answer = fetch(world, {.session = session, .epoch = 1, .version = 13});
+  const SessionResponse answer = fetch(world, {.session = session, .epoch = 1, .version = 13});
   ASSERT_EQ(answer.parts.size(), 1u);
   EXPECT_EQ(answer.parts.begin()->first, Key("orders", 1));
-  const Answer mixed = fetch(world, {.session = session, .epoch = 2, .version = 12});
+  const SessionResponse mixed = fetch(world, {.session = session, .epoch = 2, .version = 12});
   EXPECT_EQ(mixed.code, ErrorCode::fetch_session_topic_id_error);
 }
 
@@ -166,7 +166,8 @@ TEST_F(FetchSessionTest, forgotten_partitions_are_told_of_again_when_they_come_b
   const std::int32_t session = begin();
   produce(world, {"orders", 0});
   produce(world, {"orders", 1});
-  Answer answer = fetch(world, {.session = session, .epoch = 1, .forgotten = {{"orders", 0}, {"orders", 3}}});
+  SessionResponse answer =
+      fetch(world, {.session = session, .epoch = 1, .forgotten = {{"orders", 0}, {"orders", 3}}});
   ASSERT_EQ(answer.parts.size(), 1u);
   EXPECT_EQ(answer.parts.begin()->first, Key("orders", 1));
   answer = fetch(world, {.session = session,
@@ -179,9 +180,9 @@ TEST_F(FetchSessionTest, forgotten_partitions_are_told_of_again_when_they_come_b
 
 TEST_F(FetchSessionTest, ends_when_nothing_is_left_to_read) {
   const std::int32_t session = begin();
-  Ask ask{.session = session, .epoch = 1};
+  SessionRequest ask{.session = session, .epoch = 1};
   for (const auto& [key, offset] : all()) ask.forgotten.push_back(key);
-  const Answer answer = fetch(world, ask);
+  const SessionResponse answer = fetch(world, ask);
   EXPECT_EQ(answer.code, ErrorCode::none);
   EXPECT_EQ(answer.session, 0);
   EXPECT_EQ(fetch(world, {.session = session, .epoch = 2}).code, ErrorCode::fetch_session_id_not_found);
@@ -193,7 +194,7 @@ TEST_F(FetchSessionTest, errors_are_kafkas) {
   EXPECT_EQ(fetch(world, {.session = session, .epoch = 2}).code, ErrorCode::invalid_fetch_session_epoch);
   EXPECT_EQ(fetch(world, {.session = session, .epoch = 1}).code, ErrorCode::none) << "it lives on";
   EXPECT_EQ(fetch(world, {.session = session, .epoch = 1}).code, ErrorCode::invalid_fetch_session_epoch);
-  const Answer last = fetch(world, {.session = session, .epoch = -1, .offsets = all()});
+  const SessionResponse last = fetch(world, {.session = session, .epoch = -1, .offsets = all()});
   EXPECT_EQ(last.session, 0);
   EXPECT_EQ(last.parts.size(), std::size_t{kPartitions});
   EXPECT_EQ(fetch(world, {.session = session, .epoch = 2}).code, ErrorCode::fetch_session_id_not_found);
@@ -202,7 +203,7 @@ TEST_F(FetchSessionTest, errors_are_kafkas) {
 TEST_F(FetchSessionTest, a_partition_with_an_error_is_told_of_until_it_is_well) {
   const std::int32_t session = begin();
   const Key late{"late", 0};
-  Answer answer = fetch(world, {.session = session, .epoch = 1, .offsets = {{late, 0}}});
+  SessionResponse answer = fetch(world, {.session = session, .epoch = 1, .offsets = {{late, 0}}});
   ASSERT_EQ(answer.parts.size(), 1u);
   EXPECT_EQ(answer.parts[late].seen.code, ErrorCode::unknown_topic_or_partition);
   EXPECT_EQ(fetch(world, {.session = session, .epoch = 2}).parts.size(), 1u);
@@ -239,7 +240,7 @@ TEST_F(FetchSessionTest, everybody_has_a_turn_when_an_answer_is_full) {
   // A greedy client that never gets to an end: only the first ones would ever be read.
   std::map<Key, int> served;
   for (std::int32_t epoch = 1; epoch <= 2 * kPartitions; ++epoch) {
-    const Answer answer =
+    const SessionResponse answer =
         fetch(world, {.session = session, .epoch = epoch, .bytes_max = 5'000, .partition_bytes_max = 4'000});
     for (const auto& [key, part] : answer.parts) served[key] += part.records.empty() ? 0 : 1;
   }
@@ -255,16 +256,16 @@ TEST_F(FetchSessionTest, a_pipelined_request_ends_the_one_before_it) {
 }
 
 TEST_F(FetchSessionTest, ten_thousand_topics_are_named_once) {
-  Ask ask{.epoch = 0};
+  SessionRequest ask{.epoch = 0};
   for (std::uint32_t i = 0; i < 10'000; ++i) {
     const std::string name = "topic-" + std::to_string(i);
     world.apply_topic(name, {});
     ask.offsets[{name, 0}] = 0;
   }
   ask.forgotten = {{"topic-7", 0}};  // of no meaning when a session begins
-  const Answer first = fetch(world, ask);
+  const SessionResponse first = fetch(world, ask);
   EXPECT_EQ(first.parts.size(), 10'000u);
-  Ask next{.session = first.session, .epoch = 1};
+  SessionRequest next{.session = first.session, .epoch = 1};
   for (std::uint32_t i = 0; i < 9'999; ++i) next.forgotten.push_back({"topic-" + std::to_string(i), 0});
   EXPECT_EQ(fetch(world, next).parts.size(), 1u) << "its partition does not exist";
   world.turn_for(kMillisecond);
@@ -316,7 +317,7 @@ TEST(FetchSessionRoom, who_finds_none_fetches_without_a_session_until_others_are
   options.fetch_session_bytes = 4 * 700;  // four sessions of eight partitions: 8 * 56 bytes and a name
   World world(1, options);
   ASSERT_NO_FATAL_FAILURE(world.lead_with_topic("orders", 8));
-  Ask ask{.epoch = 0};
+  SessionRequest ask{.epoch = 0};
   for (std::int32_t i = 0; i < 8; ++i) ask.offsets[{"orders", i}] = 0;
   for (std::size_t i = 1; i <= 6; ++i) {
     world.broker->adopt({});
@@ -334,15 +335,15 @@ TEST(FetchSessionRoom, one_client_has_a_quarter_of_it) {
   options.fetch_session_bytes = 4 * 1000;
   World world(1, options);
   ASSERT_NO_FATAL_FAILURE(world.lead_with_topic("orders", 1));
-  Ask ask{.epoch = 0};
+  SessionRequest ask{.epoch = 0};
   for (std::int32_t i = 0; i < 10; ++i) ask.offsets[{"orders", i}] = 0;
   const std::int32_t session = fetch(world, ask).session;
   EXPECT_GT(session, 0);
-  Ask more{.session = session, .epoch = 1};
+  SessionRequest more{.session = session, .epoch = 1};
   for (std::int32_t i = 10; i < 30; ++i) more.offsets[{"orders", i}] = 0;
   EXPECT_EQ(fetch(world, more).code, ErrorCode::fetch_session_id_not_found) << "the client begins anew";
   ask.offsets.merge(more.offsets);
-  const Answer answer = fetch(world, ask);
+  const SessionResponse answer = fetch(world, ask);
   EXPECT_EQ(answer.session, 0);
   EXPECT_EQ(answer.parts.size(), 30u);
 }
@@ -397,7 +398,7 @@ class Twins {
   }
 
   void compare(int step) {
-    Ask ask{.session = session_, .epoch = session_ == 0 ? 0 : epoch_};
+    SessionRequest ask{.session = session_, .epoch = session_ == 0 ? 0 : epoch_};
     if (session_ == 0) {
       told_.clear();
       ask.offsets = wanted_;
@@ -413,8 +414,8 @@ class Twins {
       }
     }
     asked_ = wanted_;
-    const Answer answer = fetch(world_, ask);
-    const Answer whole = fetch(world_, {.offsets = wanted_});
+    const SessionResponse answer = fetch(world_, ask);
+    const SessionResponse whole = fetch(world_, {.offsets = wanted_});
     ASSERT_EQ(answer.code, ErrorCode::none) << step;
     for (const auto& [key, part] : answer.parts) told_[key] = part.seen;
     for (const auto& [key, part] : whole.parts) {

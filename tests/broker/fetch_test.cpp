@@ -25,7 +25,7 @@ std::vector<std::byte> record_of(std::int32_t partition, std::int64_t offset) {
   return value;
 }
 
-void produce(World& world, std::int32_t partition, std::int64_t offset) {
+void produce_at(World& world, std::int32_t partition, std::int64_t offset) {
   std::vector<std::byte> buffer(kValueBytes + 1024);
   wire::BatchBuilder builder(buffer);
   const std::vector<std::byte> value = record_of(partition, offset);
@@ -49,8 +49,8 @@ wire::FetchResponse ask(World& world, const Parts& parts, std::int32_t bytes_max
 
 // Asks for all partitions at once, each so many times, and returns how many records each part of the answer
 // has.
-std::vector<std::int64_t> fetch(World& world, std::int64_t offset, std::int32_t partition_bytes,
-                                int times = 1) {
+std::vector<std::int64_t> fetched_offsets(World& world, std::int64_t offset, std::int32_t partition_bytes,
+                                          int times = 1) {
   Parts parts;
   for (std::int32_t i = 0; i < kPartitions * times; ++i) {
     parts.push_back(
@@ -81,7 +81,7 @@ class Fetch : public testing::Test {
     world.lead_with_topic("orders", kPartitions);
     for (std::int64_t offset = 0; offset < kBatches; ++offset) {
       for (std::int32_t partition = 0; partition < kPartitions; ++partition)
-        ASSERT_NO_FATAL_FAILURE(produce(world, partition, offset));
+        ASSERT_NO_FATAL_FAILURE(produce_at(world, partition, offset));
     }
   }
   World world{1};
@@ -91,19 +91,19 @@ class Fetch : public testing::Test {
 // the first time begins to read before it, so that what it is given does not begin where its memory begins.
 TEST_F(Fetch, several_partitions_from_the_files_each_get_their_own_records) {
   for (const std::int64_t offset : {7, 8, 9, 10, 11, 12, 50, 99}) {
-    for (const std::int64_t count : fetch(world, offset, 64 * kKiB)) EXPECT_GT(count, 0) << offset;
+    for (const std::int64_t count : fetched_offsets(world, offset, 64 * kKiB)) EXPECT_GT(count, 0) << offset;
   }
   EXPECT_GT(world.resources->stats().position_misses, 0u) << "every place in the files was known";
 }
 
 TEST_F(Fetch, more_parts_than_are_read_side_by_side_all_get_their_records) {
-  const auto counts = fetch(world, 20, 4 * (kValueBytes + kKiB), 5);
+  const auto counts = fetched_offsets(world, 20, 4 * (kValueBytes + kKiB), 5);
   EXPECT_EQ(counts.size(), 5u * kPartitions);
   for (const std::int64_t count : counts) EXPECT_GT(count, 0);
 }
 
 TEST_F(Fetch, no_partition_takes_more_from_the_files_than_it_is_allowed) {
-  for (const std::int64_t count : fetch(world, 20, 4 * (kValueBytes + kKiB))) {
+  for (const std::int64_t count : fetched_offsets(world, 20, 4 * (kValueBytes + kKiB))) {
     EXPECT_GT(count, 0);
     EXPECT_LE(count, 4);
   }
@@ -112,7 +112,7 @@ TEST_F(Fetch, no_partition_takes_more_from_the_files_than_it_is_allowed) {
 TEST_F(Fetch, the_first_batch_of_the_first_partition_comes_over_all_limits) {
   for (const std::int64_t offset : {std::int64_t{20}, kBatches - 1}) {  // in the files, in memory
     for (const std::int32_t limit : {1, 100, 5'000}) {
-      const auto counts = fetch(world, offset, limit);
+      const auto counts = fetched_offsets(world, offset, limit);
       EXPECT_EQ(counts, (std::vector<std::int64_t>{1, 0, 0, 0})) << offset << " limit " << limit;
     }
   }
@@ -124,7 +124,7 @@ TEST(FetchFromTwoCores, ends_when_the_own_core_has_records_and_the_other_has_non
   const auto& partitions = world.broker->context().cluster().find("orders")->topic->partitions;
   const std::int32_t own = partitions[0].group == GroupId(0) ? 0 : 1;
   ASSERT_NE(partitions[0].group, partitions[1].group);
-  ASSERT_NO_FATAL_FAILURE(produce(world, own, 0));
+  ASSERT_NO_FATAL_FAILURE(produce_at(world, own, 0));
   world.core_count = 2;
   const std::array parts = {wire::FetchRequest::Partition{.partition = 0, .partition_max_bytes = 1 << 20},
                             wire::FetchRequest::Partition{.partition = 1, .partition_max_bytes = 1 << 20}};

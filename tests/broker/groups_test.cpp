@@ -179,7 +179,7 @@ wire::GroupLagResponse lag(World& world) {
   return world.call<wire::GroupLagResponse>(request, 0);
 }
 
-void produce(World& world, std::size_t records) {
+void produce_records(World& world, std::size_t records) {
   std::vector<std::byte> buffer(4096);
   wire::BatchBuilder builder(buffer);
   for (std::size_t i = 0; i < records; ++i)
@@ -311,7 +311,7 @@ TEST(GroupRequests, the_lag_is_what_was_produced_and_not_committed) {
   World world(1);
   world.lead_with_topic("orders", 2);
   EXPECT_EQ(lag(world).group_state, "Dead");
-  produce(world, 5);
+  produce_records(world, 5);
   ASSERT_EQ(commit(world, {.offset = 2}), ErrorCode::none);
   world.turn_for(2 * kSecond);
   const auto behind = lag(world);
@@ -329,7 +329,7 @@ TEST(GroupRequests, the_lag_is_what_was_produced_and_not_committed) {
 TEST(GroupRequests, a_topic_that_is_created_anew_has_no_lag) {
   World world(1);
   world.lead_with_topic("orders", 2);
-  produce(world, 5);
+  produce_records(world, 5);
   ASSERT_EQ(commit(world, {.offset = 2}), ErrorCode::none);
   const std::array<wire::DeleteTopicsRequest::Topic, 1> topics = {{{.name = "orders"}}};
   const auto deleted = world.call<wire::DeleteTopicsResponse>(wire::DeleteTopicsRequest{.topics = topics}, 6);
@@ -412,7 +412,7 @@ TEST(GroupMetrics, tell_the_lag_of_each_partition_in_events_and_seconds_until_it
     const std::size_t at = text.find(series);
     return at == std::string::npos ? -99 : std::stol(text.substr(at + series.size()));
   };
-  produce(world, 5);
+  produce_records(world, 5);
   EXPECT_EQ(value("esc_consumer_group_lag_events"), -99) << "nobody has committed anything";
   ASSERT_EQ(commit(world, {.offset = 2}), ErrorCode::none);
   world.turn_for(25 * kSecond);

@@ -11,12 +11,12 @@ using wire::ErrorCode;
 
 constexpr std::int16_t kProduceVersion = 13;
 constexpr std::int16_t kFetchVersion = 18;
-constexpr GroupId kGroup{1};
+constexpr GroupId kRaftGroup{1};
 
 struct LeaderNews : testing::Test {
   LeaderNews() {
     world.apply_topic("orders", {1});
-    world.broker->on_leader_changed(kGroup, NodeId(2), Term(9));
+    world.broker->on_leader_changed(kRaftGroup, NodeId(2), Term(9));
   }
 
   [[nodiscard]] wire::Uuid topic_id() const {
@@ -83,24 +83,24 @@ TEST_F(LeaderNews, a_consumer_is_told_who_leads_and_where) {
 }
 
 TEST_F(LeaderNews, an_answer_waits_for_the_next_leader) {
-  world.broker->on_leader_changed(kGroup, NodeId(0), Term(9));
+  world.broker->on_leader_changed(kRaftGroup, NodeId(0), Term(9));
   ask_produce(topic_id());
   world.turn_for(100 * kMillisecond);
   EXPECT_FALSE(world.answered());
-  world.broker->on_leader_changed(kGroup, NodeId(3), Term(10));
+  world.broker->on_leader_changed(kRaftGroup, NodeId(3), Term(10));
   const auto response = answer<wire::ProduceResponse>(kProduceVersion);
   EXPECT_EQ(response.responses[0].partition_responses[0].current_leader, (wire::LeaderIdAndEpoch{3, 10}));
   expect_node(response.node_endpoints, 3);
 }
 
 TEST_F(LeaderNews, an_answer_waits_at_a_node_that_is_being_stopped_too) {
-  world.broker->on_leader_changed(kGroup, NodeId(0), Term(9));
+  world.broker->on_leader_changed(kRaftGroup, NodeId(0), Term(9));
   ask_fetch();
   world.broker->begin_shutdown();
   world.turn_for(50 * kMillisecond);
   EXPECT_FALSE(world.answered());
   EXPECT_FALSE(world.broker->desk().quiet()) << "the node waits for it before it ends connections";
-  world.broker->on_leader_changed(kGroup, NodeId(3), Term(10));
+  world.broker->on_leader_changed(kRaftGroup, NodeId(3), Term(10));
   expect_node(answer<wire::FetchResponse>(kFetchVersion).node_endpoints, 3);
   world.turn();
   EXPECT_TRUE(world.broker->desk().quiet());
@@ -118,7 +118,7 @@ TEST_F(LeaderNews, a_node_that_is_being_stopped_stays_for_the_next_question_of_w
 }
 
 TEST_F(LeaderNews, a_group_without_a_leader_is_not_waited_for_forever) {
-  world.broker->on_leader_changed(kGroup, NodeId(0), Term(9));
+  world.broker->on_leader_changed(kRaftGroup, NodeId(0), Term(9));
   const Nanos lost = world.clock.now();
   for (const Nanos patience : {550 * kMillisecond, 20 * kMillisecond}) {
     const Nanos asked = world.clock.now();
@@ -131,7 +131,7 @@ TEST_F(LeaderNews, a_group_without_a_leader_is_not_waited_for_forever) {
 }
 
 TEST_F(LeaderNews, a_client_that_goes_meanwhile_leaves_nothing_behind) {
-  world.broker->on_leader_changed(kGroup, NodeId(0), Term(9));
+  world.broker->on_leader_changed(kRaftGroup, NodeId(0), Term(9));
   ask_produce(topic_id());
   world.turn_for(10 * kMillisecond);
   world.net.close({0, 1});

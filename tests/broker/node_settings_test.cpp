@@ -14,8 +14,8 @@ namespace {
 
 using wire::ErrorCode;
 using Alter = wire::IncrementalAlterConfigsRequest;
-constexpr std::int8_t kNode = 4;
-constexpr std::int8_t kGroup = 32;
+constexpr std::int8_t kNodeResource = 4;
+constexpr std::int8_t kGroupResource = 32;
 
 enum Source : std::int8_t {
   kOfTopic = 1,
@@ -88,11 +88,11 @@ class NodeSettings : public testing::Test {
 
 TEST_F(NodeSettings, show_where_they_come_from) {
   using Layers = std::vector<std::pair<std::string, std::int8_t>>;
-  Shown retention = describe(kNode, "1")["log.retention.ms"];
+  Shown retention = describe(kNodeResource, "1")["log.retention.ms"];
   EXPECT_EQ(retention.synonyms, (Layers{{"3600000", kOfFile}, {"604800000", kBuiltIn}}));
-  EXPECT_EQ(alter(kNode, "", "log.retention.ms", "7200000").code, ErrorCode::none);
-  EXPECT_EQ(alter(kNode, "1", "log.retention.ms", "1800000").code, ErrorCode::none);
-  retention = describe(kNode, "1")["log.retention.ms"];
+  EXPECT_EQ(alter(kNodeResource, "", "log.retention.ms", "7200000").code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "1", "log.retention.ms", "1800000").code, ErrorCode::none);
+  retention = describe(kNodeResource, "1")["log.retention.ms"];
   EXPECT_EQ(retention.value, "1800000");
   EXPECT_EQ(retention.source, kOfNode);
   EXPECT_FALSE(retention.read_only);
@@ -100,19 +100,19 @@ TEST_F(NodeSettings, show_where_they_come_from) {
       retention.synonyms,
       (Layers{
           {"1800000", kOfNode}, {"7200000", kOfAllNodes}, {"3600000", kOfFile}, {"604800000", kBuiltIn}}));
-  EXPECT_EQ(describe(kNode, "")["log.retention.ms"].value, "7200000") << "of all nodes";
+  EXPECT_EQ(describe(kNodeResource, "")["log.retention.ms"].value, "7200000") << "of all nodes";
   const Shown of_topic = describe(2, "orders")["retention.ms"];
   EXPECT_EQ(of_topic.value, "1800000");
   EXPECT_EQ(of_topic.source, kOfNode);
   EXPECT_EQ(of_topic.synonyms.size(), 4u);
-  EXPECT_EQ(alter(kNode, "1", "log.retention.ms", std::nullopt).code, ErrorCode::none);
-  EXPECT_EQ(describe(kNode, "1")["log.retention.ms"].value, "7200000");
-  EXPECT_EQ(alter(kNode, "", "log.retention.ms", std::nullopt).code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "1", "log.retention.ms", std::nullopt).code, ErrorCode::none);
+  EXPECT_EQ(describe(kNodeResource, "1")["log.retention.ms"].value, "7200000");
+  EXPECT_EQ(alter(kNodeResource, "", "log.retention.ms", std::nullopt).code, ErrorCode::none);
   EXPECT_EQ(describe(2, "orders")["retention.ms"].value, "3600000");
 }
 
 TEST_F(NodeSettings, fixed_ones_are_shown_and_secrets_are_not) {
-  auto all = describe(kNode, "1");
+  auto all = describe(kNodeResource, "1");
   EXPECT_EQ(all["kafka.listen"].value, "0.0.0.0:9092");
   EXPECT_EQ(all["kafka.listen"].source, kOfFile);
   EXPECT_TRUE(all["kafka.listen"].read_only);
@@ -125,11 +125,11 @@ TEST_F(NodeSettings, defaults_of_topics_hold_at_once_where_a_topic_has_none_of_i
   const auto& home = world.broker->context().cluster().find("orders")->topic->partitions[0];
   const auto retention = [&] { return world.groups[home.group.value()]->find(home.id)->retention().ms; };
   EXPECT_EQ(retention(), 3'600'000);
-  EXPECT_EQ(alter(kNode, "", "log.retention.ms", "60000").code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "", "log.retention.ms", "60000").code, ErrorCode::none);
   EXPECT_EQ(retention(), 60'000);
-  EXPECT_EQ(alter(kNode, "", "log.segment.bytes", "1048576").code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "", "log.segment.bytes", "1048576").code, ErrorCode::none);
   EXPECT_EQ(world.groups[home.group.value()]->find(home.id)->log().rolling().bytes, 1'048'576u);
-  EXPECT_EQ(alter(kNode, "", "message.max.bytes", "2048").code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "", "message.max.bytes", "2048").code, ErrorCode::none);
   std::vector<std::byte> buffer(8192);
   wire::BatchBuilder builder(buffer);
   const std::vector<std::byte> value(4000);
@@ -139,7 +139,7 @@ TEST_F(NodeSettings, defaults_of_topics_hold_at_once_where_a_topic_has_none_of_i
 }
 
 TEST_F(NodeSettings, topics_are_created_as_they_say) {
-  EXPECT_EQ(alter(kNode, "", "num.partitions", "3").code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "", "num.partitions", "3").code, ErrorCode::none);
   ASSERT_EQ(world.create_topic("three", -1, -1), ErrorCode::none);
   EXPECT_EQ(world.broker->context().cluster().find("three")->topic->partitions.size(), 3u);
   const auto ask_for = [&](std::string_view name) {
@@ -151,25 +151,25 @@ TEST_F(NodeSettings, topics_are_created_as_they_say) {
     world.turn_for(100 * kMillisecond);
     return world.broker->context().cluster().find(name) != nullptr;
   };
-  EXPECT_EQ(alter(kNode, "1", "auto.create.topics.enable", "false").code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "1", "auto.create.topics.enable", "false").code, ErrorCode::none);
   EXPECT_FALSE(ask_for("a"));
-  EXPECT_EQ(alter(kNode, "1", "auto.create.topics.enable", std::nullopt).code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "1", "auto.create.topics.enable", std::nullopt).code, ErrorCode::none);
   EXPECT_TRUE(ask_for("b"));
 }
 
 TEST_F(NodeSettings, a_shorter_idle_time_holds_for_connections_that_are_open) {
   world.broker->adopt({});
   world.turn_for(2 * kSecond);
-  EXPECT_EQ(alter(kNode, "", "connections.max.idle.ms", "1000").code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "", "connections.max.idle.ms", "1000").code, ErrorCode::none);
   world.turn_for(10 * kMillisecond);
   EXPECT_TRUE(world.net.closed.contains(1));
   EXPECT_FALSE(world.net.closed.contains(0)) << "it has just asked";
 }
 
 TEST_F(NodeSettings, of_another_node_leave_this_one_alone) {
-  EXPECT_EQ(alter(kNode, "2", "num.partitions", "7").code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "2", "num.partitions", "7").code, ErrorCode::none);
   EXPECT_EQ(world.broker->context().options().default_partitions, 1);
-  const Answer nobody = alter(kNode, "9", "num.partitions", "7");
+  const Answer nobody = alter(kNodeResource, "9", "num.partitions", "7");
   EXPECT_EQ(nobody.code, ErrorCode::invalid_request);
   EXPECT_EQ(nobody.message, "there is no node 9");
 }
@@ -192,31 +192,32 @@ TEST_F(NodeSettings, what_cannot_be_changed_is_refused_with_a_sentence) {
        "connections.max.idle.ms = 5: -1, or a whole number from 1000 to 31536000000 is accepted"},
   };
   for (const auto& [setting, sentence] : sentences) {
-    const Answer answer = alter(kNode, "", setting.first, std::string_view(setting.second));
+    const Answer answer = alter(kNodeResource, "", setting.first, std::string_view(setting.second));
     EXPECT_EQ(answer.code, ErrorCode::invalid_config) << setting.first;
     EXPECT_EQ(answer.message, sentence);
   }
-  EXPECT_EQ(alter(kNode, "", "num.partitions", "5", true).code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "", "num.partitions", "5", true).code, ErrorCode::none);
   EXPECT_EQ(world.broker->context().options().default_partitions, 1) << "that was to be validated only";
 }
 
 TEST_F(NodeSettings, throttles_are_kept_and_can_be_removed) {
   constexpr std::string_view kRate =
       "leader.replication.throttled.rate";  // as kafka-reassign-partitions does
-  EXPECT_EQ(alter(kNode, "1", kRate, std::nullopt).code, ErrorCode::none) << "also when there are none";
-  EXPECT_EQ(alter(kNode, "1", kRate, "fast").code, ErrorCode::invalid_config);
-  EXPECT_EQ(alter(kNode, "1", kRate, "1000").code, ErrorCode::none);
-  EXPECT_EQ(describe(kNode, "1")[std::string(kRate)].value, "1000");
-  EXPECT_EQ(alter(kNode, "1", kRate, std::nullopt).code, ErrorCode::none);
-  EXPECT_FALSE(describe(kNode, "1").contains(std::string(kRate)));
+  EXPECT_EQ(alter(kNodeResource, "1", kRate, std::nullopt).code, ErrorCode::none)
+      << "also when there are none";
+  EXPECT_EQ(alter(kNodeResource, "1", kRate, "fast").code, ErrorCode::invalid_config);
+  EXPECT_EQ(alter(kNodeResource, "1", kRate, "1000").code, ErrorCode::none);
+  EXPECT_EQ(describe(kNodeResource, "1")[std::string(kRate)].value, "1000");
+  EXPECT_EQ(alter(kNodeResource, "1", kRate, std::nullopt).code, ErrorCode::none);
+  EXPECT_FALSE(describe(kNodeResource, "1").contains(std::string(kRate)));
 }
 
 TEST_F(NodeSettings, the_old_api_replaces_all_of_them) {
-  ASSERT_EQ(alter(kNode, "", "num.partitions", "5").code, ErrorCode::none);
+  ASSERT_EQ(alter(kNodeResource, "", "num.partitions", "5").code, ErrorCode::none);
   using Request = wire::AlterConfigsRequest;
   const std::array configs = {Request::Resource::Config{.name = "log.retention.ms", .value = "60000"}};
   const std::array resources = {
-      Request::Resource{.resource_type = kNode, .resource_name = "", .configs = configs}};
+      Request::Resource{.resource_type = kNodeResource, .resource_name = "", .configs = configs}};
   Request request;
   request.resources = resources;
   EXPECT_EQ(world.call<wire::AlterConfigsResponse>(request, 2).responses[0].error_code, ErrorCode::none);
@@ -225,15 +226,17 @@ TEST_F(NodeSettings, the_old_api_replaces_all_of_them) {
 }
 
 TEST_F(NodeSettings, groups_have_some_too) {
-  EXPECT_EQ(describe(kGroup, "g")["consumer.session.timeout.ms"].value, "45000");
-  EXPECT_EQ(alter(kGroup, "g", "consumer.session.timeout.ms", "30000").code, ErrorCode::none);
-  const Shown timeout = describe(kGroup, "g")["consumer.session.timeout.ms"];
+  EXPECT_EQ(describe(kGroupResource, "g")["consumer.session.timeout.ms"].value, "45000");
+  EXPECT_EQ(alter(kGroupResource, "g", "consumer.session.timeout.ms", "30000").code, ErrorCode::none);
+  const Shown timeout = describe(kGroupResource, "g")["consumer.session.timeout.ms"];
   EXPECT_EQ(timeout.value, "30000");
   EXPECT_EQ(timeout.source, kOfGroup);
-  EXPECT_EQ(describe(kGroup, "other")["consumer.session.timeout.ms"].source, kBuiltIn);
-  EXPECT_EQ(alter(kGroup, "g", "consumer.heartbeat.interval.ms", "30000").code, ErrorCode::invalid_config);
-  EXPECT_EQ(alter(kGroup, "g", "consumer.session.timeout", "30000").code, ErrorCode::invalid_config);
-  EXPECT_EQ(alter(kGroup, "", "consumer.session.timeout.ms", "30000").code, ErrorCode::invalid_request);
+  EXPECT_EQ(describe(kGroupResource, "other")["consumer.session.timeout.ms"].source, kBuiltIn);
+  EXPECT_EQ(alter(kGroupResource, "g", "consumer.heartbeat.interval.ms", "30000").code,
+            ErrorCode::invalid_config);
+  EXPECT_EQ(alter(kGroupResource, "g", "consumer.session.timeout", "30000").code, ErrorCode::invalid_config);
+  EXPECT_EQ(alter(kGroupResource, "", "consumer.session.timeout.ms", "30000").code,
+            ErrorCode::invalid_request);
 }
 
 TEST(NodeSettingsLevel, wait_until_the_cluster_is_upgraded) {
@@ -241,7 +244,7 @@ TEST(NodeSettingsLevel, wait_until_the_cluster_is_upgraded) {
   ASSERT_NO_FATAL_FAILURE(world.lead());
   const std::array configs = {Alter::Resource::Config{.name = "num.partitions", .value = "3"}};
   const std::array resources = {
-      Alter::Resource{.resource_type = kNode, .resource_name = "", .configs = configs}};
+      Alter::Resource{.resource_type = kNodeResource, .resource_name = "", .configs = configs}};
   Alter request;
   request.resources = resources;
   const auto answer = world.call<wire::IncrementalAlterConfigsResponse>(request, 1);

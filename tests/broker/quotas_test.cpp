@@ -13,9 +13,9 @@
 namespace esc::broker::test {
 namespace {
 
-using Alter = wire::AlterClientQuotasRequest;
+using AlterQuotas = wire::AlterClientQuotasRequest;
 using Describe = wire::DescribeClientQuotasRequest;
-using Entity = std::vector<Alter::Entity>;
+using Entity = std::vector<AlterQuotas::Entity>;
 using wire::ErrorCode;
 
 const Entity kAnyUser = {{.entity_type = "user"}};
@@ -23,7 +23,7 @@ const Entity kAnonymous = {{.entity_type = "user", .entity_name = "ANONYMOUS"}};
 const Entity kAnyClient = {{.entity_type = "client-id"}};
 const Entity kAnyAddress = {{.entity_type = "ip"}};
 
-constexpr std::size_t kValueBytes = 5'000;
+constexpr std::size_t kQuotaValueBytes = 5'000;
 constexpr double kSlow = 1'000;  // bytes a second
 constexpr double kFast = 1e9;
 
@@ -70,9 +70,9 @@ struct WithQuotas : testing::Test {
   }
 
   ErrorCode alter(const Entity& entity, std::string_view key, double value, bool remove = false) {
-    const std::array ops = {Alter::Op{.key = key, .value = value, .remove = remove}};
-    const std::array entries = {Alter::Entry{.entity = entity, .ops = ops}};
-    Alter request;
+    const std::array ops = {AlterQuotas::Op{.key = key, .value = value, .remove = remove}};
+    const std::array entries = {AlterQuotas::Entry{.entity = entity, .ops = ops}};
+    AlterQuotas request;
     request.entries = entries;
     const auto answer = world.call<wire::AlterClientQuotasResponse>(request, 1);
     EXPECT_EQ(answer.entries[0].entity.size(), entity.size());
@@ -86,9 +86,9 @@ struct WithQuotas : testing::Test {
 
   // Writes a record. Returns how long the client shall wait.
   std::int32_t produce() {
-    std::vector<std::byte> buffer(kValueBytes + 1024);
+    std::vector<std::byte> buffer(kQuotaValueBytes + 1024);
     wire::BatchBuilder builder(buffer);
-    const std::vector<std::byte> value(kValueBytes, std::byte{'.'});
+    const std::vector<std::byte> value(kQuotaValueBytes, std::byte{'.'});
     EXPECT_TRUE(builder.append(world.clock.wall_ms(), {}, ByteView(value)));
     world.ask_produce(builder.finish());
     EXPECT_TRUE(world.turn_until([&] { return world.answered(); }));
@@ -154,8 +154,8 @@ TEST_F(WithQuotas, a_consumer_over_its_rate_gets_records_and_its_neighbour_waits
   EXPECT_GT(first.throttle_time_ms, 3'900);
   ASSERT_EQ(first.responses.size(), 1u);
   const std::size_t bytes = first.responses[0].partitions[0].records.size();
-  EXPECT_GT(bytes, kValueBytes);
-  EXPECT_LT(bytes, 2 * kValueBytes) << "a second's worth, or one batch";
+  EXPECT_GT(bytes, kQuotaValueBytes);
+  EXPECT_LT(bytes, 2 * kQuotaValueBytes) << "a second's worth, or one batch";
   world.broker->adopt({});
   const auto second = fetch(1);
   EXPECT_TRUE(second.responses.empty()) << "it has the same user";
@@ -265,8 +265,8 @@ TEST_F(WithQuotas, filters_find_names_defaults_and_all) {
 TEST(Quotas, wait_for_the_level_that_knows_them) {
   World world(1);
   world.lead();
-  const std::array entries = {Alter::Entry{.entity = kAnyUser}};
-  Alter request;
+  const std::array entries = {AlterQuotas::Entry{.entity = kAnyUser}};
+  AlterQuotas request;
   request.entries = entries;
   const auto answer = world.call<wire::AlterClientQuotasResponse>(request, 1);
   EXPECT_EQ(answer.entries[0].error_code, ErrorCode::unsupported_version);

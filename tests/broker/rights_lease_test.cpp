@@ -16,7 +16,7 @@ namespace {
 using wire::ErrorCode;
 
 constexpr std::uint32_t kClient = 0;
-constexpr std::uint32_t kSocket = 1;  // the node's own
+constexpr std::uint32_t kOwnSocket = 1;  // the node's own
 
 // --- the lease ------------------------------------------------------------------------------------------
 
@@ -113,7 +113,7 @@ TEST_F(CutOff, serves_as_ever_where_no_rights_count) {
 
 TEST_F(CutOff, serves_administrators_by_its_own_socket) {
   set({{"kafka.rights", "on"}});
-  ask(kSocket);
+  ask(kOwnSocket);
   ASSERT_TRUE(world.answered());
   EXPECT_EQ(outcome(), ErrorCode::none);
 }

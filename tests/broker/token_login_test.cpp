@@ -13,8 +13,8 @@ namespace {
 using auth::test::SigningKey;
 using wire::ErrorCode;
 
-constexpr ListenerId kPublic{1};   // needs a login, and others may read what passes
-constexpr ListenerId kPrivate{2};  // needs a login
+constexpr ListenerId kPublicListener{1};   // needs a login, and others may read what passes
+constexpr ListenerId kPrivateListener{2};  // needs a login
 constexpr std::string_view kInvalid = R"({"status":"invalid_token"})";
 const std::string kConfirmed = "\1";
 
@@ -97,7 +97,7 @@ struct LoggingInByToken : ::testing::Test {
 };
 
 TEST_F(LoggingInByToken, works_for_as_long_as_the_token_holds) {
-  dial(kPrivate);
+  dial(kPrivateListener);
   EXPECT_EQ(log_in(token("ann")), ErrorCode::none);
   EXPECT_EQ(client().principal, "User:ann");
   EXPECT_FALSE(client().administrator);
@@ -113,7 +113,7 @@ TEST_F(LoggingInByToken, works_for_as_long_as_the_token_holds) {
 }
 
 TEST_F(LoggingInByToken, again_goes_on_with_the_same_connection) {
-  dial(kPrivate);
+  dial(kPrivateListener);
   EXPECT_EQ(log_in(token("ann")), ErrorCode::none);
   world.turn_for(3 * kSecond);
   EXPECT_EQ(log_in(token("ann")), ErrorCode::none);
@@ -126,7 +126,7 @@ TEST_F(LoggingInByToken, again_goes_on_with_the_same_connection) {
 }
 
 TEST_F(LoggingInByToken, that_ends_in_eight_thousand_years_works_as_well) {
-  dial(kPrivate);
+  dial(kPrivateListener);
   EXPECT_EQ(log_in(token("ann", 250'000'000'000)), ErrorCode::none);
   EXPECT_GT(lifetime_ms, 3'600'000);
   world.turn_for(kSecond);
@@ -134,7 +134,7 @@ TEST_F(LoggingInByToken, that_ends_in_eight_thousand_years_works_as_well) {
 }
 
 TEST_F(LoggingInByToken, is_offered_only_where_nobody_else_can_read) {
-  dial(kPublic);
+  dial(kPublicListener);
   EXPECT_EQ(choose(), ErrorCode::unsupported_sasl_mechanism);
 }
 
@@ -144,13 +144,13 @@ TEST_F(LoggingInByToken, with_a_wrong_one_is_refused_once_the_client_knows_why) 
                                              std::to_string(world.time() / 1000 + 60) + "}");
   for (const std::string& wrong :
        {forged, token("ann", -60), token("*"), token("__node-1"), std::string("x")}) {
-    dial(kPrivate);
+    dial(kPrivateListener);
     EXPECT_EQ(log_in(wrong), ErrorCode::sasl_authentication_failed);
     EXPECT_EQ(client().principal, "User:ANONYMOUS");
     world.turn_for(150 * kMillisecond);
     EXPECT_TRUE(closed());
   }
-  dial(kPrivate);
+  dial(kPrivateListener);
   EXPECT_EQ(choose(), ErrorCode::none);
   EXPECT_EQ(as_text(send(bringing("x")).auth_bytes), kInvalid);
   EXPECT_EQ(choose(), ErrorCode::none);
@@ -159,19 +159,19 @@ TEST_F(LoggingInByToken, with_a_wrong_one_is_refused_once_the_client_knows_why) 
 }
 
 TEST_F(LoggingInByToken, names_nobody_whom_the_cluster_knows) {
-  dial(kPrivate);
+  dial(kPrivateListener);
   EXPECT_EQ(log_in(token("admin")), ErrorCode::none);
   world.apply_metadata(replica::SetUser{{.name = "admin", .administrator = true}});
   world.turn();
   EXPECT_TRUE(closed()) << "the name is another one's now";
-  dial(kPrivate);
+  dial(kPrivateListener);
   EXPECT_EQ(log_in(token("admin")), ErrorCode::sasl_authentication_failed);
 }
 
 TEST_F(LoggingInByToken, waits_for_a_new_key_of_the_issuer) {
   const auth::TokenKeys known = std::exchange(judge.keys, {});
   for (const bool learns : {true, false}) {
-    dial(kPrivate);
+    dial(kPrivateListener);
     EXPECT_EQ(choose(), ErrorCode::none);
     const std::string message = bringing(token("ann"));
     ask_to_log_in(message);
@@ -184,7 +184,7 @@ TEST_F(LoggingInByToken, waits_for_a_new_key_of_the_issuer) {
     EXPECT_EQ(closed(), !learns) << "it may dial again";
     judge.keys.clear();
   }
-  dial(kPrivate);
+  dial(kPrivateListener);
   EXPECT_EQ(choose(), ErrorCode::none);
   const std::string message = bringing(token("ann"));
   ask_to_log_in(message);

@@ -11,7 +11,7 @@ namespace {
 
 using auth::Hash;
 using wire::ErrorCode;
-using Alter = wire::AlterUserRequest;
+using AlterUserRequest = wire::AlterUserRequest;
 using AlterCredentials = wire::AlterUserScramCredentialsRequest;
 
 constexpr std::string_view kSalt = "a salt";
@@ -20,7 +20,7 @@ constexpr std::string_view kSalt = "a salt";
 struct Password {
   explicit Password(std::string_view text, Hash of = Hash::sha_256, std::int32_t times = auth::kIterationsMin)
       : hash(of), iterations(times), salted(auth::salted_password(of, text, kSalt, times)) {}
-  [[nodiscard]] Alter::Upsertion upsertion() const {
+  [[nodiscard]] AlterUserRequest::Upsertion upsertion() const {
     return {.mechanism = std::to_underlying(hash),
             .iterations = iterations,
             .salt = as_bytes(kSalt),
@@ -51,7 +51,7 @@ struct UsersAtFirst : testing::Test {
   void SetUp() override { world.lead(); }
 
   // By the client of that connection.
-  ErrorCode alter(const Alter& request, std::uint32_t connection = 0) {
+  ErrorCode alter(const AlterUserRequest& request, std::uint32_t connection = 0) {
     world.net.collected = connection;
     world.ask(request, 0, connection);
     EXPECT_TRUE(world.turn_until([&] { return world.answered(); }));
@@ -59,8 +59,8 @@ struct UsersAtFirst : testing::Test {
     said = answer.error_message;
     return answer.error_code;
   }
-  ErrorCode create(std::string_view name, std::span<const Alter::Upsertion> passwords = {}) {
-    return alter({.name = name, .action = Alter::kCreate, .upsertions = passwords});
+  ErrorCode create(std::string_view name, std::span<const AlterUserRequest::Upsertion> passwords = {}) {
+    return alter({.name = name, .action = AlterUserRequest::kCreate, .upsertions = passwords});
   }
   // Errors by user.
   std::map<std::string, ErrorCode> alter_credentials(
@@ -116,7 +116,7 @@ TEST_F(Users, are_created_changed_and_deleted) {
   const std::array changed = {second.upsertion()};
   const std::array<std::int8_t, 1> removed = {std::to_underlying(Hash::sha_512)};
   ASSERT_EQ(alter({.name = "alice",
-                   .action = Alter::kChange,
+                   .action = AlterUserRequest::kChange,
                    .administrator = 1,
                    .locked = 1,
                    .upsertions = changed,
@@ -126,11 +126,12 @@ TEST_F(Users, are_created_changed_and_deleted) {
   ASSERT_EQ(find("alice")->credentials.size(), 1u);
   EXPECT_TRUE(auth::is_password_of(find("alice")->credentials[0], "other"));
   EXPECT_TRUE(find("alice")->administrator && find("alice")->locked);
-  ASSERT_EQ(alter({.name = "alice", .action = Alter::kChange, .locked = 0}), ErrorCode::none) << said;
+  ASSERT_EQ(alter({.name = "alice", .action = AlterUserRequest::kChange, .locked = 0}), ErrorCode::none)
+      << said;
   EXPECT_TRUE(find("alice")->administrator) << "as it was";
   EXPECT_FALSE(find("alice")->locked);
 
-  ASSERT_EQ(alter({.name = "alice", .action = Alter::kDelete}), ErrorCode::none) << said;
+  ASSERT_EQ(alter({.name = "alice", .action = AlterUserRequest::kDelete}), ErrorCode::none) << said;
   EXPECT_EQ(find("alice"), nullptr);
 }
 
@@ -142,8 +143,9 @@ TEST_F(Users, may_keep_the_password_before_for_a_while) {
   const std::array two = {second.upsertion()};
   const std::array three = {third.upsertion()};
   ASSERT_EQ(create("alice", one), ErrorCode::none) << said;
-  ASSERT_EQ(alter({.name = "alice", .action = Alter::kChange, .upsertions = two, .former_ms = 60'000}),
-            ErrorCode::none)
+  ASSERT_EQ(
+      alter({.name = "alice", .action = AlterUserRequest::kChange, .upsertions = two, .former_ms = 60'000}),
+      ErrorCode::none)
       << said;
   ASSERT_EQ(find("alice")->credentials.size(), 1u);
   EXPECT_TRUE(auth::is_password_of(find("alice")->credentials[0], "second"));
@@ -154,23 +156,30 @@ TEST_F(Users, may_keep_the_password_before_for_a_while) {
 
   const Password seasoned("fourth", Hash::sha_256, auth::kIterationsMin + 1);
   const std::array other = {seasoned.upsertion()};
-  EXPECT_EQ(alter({.name = "alice", .action = Alter::kChange, .upsertions = other, .former_ms = 60'000}),
-            ErrorCode::unacceptable_credential)
+  EXPECT_EQ(
+      alter({.name = "alice", .action = AlterUserRequest::kChange, .upsertions = other, .former_ms = 60'000}),
+      ErrorCode::unacceptable_credential)
       << "one challenge has to do for both";
-  EXPECT_EQ(alter({.name = "alice", .action = Alter::kChange, .upsertions = three, .former_ms = 1LL << 40}),
+  EXPECT_EQ(alter({.name = "alice",
+                   .action = AlterUserRequest::kChange,
+                   .upsertions = three,
+                   .former_ms = 1LL << 40}),
             ErrorCode::invalid_request);
-  ASSERT_EQ(alter({.name = "alice", .action = Alter::kChange, .upsertions = three}), ErrorCode::none) << said;
+  ASSERT_EQ(alter({.name = "alice", .action = AlterUserRequest::kChange, .upsertions = three}),
+            ErrorCode::none)
+      << said;
   EXPECT_TRUE(find("alice")->former.empty()) << "the new one alone counts";
 }
 
 TEST_F(Users, that_exist_are_not_created_and_others_not_changed) {
   ASSERT_EQ(create("alice"), ErrorCode::none) << said;
   EXPECT_EQ(create("alice"), ErrorCode::duplicate_resource);
-  EXPECT_EQ(alter({.name = "bob", .action = Alter::kChange}), ErrorCode::resource_not_found);
-  EXPECT_EQ(alter({.name = "bob", .action = Alter::kDelete}), ErrorCode::resource_not_found);
+  EXPECT_EQ(alter({.name = "bob", .action = AlterUserRequest::kChange}), ErrorCode::resource_not_found);
+  EXPECT_EQ(alter({.name = "bob", .action = AlterUserRequest::kDelete}), ErrorCode::resource_not_found);
   EXPECT_NE(said.find("bob"), std::string::npos) << said;
   EXPECT_EQ(alter({.name = "alice", .action = 9}), ErrorCode::invalid_request);
-  EXPECT_EQ(alter({.name = "alice", .action = Alter::kChange, .locked = 2}), ErrorCode::invalid_request);
+  EXPECT_EQ(alter({.name = "alice", .action = AlterUserRequest::kChange, .locked = 2}),
+            ErrorCode::invalid_request);
 }
 
 TEST_F(Users, have_names_that_can_be_written_down) {
@@ -188,7 +197,7 @@ TEST_F(Users, have_names_that_can_be_written_down) {
 TEST_F(Users, are_changed_by_administrators_where_nobody_listens) {
   world.broker->adopt({.listener = ListenerId(1)});
   world.broker->adopt({.listener = ListenerId(2)});
-  const Alter alice{.name = "alice", .action = Alter::kCreate};
+  const AlterUserRequest alice{.name = "alice", .action = AlterUserRequest::kCreate};
   EXPECT_EQ(alter(alice, 1), ErrorCode::cluster_authorization_failed);
   EXPECT_NE(said.find("administrator"), std::string::npos) << said;
   EXPECT_EQ(alter(alice, 2), ErrorCode::cluster_authorization_failed);
@@ -197,9 +206,9 @@ TEST_F(Users, are_changed_by_administrators_where_nobody_listens) {
   EXPECT_EQ(alter(alice, 0), ErrorCode::none) << said;
   const Password good("secret");
   const std::array passwords = {good.upsertion()};
-  EXPECT_EQ(alter({.name = "alice", .action = Alter::kChange, .upsertions = passwords}, 2),
+  EXPECT_EQ(alter({.name = "alice", .action = AlterUserRequest::kChange, .upsertions = passwords}, 2),
             ErrorCode::cluster_authorization_failed);
-  EXPECT_EQ(alter({.name = "alice", .action = Alter::kChange, .locked = 1}, 2), ErrorCode::none)
+  EXPECT_EQ(alter({.name = "alice", .action = AlterUserRequest::kChange, .locked = 1}, 2), ErrorCode::none)
       << "no password passes: " << said;
 }
 
@@ -254,7 +263,7 @@ TEST_F(Users, are_shown_without_what_makes_a_password) {
   const Password good("secret");
   const std::array passwords = {good.upsertion()};
   ASSERT_EQ(create("alice", passwords), ErrorCode::none) << said;
-  ASSERT_EQ(alter({.name = "bob", .action = Alter::kCreate, .administrator = 1, .locked = 1}),
+  ASSERT_EQ(alter({.name = "bob", .action = AlterUserRequest::kCreate, .administrator = 1, .locked = 1}),
             ErrorCode::none);
 
   auto shown = world.call<wire::DescribeUsersResponse>(wire::DescribeUsersRequest{}, 0);
@@ -286,9 +295,12 @@ TEST_F(Users, have_a_mark_that_changes_with_the_password_only) {
   ASSERT_EQ(create("alice", passwords), ErrorCode::none) << said;
   const std::string before = mark();
   EXPECT_FALSE(before.empty());
-  ASSERT_EQ(alter({.name = "alice", .action = Alter::kChange, .administrator = 1}), ErrorCode::none) << said;
+  ASSERT_EQ(alter({.name = "alice", .action = AlterUserRequest::kChange, .administrator = 1}),
+            ErrorCode::none)
+      << said;
   EXPECT_EQ(mark(), before);
-  ASSERT_EQ(alter({.name = "alice", .action = Alter::kChange, .upsertions = others}), ErrorCode::none)
+  ASSERT_EQ(alter({.name = "alice", .action = AlterUserRequest::kChange, .upsertions = others}),
+            ErrorCode::none)
       << said;
   EXPECT_NE(mark(), before);
 }

@@ -32,7 +32,7 @@ using test::Server;
 std::string explain(const Trouble& trouble) {
   return std::to_string(static_cast<int>(trouble.kind)) + " " + trouble.cause;
 }
-std::string kind(Trouble::Kind kind) {
+std::string kind_prefix(Trouble::Kind kind) {
   return std::to_string(static_cast<int>(kind)) + " ";
 }
 
@@ -175,9 +175,9 @@ TEST(Entrance, believes_only_a_certificate_that_is_trusted_and_names_the_host) {
     return outcome(server.address(), access);
   };
   EXPECT_EQ(meets(own, trusting(own)), "in");
-  EXPECT_TRUE(meets(own, trusting(elsewhere)).starts_with(kind(Trouble::Kind::not_trusted)));
-  EXPECT_TRUE(meets(own, {.tls = true}).starts_with(kind(Trouble::Kind::not_trusted)));
-  EXPECT_EQ(meets(elsewhere, trusting(elsewhere)), kind(Trouble::Kind::other_host));
+  EXPECT_TRUE(meets(own, trusting(elsewhere)).starts_with(kind_prefix(Trouble::Kind::not_trusted)));
+  EXPECT_TRUE(meets(own, {.tls = true}).starts_with(kind_prefix(Trouble::Kind::not_trusted)));
+  EXPECT_EQ(meets(elsewhere, trusting(elsewhere)), kind_prefix(Trouble::Kind::other_host));
   Access careless = trusting(elsewhere);
   careless.checks_host = false;
   EXPECT_EQ(meets(elsewhere, careless), "in");
@@ -190,17 +190,17 @@ TEST(Entrance, believes_only_a_certificate_that_is_trusted_and_names_the_host) {
 TEST(Entrance, tells_who_speaks_tls_and_who_does_not) {
   const Identity identity("IP:127.0.0.1");
   const TlsServer secured(identity, TLS1_3_VERSION, {});
-  EXPECT_TRUE(outcome(secured.address(), {}).starts_with(kind(Trouble::Kind::wants_tls)));
+  EXPECT_TRUE(outcome(secured.address(), {}).starts_with(kind_prefix(Trouble::Kind::wants_tls)));
   const Server silent({});
-  EXPECT_TRUE(outcome(silent.address(), {}).starts_with(kind(Trouble::Kind::wants_tls)));
+  EXPECT_TRUE(outcome(silent.address(), {}).starts_with(kind_prefix(Trouble::Kind::wants_tls)));
   const Server plain({});
-  EXPECT_EQ(outcome(plain.address(), {.tls = true}), kind(Trouble::Kind::no_tls));
+  EXPECT_EQ(outcome(plain.address(), {.tls = true}), kind_prefix(Trouble::Kind::no_tls));
 }
 
 TEST(Entrance, needs_certificates_that_can_be_read) {
   const Port port;
   port.listen();
-  const std::string bad = kind(Trouble::Kind::bad_certificates);
+  const std::string bad = kind_prefix(Trouble::Kind::bad_certificates);
   EXPECT_TRUE(outcome(port.address(), {.tls = true, .certificates = "none"}).starts_with(bad));
   EXPECT_TRUE(outcome(port.address(), {.tls = true, .ca_file = "no-such-file.pem"}).starts_with(bad));
 }
@@ -209,7 +209,7 @@ TEST(Entrance, needs_neither_tls_nor_a_login_at_a_path) {
   const std::string path =
       std::filesystem::temp_directory_path() / ("entrance-" + std::to_string(::getpid()) + ".sock");
   const Access access{.tls = true, .login = Login{.hash = {}, .user = "a", .password = "b"}};
-  EXPECT_TRUE(outcome(path, access).starts_with(kind(Trouble::Kind::not_connected)));
+  EXPECT_TRUE(outcome(path, access).starts_with(kind_prefix(Trouble::Kind::not_connected)));
   const int listener = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -337,7 +337,7 @@ TEST(Entrance, is_open_to_who_knows_the_password) {
 }
 
 TEST(Entrance, is_refused_in_the_servers_words) {
-  const std::string refused = kind(Trouble::Kind::login_refused) + "Authentication failed (number 7)";
+  const std::string refused = kind_prefix(Trouble::Kind::login_refused) + "Authentication failed (number 7)";
   EXPECT_EQ(log_in("PLAIN", std::nullopt, "open"), refused);
   EXPECT_EQ(log_in("SCRAM-SHA-512", auth::Hash::sha_512, "open"), refused);
 }

@@ -10,20 +10,20 @@
 namespace esc::coord::test {
 namespace {
 
-struct Client : Consumer {
+struct RandomConsumer : Consumer {
   Token asked = 0;
   Partitions shall;  // what it was told to have; `owned` follows when it has given up the rest
   bool lives = true;
 };
 
-struct Random {
-  explicit Random(std::uint64_t seed) : prng(seed) {
+struct RandomConsumerGroup {
+  explicit RandomConsumerGroup(std::uint64_t seed) : prng(seed) {
     world.held = true;
     clients.resize(5);
     for (std::size_t i = 0; i < clients.size(); ++i) begin(clients[i], i == 4 ? "static" : "");
   }
 
-  void begin(Client& client, const std::string& instance) {
+  void begin(RandomConsumer& client, const std::string& instance) {
     client = {};
     client.id = "m" + std::to_string(++names);
     if (!instance.empty()) client.instance = instance;
@@ -32,7 +32,7 @@ struct Random {
   }
 
   // One step of the client: an answer taken in, partitions given up, or the next heartbeat.
-  void act(Client& client) {
+  void act(RandomConsumer& client) {
     if (client.asked != 0) {
       if (!world.answered(client.asked)) return;
       const Answer& answer = world.answer(std::exchange(client.asked, 0));
@@ -54,14 +54,14 @@ struct Random {
     client.news = false;
   }
 
-  void own(Client& client) {
+  void own(RandomConsumer& client) {
     client.owned = client.shall;
     client.news = true;
     for (const TopicPartition& each : client.owned) {
       const std::string name = client.instance.value_or(client.id);
       const auto [owner, first] = owners.try_emplace({client.epoch, each}, name);
       ASSERT_EQ(owner->second, name) << "epoch " << client.epoch;
-      for (const Client& other : clients) {
+      for (const RandomConsumer& other : clients) {
         if (&other == &client || !is_member(other)) continue;
         ASSERT_FALSE(std::ranges::binary_search(other.owned, each))
             << client.id << " has " << each.index << " that " << other.id << " has not given up";
@@ -69,13 +69,13 @@ struct Random {
     }
   }
   // Who was given up may not know it yet.
-  [[nodiscard]] bool is_member(const Client& client) const {
+  [[nodiscard]] bool is_member(const RandomConsumer& client) const {
     const StoredGroup* stored = world.coordinator.state().find("g");
     return stored != nullptr && stored->consumers.contains(client.id);
   }
 
   void step() {
-    Client& client = clients[prng.below(clients.size())];
+    RandomConsumer& client = clients[prng.below(clients.size())];
     switch (prng.below(16)) {
       case 0: world.pass(prng.between(0, 3000) * kMillisecond); break;
       case 1:
@@ -108,13 +108,13 @@ struct Random {
     for (int round = 0; round < 200 && !testing::Test::HasFatalFailure(); ++round) {
       world.pass(kSecond);
       world.commit_all();
-      for (Client& client : clients) act(client);
+      for (RandomConsumer& client : clients) act(client);
     }
     std::set<TopicPartition> owned;
-    for (const Client& client : clients) owned.insert(client.owned.begin(), client.owned.end());
+    for (const RandomConsumer& client : clients) owned.insert(client.owned.begin(), client.owned.end());
     std::size_t wanted = 4;
     const bool payments =
-        std::ranges::any_of(clients, [](const Client& each) { return each.topics.size() > 1; });
+        std::ranges::any_of(clients, [](const RandomConsumer& each) { return each.topics.size() > 1; });
     if (payments && world.topics.topics.contains("payments"))
       wanted += static_cast<std::size_t>(world.topics.topics["payments"].partitions);
     EXPECT_EQ(owned.size(), wanted) << "not everything is assigned";
@@ -128,7 +128,7 @@ struct Random {
 
   Prng prng;
   MixedWorld world;
-  std::vector<Client> clients;
+  std::vector<RandomConsumer> clients;
   std::map<std::pair<std::int32_t, TopicPartition>, std::string> owners;
   int names = 0;
 };
@@ -137,7 +137,7 @@ TEST(RandomConsumers, never_share_a_partition_and_end_with_all_of_them) {
   std::size_t assigned = 0;
   for (std::uint64_t seed = 1; seed <= 200 && !testing::Test::HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    Random random(seed);
+    RandomConsumerGroup random(seed);
     for (int i = 0; i < 1'500 && !testing::Test::HasFatalFailure(); ++i) random.step();
     random.end();
     assigned += random.owners.size();

@@ -10,24 +10,25 @@
 namespace esc::esctl {
 namespace {
 
-std::string taken(std::string_view text) {
+std::string password_of(std::string_view text) {
   const auto password = password_in(text);
   return password ? *password : "refused";
 }
 
 TEST(Password, is_one_line_without_its_end) {
-  EXPECT_EQ(taken("secret\n"), "secret");
-  EXPECT_EQ(taken("secret\r\n"), "secret");
-  EXPECT_EQ(taken("secret"), "secret");
-  EXPECT_EQ(taken(" two words \"'\\ \n"), " two words \"'\\ ");
-  EXPECT_EQ(taken("caf\xc3\xa9\n"), "caf\xc3\xa9");
+  EXPECT_EQ(password_of("secret\n"), "secret");
+  EXPECT_EQ(password_of("secret\r\n"), "secret");
+  EXPECT_EQ(password_of("secret"), "secret");
+  EXPECT_EQ(password_of(" two words \"'\\ \n"), " two words \"'\\ ");
+  EXPECT_EQ(password_of("caf\xc3\xa9\n"), "caf\xc3\xa9");
 }
 
 TEST(Password, is_something_that_clients_can_send) {
-  for (const std::string text : {"", "\n", "two\nlines\n", "\xff", "a\tb"}) EXPECT_EQ(taken(text), "refused");
-  EXPECT_EQ(taken(std::string("a\0b", 3)), "refused");
-  EXPECT_EQ(taken(std::string(1024, 'x')), std::string(1024, 'x'));
-  EXPECT_EQ(taken(std::string(1025, 'x')), "refused");
+  for (const std::string text : {"", "\n", "two\nlines\n", "\xff", "a\tb"})
+    EXPECT_EQ(password_of(text), "refused");
+  EXPECT_EQ(password_of(std::string("a\0b", 3)), "refused");
+  EXPECT_EQ(password_of(std::string(1024, 'x')), std::string(1024, 'x'));
+  EXPECT_EQ(password_of(std::string(1025, 'x')), "refused");
 }
 
 TEST(Password, is_read_from_a_file) {
@@ -46,7 +47,7 @@ TEST(Password, is_read_from_a_file) {
 TEST(Password, is_another_one_each_time_it_is_made) {
   const std::string password = make_password();
   EXPECT_EQ(password.size(), 24U);
-  EXPECT_EQ(taken(password), password);
+  EXPECT_EQ(password_of(password), password);
   EXPECT_NE(make_password(), password);
 }
 

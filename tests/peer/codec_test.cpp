@@ -5,22 +5,13 @@
 
 #include "esc/base/crc32c.h"
 #include "esc/base/prng.h"
+#include "hex.h"
 #include "messages.h"
 
 namespace esc::peer::test {
 namespace {
 
 constexpr std::uint32_t kLimit = 1 << 20;
-
-std::string hex(ByteView bytes) {
-  static constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const std::byte b : bytes) {
-    text += kDigits[std::to_integer<unsigned>(b) >> 4];
-    text += kDigits[std::to_integer<unsigned>(b) & 15];
-  }
-  return text;
-}
 
 HeaderView view(const std::vector<std::byte>& bytes) {
   return HeaderView(bytes.data(), kHeaderBytes);

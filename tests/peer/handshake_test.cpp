@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "esc/base/crc32c.h"
+#include "hex.h"
 
 namespace esc::peer::test {
 namespace {
@@ -48,15 +49,6 @@ Challenge challenge() {
           .incarnation = 0x4746454443424140,
           .nonce = nonce(72),
           .proof = proof_bytes(128)};
-}
-
-std::string hex(ByteView bytes) {
-  std::string text;
-  for (const std::byte b : bytes) {
-    text += "0123456789abcdef"[std::to_integer<unsigned>(b) >> 4];
-    text += "0123456789abcdef"[std::to_integer<unsigned>(b) & 15];
-  }
-  return text;
 }
 
 template <std::size_t N>

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "esc/base/crc32c.h"
+#include "hex.h"
 
 namespace esc::peer {
 namespace {
@@ -21,14 +22,6 @@ LaneOffer with_key() {
   LaneOffer offer = kPlain;
   offer.key = make_lane_key();
   return offer;
-}
-
-std::string hex(ByteView bytes) {
-  std::string text;
-  for (const std::byte each : bytes) {
-    for (const int shift : {4, 0}) text += "0123456789abcdef"[std::to_integer<int>(each) >> shift & 15];
-  }
-  return text;
 }
 
 std::vector<std::byte> written(FrameSeal& seal, std::string_view body = kSecretEvent) {

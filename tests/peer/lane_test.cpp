@@ -141,8 +141,8 @@ struct Talker : LinkHandler, HelloHandler {
   std::string wrong;
 };
 
-struct Pair : Wires {
-  Pair(std::uint64_t of_run, const sim::DatagramFates& fates, const Kind& of_low, const Kind& of_high)
+struct LanePair : Wires {
+  LanePair(std::uint64_t of_run, const sim::DatagramFates& fates, const Kind& of_low, const Kind& of_high)
       : Wires(of_run, fates), low(*this, 1, of_low), high(*this, 2, of_high) {
     low.partner = &high;
     high.partner = &low;
@@ -169,7 +169,7 @@ std::string stormy_run(std::uint64_t seed, Plant plant) {
     return Kind{.room = prng.chance(1, 2) ? 1472u : prng.chance(1, 2) ? 576u : 17'000u, .plant = plant};
   };
   const Kind of_low = kind();
-  Pair pair(seed, fates, of_low, kind());
+  LanePair pair(seed, fates, of_low, kind());
   for (int step = 0; step < 15; ++step) {
     pair.clock.run_for(prng.between(1, 6) * kMillisecond);
     const auto from = static_cast<sim::HostNumber>(prng.between(1, 2));
@@ -202,7 +202,7 @@ TEST(Lane, the_storm_finds_planted_bugs) {
 }
 
 TEST(Lane, small_messages_take_it_and_nothing_is_sent_twice) {
-  Pair pair(1, {}, {.large = false}, {.room = 8972, .pause_max = 20 * kMillisecond, .large = false});
+  LanePair pair(1, {}, {.large = false}, {.room = 8972, .pause_max = 20 * kMillisecond, .large = false});
   pair.clock.run_for(200 * kMillisecond);
   ASSERT_EQ(pair.finish(), "");
   for (const Talker* const talker : {&pair.low, &pair.high}) {
@@ -214,7 +214,7 @@ TEST(Lane, small_messages_take_it_and_nothing_is_sent_twice) {
 }
 
 TEST(Lane, a_dead_path_delays_one_burst_and_is_used_again_soon_after_it_is_mended) {
-  Pair pair(1, {}, {.large = false}, {.large = false});
+  LanePair pair(1, {}, {.large = false}, {.large = false});
   pair.clock.run_for(20 * kMillisecond);
   pair.paths.cut(1, 2);
   pair.clock.run_for(5 * kMillisecond);
@@ -231,7 +231,7 @@ TEST(Lane, a_dead_path_delays_one_burst_and_is_used_again_soon_after_it_is_mende
 }
 
 TEST(Lane, a_link_whose_tcp_is_stuck_is_dead_in_both_directions) {
-  Pair pair(1, {}, {}, {.pause_max = 2 * kMillisecond, .large = false});
+  LanePair pair(1, {}, {}, {.pause_max = 2 * kMillisecond, .large = false});
   pair.clock.run_for(20 * kMillisecond);
   pair.network.block(1, 2);
   pair.network.block(2, 1);
@@ -247,8 +247,9 @@ TEST(Lane, a_link_whose_tcp_is_stuck_is_dead_in_both_directions) {
 }
 
 TEST(Lane, a_longer_way_gets_more_patience) {
-  Pair pair(1, {.latency_min = 600 * kMicrosecond, .latency_max = 700 * kMicrosecond},
-            {.pause_max = 5 * kMillisecond, .large = false}, {.pause_max = 5 * kMillisecond, .large = false});
+  LanePair pair(1, {.latency_min = 600 * kMicrosecond, .latency_max = 700 * kMicrosecond},
+                {.pause_max = 5 * kMillisecond, .large = false},
+                {.pause_max = 5 * kMillisecond, .large = false});
   pair.clock.run_for(200 * kMillisecond);
   EXPECT_GT(pair.high.metrics.small_by_lane.value(), 50u);
   EXPECT_EQ(pair.low.metrics.poured_late.value(), 0u);
@@ -256,7 +257,7 @@ TEST(Lane, a_longer_way_gets_more_patience) {
 
 TEST(Lane, nodes_without_one_and_older_ones_stay_on_tcp) {
   for (const Kind& other : {Kind{.room = 0}, Kind{.version = 2}}) {
-    Pair pair(1, {}, {}, other);
+    LanePair pair(1, {}, {}, other);
     pair.clock.run_for(50 * kMillisecond);
     EXPECT_EQ(pair.finish(), "");
     EXPECT_GT(pair.high.last_received, 100u);

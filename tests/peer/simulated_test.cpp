@@ -13,7 +13,7 @@
 namespace esc::peer::test {
 namespace {
 
-constexpr std::uint16_t kPort = 9000;
+constexpr std::uint16_t kSimulatedPort = 9000;
 
 struct Host : LinkHandler, HelloHandler {
   Host(sim::SimClock& time, sim::Network& network, std::uint32_t number, std::uint64_t seed)
@@ -26,9 +26,9 @@ struct Host : LinkHandler, HelloHandler {
               {.cluster_id = 1, .cluster_name = "sim", .self = NodeId(number), .secret = "sesame"}, *this),
         acceptor({loop, sim_files, loop, loop.transport(), loop, prng}, {}, *this),
         self(number) {
-    EXPECT_TRUE(loop.transport().listen("", kPort, acceptor));
+    EXPECT_TRUE(loop.transport().listen("", kSimulatedPort, acceptor));
     const std::uint32_t other = 3 - number;
-    links.set_peer({.node = NodeId(other), .host = sim::address_of(other), .port = kPort});
+    links.set_peer({.node = NodeId(other), .host = sim::address_of(other), .port = kSimulatedPort});
     loop.set_run([this] { run(); });
     loop.start();
   }

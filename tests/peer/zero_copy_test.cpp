@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::size_t kLarge = 512 << 10;
 
-struct Pair : World {
-  explicit Pair(const std::string& listen_host = "127.0.0.1")
+struct ZeroCopyPair : World {
+  explicit ZeroCopyPair(const std::string& listen_host = "127.0.0.1")
       : World(listen_host), low(add(1)), high(add(2)) {}
   // Sends one large message; whether it arrives whole and its memory becomes free.
   bool send_large(char letter) {
@@ -36,7 +36,7 @@ struct Pair : World {
 };
 
 TEST(ZeroCopyLinks, it_is_not_tried_within_one_machine) {
-  Pair world;
+  ZeroCopyPair world;
   ASSERT_TRUE(world.connect(world.low, world.high)) << world.log();
   ASSERT_TRUE(world.send_large('a'));
   EXPECT_EQ(world.loop->stats().zero_copy_sends, 0u);
@@ -56,7 +56,7 @@ void at_an_address(F&& test) {
   std::thread([&] {
     possible = make_address();
     if (!possible) return;
-    Pair world("10.254.77.1");
+    ZeroCopyPair world("10.254.77.1");
     ASSERT_TRUE(world.connect(world.low, world.high)) << world.log();
     test(world);
   }).join();
@@ -64,7 +64,7 @@ void at_an_address(F&& test) {
 }
 
 TEST(ZeroCopyLinks, a_peer_whose_bytes_are_copied_is_said_so_once_and_loses_nothing) {
-  at_an_address([](Pair& world) {
+  at_an_address([](ZeroCopyPair& world) {
     ASSERT_TRUE(world.send_large('a'));
     EXPECT_EQ(world.loop->stats().zero_copy_sends, 1u);
     EXPECT_EQ(world.low.links->stats().zero_copy_ended, 1u);
@@ -82,7 +82,7 @@ TEST(ZeroCopyLinks, a_peer_whose_bytes_are_copied_is_said_so_once_and_loses_noth
 
 // The memory of a send in flight is free when the link is down, not before, and soon.
 TEST(ZeroCopyLinks, a_link_that_closes_with_a_send_on_its_way_lets_go_of_the_memory) {
-  at_an_address([](Pair& world) {
+  at_an_address([](ZeroCopyPair& world) {
     std::string text(kLarge, 'a');
     const struct iovec piece = piece_of(text);
     world.low.links->send(NodeId(2), one(Service{.kind = 1}, {&piece, 1}));

@@ -18,6 +18,10 @@
 
 namespace esc::raft::testing {
 
+inline const NodeId k1(1);
+inline const NodeId k2(2);
+inline const NodeId k3(3);
+
 struct Entry {
   Term term;
   std::uint64_t payload = 0;  // 0: a no-op or a configuration

@@ -10,10 +10,6 @@
 namespace esc::raft::testing {
 namespace {
 
-const NodeId k1(1);
-const NodeId k2(2);
-const NodeId k3(3);
-
 // Three nodes, node 1 leads a term above 0, everything is durable and known.
 class Paper : public ::testing::Test {
  protected:

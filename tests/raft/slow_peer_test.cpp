@@ -8,10 +8,6 @@
 namespace esc::raft::testing {
 namespace {
 
-const NodeId k1(1);
-const NodeId k2(2);
-const NodeId k3(3);
-
 // k1 leads, k3 has stood still for 60 ms while the others went on.
 class SlowPeer : public ::testing::Test {
  protected:

@@ -333,19 +333,19 @@ TEST(Catalog, the_highest_group_with_a_partition_is_known) {
 }
 
 // Little-endian numbers of so many bytes, and texts with their lengths: docs/formats/catalog.md.
-struct Bytes {
+struct CatalogBytes {
   std::vector<std::byte> out;
-  Bytes& operator()(std::size_t size, std::uint64_t value) {
+  CatalogBytes& operator()(std::size_t size, std::uint64_t value) {
     for (std::size_t i = 0; i < size; ++i) out.push_back(static_cast<std::byte>(value >> 8 * i));
     return *this;
   }
-  Bytes& operator()(std::string_view text) {
+  CatalogBytes& operator()(std::string_view text) {
     (*this)(4, text.size());
     for (const char c : text) out.push_back(static_cast<std::byte>(c));
     return *this;
   }
   // A topic's id: the number, and 15 zeroes.
-  Bytes& id(std::uint8_t n) { return (*this)(8, n)(8, 0); }
+  CatalogBytes& id(std::uint8_t n) { return (*this)(8, n)(8, 0); }
 };
 
 TEST(Catalog, each_command_has_the_bytes_of_its_format) {
@@ -358,18 +358,20 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
                                      .rack = "r",
                                      .leaving = true}},
                           .removed = {NodeId(2)}};
-  const std::vector<std::pair<CatalogCommand, Bytes>> commands = {
+  const std::vector<std::pair<CatalogCommand, CatalogBytes>> commands = {
       {CreateTopic{topic(1, "t", 7, 2)},
-       Bytes()(1, 1).id(1)("t")(4, 2)(4, 7)(4, 0)(4, 8)(4, 1)(4, 1)("retention.ms")("1000")},
-      {DeleteTopic{topic_id(1)}, Bytes()(1, 2).id(1)},
-      {AddPartitions{topic_id(1), {{PartitionId(9), GroupId(2)}}}, Bytes()(1, 3).id(1)(4, 1)(4, 9)(4, 2)},
-      {SetOverrides{topic_id(1), settings}, Bytes()(1, 4).id(1)(4, 1)("k")("v")},
-      {SetNodes{nodes}, Bytes()(1, 5)(4, 1)(4, 4)("h")(2, 9092)("::1")(2, 9192)("r")(1, 1)(4, 1)(4, 2)},
+       CatalogBytes()(1, 1).id(1)("t")(4, 2)(4, 7)(4, 0)(4, 8)(4, 1)(4, 1)("retention.ms")("1000")},
+      {DeleteTopic{topic_id(1)}, CatalogBytes()(1, 2).id(1)},
+      {AddPartitions{topic_id(1), {{PartitionId(9), GroupId(2)}}},
+       CatalogBytes()(1, 3).id(1)(4, 1)(4, 9)(4, 2)},
+      {SetOverrides{topic_id(1), settings}, CatalogBytes()(1, 4).id(1)(4, 1)("k")("v")},
+      {SetNodes{nodes},
+       CatalogBytes()(1, 5)(4, 1)(4, 4)("h")(2, 9092)("::1")(2, 9192)("r")(1, 1)(4, 1)(4, 2)},
       {SetLeaderOrder{{.group = GroupId(2), .nodes = {NodeId(3), NodeId(1)}}},
-       Bytes()(1, 6)(4, 2)(4, 2)(4, 3)(4, 1)},
+       CatalogBytes()(1, 6)(4, 2)(4, 2)(4, 3)(4, 1)},
       {SetSettings{{.type = SettingsOwner::kGroup, .name = "g"}, settings},
-       Bytes()(1, 7)(1, 32)("g")(4, 1)("k")("v")},
-      {SetGroupCount{{.groups = 5, .later = 2}}, Bytes()(1, 8)(4, 5)(4, 2)},
+       CatalogBytes()(1, 7)(1, 32)("g")(4, 1)("k")("v")},
+      {SetGroupCount{{.groups = 5, .later = 2}}, CatalogBytes()(1, 8)(4, 5)(4, 2)},
       {SetUser{{.name = "u",
                 .administrator = true,
                 .credentials = {{.hash = auth::Hash::sha_256,
@@ -383,13 +385,13 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
                                            .stored_key = "o",
                                            .server_key = "w"},
                             .ends_ms = 7}}}},
-       Bytes()(1, 9)("u")(1, 1)(1, 0)(4, 1)(1, 1)(4, 4096)("s")("k")("v")(4, 1)(1, 2)(4, 4097)("t")("o")("w")(
-           8, 7)},
-      {DeleteUser{"u"}, Bytes()(1, 10)("u")},
+       CatalogBytes()(1, 9)("u")(1, 1)(1, 0)(4, 1)(1, 1)(4, 4096)("s")("k")("v")(4, 1)(1, 2)(
+           4, 4097)("t")("o")("w")(8, 7)},
+      {DeleteUser{"u"}, CatalogBytes()(1, 10)("u")},
       {ChangeRules{.removed = {rule("User:u", "t")}, .added = {}},
-       Bytes()(1, 11)(4, 1)(1, 2)(1, 3)("t")("User:u")("*")(1, 3)(1, 3)(4, 0)},
+       CatalogBytes()(1, 11)(4, 1)(1, 2)(1, 3)("t")("User:u")("*")(1, 3)(1, 3)(4, 0)},
       {SetQuota{{.named = QuotaEntity::kUser | QuotaEntity::kClient, .user = "u"}, {{"k", 1.0}}},
-       Bytes()(1, 12)(1, 3)("u")("")("")(4, 1)("k")(8, 0x3ff0'0000'0000'0000)}};
+       CatalogBytes()(1, 12)(1, 3)("u")("")("")(4, 1)("k")(8, 0x3ff0'0000'0000'0000)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   for (const auto& [command, bytes] : commands) {
     EXPECT_EQ(encode(command), bytes.out) << command.index();

@@ -23,22 +23,22 @@ namespace {
 using Bytes = std::vector<std::byte>;
 using Numbers = std::vector<std::uint64_t>;  // of events; 0: no id
 
-constexpr PartitionId kPartition{1};
-constexpr std::size_t kRingBytes = 1 * kMiB;
+constexpr PartitionId kDedupPartition{1};
+constexpr std::size_t kDedupRingBytes = 1 * kMiB;
 
 struct Read {
   std::uint64_t number = 0;
   WallMs time = 0;
 };
 
-struct World final : GroupListener, GroupOwner {
-  explicit World(std::uint64_t seed)
+struct DedupWorld final : GroupListener, GroupOwner {
+  explicit DedupWorld(std::uint64_t seed)
       : prng(seed),
         fs(prng.fork(1)),
         disk(clock, fs, prng.fork(2)),
         files(fs),
         group_prng(prng.fork(3)),
-        ring(static_cast<std::byte*>(std::aligned_alloc(kBlockBytes, kRingBytes))) {
+        ring(static_cast<std::byte*>(std::aligned_alloc(kBlockBytes, kDedupRingBytes))) {
     options.data_directory = "/data";
     options.wal.directory = "/wal";
     options.wal.segment_bytes = 256 * kKiB;
@@ -47,19 +47,19 @@ struct World final : GroupListener, GroupOwner {
     options.frame_bytes_max = 64 * kKiB;
     options.checkpoint_bytes = 64 * kKiB;
     options.checkpoint_interval = 300 * kMillisecond;
-    options.ring_memory = {ring, kRingBytes};
+    options.ring_memory = {ring, kDedupRingBytes};
     EXPECT_TRUE(files.make_directories("/wal").has_value());
     open();
     const auto created =
-        group->create_partition({.id = kPartition, .topic = "orders", .segment_bytes = 256 * kKiB});
-    EXPECT_TRUE(created.has_value() && turn_until([&] { return group->find(kPartition) != nullptr; }));
+        group->create_partition({.id = kDedupPartition, .topic = "orders", .segment_bytes = 256 * kKiB});
+    EXPECT_TRUE(created.has_value() && turn_until([&] { return group->find(kDedupPartition) != nullptr; }));
   }
-  ~World() override {
+  ~DedupWorld() override {
     close(sim::CrashKind::process);
     std::free(ring);
   }
-  World(const World&) = delete;
-  World& operator=(const World&) = delete;
+  DedupWorld(const DedupWorld&) = delete;
+  DedupWorld& operator=(const DedupWorld&) = delete;
 
   Status on_metadata(GroupId, Index, ByteView) override { return {}; }
   void save_metadata(GroupId, std::vector<std::byte>&) override {}
@@ -101,7 +101,7 @@ struct World final : GroupListener, GroupOwner {
     }
     return true;
   }
-  Partition& partition() { return *group->find(kPartition); }
+  Partition& partition() { return *group->find(kDedupPartition); }
 
   Bytes batch_of(const Numbers& numbers, wire::Codec codec = wire::Codec::none,
                  const wire::BatchOptions& batch_options = {}) {
@@ -210,7 +210,7 @@ Numbers numbers_in(const std::map<std::int64_t, Read>& events) {
 }
 
 TEST(EventIds, a_duplicate_is_answered_with_its_original_and_waits_for_its_commit) {
-  World world(1);
+  DedupWorld world(1);
   const Appended first = world.append({11, 12, 13});
   const Appended again = world.append({12, 13});
   EXPECT_LT(world.group->commit_index(), first.index);
@@ -227,7 +227,7 @@ TEST(EventIds, a_duplicate_is_answered_with_its_original_and_waits_for_its_commi
 }
 
 TEST(EventIds, a_batch_with_some_duplicates_keeps_the_rest_in_every_codec) {
-  World world(2);
+  DedupWorld world(2);
   std::uint64_t next = 100;
   Numbers expected;
   for (const auto codec :
@@ -248,7 +248,7 @@ TEST(EventIds, a_batch_with_some_duplicates_keeps_the_rest_in_every_codec) {
 }
 
 TEST(EventIds, what_cannot_be_appended_is_not_seen) {
-  World world(3);
+  DedupWorld world(3);
   const Numbers numbers = {21, 22};
   const Bytes batch = world.batch_of(numbers);
   // Until the ring is full; the last ones are no larger than the batch that is tried then.
@@ -267,7 +267,7 @@ TEST(EventIds, what_cannot_be_appended_is_not_seen) {
 
 TEST(EventIds, an_idempotent_producers_sequence_advances_over_dropped_batches_also_after_a_restart) {
   for (const bool restart : {false, true}) {
-    World world(4);
+    DedupWorld world(4);
     const auto batch = [&](const Numbers& numbers, std::int32_t sequence) {
       return world.append(numbers, wire::Codec::none,
                           {.producer_id = 7, .producer_epoch = 0, .base_sequence = sequence});
@@ -294,7 +294,7 @@ TEST(EventIds, an_idempotent_producers_sequence_advances_over_dropped_batches_al
 
 // Events are sent again and again, within the window and after it, while the node is killed at random points.
 void send_again_through_crashes(std::uint64_t seed, sim::CrashKind kind, bool memory_only) {
-  World world(seed);
+  DedupWorld world(seed);
   std::uint64_t next = 1;
   std::uint64_t file_reads = 0;
   std::uint64_t duplicates = 0;
@@ -354,7 +354,7 @@ TEST(EventIds, each_event_is_there_once_per_window_without_crashes) {
 // The node was away for longer than the window: what it replays is as old as the log says.
 TEST(EventIds, a_window_is_measured_in_the_logs_time_and_not_in_that_of_the_replay) {
   for (const Plant plant : {Plant::none, Plant::event_ids_by_local_clock}) {
-    World world(7);
+    DedupWorld world(7);
     world.options.replica_plant = plant;
     world.commit(world.append({1}));
     world.close(sim::CrashKind::process);
@@ -365,7 +365,7 @@ TEST(EventIds, a_window_is_measured_in_the_logs_time_and_not_in_that_of_the_repl
 }
 
 TEST(EventIds, files_of_forgotten_ids_go_away_and_those_of_deleted_partitions_too) {
-  World world(5);
+  DedupWorld world(5);
   std::uint64_t next = 1;
   for (int i = 0; i < 400; ++i) {
     world.commit(world.append({next, next + 1}));
@@ -375,12 +375,12 @@ TEST(EventIds, files_of_forgotten_ids_go_away_and_those_of_deleted_partitions_to
   EXPECT_LE(world.files.list("/data/ids")->size(), 8U);
   EXPECT_GT(world.group->event_id_stats().expired, 0U);
   EXPECT_LT(world.group->event_id_stats().ids, 250U);
-  ASSERT_TRUE(world.group->delete_partition(kPartition).has_value());
+  ASSERT_TRUE(world.group->delete_partition(kDedupPartition).has_value());
   ASSERT_TRUE(world.turn_until([&] { return world.files.list("/data/ids")->empty(); }));
 }
 
 TEST(EventIds, a_damaged_file_of_ids_is_named_at_the_start_and_nothing_is_changed) {
-  World world(6);
+  DedupWorld world(6);
   for (std::uint64_t i = 1; i < 200; ++i) world.commit(world.append({i}));
   world.turn_for(kSecond);
   world.close(sim::CrashKind::process);

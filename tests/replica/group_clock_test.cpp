@@ -12,7 +12,7 @@ namespace {
 
 constexpr WallMs kNow = 1'766'000'000'000;
 constexpr WallMs kDay = 86'400'000;
-constexpr WallMs kHour = 3'600'000;
+constexpr WallMs kHourMs = 3'600'000;
 constexpr Nanos kMinute = 60 * kSecond;
 constexpr std::array kAlone = {NodeId(1)};
 constexpr std::array kThree = {NodeId(1), NodeId(2), NodeId(3)};
@@ -43,29 +43,29 @@ TEST(GroupClock, goes_back_when_a_majority_has_been_back_for_an_hour) {
   EXPECT_EQ(clock.time(0), kNow + kDay);
   clock.read(kNow + 59 * 60'000, 59 * kMinute, kThree, NodeId(1));
   EXPECT_EQ(clock.time(59 * kMinute), kNow + kDay + 59 * 60'000);
-  clock.read(kNow + kHour, 60 * kMinute, kThree, NodeId(1));
-  EXPECT_EQ(clock.time(60 * kMinute), kNow + kHour);
+  clock.read(kNow + kHourMs, 60 * kMinute, kThree, NodeId(1));
+  EXPECT_EQ(clock.time(60 * kMinute), kNow + kHourMs);
   for (const NodeId node : kThree) clock.hear(node, 0, 0, 60 * kMinute);
   for (int hour = 1; hour < 5; ++hour) clock.read(0, hour * 60 * kMinute, kThree, NodeId(1));
-  EXPECT_EQ(clock.time(60 * kMinute), kNow + kHour) << "nobody has been in 1970 since";
+  EXPECT_EQ(clock.time(60 * kMinute), kNow + kHourMs) << "nobody has been in 1970 since";
 }
 
 TEST(GroupClock, alone_believes_a_jump_that_a_producer_confirms_or_that_lasts_for_an_hour) {
   GroupClock clock;
   clock.read(kNow, 0, kAlone, NodeId(1));
   EXPECT_EQ(clock.time(0), kNow) << "there is nothing else to go by";
-  clock.read(kNow + kHour, kMinute, kAlone, NodeId(1));
+  clock.read(kNow + kHourMs, kMinute, kAlone, NodeId(1));
   EXPECT_EQ(clock.time(kMinute), kNow + 60'000);
   clock.confirm(-1, kMinute);
   clock.confirm(kNow + 100 * kDay, kMinute);
   EXPECT_TRUE(clock.doubts()) << "that producer's clock is elsewhere, too";
-  clock.confirm(kNow + kHour - 1000, kMinute);
-  EXPECT_EQ(clock.time(kMinute), kNow + kHour);
+  clock.confirm(kNow + kHourMs - 1000, kMinute);
+  EXPECT_EQ(clock.time(kMinute), kNow + kHourMs);
   clock.read(kNow + 2 * kDay, 2 * kMinute, kAlone, NodeId(1));
   clock.read(kNow + 2 * kDay + 59 * 60'000, 61 * kMinute, kAlone, NodeId(1));
   EXPECT_TRUE(clock.doubts());
-  clock.read(kNow + 2 * kDay + kHour, 62 * kMinute, kAlone, NodeId(1));
-  EXPECT_EQ(clock.time(62 * kMinute), kNow + 2 * kDay + kHour);
+  clock.read(kNow + 2 * kDay + kHourMs, 62 * kMinute, kAlone, NodeId(1));
+  EXPECT_EQ(clock.time(62 * kMinute), kNow + 2 * kDay + kHourMs);
 }
 
 TEST(GroupClock, a_node_that_has_heard_of_nobody_yet_is_not_sure) {
@@ -100,7 +100,7 @@ TEST(GroupClock, stays_where_it_is_while_two_of_three_clocks_differ_and_nobody_h
   for (const WallMs wrong : {-600 * kDay, 600 * kDay}) {
     clock.hear(NodeId(2), kNow + wrong, 0, 0);
     for (int hour = 0; hour < 5; ++hour)
-      clock.read(kNow + hour * kHour, hour * 60 * kMinute, kThree, NodeId(1));
+      clock.read(kNow + hour * kHourMs, hour * 60 * kMinute, kThree, NodeId(1));
     EXPECT_EQ(clock.time(0), kNow);
   }
 }
@@ -112,7 +112,7 @@ TEST(GroupClock, who_is_cut_off_believes_a_jump_only_with_a_producer) {
   clock.forget(NodeId(2));
   clock.forget(NodeId(3));
   for (int hour = 0; hour < 5; ++hour)
-    clock.read(kNow + 8 * kDay + hour * kHour, hour * 60 * kMinute, kThree, NodeId(1));
+    clock.read(kNow + 8 * kDay + hour * kHourMs, hour * 60 * kMinute, kThree, NodeId(1));
   EXPECT_EQ(clock.time(0), kNow);
   clock.confirm(kNow + 8 * kDay, 0);  // of a leader whose followers are too old to tell
   EXPECT_EQ(clock.time(0), kNow + 8 * kDay);
@@ -134,7 +134,7 @@ TEST(GroupClock, what_is_heard_now_is_the_median_at_once) {
   clock.read(kNow, 0, kAlone, NodeId(1));
   EXPECT_FALSE(clock.heard().has_value()) << "there is only this one";
   clock.hear(NodeId(2), kNow - 20, 0, 0);
-  clock.hear(NodeId(3), kNow + kHour, 0, 0);
+  clock.hear(NodeId(3), kNow + kHourMs, 0, 0);
   clock.read(kNow, 0, kThree, NodeId(1));
   EXPECT_EQ(clock.heard(), kNow) << "as long as it is near, this node's own clock is good enough";
   clock.read(kNow - 30 * kDay, 0, kThree, NodeId(1));
@@ -148,7 +148,7 @@ TEST(GroupClock, what_is_heard_now_is_the_median_at_once) {
 }
 
 TEST(GroupClock, of_two_clocks_that_are_heard_the_one_is_right_that_goes_on_from_where_the_time_was) {
-  for (const WallMs wrong : {-30 * kDay, -2 * kHour, 2 * kHour, 600 * kDay}) {
+  for (const WallMs wrong : {-30 * kDay, -2 * kHourMs, 2 * kHourMs, 600 * kDay}) {
     GroupClock clock;
     for (const NodeId node : kThree) clock.hear(node, kNow, 0, 0);
     clock.read(kNow, 0, kThree, NodeId(1));

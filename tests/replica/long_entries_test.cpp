@@ -108,15 +108,15 @@ TEST(LongEntries, reach_the_followers_without_an_election) {
 }
 
 // Nodes are configured one after the other: their frames differ meanwhile.
-struct Away : testing::TestWithParam<std::tuple<std::uint64_t, std::array<std::uint32_t, 3>>> {};
+struct LongEntriesAway : testing::TestWithParam<std::tuple<std::uint64_t, std::array<std::uint32_t, 3>>> {};
 
-INSTANTIATE_TEST_SUITE_P(RetainedBytesAndFrames, Away,
+INSTANTIATE_TEST_SUITE_P(RetainedBytesAndFrames, LongEntriesAway,
                          testing::Combine(testing::Values(64 * kMiB, 64 * kKiB),
                                           testing::Values(std::array<std::uint32_t, 3>{32, 32, 32},
                                                           std::array<std::uint32_t, 3>{64, 8, 16},
                                                           std::array<std::uint32_t, 3>{8, 16, 64})));
 
-TEST_P(Away, a_node_gets_long_and_many_short_entries_from_the_log_or_by_a_snapshot) {
+TEST_P(LongEntriesAway, a_node_gets_long_and_many_short_entries_from_the_log_or_by_a_snapshot) {
   const auto& [retain, frames] = GetParam();
   for (const std::uint64_t seed : {2, 3, 4}) {
     ClusterWorld world(3, seed);

@@ -5,7 +5,7 @@
 namespace esc::replica::test {
 namespace {
 
-constexpr PartitionId kPartition{1};
+constexpr PartitionId kRollingPartition{1};
 
 struct RolledCluster : ClusterWorld {
   explicit RolledCluster(std::uint64_t seed) : ClusterWorld(3, seed), prng(seed) {}
@@ -14,13 +14,13 @@ struct RolledCluster : ClusterWorld {
     boot_all();
     ASSERT_NE(wait_for_leader(), nullptr);
     ASSERT_TRUE(leader()->group->create_partition(
-        {.id = kPartition, .topic = "t", .segment_bytes = 8 * kKiB, .segment_ms = 60'000}));
+        {.id = kRollingPartition, .topic = "t", .segment_bytes = 8 * kKiB, .segment_ms = 60'000}));
     ASSERT_TRUE(run_until([this] { return everywhere([](Partition&) { return true; }); }));
   }
   template <class F>
   bool everywhere(F&& holds) {
     return std::ranges::all_of(nodes, [&](const auto& node) {
-      Partition* const partition = node->running() ? node->group->find(kPartition) : nullptr;
+      Partition* const partition = node->running() ? node->group->find(kRollingPartition) : nullptr;
       return partition != nullptr && holds(*partition);
     });
   }
@@ -32,13 +32,14 @@ struct RolledCluster : ClusterWorld {
     const std::vector<std::byte> value(value_bytes, std::byte{7});
     time += static_cast<WallMs>(prng.below(300));
     ASSERT_TRUE(builder.append(time, {}, wire::NullableBytes(ByteView(value))));
-    if (!at->group->append_batch(*at->group->find(kPartition), builder.finish())) run_for(20 * kMillisecond);
+    if (!at->group->append_batch(*at->group->find(kRollingPartition), builder.finish()))
+      run_for(20 * kMillisecond);
   }
   void change() {
     ClusterNode* const at = wait_for_leader();
     ASSERT_NE(at, nullptr);
     const std::int64_t ms = prng.chance(1, 2) ? prng.between(0, 3000) : -1;
-    if (at->group->propose_rolling(kPartition, {.bytes = 600 + prng.below(8000), .ms = ms})) ++changes;
+    if (at->group->propose_rolling(kRollingPartition, {.bytes = 600 + prng.below(8000), .ms = ms})) ++changes;
   }
   // Of a member that has the whole log: it needs no snapshot, which would roll what it fetches by the rules
   // of then. What its files lack, and which rules hold for that, comes from its checkpoint and its log.
@@ -57,12 +58,12 @@ struct RolledCluster : ClusterWorld {
   bool level() {
     ClusterNode* const first = leader();
     if (first == nullptr) return false;
-    const Offset end = first->group->find(kPartition)->high_watermark();
+    const Offset end = first->group->find(kRollingPartition)->high_watermark();
     return everywhere([end](Partition& partition) { return partition.log().next_offset() == end; });
   }
   std::vector<std::pair<std::int64_t, std::uint64_t>> segments(ClusterNode& of) {
     store::PartitionState state;
-    of.group->find(kPartition)->log().snapshot(state);
+    of.group->find(kRollingPartition)->log().snapshot(state);
     std::vector<std::pair<std::int64_t, std::uint64_t>> found;
     for (const auto& segment : state.segments) found.emplace_back(segment.base_offset.value(), segment.bytes);
     return found;
@@ -97,7 +98,7 @@ void members_agree(std::uint64_t seed) {
     EXPECT_EQ(world.segments(*node), expected) << "node " << node->number;
     EXPECT_EQ(node->failure, "");
   }
-  const auto rules = world.leader()->group->find(kPartition)->identity().rolling();
+  const auto rules = world.leader()->group->find(kRollingPartition)->identity().rolling();
   EXPECT_TRUE(world.everywhere([&](Partition& partition) { return partition.log().rolling() == rules; }));
 }
 
@@ -112,14 +113,14 @@ TEST(Rolling, a_member_that_learns_the_partition_by_snapshot_goes_on_with_the_ru
   const std::uint32_t blank = world.leader()->number % 3 + 1;
   world.replace_disk(blank);
   const store::RollRules rules{.bytes = 2 * kKiB, .ms = 5000};
-  ASSERT_TRUE(world.wait_for_leader()->group->propose_rolling(kPartition, rules));
+  ASSERT_TRUE(world.wait_for_leader()->group->propose_rolling(kRollingPartition, rules));
   for (int i = 0; i < 400; ++i) {
     world.append(900);
     world.run_for(10 * kMillisecond);
   }
   world.boot(blank);
   ASSERT_TRUE(world.run_until([&] { return world.whole() && world.level(); }, 30 * kSecond));
-  EXPECT_EQ(world.node(blank).group->find(kPartition)->identity().rolling(), rules);
+  EXPECT_EQ(world.node(blank).group->find(kRollingPartition)->identity().rolling(), rules);
   for (const auto& [base, bytes] : world.segments(world.node(blank))) EXPECT_LE(bytes, 2 * kKiB) << base;
   for (int i = 0; i < 20; ++i) world.append(900);
   ASSERT_TRUE(world.run_until([&] { return world.level(); }));
@@ -129,8 +130,8 @@ TEST(Rolling, a_member_that_learns_the_partition_by_snapshot_goes_on_with_the_ru
 TEST(Rolling, a_change_for_a_partition_that_is_gone_changes_nothing) {
   RolledCluster world(4);
   world.begin();
-  ASSERT_TRUE(world.leader()->group->delete_partition(kPartition));
-  ASSERT_TRUE(world.leader()->group->propose_rolling(kPartition, {.bytes = 1000}));
+  ASSERT_TRUE(world.leader()->group->delete_partition(kRollingPartition));
+  ASSERT_TRUE(world.leader()->group->propose_rolling(kRollingPartition, {.bytes = 1000}));
   EXPECT_EQ(world.commit_one(*world.leader()), Errc::ok);
 }
 

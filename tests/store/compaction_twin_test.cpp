@@ -11,7 +11,7 @@
 namespace esc::store::testing {
 namespace {
 
-constexpr const char* kDirectory = "/data/g0/p7";
+constexpr const char* kCompactedDirectory = "/data/g0/p7";
 
 class CompactedTwin {
  public:
@@ -24,7 +24,7 @@ class CompactedTwin {
     memory_ = prng_.chance(1, 2) ? 24 * (1 + prng_.below(100)) : kMiB;
     EXPECT_TRUE(files_.make_directories("/data/g0"));
     start();
-    log_ = PartitionLog::create(*disk_, kDirectory, options_);
+    log_ = PartitionLog::create(*disk_, kCompactedDirectory, options_);
   }
 
   void run(int steps) {
@@ -173,7 +173,7 @@ class CompactedTwin {
     disk_.reset();
     file_system_.set_capacity(UINT64_MAX);
     start();
-    auto opened = PartitionLog::open(files_, *disk_, kDirectory, options_, durable_state_);
+    auto opened = PartitionLog::open(files_, *disk_, kCompactedDirectory, options_, durable_state_);
     ASSERT_TRUE(opened) << opened.error().message;
     log_ = std::move(*opened);
     applied_ = durable_applied_;
@@ -272,7 +272,7 @@ class CompactedTwin {
       explained.insert(std::string(name) + ".log");
       explained.insert(std::string(name) + ".index");
     }
-    const auto entries = files_.list(kDirectory);
+    const auto entries = files_.list(kCompactedDirectory);
     if (!entries || now.segments.empty()) return;
     for (const auto& entry : *entries) {
       // Segments of an earlier life beyond the end wait to be written again.

@@ -19,7 +19,7 @@
 namespace esc::tls::test {
 namespace {
 
-constexpr ListenerId kSecure{0};
+constexpr ListenerId kTlsListener{0};
 
 // Runs steps beside the core.
 class Aside {
@@ -133,7 +133,7 @@ TEST(TlsOverSockets, a_client_is_served_while_another_thread_shakes_hands) {
                 aside.give(&step);
               }});
   Echo echo(net);
-  const auto port = net.listen("127.0.0.1", 0, kSecure, echo);
+  const auto port = net.listen("127.0.0.1", 0, kTlsListener, echo);
   ASSERT_TRUE(port);
   const std::string text = pattern(3'000'000);
   std::string heard;

@@ -17,7 +17,7 @@ namespace {
 
 std::vector<std::byte> block_a(4 << 20);
 std::vector<std::byte> block_b(4 << 20);
-std::vector<std::byte> output(1 << 20);
+std::vector<std::byte> codec_output(1 << 20);
 
 TEST(Codec, random_messages_survive_the_round_trip) {
   const auto survives = []<class Message>() {
@@ -28,7 +28,7 @@ TEST(Codec, random_messages_survive_the_round_trip) {
         Arena source(block_a);
         Message message;
         RandomFiller(prng, source, version).fill_struct(message);
-        Writer writer(output);
+        Writer writer(codec_output);
         encode(writer, message, version);
         ASSERT_FALSE(writer.overflowed());
         Arena arena(block_b);
@@ -52,7 +52,7 @@ TEST(Codec, versions_outside_the_table_are_refused) {
       ASSERT_FALSE(message.has_value());
       EXPECT_EQ(message.error().code, Errc::unsupported);
     }
-    Writer writer(output);
+    Writer writer(codec_output);
     encode(writer, Message{}, static_cast<std::int16_t>(api.max + 1));
     EXPECT_TRUE(writer.overflowed());
   });
@@ -143,18 +143,18 @@ TEST(Codec, strings_keep_to_the_limit_of_their_length_field) {
   const std::string longer(32768, 'x');
   for (const std::int16_t version : {std::int16_t{3}, std::int16_t{9}}) {
     ProduceRequest request{.transactional_id = longest};
-    Writer fits(output);
+    Writer fits(codec_output);
     encode(fits, request, version);
     EXPECT_FALSE(fits.overflowed());
     request.transactional_id = longer;
-    Writer refused(output);
+    Writer refused(codec_output);
     encode(refused, request, version);
     EXPECT_TRUE(refused.overflowed());
   }
 }
 
 TEST(Codec, a_null_is_written_as_empty_where_the_version_has_none) {
-  Writer writer(output);
+  Writer writer(codec_output);
   encode(writer, MetadataRequest{}, 0);
   EXPECT_EQ(print_hex(writer.written()), "00000000");
 }
@@ -193,7 +193,7 @@ TEST(Writer, an_outlet_gets_the_message_in_pieces_and_records_uncopied) {
   const FetchResponse::Topic topics[] = {{.topic = "t", .partitions = partitions}};
   const FetchResponse response{.responses = topics};
   for (const std::int16_t version : {std::int16_t{4}, std::int16_t{11}, std::int16_t{12}}) {
-    Writer copied(output);
+    Writer copied(codec_output);
     encode_response(copied, response, version, 7);
     SmallBuffers buffers(1000);
     Writer gathered(buffers);

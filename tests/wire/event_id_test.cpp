@@ -11,7 +11,7 @@
 namespace esc::wire {
 namespace {
 
-constexpr Codec kCodecs[] = {Codec::none, Codec::gzip, Codec::snappy, Codec::lz4, Codec::zstd};
+constexpr Codec kAllCodecs[] = {Codec::none, Codec::gzip, Codec::snappy, Codec::lz4, Codec::zstd};
 constexpr std::int64_t kTime = 1'700'000'000'000;
 
 struct Event {
@@ -68,7 +68,7 @@ Rewritten remove(ByteView bytes, std::span<const bool> drop) {
 
 TEST(EventId, is_found_in_header_or_key_in_every_codec) {
   const std::vector<Event> events = {{"k1", "v1", "a"}, {"", "v2", ""}, {"k3", "v3", "ccc"}};
-  for (const Codec codec : kCodecs) {
+  for (const Codec codec : kAllCodecs) {
     const auto bytes = batch_of(events, codec);
     EXPECT_EQ(ids_of(bytes, {.header = "event-id"}), (std::vector<std::string>{"a", "-", "ccc"}));
     EXPECT_EQ(ids_of(bytes, {.header = "trace"}), (std::vector<std::string>{"t", "t", "t"}));
@@ -92,7 +92,7 @@ TEST(EventId, null_and_empty_values_are_no_ids_and_the_first_header_counts) {
 
 TEST(RemoveRecords, keeps_the_rest_in_every_codec_as_a_batch_of_its_own) {
   Prng prng(1);
-  for (const Codec codec : kCodecs) {
+  for (const Codec codec : kAllCodecs) {
     for (int round = 0; round < 20; ++round) {
       std::vector<Event> events;
       for (std::uint64_t i = 0, n = 2 + prng.below(300); i < n; ++i) {

@@ -11,8 +11,8 @@
 namespace esc::wire::test {
 namespace {
 
-std::vector<std::byte> output(1 << 16);
-std::vector<std::byte> block(1 << 16);
+std::vector<std::byte> message_output(1 << 16);
+std::vector<std::byte> message_block(1 << 16);
 
 TEST(FrameSize, accepts_sizes_between_its_limits) {
   EXPECT_EQ(frame_size(parse_hex("00000008"), 100).value(), 8U);
@@ -106,7 +106,7 @@ TEST(Message, requests_survive_framing_in_every_version) {
     if constexpr (Message::kIsRequest) {
       const ApiInfo& api = api_info(Message::kApi);
       for (std::int16_t version = api.min; version <= api.max; ++version) {
-        Writer writer(output);
+        Writer writer(message_output);
         encode_request(writer, Message{}, version, 42, "client");
         ASSERT_FALSE(writer.overflowed());
         const auto size = frame_size(writer.written(), 1 << 16);
@@ -117,7 +117,7 @@ TEST(Message, requests_survive_framing_in_every_version) {
         EXPECT_EQ(request->api->key, Message::kApi);
         EXPECT_EQ(request->correlation_id, 42);
         EXPECT_EQ(request->client_id, "client");
-        Arena arena(block);
+        Arena arena(message_block);
         EXPECT_TRUE(decode<Message>(request->body, version, arena).has_value()) << api.name << version;
       }
     }
@@ -129,12 +129,12 @@ TEST(Message, responses_survive_framing_in_every_version) {
     if constexpr (!Message::kIsRequest) {
       const ApiInfo& api = api_info(Message::kApi);
       for (std::int16_t version = api.min; version <= api.max; ++version) {
-        Writer writer(output);
+        Writer writer(message_output);
         encode_response(writer, Message{}, version, 43);
         const auto response = parse_response(writer.written().subspan(kSizePrefixBytes), api.key, version);
         ASSERT_TRUE(response.has_value());
         EXPECT_EQ(response->correlation_id, 43);
-        Arena arena(block);
+        Arena arena(message_block);
         EXPECT_TRUE(decode<Message>(response->body, version, arena).has_value()) << api.name << version;
       }
     }
@@ -142,7 +142,7 @@ TEST(Message, responses_survive_framing_in_every_version) {
 }
 
 TEST(Message, the_api_versions_response_header_is_always_v0) {
-  Writer writer(output);
+  Writer writer(message_output);
   encode_response(writer, ApiVersionsResponse{}, 3, 9);
   EXPECT_EQ(print_hex(writer.written()),
             "0000000c"
@@ -154,7 +154,7 @@ TEST(Message, the_api_versions_response_header_is_always_v0) {
 }
 
 TEST(Message, several_messages_share_a_writer) {
-  Writer writer(output);
+  Writer writer(message_output);
   encode_response(writer, HeartbeatResponse{}, 4, 1);
   const std::size_t first = writer.total_bytes();
   encode_response(writer, HeartbeatResponse{}, 0, 2);
