@@ -65,6 +65,8 @@ modules = [
   'broker', 'ops',
   'shard', 'http', 'app',
 ]
+# Sanitized code takes three times as long to compile with optimisation. That pays only for the modules in which the tests spend their time.
+optimised_under_sanitizers = ['base', 'ring', 'raft', 'logfmt', 'dedup', 'sim', 'wal', 'store', 'replica']
 libraries = {}  # name -> declared dependency, with everything below it
 foreach module : modules
   module_sources = []
@@ -73,6 +75,9 @@ foreach module : modules
   module_options = []
   module_private = []
   subdir('src' / module)
+  if module not in optimised_under_sanitizers
+    module_options += quickly_built
+  endif
   needs = []
   foreach need : module_needs
     needs += libraries[need]
@@ -96,7 +101,9 @@ executable('escd', escd_sources, dependencies: [libraries['app']] + allocator, i
 executable('esctl', esctl_sources, dependencies: [libraries['client'], libraries['wal'], build_commit, dep_cli11, dep_fmt, threads],
            override_options: off_data_path, install: true)
 executable('esc-bench', esc_bench_sources,
-           dependencies: [libraries['obs'], libraries['client'], build_commit, dep_cli11, dep_fmt, dep_toml, dep_uring, threads], install: true)
+           dependencies: [libraries['obs'], libraries['client'], build_commit, dep_cli11, dep_fmt, dep_toml, dep_uring, threads],
+           override_options: quickly_built, install: true)
 
 executable('escsim', escsim_sources, include_directories: include_directories('tools/escsim'),
-           dependencies: [libraries['shard'], libraries['sim'], libraries['client'], build_commit, dep_cli11, dep_fmt, threads] + allocator)
+           dependencies: [libraries['shard'], libraries['sim'], libraries['client'], build_commit, dep_cli11, dep_fmt, threads] + allocator,
+           override_options: quickly_built)

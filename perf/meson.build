@@ -16,10 +16,10 @@ esc_bench_sources = files(
   'bench/workload.cpp',
   'bench/zeroed_file.cpp',
 )
-test('bench', executable('test_bench', esc_bench_sources + files('tests/bench_test.cpp'),
-                         dependencies: [libraries['obs'], libraries['client'], dep_cli11, dep_fmt, dep_toml, dep_uring, dep_gtest, threads],
-                         override_options: quickly_built),
-     protocol: 'gtest', suite: 'unit', timeout: 120)
+test_bench = executable('test_bench', esc_bench_sources + files('tests/bench_test.cpp'),
+                        dependencies: [libraries['obs'], libraries['client'], dep_cli11, dep_fmt, dep_toml, dep_uring, dep_gtest, threads],
+                        override_options: quickly_built)
+test('bench', test_bench, protocol: 'gtest', suite: 'unit', timeout: 120)
 test('measurements', python, args: [files('tests/measurements_test.py')], suite: 'unit')
 esc_bench_sources += files('bench/main.cpp')
 subdir('micro')

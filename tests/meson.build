@@ -2,6 +2,7 @@
 # and, where it needs more than its own module, test_needs and test_deps.
 longest_first = {'replica': 3, 'wal': 2, 'raft': 1}  # so that no other one waits for them at the end
 in_parts = {'replica': 4}                            # which run side by side
+unit_tests = []
 foreach module : modules
   test_sources = []
   test_needs = []
@@ -16,6 +17,7 @@ foreach module : modules
     endforeach
     program = executable('test_' + module, test_sources, include_directories: include_directories('.'),
                          dependencies: needs + test_deps + [dep_gtest, threads], override_options: quickly_built)
+    unit_tests += program
     parts = in_parts.get(module, 1)
     foreach part : range(parts)
       test(parts == 1 ? module : '@0@-@1@'.format(module, part + 1), program, protocol: 'gtest', suite: 'unit', timeout: 300,
@@ -24,30 +26,30 @@ foreach module : modules
     endforeach
   endif
 endforeach
-# Apart from its module: the thread sanitizer builds it, too, and little else.
-test('side_thread', executable('test_side_thread', side_thread_test, '../src/shard/side_thread.cpp',
-                               dependencies: [libraries['io'], dep_gtest, threads], include_directories: include,
-                               override_options: quickly_built),
-     protocol: 'gtest', suite: 'unit')
+# A program apart from its module, because the thread sanitizer builds it too, and little else.
+side_thread = executable('test_side_thread', side_thread_test, '../src/shard/side_thread.cpp',
+                         dependencies: [libraries['io'], dep_gtest, threads], include_directories: include,
+                         override_options: quickly_built)
+test('side_thread', side_thread, protocol: 'gtest', suite: 'unit')
 # The specification of transactions. Its searches need the optimiser, under sanitizers too.
 subdir('transaction_model')
-test('transaction_model', executable('test_transaction_model', transaction_model,
-                                     dependencies: [libraries['base'], dep_fmt, dep_gtest, threads],
-                                     override_options: ['unity=off', 'optimization=2']),
-     protocol: 'gtest', suite: 'unit', timeout: 300)
+model = executable('test_transaction_model', transaction_model, dependencies: [libraries['base'], dep_fmt, dep_gtest, threads],
+                   override_options: ['optimization=2'])
+test('transaction_model', model, protocol: 'gtest', suite: 'unit', timeout: 300)
 # Those that do much more with ESC_LONG=1. Under sanitizers that takes hours, so `tools/check --long` has them from the release build.
 executable('exhaustive', 'wal/crash_test.cpp', 'wal/damage_test.cpp', 'wal/truncation_test.cpp', 'replica/group_test.cpp', transaction_model,
            include_directories: include_directories('.'), dependencies: [libraries['replica'], libraries['sim'], dep_fmt, dep_gtest, threads] + allocator,
-           override_options: ['unity=off'], build_by_default: false)
+           build_by_default: false)
 # What esctl works out by itself; its commands are tested end to end.
 subdir('esctl')
-test('esctl', executable('test_esctl', test_sources,
-                         files('../tools/esctl/acl_words.cpp', '../tools/esctl/certificate_authority.cpp', '../tools/esctl/forecast.cpp', '../tools/esctl/password.cpp', '../tools/esctl/secure_folder.cpp',
-                               '../tools/esctl/secure_plan.cpp', '../tools/esctl/table.cpp',
-                               '../tools/esctl/terminal.cpp'),
-                         include_directories: include_directories('../tools/esctl'),
-                         dependencies: [libraries['client'], dep_fmt, dep_gtest, threads], override_options: quickly_built),
-     protocol: 'gtest', suite: 'unit')
+test_esctl = executable('test_esctl', test_sources,
+                        files('../tools/esctl/acl_words.cpp', '../tools/esctl/certificate_authority.cpp', '../tools/esctl/forecast.cpp',
+                              '../tools/esctl/password.cpp', '../tools/esctl/secure_folder.cpp', '../tools/esctl/secure_plan.cpp',
+                              '../tools/esctl/table.cpp', '../tools/esctl/terminal.cpp'),
+                        include_directories: include_directories('../tools/esctl'),
+                        dependencies: [libraries['client'], dep_fmt, dep_gtest, threads], override_options: quickly_built)
+test('esctl', test_esctl, protocol: 'gtest', suite: 'unit')
+alias_target('unit-tests', unit_tests + [side_thread, model, test_esctl, test_bench])
 # The console's pages: src/console/test.
 test('console', find_program('python3'), args: [files('console/run.py'), meson.project_build_root() / 'src/http/console'],
      depends: console_pack, suite: 'unit', timeout: 300)

@@ -11,14 +11,16 @@ micro_benches = {
   'dedup': ['dedup'],
   'wal': ['wal'],
 }
+benchmarks = []
 foreach noun, bench_modules : micro_benches
   bench_needs = []
   foreach module : bench_modules
     bench_needs += libraries[module]
   endforeach
-  executable('bench_' + noun, noun + '_bench.cpp', dependencies: bench_needs + [dep_benchmark, threads],
-             override_options: quickly_built)
+  benchmarks += executable('bench_' + noun, noun + '_bench.cpp', dependencies: bench_needs + [dep_benchmark, threads],
+                           override_options: quickly_built)
 endforeach
 # Of two processes, for perf/run --links.
 executable('link_round_trip', 'link_round_trip.cpp', dependencies: [libraries['peer'], libraries['dpdk'], dep_fmt, threads],
            override_options: quickly_built)
+alias_target('benchmarks', benchmarks)

@@ -1,6 +1,7 @@
-# The stock librdkafka C++ client that tests/e2e/run drives; left out where the library is not installed.
+# The programs that tests/e2e/run needs beside escd and esctl. The librdkafka client is left out where the library is not installed.
+e2e_programs = [shared_library('wall_clock', 'wall_clock.cpp', override_options: ['b_sanitize=none', 'b_coverage=false'])]
 dep_rdkafka = dependency('rdkafka++', required: false)
 if dep_rdkafka.found()
-  executable('rdkafka_client', 'rdkafka_client.cpp', dependencies: [dep_rdkafka])
+  e2e_programs += executable('rdkafka_client', 'rdkafka_client.cpp', dependencies: [dep_rdkafka], override_options: quickly_built)
 endif
-shared_library('wall_clock', 'wall_clock.cpp', override_options: ['b_sanitize=none', 'b_coverage=false'])
+alias_target('e2e-programs', e2e_programs)

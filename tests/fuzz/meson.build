@@ -1,4 +1,4 @@
-# libFuzzer targets, one per decoder of bytes from outside; built by `tools/build asan` (clang).
+# libFuzzer targets, one per decoder of bytes from outside; built by `tools/build asan fuzzers`.
 # corpus/<target> holds the seeds; run: <target> -max_total_time=30 <scratch directory> corpus/<target>
 if get_option('fuzz')
   fuzz_targets = {
@@ -24,8 +24,10 @@ if get_option('fuzz')
     'token_fuzz': 'auth',
     'wal_scan_fuzz': 'logfmt',
   }
+  fuzzers = []
   foreach target, module : fuzz_targets
-    executable(target, target + '.cpp', include_directories: include_directories('..'), cpp_args: fuzzer_coverage,
-               dependencies: [libraries[module], dep_gtest_nomain], link_args: '-fsanitize=fuzzer')
+    fuzzers += executable(target, target + '.cpp', include_directories: include_directories('..'), cpp_args: fuzzer_coverage,
+                          dependencies: [libraries[module], dep_gtest_nomain], link_args: '-fsanitize=fuzzer')
   endforeach
+  alias_target('fuzzers', fuzzers)
 endif

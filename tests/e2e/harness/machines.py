@@ -118,7 +118,7 @@ def package_of_the_last_release(context: Context, package: Path) -> Path:
     """Release 0.1.0 had none: its programs in the place of today's, with the library that they need."""
     programs, directory = released(), context.dir / "released"
     machine.output("dpkg-deb", "--raw-extract", package, directory)
-    for program in ("escd", "esctl", "esc-bench"):
+    for program in ("escd", "esctl"):
         shutil.copy(programs / program, directory / "usr" / "bin")
     control = directory / "DEBIAN" / "control"
     lines = ["Version: 0.1.0" if line.startswith("Version: ") else line for line in control.read_text().splitlines()]

@@ -55,7 +55,7 @@ def go_program(name: str) -> list[str]:
 
 def released(version: str = "0.1.0") -> Path:
     """The directory with escd and esctl of a release."""
-    variant = "released" if version == "0.1.0" else f"released-{version}"
+    variant = f"released-{version}"
     programs = ROOT / "build" / variant
     if not (programs / "escd").exists():
         raise Skip(f"release {version} is not built: tools/build {variant}")
