@@ -18,6 +18,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 LOGS = ROOT / "build" / "check"
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "eventstreamcore"   # shared by all clones
 JOBS = os.cpu_count() or 2
 OUT_OF_TIME = 124
 SIGN_OF_LIFE = 60  # seconds
@@ -52,7 +53,7 @@ class Step:
 
 
 class Stopped(Exception):
-    """Whoever called wants no more of it."""
+    """The run was interrupted, or another step has failed under --fail-fast."""
 
 
 def yield_processors(session: int) -> None:
@@ -64,9 +65,8 @@ def yield_processors(session: int) -> None:
 class Runner:
     """Runs commands of one step with a log and a deadline, and adds up what they cost."""
 
-    stop = threading.Event()   # for all of them
-
-    def __init__(self, step: Step, deadline: float) -> None:
+    def __init__(self, step: Step, deadline: float, stop: threading.Event, fail_fast: bool) -> None:
+        self.stop, self.fail_fast = stop, fail_fast
         self.log_path = LOGS / f"{step.name}.log"
         self.log_path.write_text("")
         self.deadline, self.waits = deadline, step.waits
@@ -76,6 +76,8 @@ class Runner:
     def command(self, *arguments: object, env: dict[str, str] | None = None, cwd: Path = ROOT, log: Path | None = None,
                 seconds: float = float("inf")) -> int:
         """Exit code; OUT_OF_TIME when the time was up. With a log of its own, several of them may run at a time."""
+        if self.stop.is_set():
+            raise Stopped
         words = ([] if self.waits else ["nice", "-n", "15"]) + [str(argument) for argument in arguments]
         deadline = min(self.deadline, time.monotonic() + seconds)
         with open(log or self.log_path, "w" if log else "a", errors="replace") as output:
@@ -87,13 +89,22 @@ class Runner:
                 yield_processors(process.pid)
             while not self.has_ended(process):
                 if time.monotonic() > deadline or self.stop.is_set():
-                    output.write("\nout of time\n")
+                    output.write("\nstopped\n" if self.stop.is_set() else "\nout of time\n")
                     self.end_session(process)
                     if self.stop.is_set():
                         raise Stopped
                     return OUT_OF_TIME
                 time.sleep(0.05)
         return int(process.returncode)
+
+    def in_turn(self, *parts: Callable[[], Outcome]) -> Outcome:
+        """Runs the parts of a step one after the other. Under --fail-fast, the first failure ends the step."""
+        outcome = Outcome()
+        for part in parts:
+            outcome += part()
+            if outcome.failed and self.fail_fast:
+                break
+        return outcome
 
     def has_ended(self, process: "subprocess.Popen[bytes]") -> bool:
         """Adds its processor time, and that of all it has waited for."""
@@ -154,9 +165,10 @@ def choose(steps: list[Step], only: list[str], without: list[str]) -> list[Step]
 
 
 class Schedule:
-    def __init__(self, steps: list[Step], end: float, patience: float) -> None:
-        """`patience`: how much longer than on two idle processors a step may take."""
-        self.steps, self.end, self.patience = steps, end, patience
+    def __init__(self, steps: list[Step], end: float, slowness: float, fail_fast: bool = False) -> None:
+        """A step may take `slowness` times as long as on two idle processors."""
+        self.steps, self.end, self.slowness, self.fail_fast = steps, end, slowness, fail_fast
+        self.stop = threading.Event()
         self.waiting, self.results = list(steps), dict[str, Result]()
         self.running = dict["futures.Future[Outcome]", tuple[Step, Runner]]()
 
@@ -171,7 +183,7 @@ class Schedule:
                     if not ended:
                         self.give_sign_of_life()
             except BaseException:
-                Runner.stop.set()   # else the threads would let their commands run to their ends
+                self.stop.set()   # else the threads would let their commands run to their ends
                 raise
         return self.results
 
@@ -183,7 +195,7 @@ class Schedule:
                 continue
             self.waiting.remove(step)
             broken = [need for need in step.needs if self.results[need].outcome.failed or not self.results[need].outcome.passed]
-            runner = Runner(step, min(self.end, time.monotonic() + step.minutes * 60 * self.patience))
+            runner = Runner(step, min(self.end, time.monotonic() + step.minutes * 60 * self.slowness), self.stop, self.fail_fast)
             print(f"== {step.name}: {step.what}", flush=True)
             self.running[pool.submit(self.outcome_of, step, runner, broken)] = step, runner
 
@@ -194,6 +206,8 @@ class Schedule:
             return Outcome(failed=1, notes=["not run: the time for the whole check was up"])
         try:
             return step.run(runner)
+        except Stopped:
+            return Outcome(notes=["stopped before its end, because another step failed"])
         except Exception as error:   # a broken step must not hide the results of the others
             return Outcome(failed=1, notes=[f"{type(error).__name__}: {error}"])
 
@@ -201,10 +215,14 @@ class Schedule:
         step, runner = self.running.pop(future)
         outcome, seconds = future.result(), time.monotonic() - runner.began
         self.results[step.name] = Result(outcome, seconds, runner.processor)
-        print(f"   {step.name} {'FAILED' if outcome.failed else 'ok'}: {outcome.passed} passed, {outcome.failed} failed, "
+        verdict = "FAILED" if outcome.failed else "ok" if outcome.passed else "did not test anything"
+        print(f"   {step.name} {verdict}: {outcome.passed} passed, {outcome.failed} failed, "
               f"{outcome.skipped} skipped ({seconds:.0f} s, {runner.processor:.0f} s of processor time)", flush=True)
         if outcome.failed:
             show_failure(step, outcome, runner.log_path)
+            if self.fail_fast:
+                self.waiting.clear()
+                self.stop.set()
         else:
             print("".join(f"     {note}\n" for note in outcome.notes[:10]), end="", flush=True)
 

@@ -8,6 +8,7 @@ import time
 import unittest
 from pathlib import Path
 
+import check_results
 import check_run
 import check_steps
 from check_run import Outcome, Runner, Schedule, Step, choose
@@ -15,7 +16,7 @@ from check_run import Outcome, Runner, Schedule, Step, choose
 
 def step(name: str, *command: str, needs: tuple[str, ...] = (), after: tuple[str, ...] = (), waits: bool = False) -> Step:
     def run(runner: Runner) -> Outcome:
-        return check_steps.one(runner.command(*command or ["true"]))
+        return check_results.one(runner.command(*command or ["true"]))
     return Step(name, "", run, "", 1, needs, after, waits)
 
 
@@ -25,9 +26,9 @@ class Check(unittest.TestCase):
         self.addCleanup(directory.cleanup)
         check_run.ROOT = check_run.LOGS = Path(directory.name)
 
-    def run_steps(self, *steps: Step, seconds: float = 60) -> dict[str, check_run.Result]:
+    def run_steps(self, *steps: Step, seconds: float = 60, fail_fast: bool = False) -> dict[str, check_run.Result]:
         with contextlib.redirect_stdout(io.StringIO()):
-            return Schedule(list(steps), time.monotonic() + seconds, 1).run()
+            return Schedule(list(steps), time.monotonic() + seconds, 1, fail_fast).run()
 
     def test_what_needs_a_failed_step_fails_and_the_rest_runs(self) -> None:
         results = self.run_steps(step("a", "false"), step("b", needs=("a",)), step("c", needs=("b",)), step("d", after=("a",)), step("e"))
@@ -55,9 +56,20 @@ class Check(unittest.TestCase):
         self.assertEqual([one.name for one in choose(steps, ["test"], [])], ["build", "test"])
         self.assertEqual([one.name for one in choose(steps, [], ["build"])], ["other"])
 
+    def test_fail_fast_ends_running_steps_and_starts_no_others(self) -> None:
+        results = self.run_steps(step("slow", "sleep", "600", waits=True), step("fails", "false"), step("next"), fail_fast=True)
+        self.assertEqual({name: (result.outcome.passed, result.outcome.failed) for name, result in results.items()},
+                         {"slow": (0, 0), "fails": (0, 1)})
+
+    def test_the_short_check_and_the_rest_are_all_steps_without_overlap(self) -> None:
+        steps = check_steps.Check("", False, False).steps()
+        short, rest, both = ([one.name for one in choose(steps, check_steps.SCOPES[scope][0], [])] for scope in ("short", "rest", "all"))
+        self.assertEqual(short + rest, both)
+        self.assertEqual([one.name for one in steps if one.name not in both], ["exhaustive", "stress"])
+
     def test_a_skip_fails_unless_it_is_allowed(self) -> None:
         def judged(*notes: str, skipped: int = 1) -> tuple[int, int]:
-            outcome = check_steps.judge_skips("e2e", Outcome(5, 0, skipped, list(notes)))
+            outcome = check_results.fail_skips("e2e", Outcome(5, 0, skipped, list(notes)))
             return outcome.failed, outcome.skipped
         self.assertEqual(judged("skip startup/x (0.1 s): port 9092 is taken on this machine"), (0, 1))
         self.assertEqual(judged("skip clients/x (0.1 s): kcat is not installed"), (1, 0))

@@ -23,12 +23,5 @@ escsim_sources = files(
   'escsim/rot.cpp', 'escsim/scenario.cpp',
   'escsim/simulation.cpp', 'escsim/tenant.cpp', 'escsim/upgrader.cpp')
 
-# The house rules are tests: floors, purity, sizes, dead files, banned words, formatting.
 python = find_program('python3')
-test('house_rules', python, args: [files('check_layers.py'), meson.project_source_root()], suite: 'lint')
-test('house_rules_find_planted_violations', python, args: [files('check_layers_test.py')], suite: 'lint')
-test('tests_are_found_by_name', python, args: [files('run_test_test.py')], suite: 'lint')
-test('the_check_runs_its_steps', python, args: [files('check_run_test.py')], suite: 'lint')
-test('format', python, args: [files('check_format.py')], suite: 'lint')
-
 subdir('package')

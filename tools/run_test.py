@@ -21,7 +21,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-from check_steps import SANITIZER_ENVIRONMENT
+from check_unit import SANITIZER_ENVIRONMENT
 
 ROOT = Path(__file__).resolve().parent.parent
 SHOWN = 15  # near names

@@ -7,16 +7,17 @@ the next one, and ending it never touches a process that is not its own.
 import collections
 import contextlib
 import importlib
+import inspect
 import os
 import random
 import shutil
 import signal
-import subprocess
 import sys
 import time
 import traceback
 from pathlib import Path
 
+from .changed_tests import source_digest
 from .patience import Patience
 from .server import Escd
 
@@ -32,6 +33,10 @@ class Case:
     def __init__(self, function, name, timeout, long_timeout, long_only, turns):
         self.function, self.name = function, name
         self.timeout, self.long_timeout, self.long_only, self.turns = timeout, long_timeout or timeout, long_only, turns
+        frame = inspect.currentframe()
+        while frame.f_code.co_name != "<module>":
+            frame = frame.f_back
+        self.file, self.line = Path(frame.f_code.co_filename), frame.f_lineno  # the top-level statement that registers the test
 
     def has_its_turn(self):
         return self.turns == 1 or drawn(self.name).randrange(self.turns) == 0
@@ -40,7 +45,7 @@ class Case:
 def test(timeout=120, long_timeout=None, long_only=False, turns=1):
     """Registers a function(context) as a test, named module/function. Times are in seconds.
 
-    `turns`: of a matrix of clients, each runs for one commit of so many, unless it is asked for by --long or by its name.
+    `turns`: of a matrix of clients, each runs for one version of the sources in so many, unless it is asked for by --long or by its name.
     """
     def register(function):
         module = function.__module__.rsplit(".", 1)[-1]
@@ -50,9 +55,8 @@ def test(timeout=120, long_timeout=None, long_only=False, turns=1):
 
 
 def drawn(name):
-    """Random numbers that follow from the commit and a name: the same commit has the same ones."""
-    commit = subprocess.run(["git", "rev-parse", "HEAD"], cwd=Path(__file__).parent, capture_output=True, text=True, check=False).stdout
-    return random.Random(f"{commit} {name}")
+    """Random numbers that depend only on the C++ sources and the name."""
+    return random.Random(f"{source_digest()} {name}")
 
 
 class Context:
@@ -88,7 +92,7 @@ class Context:
         self.cleanups.append(function)
 
     def sample(self, items, count):
-        """So many of them, others for each commit, so that all have their turn; with --long, all."""
+        """So many of them, others after each change of the sources, so that all have their turn; with --long, all."""
         if self.long:
             return list(items)
         return [items[index] for index in sorted(drawn(self.name).sample(range(len(items)), count))]
@@ -182,9 +186,9 @@ def in_a_line(reason):
 class _Running:
     """One test in its process; what it prints is shown when it has ended, so that tests may run side by side."""
 
-    def __init__(self, case, options, work_dir):
+    def __init__(self, case, options, work_dir, repetition):
         self.case, self.options = case, options
-        self.directory = Path(work_dir) / case.name.replace("/", "-")
+        self.directory = Path(work_dir) / (case.name.replace("/", "-") + (f"-{repetition}" if repetition else ""))
         shutil.rmtree(self.directory, ignore_errors=True)
         self.directory.mkdir(parents=True)
         self.output = self.directory.with_suffix(".out")
@@ -234,15 +238,19 @@ def run_all(chosen, options, work_dir):
     """
     counts, running, ended = collections.Counter(), [], []
     waiting = sorted(chosen, key=lambda case: -(case.long_timeout if options.long else case.timeout))
+    waiting = [(case, repetition) for repetition in range(options.repeat) for case in waiting]
     while waiting or running:
         while waiting and len(running) < options.jobs:
-            running.append(_Running(waiting.pop(0), options, work_dir))
+            case, repetition = waiting.pop(0)
+            running.append(_Running(case, options, work_dir, repetition))
         for one in list(running):
             verdict = one.ended()
             if verdict:
                 counts[verdict] += 1
                 running.remove(one)
                 ended.append(one)
+                if verdict == "failed" and options.fail_fast:
+                    waiting.clear()  # running tests finish, so that they clean up
         time.sleep(0.02)
     _show_costs(ended)
     return counts

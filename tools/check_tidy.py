@@ -1,0 +1,101 @@
+"""The clang-tidy step of tools/check.
+
+It checks every changed file, and then as many of the critical files as fit into CRITICAL_SECONDS. A file that has passed with the same
+preprocessed text and the same configuration is not checked again on this machine.
+"""
+
+import hashlib
+import json
+import random
+import re
+import shlex
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from changes import source_digest
+from check_results import one
+from check_run import CACHE, JOBS, LOGS, ROOT, Outcome, Runner
+
+TIDY = "clang-tidy-19"
+BUILD = ROOT / "build" / "tsan"   # the only variant that compiles each file alone
+PASSED = CACHE / "tidy"
+CRITICAL = ["src/raft/*.cpp", "src/wal/*.cpp", "src/ring/*.cpp", "src/logfmt/*.cpp", "src/io/*.cpp", "src/store/*.cpp", "src/replica/**/*.cpp"]
+CRITICAL_SECONDS = 120
+INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
+
+
+def included_by(root: Path, name: str) -> set[str]:
+    """The project's headers that a file includes directly."""
+    path = root / name
+    places = (path.parent, root / "include", root / "tests", root / "tools" / "esctl", root / "tools" / "escsim")
+    found = (next((place / text for place in places if (place / text).is_file()), None) for text in INCLUDE.findall(path.read_text()))
+    return {str(header.resolve().relative_to(root)) for header in found if header}
+
+
+def sources_for(root: Path, changed: list[str], compiled: list[str]) -> list[str]:
+    """The changed source files, and for each changed header a source file that includes it, directly or through other headers."""
+    def headers_of(source: str) -> set[str]:
+        found, unread = set[str](), [source]
+        while unread:
+            name = unread.pop()
+            if name not in direct:
+                direct[name] = included_by(root, name)
+            unread += direct[name] - found
+            found |= direct[name]
+        return found
+
+    direct: dict[str, set[str]] = {}
+    sources = [name for name in changed if name in compiled]
+    for header in (name for name in changed if name.endswith(".h") and (root / name).exists()):
+        candidates = sources + sorted(compiled, key=lambda name: Path(name).stem != Path(header).stem)
+        source = next((name for name in candidates if header in headers_of(name)), None)
+        if source and source not in sources:
+            sources.append(source)
+    return sources
+
+
+def compile_commands() -> dict[str, list[str]]:
+    entries = (((BUILD / entry["file"]).resolve(), entry["command"]) for entry in json.loads((BUILD / "compile_commands.json").read_text()))
+    return {str(path.relative_to(ROOT)): shlex.split(command) for path, command in entries if ROOT / "build" not in path.parents}
+
+
+def fingerprint(name: str, command: list[str]) -> str:
+    """A hash of everything that decides the result. It is the same in every clone. Comments count, because NOLINT is one."""
+    options = [word for word in command[:command.index("-MD")] if word != "ccache"]
+    text = subprocess.run([*options, "-E", "-C", "-dD", command[-1]], cwd=BUILD, capture_output=True, check=False).stdout
+    setup = subprocess.run([TIDY, "--dump-config", name, "--"], cwd=ROOT, capture_output=True, check=True).stdout
+    return hashlib.sha256((shlex.join(options).encode() + setup + text).replace(bytes(ROOT), b"")).hexdigest()
+
+
+def run_tidy(runner: Runner, changed_files: list[str], with_critical: bool) -> Outcome:
+    if runner.command("tools/build", "--werror", "tsan", "build.ninja") != 0:
+        return one(1, "tools/build could not configure build/tsan")
+    commands = compile_commands()
+    changed = sources_for(ROOT, changed_files, sorted(commands))
+    critical = sorted({name for pattern in CRITICAL for path in ROOT.glob(pattern) if (name := str(path.relative_to(ROOT))) in commands}
+                      - set(changed)) if with_critical else []
+    random.Random(source_digest()).shuffle(critical)
+    PASSED.mkdir(parents=True, exist_ok=True)
+
+    def check(name: str, end: float) -> Outcome:
+        if time.monotonic() > end:
+            return Outcome()
+        passed = PASSED / fingerprint(name, commands[name])
+        if passed.exists():
+            return Outcome(passed=1)
+        log = LOGS / f"tidy-{name.replace('/', '-')}.log"
+        code = runner.command(TIDY, "-p", BUILD, "--quiet", "--extra-arg=-Wno-unknown-warning-option", name, log=log)
+        runner.note(name if code == 0 else log.read_text(errors="replace"))
+        log.unlink()
+        if code == 0:
+            passed.touch()
+        return one(code, f"failed: clang-tidy {name}")
+
+    end = time.monotonic() + CRITICAL_SECONDS
+    with ThreadPoolExecutor(max_workers=JOBS) as pool:
+        ends = [float("inf")] * len(changed) + [end] * len(critical)
+        outcome = sum(pool.map(check, changed + critical, ends), Outcome())
+    outcome.notes.append(f"checked {len(changed)} changed files and {outcome.passed + outcome.failed - len(changed)} of {len(critical)} critical files")
+    return outcome
