@@ -106,6 +106,7 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   void arm(Timer& timer, Nanos deadline) override { timers_.arm(timer, deadline); }
   void disarm(Timer& timer) override { timers_.disarm(timer); }
 
+  const LoopOptions& options() const override { return options_; }
   const LoopStats& stats() const override { return stats_; }
   std::uint32_t connections_open() const override { return net_.connections_open(); }
   std::uint32_t receive_buffers_lent() const override { return net_.buffers_lent(); }

@@ -395,6 +395,14 @@ const GroupStats& Group::stats() const {
   return parts_->context.stats;
 }
 
+const GroupOptions& Group::options() const {
+  return parts_->context.options;
+}
+
+const peer::LinkOptions* Group::link_options() const {
+  return parts_->peers == nullptr ? nullptr : &parts_->peers->link_options();
+}
+
 const wal::Log& Group::wal() const {
   return parts_->log.wal();
 }

@@ -70,7 +70,7 @@ void Link::on_received(ByteView bytes, io::ReceiveLoan loan) {
   if (state_ == State::listens) {
     if (bytes.front() == kHandshakeRecord) {
       begin_handshake(Session::Role::server);
-    } else if (transport_.policy_ == LinkPolicy::require) {
+    } else if (transport_.security_.policy == LinkPolicy::require) {
       transport_.complain("a node dials without TLS, and this one requires it", "",
                           transport_.inner_.peer_address(inner_),
                           "set peer.tls = \"require\" on all nodes, first \"prefer\" on each of them");
@@ -252,7 +252,7 @@ std::optional<Link::Way> Link::other_way(Errc reason) const {
   }
   // Releases without TLS hang up on what they do not understand.
   const bool hung_up = !heard_ && reason != Errc::timeout;
-  if (hung_up && transport_.policy_ == LinkPolicy::prefer) return Way::plain;
+  if (hung_up && transport_.security_.policy == LinkPolicy::prefer) return Way::plain;
   return std::nullopt;
 }
 

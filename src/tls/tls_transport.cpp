@@ -34,7 +34,7 @@ TlsTransport::TlsTransport(io::Transport& inner, io::Clock& clock, obs::LogSourc
     : inner_(inner),
       clock_(clock),
       log_(log),
-      policy_(security.policy),
+      security_(security),
       keys_(std::make_unique<LinkKeys>(security.secret, security.previous_secret)),
       give_away_(std::move(give_away)),
       record_(std::make_unique_for_overwrite<std::byte[]>(kRecordBytes)) {}
@@ -129,7 +129,7 @@ std::string TlsTransport::peer_address(io::ConnectionId id) {
 // --- how nodes are spoken to ---
 
 TlsTransport::Way TlsTransport::way_to(const std::string& host, std::uint16_t port) {
-  if (policy_ == LinkPolicy::off) return Way::plain;
+  if (security_.policy == LinkPolicy::off) return Way::plain;
   std::erase_if(findings_, [now = clock_.now()](const Finding& each) { return each.until <= now; });
   const auto found = std::ranges::find_if(
       findings_, [&](const Finding& each) { return each.host == host && each.port == port; });

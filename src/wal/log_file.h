@@ -41,6 +41,7 @@ class LogFile final : public Log {
   LogFile& operator=(const LogFile&) = delete;
 
   bool can_write(std::uint32_t frame_bytes) const override;
+  const Options& options() const override { return options_; }
   void write(FrameWrite& frame) override;
   Index last_index() const override { return reset_write_.waiting ? reset_write_.index : last_index_; }
   void discard_from(Index first) override;

@@ -187,6 +187,8 @@ class Coordinator {
   Coordinator(Coordinator&&) noexcept;
   Coordinator& operator=(Coordinator&&) noexcept;
 
+  [[nodiscard]] const Options& options() const { return options_; }
+
   // --- the log --------------------------------------------------------------------------------------
 
   // A committed command, also on replay and on followers. False: a later release's, nothing was done.

@@ -116,6 +116,7 @@ class UringLoop : public Loop {
   [[nodiscard]] static Result<std::unique_ptr<UringLoop>> create(const LoopOptions& options);
   [[nodiscard]] static bool kernel_polls_cards();
 
+  [[nodiscard]] virtual const LoopOptions& options() const = 0;
   [[nodiscard]] virtual const LoopStats& stats() const = 0;
   [[nodiscard]] virtual std::uint32_t receive_buffers_lent() const = 0;
   // Durable work (writes, syncs) the kernel has not finished.

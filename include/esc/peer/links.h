@@ -128,6 +128,8 @@ class Links {
   Links(const Links&) = delete;
   Links& operator=(const Links&) = delete;
 
+  [[nodiscard]] const LinkOptions& options() const { return options_; }
+
   // Adds a peer, or changes its address. A link that is up stays: whatever the address, it leads to that
   // node. `other`: where the peer is looked for when it is not at `address`; without a port nowhere.
   void set_peer(const PeerAddress& address, const PeerAddress& other = {});

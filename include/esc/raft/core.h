@@ -101,6 +101,7 @@ class Core {
 
   [[nodiscard]] Nanos next_deadline() const { return next_deadline_; }
   [[nodiscard]] NodeId node() const { return config_.node; }
+  [[nodiscard]] const Timeouts& timeouts() const { return config_.timeouts; }
   [[nodiscard]] Role role() const { return role_; }
   [[nodiscard]] bool is_leader() const { return role_ == Role::leader; }
   [[nodiscard]] NodeId leader() const { return leader_; }

@@ -205,6 +205,9 @@ class Group final {
   // By which the group forgets: a majority's clocks, see group_clock.h.
   [[nodiscard]] WallMs time() const;
   [[nodiscard]] const GroupStats& stats() const;
+  [[nodiscard]] const GroupOptions& options() const;
+  // Null in a group of one node.
+  [[nodiscard]] const peer::LinkOptions* link_options() const;
   [[nodiscard]] const wal::Log& wal() const;
   [[nodiscard]] const raft::Core& core() const;
   [[nodiscard]] const FrameRing& ring() const;

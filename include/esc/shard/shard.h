@@ -108,7 +108,6 @@ struct ShardOptions {
   Idle idle = Idle::adaptive;
   Nanos idle_spin = 20 * kMicrosecond;
   std::uint64_t frame_arena_bytes = 24 * kMiB;  // shared by the core's groups; mapped by start()
-  std::uint32_t connections_max = 10'000;       // of the node
   std::string listen_host;
   std::uint16_t listen_port = 0;
   std::vector<ListenAddress> more_listeners;      // by ListenerId, from 1 on
@@ -144,6 +143,9 @@ class Shard final : private broker::Router, private replica::GroupOwner, private
   // until the next deadline or a wake-up. False: stopped or failed, do not call again.
   [[nodiscard]] bool step();
 
+  [[nodiscard]] const ShardOptions& options() const { return options_; }
+  [[nodiscard]] broker::Broker& broker() { return broker_; }
+  [[nodiscard]] const tls::TlsTransport& peer_transport() const { return links_; }
   [[nodiscard]] const peer::LaneMetrics& lane_metrics() const { return lane_metrics_; }
   [[nodiscard]] CoreId core() const { return options_.core; }
   // Any thread: as long as the core lives, it goes on growing, also without any work.

@@ -40,6 +40,8 @@ class TlsTransport final : public io::Transport {
   TlsTransport(const TlsTransport&) = delete;
   TlsTransport& operator=(const TlsTransport&) = delete;
 
+  [[nodiscard]] const LinkSecurity& security() const { return security_; }
+
   [[nodiscard]] Result<std::uint16_t> listen(const std::string& host, std::uint16_t port,
                                              io::AcceptHandler& handler) override;
   void stop_listening() override { inner_.stop_listening(); }
@@ -87,7 +89,7 @@ class TlsTransport final : public io::Transport {
   io::Clock& clock_;
   obs::LogSource log_;
   obs::LogLimiter limiter_;
-  const LinkPolicy policy_;
+  const LinkSecurity security_;
   const std::unique_ptr<LinkKeys> keys_;
   const GiveAway give_away_;
   std::vector<std::unique_ptr<Door>> doors_;

@@ -68,6 +68,8 @@ class Coordinator {
   Coordinator(const Options& options, GroupId group, std::function<std::optional<std::int64_t>()> take_id)
       : options_(options), group_(group), take_id_(std::move(take_id)) {}
 
+  [[nodiscard]] const Options& options() const { return options_; }
+
   // --- the leader's; every other call goes by the time of the last set_time() ---------------------------
 
   void set_time(Nanos now, WallMs wall_ms);

@@ -195,6 +195,8 @@ class Log {
                                       RecoveryReport& report);
   virtual ~Log() = default;
 
+  [[nodiscard]] virtual const Options& options() const = 0;
+
   // True when a frame of `frame_bytes` (padded) may be submitted now: fewer than depth in flight, a
   // segment has room (or a spare is ready).
   [[nodiscard]] virtual bool can_write(std::uint32_t frame_bytes) const = 0;

@@ -31,6 +31,7 @@ class Peers final : private peer::LinkHandler {
   // --- the links --------------------------------------------------------------------------------------
 
   void accept(const peer::Hello& hello, io::AcceptedSocket socket) { links_->accept(hello, socket); }
+  [[nodiscard]] const peer::LinkOptions& link_options() const { return links_->options(); }
   [[nodiscard]] bool up(NodeId node) const { return links_->up(node); }
   // Of the data at the other end; 0: not known.
   [[nodiscard]] raft::Incarnation incarnation(NodeId node) const {
