@@ -1,5 +1,5 @@
 // One machine of the cluster: its disk, its clock, and the node that runs on it: shards, mesh, control, as
-// src/app/node.cpp composes them, driven by the simulation.
+// src/app/node_parts.cpp composes them, driven by the simulation.
 //
 //   off -> boot() -> running -> crash() | terminate() | its own failure -> off
 #pragma once

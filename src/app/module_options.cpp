@@ -1,0 +1,272 @@
+#include "module_options.h"
+
+#include <algorithm>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "config_key.h"
+#include "descriptors.h"
+#include "esc/logfmt/frame.h"
+#include "http_access.h"
+#include "lane.h"
+#include "listening.h"
+#include "logins.h"
+#include "own_address.h"
+
+namespace esc::app {
+namespace {
+
+// The kernel's limit. No wait is longer, so that a core that spins never gets to the sleep behind the
+// polling.
+constexpr Nanos kCardPolling = 10 * kMillisecond;
+constexpr std::int64_t kMessageBytesLimit = 32 * std::int64_t{kMiB};  // for a topic that says so
+
+obs::Level to_level(LogLevel level) {
+  return static_cast<obs::Level>(3 - static_cast<int>(level));
+}
+
+shard::Idle to_idle(topo::IdleStrategy strategy) {
+  switch (strategy) {
+    case topo::IdleStrategy::park: return shard::Idle::park;
+    case topo::IdleStrategy::adaptive: return shard::Idle::adaptive;
+    case topo::IdleStrategy::spin: return shard::Idle::spin;
+  }
+  ESC_UNREACHABLE("idle strategy");
+}
+
+coord::Options coordinator_options(const TuningConfig& tuning) {
+  const ConsumerGroupTuning& groups = tuning.consumer_groups;
+  coord::Options options;
+  options.initial_rebalance_delay = Nanos{groups.initial_rebalance_delay_ms} * kMillisecond;
+  options.session_timeout_ms_min = static_cast<std::int32_t>(groups.session_timeout_min_ms);
+  options.session_timeout_ms_max = static_cast<std::int32_t>(groups.session_timeout_max_ms);
+  options.consumer_times.heartbeat_interval_ms = static_cast<std::int32_t>(groups.heartbeat_interval_ms);
+  options.consumer_times.session_timeout_ms = static_cast<std::int32_t>(groups.session_timeout_ms);
+  options.group_members_max = groups.members_max;
+  options.groups_max = groups.groups_max;
+  options.state_bytes_max = groups.state_bytes_max;
+  options.offsets_retention_ms = groups.offsets_retention_ms;
+  // A command must fit a frame, whose rest is headers and padding.
+  options.command_bytes_max = std::min(options.command_bytes_max, tuning.batch.frame_bytes_max / 2);
+  return options;
+}
+
+txn::Options transaction_options(const TransactionTuning& tuning) {
+  txn::Options options;
+  options.timeout_max_ms = static_cast<std::int32_t>(tuning.timeout_max_ms);
+  options.id_expiration_ms = tuning.id_expiration_ms;
+  options.state_bytes_max = tuning.state_bytes_max;
+  return options;
+}
+
+// For people: without the quotes of the file.
+std::string shown_value(const Config& config, const ConfigKey& key) {
+  std::string value = print_key(config, key);
+  const bool quoted = value.size() >= 2 && value.front() == '"' && value.back() == '"';
+  return quoted ? value.substr(1, value.size() - 2) : value;
+}
+
+std::vector<broker::FileSetting> file_settings(const Config& config) {
+  std::vector<broker::FileSetting> settings;
+  const Config built_in;
+  for (const ConfigKey& key : config_keys()) {
+    const broker::ConfigType type = key.kind == KeyKind::boolean ? broker::ConfigType::boolean
+                                    : key.kind == KeyKind::count ? broker::ConfigType::int64
+                                                                 : broker::ConfigType::string;
+    settings.push_back({.key = key.path,
+                        .value = shown_value(config, key),
+                        .unless_set = shown_value(built_in, key),
+                        .type = type,
+                        .secret = key.secret,
+                        .meaning = key.meaning});
+  }
+  return settings;
+}
+
+replica::GroupOptions group_options(const Config& config, const NodeIdentity& identity) {
+  const TuningConfig& tuning = config.tuning;
+  replica::GroupOptions group;
+  group.node = config.node.id;
+  // Who joins founds nothing: without voters to be it waits for a cluster's word.
+  for (const ClusterNode& node : config.cluster.nodes) {
+    if (!config.cluster.join) group.members.voters.push_back(node.id);
+  }
+  group.timeouts = {.heartbeat_interval = Nanos{tuning.raft.heartbeat_ms} * kMillisecond,
+                    .election_timeout_min = Nanos{tuning.raft.election_min_ms} * kMillisecond,
+                    .election_timeout_max = Nanos{tuning.raft.election_max_ms} * kMillisecond,
+                    .disk_stall = Nanos{tuning.raft.disk_stall_ms} * kMillisecond};
+  group.began_alone = identity.began_alone;
+  group.cluster_id = identity.cluster_number;
+  group.frame_bytes_max = std::min(tuning.batch.frame_bytes_max, logfmt::kPayloadBytesMax);
+  group.batch_events_max = tuning.batch.events_max;
+  group.batch_delay = Nanos{tuning.batch.delay_us} * kMicrosecond;
+  group.checkpoint_interval = Nanos{tuning.checkpoint.interval_ms} * kMillisecond;
+  group.checkpoint_bytes = tuning.checkpoint.bytes;
+  group.compaction_bytes_per_second = tuning.compaction.bytes_per_second;
+  group.compaction_memory_bytes = tuning.compaction.memory_bytes;
+  group.retention_interval = Nanos{tuning.retention_check_interval_ms} * kMillisecond;
+  group.wal.cluster_id = identity.cluster_number;
+  group.wal.node = config.node.id;
+  group.wal.segment_bytes = tuning.wal.segment_bytes;
+  group.wal.bytes_max = tuning.wal.bytes_max;
+  group.wal.spares_min = tuning.wal.spare_segments;
+  group.wal.depth = tuning.wal.depth;
+  return group;
+}
+
+broker::MoreListener more_listener(const ListenerConfig& config, NodeId own) {
+  broker::MoreListener listener;
+  for (const ListenerConfig::Told& told : config.advertise) {
+    listener.addresses.push_back({.node = told.node == NodeId(0) ? own : told.node,
+                                  .host = told.address.host,
+                                  .port = told.address.port});
+  }
+  if (config.advertise.empty())
+    listener.addresses.push_back({.node = own, .host = config.listen.host, .port = config.listen.port});
+  return listener;
+}
+
+broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& identity) {
+  const TuningConfig& tuning = config.tuning;
+  broker::BrokerOptions broker;
+  broker.node = config.node.id;
+  broker.cluster_id = identity.cluster_id;
+  for (const ClusterNode& node : config.cluster.nodes) {
+    broker.nodes.push_back({.node = node.id,
+                            .host = node.kafka.host,
+                            .port = node.kafka.port,
+                            .peer_host = node.peer.host,
+                            .peer_port = node.peer.port});
+  }
+  const HostPort advertised = advertised_address(config);
+  broker.advertised_host = advertised.host;
+  broker.advertised_port = advertised.port;
+  broker.open_addresses = static_cast<std::uint32_t>(open_addresses(config).size());
+  for (const ListenerConfig& listener : config.kafka.listeners)
+    broker.more_listeners.push_back(more_listener(listener, config.node.id));
+  broker.listener_rules = listener_rules(config);
+  broker.audit = config.audit.log || config.audit.topic;
+  broker.audit_topic = config.audit.topic;
+  broker.principal_rules = config.tls.principal_rules;
+  broker.auto_create_topics = config.topics.auto_create;
+  broker.default_partitions = static_cast<std::int32_t>(config.topics.default_partitions);
+  broker.topic_defaults = {config.topics.retention_ms, config.topics.retention_bytes,
+                           static_cast<std::int64_t>(config.topics.segment_bytes),
+                           static_cast<std::int64_t>(config.topics.max_message_bytes)};
+  broker.topic_defaults.message_bytes_limit =
+      std::max(kMessageBytesLimit, broker.topic_defaults.max_message_bytes);
+  broker.groups = identity.groups;
+  broker.later_groups = identity.later_groups;
+  broker.request_bytes_max = tuning.limits.request_bytes_max;
+  broker.connection_requests_max = tuning.limits.connection_requests_max;
+  broker.connection_bytes_max = tuning.limits.connection_bytes_max;
+  broker.leader_patience =
+      std::max(broker.leader_patience, 2 * Nanos{tuning.raft.election_max_ms} * kMillisecond);
+  broker.connection_idle = tuning.limits.connection_idle_ms * kMillisecond;
+  broker.fetch_session_bytes = tuning.limits.fetch_session_bytes;
+  broker.topics_max = tuning.limits.topics_max;
+  broker.partitions_max = tuning.limits.partitions_max;
+  broker.request_pool_bytes = tuning.memory.request_bytes;
+  broker.response_pool_bytes = tuning.memory.fetch_bytes;
+  broker.receive_buffers = tuning.memory.receive_buffer_count;
+  broker.groups_options = coordinator_options(tuning);
+  broker.transactions = transaction_options(tuning.transactions);
+  broker.log_level = to_level(config.log.level);
+  broker.file_settings = file_settings(config);
+  return broker;
+}
+
+}  // namespace
+
+HostPort advertised_address(const Config& config) {
+  const std::string& listens = config.kafka.listen.host;
+  HostPort advertised = config.kafka.advertise.value_or(config.kafka.listen);
+  if (is_any_address(advertised.host)) advertised.host = is_any_address(listens) ? own_address() : listens;
+  return advertised;
+}
+
+obs::LoggerOptions logger_options(const Config& config, int fd) {
+  return {.level = to_level(config.log.level),
+          .format = config.log.format == LogFormat::json ? obs::LogFormat::json : obs::LogFormat::text,
+          .fd = fd};
+}
+
+io::LoopOptions loop_options(const Config& config, const topo::Plan& plan, std::uint64_t descriptors,
+                             obs::Scope& metrics) {
+  io::LoopOptions options;
+  options.connections_max = connections_of_core(descriptors, static_cast<std::uint32_t>(plan.cores.size()),
+                                                config.tuning.limits.connections_max);
+  options.receive_buffers = config.tuning.memory.receive_buffer_count;
+  options.receive_buffer_bytes = config.tuning.memory.receive_buffer_bytes;
+  options.spin_yield = plan.idle != topo::IdleStrategy::park;
+  if (may_poll_cards(config, plan)) options.poll_cards = options.sleep_max = kCardPolling;
+  options.polls_card =
+      &metrics.gauge("esc_polls_card", "1 while the core polls a network card when it spins.");
+  options.worker_cpus = plan.io_worker_cpus.to_vector();
+  if (!config.tuning.net.zero_copy_send) options.zero_copy_bytes_min = 0;
+  options.data_directory = config.data_dir;
+  options.log_directory = config.wal_dir;
+  options.direct_write_times =
+      &metrics.histogram("esc_log_write_seconds",
+                         "A durable write of the write-ahead log, from its submission to its completion.",
+                         obs::Unit::nanoseconds_as_seconds);
+  options.zero_copy_sends =
+      &metrics.counter("esc_zero_copy_sends_total", "Sends to other nodes handed over without a copy.");
+  options.zero_copy_ended = &metrics.counter(
+      "esc_zero_copy_ended_total", "Connections between nodes whose sends the kernel copies after all.");
+  return options;
+}
+
+shard::ShardOptions shard_options(const Config& config, const NodeIdentity& identity, const topo::Plan& plan,
+                                  std::uint32_t core) {
+  const TuningConfig& tuning = config.tuning;
+  shard::ShardOptions options;
+  options.core = CoreId(core);
+  options.groups = identity.groups;
+  options.later_groups = identity.later_groups;
+  if (plan.cores[core].pinned) options.cpu = plan.cores[core].cpu;
+  options.idle = to_idle(plan.idle);
+  options.idle_spin = Nanos{tuning.idle_spin_us} * kMicrosecond;
+  options.frame_arena_bytes = tuning.memory.frame_arena_bytes;
+  options.listen_host = listening_host(config.kafka.listen.host);
+  options.listen_port = config.kafka.listen.port;
+  for (const ListenerConfig& listener : config.kafka.listeners)
+    options.more_listeners.push_back({.host = listening_host(listener.listen.host),
+                                      .port = listener.listen.port,
+                                      .tls = listener.tls,
+                                      .certificates = listener.certificates});
+  options.own_socket = own_socket(config);
+  options.data_directory = config.data_dir;
+  options.wal_directory = config.wal_dir;
+  options.seed = std::random_device{}();
+
+  options.cluster_secret = config.cluster.secret;
+  options.previous_cluster_secret = config.cluster.previous_secret;
+  options.peer_tls = config.peer.tls;
+  for (const ClusterNode& node : config.cluster.nodes) {
+    if (node.id == config.node.id) {
+      options.peer_listen_host = listening_host(node.peer.host);
+      options.peer_listen_port = node.peer.port;
+    } else {
+      options.peers.push_back({node.id, node.peer.host, node.peer.port});
+    }
+  }
+  options.takes_group_count = config.groups == 0 && !identity.began_alone;
+  options.group = group_options(config, identity);
+  options.broker = broker_options(config, identity);
+  return options;
+}
+
+http::SiteOptions site_options(const Config& config, const NodeIdentity& identity) {
+  http::SiteOptions options;
+  options.access = http_access(config);
+  options.node = static_cast<std::int32_t>(config.node.id.value());
+  options.cluster_id = identity.cluster_id;
+  options.previous_secret = config.cluster.previous_secret;
+  options.consumer_idle = Nanos{config.http.consumer_idle_ms} * kMillisecond;
+  options.tls = config.admin.tls;
+  return options;
+}
+
+}  // namespace esc::app

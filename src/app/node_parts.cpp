@@ -1,0 +1,254 @@
+#include "node_parts.h"
+
+#include <pthread.h>
+#include <sched.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "descriptors.h"
+#include "esc/app/build_info.h"
+#include "esc/base/wall_clock.h"
+#include "esc/http/site.h"
+#include "lane.h"
+#include "listening.h"
+#include "logins.h"
+#include "module_options.h"
+#include "own_address.h"
+#include "thread_memory.h"
+
+namespace esc::app {
+namespace {
+
+constexpr std::uint32_t kMeshCapacity = 1024;
+constexpr std::uint32_t kHttpConnectionsMax = 512;  // twice the streams, so that metrics find a place
+
+// A thread beside the data cores: named, on the CPUs that the plan leaves to such, with memory of its own.
+void prepare_housekeeping_thread(const char* name, const topo::CpuSet& cpus) {
+  ::pthread_setname_np(::pthread_self(), name);
+  cpu_set_t set;
+  CPU_ZERO(&set);
+  for (const std::uint32_t cpu : cpus.to_vector()) CPU_SET(cpu, &set);
+  (void)::pthread_setaffinity_np(::pthread_self(), sizeof set, &set);  // a wish: it runs anywhere
+  use_own_arena();
+}
+
+}  // namespace
+
+Nanos steady_now() {
+  return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
+}
+
+NodeParts::NodeParts(const Config& configured, const topo::Plan& placement, int log_fd)
+    : config(configured),
+      plan(placement),
+      logger(logger_options(config, log_fd)),
+      log(logger.source("main")),
+      secret(secret_of_services(config)) {}
+
+std::string NodeParts::kafka_address() const {
+  const std::uint32_t port = control.listen_port.load(std::memory_order_acquire);
+  if (port == 0) return {};
+  const std::string& host = config.kafka.listen.host;
+  return to_string(HostPort{is_any_address(host) ? "127.0.0.1" : host, static_cast<std::uint16_t>(port)});
+}
+
+Status NodeParts::start_issuer_keys(const NodeIdentity& identity) {
+  obs::Gauge& read_at = registry.scope({{"cluster", identity.cluster_id}})
+                            .gauge("esc_issuer_keys_read_seconds",
+                                   "When the keys of the issuer of tokens were read last, in seconds since "
+                                   "1970; 0: not since the start, or there is none.");
+  if (!config.oauth.configured()) return {};
+  issuer_keys.emplace(config, files, log, read_at);
+  return issuer_keys->start([this] { prepare_housekeeping_thread("esc-issuer", plan.housekeeping_cpus); });
+}
+
+// HTTP is as closed as Kafka's first listener is.
+bool NodeParts::needs_login() const {
+  return config.kafka.login || control.rights_hold.load(std::memory_order_relaxed);
+}
+
+// What the console shows of the last day.
+std::shared_ptr<ops::History> NodeParts::open_history() {
+  auto history = ops::History::open(config.data_dir + "/history", wall_ms());
+  if (history) return std::move(*history);
+  log.warn("history_not_kept",
+           {{"cause", history.error().message},
+            {"fix", "let this user write the file; until the next start the console begins anew"}});
+  return std::make_shared<ops::History>();
+}
+
+Status NodeParts::start_admin(const NodeIdentity& identity) {
+  if (!config.admin.listen) return {};
+  const HostPort address = *config.admin.listen;
+  ops::HttpOptions options{
+      .host = address.host,
+      .port = address.port,
+      .credentials = config.admin.tls ? &certificate->credentials() : nullptr,
+      .limits = {.connections_max = kHttpConnectionsMax},
+      .prepare_thread = [this] { prepare_housekeeping_thread("esc-admin", plan.housekeeping_cpus); }};
+  const auto pages = ops::node_pages(registry,
+                                     {.version = ESC_VERSION,
+                                      .commit = build_commit(),
+                                      .cluster_id = identity.cluster_id,
+                                      .node = std::to_string(config.node.id.value()),
+                                      .data_directory = config.data_dir,
+                                      .log_directory = config.wal_dir},
+                                     [this] { return state.load(std::memory_order_relaxed); });
+  const auto metrics = std::ranges::find(pages, ops::kMetricsPath, &ops::HttpPage::path);
+  http::SiteOptions of_site = site_options(config, identity);
+  of_site.needs_login = [this] { return needs_login(); };
+  of_site.metrics_page = metrics->make;
+  of_site.kafka_address = [this] { return kafka_address(); };
+  of_site.secret = secret;
+  of_site.time = [this] { return control.time(wall_ms(), steady_now()); };
+  of_site.metrics = &registry;
+  of_site.history = open_history();
+  const auto site = http::make_site(std::move(of_site));
+  auto server = ops::HttpServer::start(options, pages, site);
+  const bool taken = !server && server.error().code == Errc::already_exists && !config.admin.listen_is_set;
+  if (taken) {
+    options.port = 0;
+    server = ops::HttpServer::start(options, pages, site);
+  }
+  if (!server) {
+    return fail(server.error().code, "admin.listen = \"" + to_string(address) +
+                                         "\": " + server.error().message + "; \"\" switches these pages off");
+  }
+  admin = std::move(*server);
+  config.admin.listen->port = admin->port();  // where the other nodes pass on what this one has to answer
+  if (taken) {
+    log.warn("admin_port_taken", {{"wanted", to_string(address)},
+                                  {"used", to_string(HostPort{address.host, admin->port()})},
+                                  {"fix", "set admin.listen to an address of this node's own"}});
+  }
+  return {};
+}
+
+Status NodeParts::create_cores(const NodeIdentity& identity) {
+  const auto cores = static_cast<std::uint32_t>(plan.cores.size());
+  const std::uint64_t descriptors = raise_descriptor_limit();
+  const std::vector<replica::User> users = node_users(secret, config.cluster.previous_secret);
+  mesh = std::make_unique<shard::Mesh>(cores, kMeshCapacity, waker);
+  ports = open_lane(config, plan, log);
+  for (std::uint32_t core = 0; core < cores; ++core) {
+    obs::Scope& metrics = registry.scope({{"cluster", identity.cluster_id}, {"core", std::to_string(core)}});
+    io::LoopOptions of_loop = loop_options(config, plan, descriptors, metrics);
+    if (core < ports.size()) of_loop.port = ports[core].get();
+    auto loop = io::UringLoop::create(of_loop);
+    if (!loop) return std::unexpected(std::move(loop.error()));
+    waker.add(**loop);
+    loops.push_back(std::move(*loop));
+    const std::string name = "core" + std::to_string(core);
+    shard::ShardOptions options = shard_options(config, identity, plan, core);
+    options.group.lane.port = of_loop.port;
+    options.broker.node_users = users;
+    if (issuer_keys) options.broker.tokens = &*issuer_keys;
+    if (certificate) options.credentials = &certificate->credentials();
+    shards.push_back(std::make_unique<shard::Shard>(options, *loops.back(), files, *mesh, logger.source(name),
+                                                    metrics, control));
+  }
+  const auto thread_beside = [&](const char* name) {
+    return std::make_unique<shard::SideThread>(
+        cores, [this, name] { prepare_housekeeping_thread(name, plan.housekeeping_cpus); });
+  };
+  side_thread = thread_beside("esc-side");
+  control.side_thread = side_thread.get();
+  if (certificate) {
+    handshake_thread = thread_beside("esc-tls");
+    control.handshake_thread = handshake_thread.get();
+  }
+  if (config.cluster.nodes.size() >= 2) {  // whatever peer.tls says here: the others may encrypt
+    link_thread = thread_beside("esc-links");
+    control.link_thread = link_thread.get();
+  }
+  return {};
+}
+
+// A disk that is not mounted looks like a first start. Whoever names the cluster of the data expects some.
+void NodeParts::tell_new_data() {
+  const bool expected = !config.node.cluster_id.empty();
+  log.log(expected ? obs::Level::warn : obs::Level::info, "data_new",
+          {{"directory", config.data_dir},
+           {"cause", "the directory was empty: this node begins without data"},
+           {"fix",
+            "nothing at a first start; otherwise stop the node, and mount the disk that has its data, or "
+            "correct data_dir"}});
+}
+
+void NodeParts::tell_open_addresses(const NodeIdentity& identity) {
+  const std::vector<std::string> open = open_addresses(config);
+  registry.scope({{"cluster", identity.cluster_id}})
+      .gauge("esc_open_addresses", "Addresses at which clients of other machines need no login.")
+      .set(static_cast<std::int64_t>(open.size()));
+  if (open.empty()) return;
+  std::string all;
+  for (const std::string& address : open) all += (all.empty() ? "" : ", ") + address;
+  log.warn("open_to_others",
+           {{"addresses", std::string_view(all)},
+            {"cause", "whoever reaches them reads, writes and deletes without a login"},
+            {"fix",
+             "esctl secure leads to a cluster where everybody logs in; until then let a firewall decide who "
+             "comes in"}});
+}
+
+void NodeParts::log_warnings() {
+  for (const std::string& warning : plan.warnings) log.warn("placement", {{"warning", warning}});
+  for (const std::string& warning : config_warnings(config))
+    log.warn("configuration", {{"warning", warning}});
+  if (config.kafka.advertise && is_any_address(config.kafka.advertise->host))
+    log.warn("configuration", {{"warning", "kafka.advertise = \"" + to_string(*config.kafka.advertise) +
+                                               "\" is no address to connect to: clients are told \"" +
+                                               to_string(advertised_address(config)) +
+                                               "\"; set the one that they should use"}});
+}
+
+Status NodeParts::read_certificate(const NodeIdentity& identity) {
+  obs::Gauge& certificate_end =
+      registry.scope({{"cluster", identity.cluster_id}})
+          .gauge("esc_certificate_end_seconds",
+                 "When the certificate of listeners with TLS ends, in seconds since 1970; 0: there is none.");
+  if (!config.kafka.has_tls() && !config.admin.tls) return {};
+  certificate.emplace(config.tls, files, log, certificate_end);
+  return certificate->read();
+}
+
+Status NodeParts::open() {
+  if (Status status = check_own_machine(config); !status) return status;
+  const auto cores = static_cast<std::uint32_t>(plan.cores.size());
+  auto opened = DataDirectory::open(config, config.cluster.configured() ? kClusterGroupsDefault : cores);
+  if (!opened) return std::unexpected(std::move(opened.error()));
+  const NodeIdentity& identity = directory.emplace(std::move(*opened)).identity();
+  if (directory->is_new()) tell_new_data();
+  control.rights_hold.store(directory->rights_held(), std::memory_order_relaxed);
+  if (Status status = check_ports(config); !status) return status;
+  log_warnings();
+  tell_open_addresses(identity);
+  if (Status status = read_certificate(identity); !status) return status;
+  if (Status status = start_issuer_keys(identity); !status) return status;
+  if (Status status = start_admin(identity); !status) return status;
+  return create_cores(identity);
+}
+
+void NodeParts::log_ready(std::uint32_t port) const {
+  const std::string http =
+      admin == nullptr ? "off" : to_string(HostPort{config.admin.listen->host, admin->port()});
+  log.info("ready", {{"kafka", config.kafka.listen.host + ":" + std::to_string(port)},
+                     {"admin", http},
+                     {"data", config.data_dir},
+                     {"profile", config.profile},
+                     {"cores", shards.size()},
+                     {"groups", directory->identity().groups},
+                     {"cluster_id", directory->identity().cluster_id}});
+}
+
+void NodeParts::close_cores() {
+  // They may still work for clients that have gone, in the memory of the cores.
+  for (auto* const thread : {&side_thread, &handshake_thread, &link_thread}) thread->reset();
+  shards.clear();
+  loops.clear();
+  // Not there where the file system has no sockets.
+  static_cast<void>(files.remove(own_socket(config)).has_value());
+}
+
+}  // namespace esc::app

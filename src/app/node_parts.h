@@ -1,0 +1,87 @@
+// The components of a node, constructed from its configuration. The caller runs the shards: `node.cpp` gives
+// each one a thread, and a test steps them itself.
+//
+// Threading: the main thread. open() starts the threads for HTTP, the issuer's keys and side calls, and the
+// destructor ends them.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "certificate_files.h"
+#include "data_directory.h"
+#include "esc/app/config.h"
+#include "esc/io/loop_waker.h"
+#include "esc/io/ports.h"
+#include "esc/io/posix_files.h"
+#include "esc/io/uring_loop.h"
+#include "esc/obs/log.h"
+#include "esc/obs/metrics.h"
+#include "esc/ops/history.h"
+#include "esc/ops/http_server.h"
+#include "esc/ops/pages.h"
+#include "esc/shard/shard.h"
+#include "esc/shard/side_thread.h"
+#include "esc/topo/placement.h"
+#include "issuer_keys.h"
+
+namespace esc::app {
+
+// The monotonic clock that the data cores use.
+[[nodiscard]] Nanos steady_now();
+
+// A member may refer to the members above it, which are destroyed after it.
+struct NodeParts {
+  // `placement` outlives the parts. The server log goes to `log_fd`.
+  NodeParts(const Config& configured, const topo::Plan& placement, int log_fd);
+  NodeParts(const NodeParts&) = delete;
+  NodeParts& operator=(const NodeParts&) = delete;
+
+  // Locks the data directory and constructs every component. An error says why the node cannot start.
+  [[nodiscard]] Status open();
+  // Writes the log line `ready`. `port` is that of kafka.listen.
+  void log_ready(std::uint32_t port) const;
+  // Destroys the shards and their loops. Requires that the shards have stopped.
+  void close_cores();
+
+  Config config;
+  const topo::Plan& plan;
+  obs::Logger logger;
+  obs::LogSource log;
+  const std::string secret;  // of the node's own services
+  std::optional<DataDirectory> directory;
+  obs::Registry registry;
+  shard::NodeControl control;
+  io::PosixFiles files;
+  io::LoopWaker waker;
+  std::optional<CertificateFiles> certificate;  // where a listener, or HTTP, has TLS
+  std::optional<IssuerKeys> issuer_keys;        // where clients log in by tokens
+  io::Ports ports;                              // of the first cores, for their lanes
+  std::vector<std::unique_ptr<io::UringLoop>> loops;
+  std::unique_ptr<shard::Mesh> mesh;
+  std::vector<std::unique_ptr<shard::Shard>> shards;
+  std::unique_ptr<shard::SideThread> side_thread;  // ends before the cores' memory does
+  std::unique_ptr<shard::SideThread> handshake_thread;
+  std::unique_ptr<shard::SideThread> link_thread;
+  std::atomic<ops::NodeState> state{ops::NodeState::starting};
+  std::unique_ptr<ops::HttpServer> admin;  // reads registry and state
+
+ private:
+  void tell_new_data();
+  void log_warnings();
+  void tell_open_addresses(const NodeIdentity& identity);
+  [[nodiscard]] Status read_certificate(const NodeIdentity& identity);
+  [[nodiscard]] Status start_issuer_keys(const NodeIdentity& identity);
+  [[nodiscard]] Status start_admin(const NodeIdentity& identity);
+  [[nodiscard]] Status create_cores(const NodeIdentity& identity);
+  [[nodiscard]] std::shared_ptr<ops::History> open_history();
+  // Where this node takes Kafka's clients, for itself; empty: not yet.
+  [[nodiscard]] std::string kafka_address() const;
+  [[nodiscard]] bool needs_login() const;
+};
+
+}  // namespace esc::app
