@@ -17,10 +17,16 @@ if dep_dpdk.found()
     archives += {kind: found}
   endforeach
   # Nothing calls a driver: it registers itself. Of the libraries, what the drivers need, and the two names.
-  module_sources = files('device.cpp', 'port.cpp') + custom_target(
-    'dpdk_archives', input: 'archives.ld', output: 'archives.o',
+  linked = custom_target(
+    'dpdk_linked', input: 'archives.ld', output: 'linked.o',
     command: [find_program('ld'), '--relocatable', '--script', '@INPUT@', '-o', '@OUTPUT@', '--undefined=rte_eal_init', '--undefined=rte_flow_create',
               '--whole-archive', archives['drivers'], '--no-whole-archive', '--start-group', archives['libraries'], '--end-group'])
+  # The section of constructors must become plain data. mold takes any section of the type INIT_ARRAY for the program's own
+  # .init_array, and the program then runs none of its static constructors.
+  module_sources = files('device.cpp', 'port.cpp') + custom_target(
+    'dpdk_archives', input: linked, output: 'archives.o',
+    command: [find_program('objcopy'), '--rename-section', 'escd_dpdk_init_array=escd_dpdk_constructors,alloc,load,data,contents',
+              '@INPUT@', '@OUTPUT@'])
   module_deps = [dependency('numa'), dependency('libbsd', required: false), threads]
   # Not its -march: what these sources make of the standard library's templates may serve the whole program. Only its memcpy would
   # need that, and is not called here.
