@@ -75,7 +75,6 @@ Status apply_profile(Config& config, const std::string& name) {
                               key.path));
     }
   }
-  config.profile = name;
   return {};
 }
 
@@ -145,17 +144,20 @@ Result<Config> load_config(const ConfigSources& sources) {
     if (!named) return std::unexpected(named.error());
     if (!named->empty()) profile = *named;
   }
+  for (const Override& setting : sources.overrides) {
+    if (setting.key == "profile") profile = setting.value;
+  }
   if (sources.profile) profile = *sources.profile;
   if (auto status = apply_profile(config, profile); !status) return std::unexpected(status.error());
   if (sources.config_file) {
     if (auto status = apply_config_text(config, file_text, *sources.config_file); !status) {
       return std::unexpected(status.error());
     }
-    config.profile = profile;
   }
   for (const Override& setting : sources.overrides) {
     if (auto status = apply_override(config, setting); !status) return std::unexpected(status.error());
   }
+  config.profile = profile;
   if (config.wal_dir.empty()) config.wal_dir = config.data_dir;
   if (auto status = complete_cluster(config); !status) return std::unexpected(status.error());
   // To look at the defaults nobody needs a place for data.
