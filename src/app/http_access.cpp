@@ -1,12 +1,10 @@
 #include "http_access.h"
 
-#include <unistd.h>
-
-#include <array>
 #include <sstream>
 #include <string>
 
 #include "esc/io/own_addresses.h"
+#include "own_address.h"
 
 namespace esc::app {
 
@@ -16,8 +14,7 @@ http::Access http_access(const Config& config) {
                       .changes = own || config.http.allow_changes,
                       .metrics = config.http.allow_metrics,
                       .takes_passwords = own || config.admin.tls};
-  std::array<char, 256> name{};
-  if (::gethostname(name.data(), name.size() - 1) == 0) access.host_names.emplace_back(name.data());
+  if (const std::string name = own_host_name(); !name.empty()) access.host_names.push_back(name);
   if (config.admin.listen) access.host_names.push_back(config.admin.listen->host);
   if (config.kafka.advertise) access.host_names.push_back(config.kafka.advertise->host);
   if (const ClusterNode* node = config.cluster.find(config.node.id)) {

@@ -165,7 +165,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
   return {};
 }
 
-// A disk that is not mounted looks like a first start. Whoever names the cluster of the data expects some.
+// A disk that is not mounted looks like a first start. An operator who sets node.cluster_id expects data.
 void NodeParts::tell_new_data() {
   const bool expected = !config.node.cluster_id.empty();
   log.log(expected ? obs::Level::warn : obs::Level::info, "data_new",
@@ -239,7 +239,8 @@ void NodeParts::log_ready(std::uint32_t port) const {
                      {"profile", config.profile},
                      {"cores", shards.size()},
                      {"groups", directory->identity().groups},
-                     {"cluster_id", directory->identity().cluster_id}});
+                     {"cluster_id", directory->identity().cluster_id},
+                     {"name", config.node.name.empty() ? own_host_name() : config.node.name}});
 }
 
 void NodeParts::close_cores() {

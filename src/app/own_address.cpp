@@ -4,6 +4,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <unistd.h>
 
 #include <array>
 #include <fstream>
@@ -48,6 +49,11 @@ std::string own_address() {
     if (preferred == each->ifa_name) return found;
   }
   return found;
+}
+
+std::string own_host_name() {
+  std::array<char, 256> name{};
+  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
 }  // namespace esc::app

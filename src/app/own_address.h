@@ -12,4 +12,7 @@ namespace esc::app {
 // IPv4, of the interface with the default route, else of another one that is up; without any "127.0.0.1".
 [[nodiscard]] std::string own_address();
 
+// Empty if the system does not report one.
+[[nodiscard]] std::string own_host_name();
+
 }  // namespace esc::app
