@@ -9,6 +9,7 @@
 #include "config_key.h"
 #include "config_listeners.h"
 #include "esc/base/assert.h"
+#include "esc/wal/log.h"
 
 namespace esc::app {
 namespace {
@@ -257,7 +258,7 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
       "data core. A node that comes later takes the cluster's number, which esctl cluster groups raises."));
   keys.push_back(
       number(ESC_KEY(node.id), KeyKind::count, 1, kInt32Max, "Number of this node, unique in the cluster."));
-  keys.push_back(text(ESC_KEY(node.name), "Name of this node in logs and tools; empty: the host name."));
+  keys.push_back(text(ESC_KEY(node.name), "Name of this node in the log line ready; empty: the host name."));
   keys.push_back(text(ESC_KEY(node.cluster_id),
                       "Refuse data directories of other clusters; empty: take what is there."));
   keys.push_back(
@@ -370,9 +371,9 @@ void add_log_keys(std::vector<ConfigKey>& keys) {
                           "Longest wait for more events while the disk is busy; an idle disk never waits."));
   keys.push_back(number(ESC_KEY(tuning.batch.frame_bytes_max), KeyKind::size, 64 * kKi, 128 * kMi,
                         "Largest log frame with its headers; a multiple of 4KiB."));
-  keys.push_back(number(ESC_KEY(tuning.wal.segment_bytes), KeyKind::size, 1 * kMi, 4 * kGi,
+  keys.push_back(number(ESC_KEY(tuning.wal.segment_bytes), KeyKind::size, 1 * kMi, wal::kSegmentBytesMax,
                         "A write-ahead log file, zero-written in advance; a multiple of 4KiB."));
-  keys.push_back(number(ESC_KEY(tuning.wal.spare_segments), KeyKind::count, 1, 64,
+  keys.push_back(number(ESC_KEY(tuning.wal.spare_segments), KeyKind::count, 1, wal::kSpareSegmentsMax,
                         "Log files kept ready beyond the one in use, per group."));
   keys.push_back(number(ESC_KEY(tuning.wal.bytes_max), KeyKind::size, 4 * kMi, 1 * kTi,
                         "Above this, producers of a group wait for its checkpoint."));
@@ -463,8 +464,9 @@ void add_transaction_keys(std::vector<ConfigKey>& keys) {
 }
 
 void add_limit_keys(std::vector<ConfigKey>& keys) {
-  keys.push_back(number(ESC_KEY(tuning.limits.connections_max), KeyKind::count, 1, 1'000'000,
-                        "Client connections of the node; more are closed at once."));
+  keys.push_back(
+      number(ESC_KEY(tuning.limits.connections_max), KeyKind::count, 1, 1'000'000,
+             "Connections of each data core, those to other nodes included; more are closed at once."));
   keys.push_back(number(ESC_KEY(tuning.limits.request_bytes_max), KeyKind::size, 16 * kKi, 128 * kMi,
                         "Longest request, except those of producers; a longer one closes its connection."));
   keys.push_back(number(ESC_KEY(tuning.limits.connection_requests_max), KeyKind::count, 1, 65'536,

@@ -21,15 +21,16 @@ Status check_options(const Options& options) {
   if (options.depth < 1 || options.depth > kDepthMax)
     return refuse(fmt::format("write-ahead log: depth {} is not in 1..{}", options.depth, kDepthMax));
   for (const std::uint64_t bytes : {options.segment_bytes, options.initial_segment_bytes})
-    if (bytes < kSegmentBytesMin || !is_aligned(bytes, kBlockBytes) || bytes > 1 * kGiB)
+    if (bytes < kSegmentBytesMin || !is_aligned(bytes, kBlockBytes) || bytes > kSegmentBytesMax)
       return refuse(
           fmt::format("write-ahead log: segments of {} bytes; accepted are multiples of {} from {} to {}",
-                      bytes, kBlockBytes, kSegmentBytesMin, 1 * kGiB));
+                      bytes, kBlockBytes, kSegmentBytesMin, kSegmentBytesMax));
   if (options.bytes_max < 2 * options.segment_bytes)
     return refuse(fmt::format("write-ahead log: bytes_max {} is less than two segments of {} bytes",
                               options.bytes_max, options.segment_bytes));
-  if (options.spares_min < 1 || options.spares_min > 16)
-    return refuse(fmt::format("write-ahead log: spares_min {} is not in 1..16", options.spares_min));
+  if (options.spares_min < 1 || options.spares_min > kSpareSegmentsMax)
+    return refuse(
+        fmt::format("write-ahead log: spares_min {} is not in 1..{}", options.spares_min, kSpareSegmentsMax));
   return {};
 }
 

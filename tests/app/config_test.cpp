@@ -155,7 +155,8 @@ TEST(ConfigText, values_out_of_range_name_the_range) {
   EXPECT_TRUE(
       contains(refusal_of_text("[tuning]\ncores = 65\n"), "out of range; accepted: an integer from 0 to 64"));
   EXPECT_TRUE(
-      contains(refusal_of_text("[tuning.wal]\nsegment_bytes = \"1KiB\"\n"), "a size from 1MiB to 4GiB"));
+      contains(refusal_of_text("[tuning.wal]\nsegment_bytes = \"1KiB\"\n"), "a size from 1MiB to 1GiB"));
+  EXPECT_TRUE(contains(refusal_of_text("[tuning.wal]\nspare_segments = 17\n"), "an integer from 1 to 16"));
   EXPECT_TRUE(contains(refusal_of_text("[tuning.batch]\ndelay_us = -1\n"), "a duration from 0us to 1s"));
 }
 

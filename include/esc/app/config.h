@@ -237,7 +237,7 @@ struct TransactionTuning {
 
 // [tuning.limits]
 struct LimitTuning {
-  std::uint32_t connections_max = 10'000;         // of the node
+  std::uint32_t connections_max = 10'000;         // of each data core
   std::uint32_t request_bytes_max = 8 * kMiB;     // one request; a longer one closes the connection
   std::uint32_t connection_requests_max = 256;    // unanswered requests of one connection
   std::uint32_t connection_bytes_max = 8 * kMiB;  // bytes of unanswered requests of one connection

@@ -39,6 +39,10 @@ enum class Plant : std::uint8_t {
   watermark_early,        // frames say that frames still in flight before them are durable
 };
 
+// The largest values of Options::segment_bytes and Options::spares_min that open() accepts.
+inline constexpr std::uint64_t kSegmentBytesMax = 1 * kGiB;
+inline constexpr std::uint32_t kSpareSegmentsMax = 16;
+
 struct Options {
   std::string directory;
   std::uint64_t cluster_id = 0;
