@@ -171,12 +171,15 @@ LanePlan plan_lane(const Config& config, const topo::Plan& placement) {
   LanePlan plan;
   if (net.lane == LanePort::off) return plan;
   auto ports = find_ports(config);
-  if (!ports) {
-    plan.why_not = std::move(ports.error().message);
-    return plan;
-  }
+  if (ports) return plan_lane_on(*ports, net, placement);
+  plan.why_not = std::move(ports.error().message);
+  return plan;
+}
+
+LanePlan plan_lane_on(const io::PortsWanted& found, const NetTuning& net, const topo::Plan& placement) {
+  LanePlan plan;
   plan.port = net.lane;
-  plan.ports = std::move(*ports);
+  plan.ports = found;
   plan.ports.first_port = net.lane_port;
   plan.ports.zero_copy = net.lane_zero_copy && net.lane == LanePort::xdp;
   const auto cores = static_cast<std::uint32_t>(placement.cores.size());

@@ -22,6 +22,9 @@ struct LanePlan {
 
 // Touches no card, so it may be asked beside a node that runs. May wait for name servers.
 [[nodiscard]] LanePlan plan_lane(const Config& config, const topo::Plan& placement);
+// The part of plan_lane() that does not depend on the machine. `found` has the card and the address.
+[[nodiscard]] LanePlan plan_lane_on(const io::PortsWanted& found, const NetTuning& net,
+                                    const topo::Plan& placement);
 // Plans it, opens the ports of the first cores, and logs what came of it. None: all goes by TCP.
 [[nodiscard]] io::Ports open_lane(const Config& config, const topo::Plan& placement, obs::LogSource& log);
 

@@ -88,7 +88,7 @@ replica::GroupOptions group_options(const Config& config, const NodeIdentity& id
   const TuningConfig& tuning = config.tuning;
   replica::GroupOptions group;
   group.node = config.node.id;
-  // Who joins founds nothing: without voters to be it waits for a cluster's word.
+  // A node that joins has no initial voters, so it waits until the cluster adds it.
   for (const ClusterNode& node : config.cluster.nodes) {
     if (!config.cluster.join) group.members.voters.push_back(node.id);
   }

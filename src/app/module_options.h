@@ -1,7 +1,7 @@
 // Translates the configuration into the option structs of the modules. NodeParts adds what exists only in a
 // running node: credentials, ports and callbacks.
 //
-// tests/app/wiring_checks.cpp follows every key from here to the component that uses it.
+// tests/app/config_checks.cpp follows every key from here to the component that uses it.
 #pragma once
 
 #include <cstdint>

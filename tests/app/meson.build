@@ -1,2 +1,3 @@
 test_sources = files('config_test.cpp', 'data_directory_test.cpp', 'descriptors_test.cpp', 'issuer_keys_test.cpp', 'lane_test.cpp', 'logins_test.cpp', 'manual_test.cpp',
-  'requirements_test.cpp', 'service_manager_test.cpp')
+  'requirements_test.cpp', 'service_manager_test.cpp',
+  'wiring_test.cpp', 'config_checks.cpp', 'setting_checks.cpp', 'test_node.cpp')
