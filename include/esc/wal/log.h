@@ -39,6 +39,10 @@ enum class Plant : std::uint8_t {
   watermark_early,        // frames say that frames still in flight before them are durable
 };
 
+// The largest values of Options::segment_bytes and Options::spares_min that open() accepts.
+inline constexpr std::uint64_t kSegmentBytesMax = 1 * kGiB;
+inline constexpr std::uint32_t kSpareSegmentsMax = 16;
+
 struct Options {
   std::string directory;
   std::uint64_t cluster_id = 0;
@@ -194,6 +198,8 @@ class Log {
                                       const std::function<Status(const RecoveredFrame&)>& on_frame,
                                       RecoveryReport& report);
   virtual ~Log() = default;
+
+  [[nodiscard]] virtual const Options& options() const = 0;
 
   // True when a frame of `frame_bytes` (padded) may be submitted now: fewer than depth in flight, a
   // segment has room (or a spare is ready).
