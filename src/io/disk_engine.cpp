@@ -29,6 +29,17 @@ bool is_durable_work(DiskOp::Kind kind) {
   return kind == DiskOp::Kind::write || kind == DiskOp::Kind::sync_data || kind == DiskOp::Kind::sync_dir;
 }
 
+// A signal can interrupt these operations, and the kernel does not restart an io_uring request. A
+// second attempt is safe. That is not so for a sync, whose first result is the only reliable one, or for a
+// close.
+bool restarts_after_eintr(const DiskOp& op) {
+  using Kind = DiskOp::Kind;
+  const Kind kind = op.kind;
+  if (kind == Kind::sync_dir) return op.progress == 0;  // the first step opens the directory
+  return kind == Kind::open || kind == Kind::read || kind == Kind::write || kind == Kind::truncate ||
+         kind == Kind::allocate || kind == Kind::punch;
+}
+
 bool is_direct_write(const DiskOp& op) {
   return op.kind == DiskOp::Kind::write && op.file.direct;
 }
@@ -213,6 +224,8 @@ void DiskEngine::prepare_sync_dir(DiskOp& op) {
 
 void DiskEngine::complete(DiskOp& op, std::int32_t result) {
   ESC_ASSERT(op.in_flight);
+  if (op.os_error != 0) result = -op.os_error;  // from the blocking call in prepare_truncate
+  if (result == -EINTR && restarts_after_eintr(op)) return prepare(op);
   switch (op.kind) {
     case DiskOp::Kind::write:
       if (result == -EOPNOTSUPP && op.uncached) {
@@ -227,9 +240,6 @@ void DiskEngine::complete(DiskOp& op, std::int32_t result) {
       break;
     case DiskOp::Kind::make_dir:
       if (result == -EEXIST) result = 0;
-      break;
-    case DiskOp::Kind::truncate:
-      if (op.os_error != 0) result = -op.os_error;
       break;
     case DiskOp::Kind::sync_range:
       op.progress += clamp_transfer(op.length - op.progress);
@@ -250,6 +260,7 @@ void DiskEngine::complete(DiskOp& op, std::int32_t result) {
       if (op.progress != 0) result = 0;  // what stays in the cache does no harm
       break;
     case DiskOp::Kind::close:
+    case DiskOp::Kind::truncate:
     case DiskOp::Kind::allocate:
     case DiskOp::Kind::punch:
     case DiskOp::Kind::rename:

@@ -38,10 +38,12 @@ int bind_and_listen(int fd, const SocketAddress& address, std::uint32_t backlog)
   }
 }
 
-std::uint16_t bound_port(int fd) {
+// The port, or the error.
+std::expected<std::uint16_t, int> bound_port(int fd) {
   SocketAddress address;
   address.bytes = sizeof address.storage;
-  if (::getsockname(fd, reinterpret_cast<sockaddr*>(&address.storage), &address.bytes) != 0) return 0;
+  if (::getsockname(fd, reinterpret_cast<sockaddr*>(&address.storage), &address.bytes) != 0)
+    return std::unexpected(errno);
   if (address.storage.ss_family == AF_INET6) {
     return ntohs(reinterpret_cast<const sockaddr_in6&>(address.storage).sin6_port);
   }
@@ -86,11 +88,13 @@ std::expected<ListeningSocket, int> open_socket(const SocketAddress& address, st
   if (fd < 0) return std::unexpected(errno);
   const int on = 1;  // a restart does not wait for TIME_WAIT
   (void)::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (const int error = bind_and_listen(fd, address, backlog); error != 0) {
+  const int error = bind_and_listen(fd, address, backlog);
+  const auto port = error == 0 ? bound_port(fd) : std::unexpected(error);
+  if (!port) {
     ::close(fd);
-    return std::unexpected(error);
+    return std::unexpected(port.error());
   }
-  return ListeningSocket{.fd = fd, .port = bound_port(fd), .family = address.storage.ss_family};
+  return ListeningSocket{.fd = fd, .port = *port, .family = address.storage.ss_family};
 }
 
 // /etc/hosts gives localhost an IPv6 address also where the kernel has none.

@@ -32,6 +32,24 @@ Errc close_reason_of(int error) {
   }
 }
 
+// Linux reports an error of the pending connection as an error of accept (accept(2), "Error handling"). The
+// next connection is not affected.
+bool is_error_of_one_accept(int error) {
+  switch (error) {
+    case ECONNABORTED:
+    case EINTR:
+    case EPROTO:
+    case ENETDOWN:
+    case ENOPROTOOPT:
+    case EHOSTDOWN:
+    case ENONET:
+    case EHOSTUNREACH:
+    case EOPNOTSUPP:
+    case ENETUNREACH: return true;
+    default: return false;
+  }
+}
+
 std::uint64_t tag_of(RequestKind kind, const Connection& connection) {
   return make_tag(kind, connection.slot, connection.generation);
 }
@@ -61,6 +79,7 @@ NetEngine::~NetEngine() {
     if (listener->fd >= 0) ::close(listener->fd);
   }
   table_.for_each_open([](Connection& connection) {
+    if (connection.fd < 0) return;  // its host name is not resolved yet
     if (connection.notifications > 0) return abandon_unacknowledged(connection);
     ::shutdown(connection.fd, SHUT_RDWR);  // the ring may hold the socket a moment longer
     ::close(connection.fd);
@@ -130,9 +149,8 @@ void NetEngine::complete_accept(const Completion& completion) {
     ++stats_.accept_errors;
   }
   if ((completion.flags & IORING_CQE_F_MORE) != 0 || listener.fd < 0) return;
+  if (completion.result >= 0 || is_error_of_one_accept(-completion.result)) return arm_accept(listener);
   // Out of descriptors or memory: accepting again at once would fail again at once.
-  const bool passing = completion.result >= 0 || completion.result == -ECONNABORTED;
-  if (passing) return arm_accept(listener);
   timers_.arm(listener.retry, now_ + kAcceptRetry);
 }
 

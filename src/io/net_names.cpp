@@ -60,6 +60,7 @@ void NetEngine::connect_to(Connection& connection, NamedDial& dial, SocketAddres
   --dial.addresses_left;
   address.set_port(dial.port);
   const auto fd = open_stream(address, liveness_of(dial.silence_ms));
+  if (!fd && dial.addresses_left > 0) return try_next_address(connection, dial);  // the kernel may lack IPv6
   if (!fd) return begin_close(connection, fd.error());
   connection.fd = *fd;
   prepare_connect(connection, address);
@@ -67,7 +68,7 @@ void NetEngine::connect_to(Connection& connection, NamedDial& dial, SocketAddres
 
 void NetEngine::try_next_address(Connection& connection, NamedDial& dial) {
   ESC_ASSERT(!connection.requests_in_kernel());
-  ::close(std::exchange(connection.fd, -1));
+  if (connection.fd >= 0) ::close(std::exchange(connection.fd, -1));
   const auto address = names_.take(dial.host, now_);
   if (!address || !*address) return begin_close(connection, Errc::io_error);  // a new answer is on its way
   connect_to(connection, dial, **address);

@@ -38,6 +38,20 @@ std::string path_of(FileHandle file) {
                     : std::string(target.data(), static_cast<std::size_t>(length));
 }
 
+// The caller reads errno before path_of can change it.
+std::unexpected<Error> system_failure(int error, const std::string& action, FileHandle file) {
+  return system_failure(error, action, path_of(file));
+}
+
+// Repeats a system call while a signal interrupts it. Syncs and close must not be repeated.
+template <class Call>
+auto restart_after_eintr(Call call) {
+  while (true) {
+    const auto result = call();
+    if (result >= 0 || errno != EINTR) return result;
+  }
+}
+
 std::string parent_of(const std::string& path) {
   const std::size_t slash = path.find_last_of('/');
   if (slash == std::string::npos) return ".";
@@ -65,8 +79,8 @@ Result<DirectoryEntry> describe(int directory, const std::string& directory_path
 void await_direct_writes(int fd) {
   // Errors do not matter: XFS asks for space that it then does not need, but only after it has waited. File
   // systems without fallocate promise nothing.
-  while (::fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(kBlockBytes)) != 0 && errno == EINTR) {
-  }
+  (void)restart_after_eintr(
+      [&] { return ::fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(kBlockBytes)); });
 }
 
 }  // namespace
@@ -104,8 +118,10 @@ Status PosixFiles::make_directories(const std::string& path) {
     const std::string prefix = path.substr(0, end);
     if (prefix.empty() || prefix.back() == '/') continue;  // the root, doubled or trailing slashes
     if (::mkdir(prefix.c_str(), kDirectoryMode) == 0) {
-      if (Status synced = sync_directory(parent_of(prefix)); !synced) return synced;
-      continue;
+      Status synced = sync_directory(parent_of(prefix));
+      if (synced) continue;
+      (void)::rmdir(prefix.c_str());  // the next attempt would find the directory and not sync it
+      return synced;
     }
     int error = errno;
     struct stat info{};
@@ -119,9 +135,11 @@ Status PosixFiles::make_directories(const std::string& path) {
 }
 
 Result<FileHandle> PosixFiles::open(const std::string& path, OpenFlags flags) {
-  const int fd = ::open(path.c_str(), posix_open_flags(flags), kFileMode);
+  const int fd =
+      restart_after_eintr([&] { return ::open(path.c_str(), posix_open_flags(flags), kFileMode); });
   if (fd >= 0) {
     if (flags.write && !flags.create) await_direct_writes(fd);
+    if (flags.random) (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
     return FileHandle{fd, is_direct(flags)};
   }
   if (errno == EINVAL && is_direct(flags)) {
@@ -139,19 +157,19 @@ void PosixFiles::close(FileHandle file) {
 
 Result<std::uint64_t> PosixFiles::size(FileHandle file) {
   struct stat info{};
-  if (::fstat(file.fd, &info) != 0) return system_failure(errno, "cannot inspect", path_of(file));
+  if (::fstat(file.fd, &info) != 0) return system_failure(errno, "cannot inspect", file);
   return static_cast<std::uint64_t>(info.st_size);
 }
 
 Result<std::uint64_t> PosixFiles::read(FileHandle file, std::uint64_t offset, ByteSpan into) {
   std::uint64_t done = 0;
   while (done < into.size()) {
-    const ssize_t count =
-        ::pread(file.fd, into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
-    if (count < 0 && errno == EINTR) continue;
+    const ssize_t count = restart_after_eintr([&] {
+      return ::pread(file.fd, into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
+    });
     // A direct read stops between sectors only at the end, and going on from there is EINVAL.
     if (count < 0 && errno == EINVAL && done > 0 && !is_aligned(offset + done, 512)) break;
-    if (count < 0) return system_failure(errno, "cannot read", path_of(file));
+    if (count < 0) return system_failure(errno, "cannot read", file);
     if (count == 0) break;
     done += static_cast<std::uint64_t>(count);
   }
@@ -161,28 +179,29 @@ Result<std::uint64_t> PosixFiles::read(FileHandle file, std::uint64_t offset, By
 Status PosixFiles::write(FileHandle file, std::uint64_t offset, ByteView from) {
   std::uint64_t done = 0;
   while (done < from.size()) {
-    const ssize_t count =
-        ::pwrite(file.fd, from.data() + done, from.size() - done, static_cast<off_t>(offset + done));
-    if (count < 0 && errno == EINTR) continue;  // nothing was written; not a failed write
-    if (count <= 0) return system_failure(count < 0 ? errno : EIO, "cannot write", path_of(file));
+    const ssize_t count = restart_after_eintr([&] {
+      return ::pwrite(file.fd, from.data() + done, from.size() - done, static_cast<off_t>(offset + done));
+    });
+    if (count <= 0) return system_failure(count < 0 ? errno : EIO, "cannot write", file);
     done += static_cast<std::uint64_t>(count);
   }
   return {};
 }
 
 Status PosixFiles::truncate(FileHandle file, std::uint64_t bytes) {
-  if (::ftruncate(file.fd, static_cast<off_t>(bytes)) != 0)
-    return system_failure(errno, "cannot truncate", path_of(file));
+  if (restart_after_eintr([&] { return ::ftruncate(file.fd, static_cast<off_t>(bytes)); }) != 0)
+    return system_failure(errno, "cannot truncate", file);
   return {};
 }
 
 Status PosixFiles::sync(FileHandle file) {
-  if (::fsync(file.fd) != 0) return system_failure(errno, "cannot sync", path_of(file));
+  if (::fsync(file.fd) != 0) return system_failure(errno, "cannot sync", file);
   return {};
 }
 
 Status PosixFiles::sync_directory(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const int fd =
+      restart_after_eintr([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
   if (fd < 0) return system_failure(errno, "cannot open directory", path);
   const int error = ::fsync(fd) == 0 ? 0 : errno;
   ::close(fd);
