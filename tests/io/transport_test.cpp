@@ -1,6 +1,6 @@
 // Links between nodes over TCP: how they change hands, and what they have that clients have not.
 #include <gtest/gtest.h>
-#include <netinet/tcp.h>
+#include <linux/tcp.h>
 
 #include <string>
 #include <thread>
