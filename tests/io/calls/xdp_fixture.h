@@ -19,7 +19,9 @@ struct XdpCallsTest : CallsTest {
     const Which always{.times = kAlways};
     seam.replace("socket", [](const Call&) { return memory_file(); }, always);
     seam.replace("syscall",
-                 [](const Call& call) { return call.raw[1] == BPF_MAP_UPDATE_ELEM ? 0 : memory_file(); },
+                 [](const Call& call) {
+                   return static_cast<int>(call.raw[1]) == BPF_MAP_UPDATE_ELEM ? 0 : memory_file();
+                 },
                  {.containing = "bpf", .times = kAlways});
     seam.replace(
         "getsockopt",

@@ -12,7 +12,7 @@ TEST_F(XdpProgramCalls, the_program_is_attached_by_a_link_and_then_gets_the_sock
   std::vector<std::uint32_t> queues;
   const auto record = [&](const Call& call) {
     commands.push_back(*call.pointer<bpf_attr>(2));
-    if (call.raw[1] != BPF_MAP_UPDATE_ELEM) return memory_file();
+    if (static_cast<int>(call.raw[1]) != BPF_MAP_UPDATE_ELEM) return memory_file();
     queues.push_back(*reinterpret_cast<const std::uint32_t*>(commands.back().key));
     return 0;
   };
