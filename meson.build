@@ -38,6 +38,7 @@ dep_zstd = dependency('libzstd')
 dep_zlib = dependency('zlib')
 dep_crypto = dependency('libcrypto')
 dep_ssl = dependency('libssl')
+dep_curl = dependency('libcurl', version: '>=7.87')
 dep_re2 = dependency('re2', static: true)  # another library in each Debian: inside, one package runs on 12 and 13
 dep_snappy = compiler.find_library('snappy')
 dep_gtest = dependency('gtest_main')
