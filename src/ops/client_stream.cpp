@@ -2,12 +2,54 @@
 
 #include <openssl/bio.h>
 #include <openssl/err.h>
+#include <openssl/ssl.h>
 #include <sys/socket.h>
+
+#include <boost/asio/ssl/context.hpp>
+#include <boost/asio/ssl/stream.hpp>
+#include <boost/beast/websocket/teardown.hpp>
 
 namespace esc::ops {
 
+struct ClientStream::Tls : boost::asio::ssl::stream<TcpStream> {
+  using stream::stream;
+};
+
 ClientStream::~ClientStream() {
-  if (tls_ != nullptr) tls_->next_layer().close();  // what still runs keeps the rest alive
+  if (tls_ != nullptr) next_layer().close();  // pending operations keep the TLS state alive
+}
+
+TcpStream& ClientStream::tcp() noexcept {
+  return tls_ == nullptr ? tcp_ : tls_->next_layer();
+}
+
+// Asio's TLS operations refer to their stream until they end, which may be after the destructor.
+StreamHandler ClientStream::keeping_tls(StreamHandler handler) const {
+  return [tls = tls_, handler = std::move(handler)](const StreamError& error, std::size_t bytes) mutable {
+    handler(error, bytes);
+  };
+}
+
+void ClientStream::encrypt(ssl_ctx_st* context, boost::asio::const_buffer received, StreamHandler done) {
+  SSL_CTX_up_ref(context);  // Asio's context takes over one reference
+  boost::asio::ssl::context shared(context);
+  tls_ = std::make_shared<Tls>(std::move(tcp_), shared);
+  tls_->async_handshake(Tls::server, received, keeping_tls(std::move(done)));
+}
+
+void ClientStream::read(boost::asio::mutable_buffer buffer, StreamHandler handler) {
+  if (tls_ == nullptr) return tcp_.read(buffer, std::move(handler));
+  tls_->async_read_some(buffer, keeping_tls(std::move(handler)));
+}
+
+void ClientStream::write(const WriteBuffers& buffers, StreamHandler handler) {
+  if (tls_ == nullptr) return tcp_.write(buffers, std::move(handler));
+  tls_->async_write_some(buffers, keeping_tls(std::move(handler)));
+}
+
+void ClientStream::tear_down(boost::beast::role_type role, EndHandler done) {
+  say_end();
+  boost::beast::websocket::async_teardown(role, next_layer().socket(), std::move(done));
 }
 
 // Asio's way waits for the other side's word, which many clients never say.

@@ -7,8 +7,6 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <chrono>
 #include <exception>
 #include <string_view>
 #include <thread>
@@ -16,6 +14,7 @@
 
 #include "esc/io/listen.h"
 #include "esc/ops/http_site.h"
+#include "esc/ops/timer.h"
 #include "http_session.h"
 
 namespace esc::ops {
@@ -26,7 +25,7 @@ using asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
 
 constexpr std::uint32_t kBacklog = 512;
-constexpr auto kAcceptPause = std::chrono::milliseconds(100);  // when descriptors have run out
+constexpr Nanos kAcceptPause = 100 * kMillisecond;  // when descriptors have run out
 constexpr std::string_view kTooManyConnections =
     "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nRetry-After: 1\r\n"
     "Content-Type: application/json\r\nContent-Length: 51\r\n\r\n"
@@ -91,8 +90,7 @@ class HttpServer::Impl {
   }
 
   void pause() {
-    retry_.expires_after(kAcceptPause);
-    retry_.async_wait([this](const ErrorCode&) { accept(); });
+    retry_.wait(kAcceptPause, [this](bool) { accept(); });
   }
 
   void admit(tcp::socket socket) {
@@ -114,7 +112,7 @@ class HttpServer::Impl {
   HttpShared shared_;  // outlives the sessions, whose handlers the context owns
   asio::io_context context_{1};
   tcp::acceptor acceptor_{context_};
-  asio::steady_timer retry_{context_};
+  Timer retry_{context_};
   std::uint16_t port_ = 0;
   std::thread thread_;
 };

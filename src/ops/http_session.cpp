@@ -10,6 +10,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/core/detect_ssl.hpp>
+#include <boost/beast/http/read.hpp>
 #include <chrono>
 #include <ctime>
 #include <string_view>
@@ -29,7 +30,6 @@ using asio::ip::tcp;
 // (RFC 9112, 9.6).
 constexpr auto kLingerTime = std::chrono::seconds(1);
 constexpr std::size_t kLingerBytesMax = 256 * 1024;
-constexpr std::size_t kPartBytes = 64 * 1024;  // of a body, at a time
 constexpr std::string_view kText = "text/plain; charset=utf-8";
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
@@ -54,16 +54,32 @@ std::string_view path_of(std::string_view target) {
   return target.substr(0, target.find_first_of("?#"));
 }
 
-std::string text_of(boost::beast::string_view text) {
+std::string_view view_of(boost::beast::string_view text) {
   return {text.data(), text.size()};
 }
 
-void set_fields(auto& response, const HttpAnswer& answer) {
+bool may_have_body(unsigned status) {
+  return status != 204 && status != 304;
+}
+
+// The status line and the headers. A response without a length ends with its connection.
+std::string head_of(const HttpAnswer& answer, unsigned version, bool keep_alive,
+                    std::optional<std::size_t> length) {
+  http::response<http::string_body> response(static_cast<http::status>(answer.status), version);
   response.set(http::field::date, http_date());
   if (!answer.content_type.empty()) response.set(http::field::content_type, answer.content_type);
   response.set(http::field::cache_control, "no-store");
   response.set("X-Content-Type-Options", "nosniff");
   for (const HttpField& field : answer.fields) response.set(field.name, field.value);
+  if (keep_alive != (version == 11))
+    response.set(http::field::connection, keep_alive ? "keep-alive" : "close");
+  if (length) response.set(http::field::content_length, std::to_string(*length));
+  std::string text =
+      fmt::format("HTTP/1.{} {} {}\r\n", version % 10, answer.status, view_of(response.reason()));
+  for (const auto& field : response)
+    text.append(view_of(field.name_string())).append(": ").append(view_of(field.value())).append("\r\n");
+  text.append("\r\n");
+  return text;
 }
 
 }  // namespace
@@ -94,7 +110,7 @@ void HttpSession::start() {
 // The first bytes tell whether a client speaks TLS.
 void HttpSession::greet() {
   expire_after(std::chrono::nanoseconds(shared_.limits.request_timeout));
-  boost::beast::async_detect_ssl(stream_.next_layer(), buffer_,
+  boost::beast::async_detect_ssl(stream_.tcp(), buffer_,
                                  [self = shared_from_this()](const ErrorCode& error, bool speaks_tls) {
                                    if (!error) self->on_greeting(speaks_tls);
                                  });
@@ -115,9 +131,19 @@ void HttpSession::read() {
   parser_->header_limit(shared_.limits.header_bytes_max);
   parser_->body_limit(shared_.limits.body_bytes_max);
   expire_after(std::chrono::nanoseconds(shared_.limits.request_timeout));
-  http::async_read_header(
-      stream_, buffer_, *parser_,
-      [self = shared_from_this()](const ErrorCode& error, std::size_t) { self->on_header(error); });
+  read_header();
+}
+
+// Every read of a request goes through this function, so that Beast's operation is compiled once.
+void HttpSession::parse_some(StreamHandler done) {
+  http::async_read_some(stream_, buffer_, *parser_, std::move(done));
+}
+
+void HttpSession::read_header() {
+  parse_some([self = shared_from_this()](const ErrorCode& error, std::size_t) {
+    if (!error && !self->parser_->is_header_done()) return self->read_header();
+    self->on_header(error);
+  });
 }
 
 void HttpSession::on_header(const ErrorCode& error) {
@@ -143,7 +169,7 @@ void HttpSession::on_request() {
                       .keep_alive = request.keep_alive() && parser_->is_done()};
   if (request.version() == 11 && request.count(http::field::host) != 1)
     return refuse(400, "a request of HTTP/1.1 names its host once");
-  const std::string_view path = path_of({request.target().data(), request.target().size()});
+  const std::string_view path = path_of(view_of(request.target()));
   const auto page = std::ranges::find(shared_.pages, path, &HttpPage::path);
   const bool is_guarded = shared_.site != nullptr && shared_.site->guards(path);
   if (page != shared_.pages.end() && !is_guarded) return answer_page(*page, manner);
@@ -169,63 +195,58 @@ void HttpSession::answer_page(const HttpPage& page, Manner manner) {
 
 void HttpSession::take_head() {
   const auto& request = parser_->get();
-  request_ = {.method = text_of(request.method_string()),
-              .target = std::string(local_part({request.target().data(), request.target().size()}))};
+  request_ = {.method = std::string(view_of(request.method_string())),
+              .target = std::string(local_part(view_of(request.target())))};
   for (const auto& field : request)
-    request_.fields.push_back({text_of(field.name_string()), text_of(field.value())});
+    request_.fields.push_back(
+        {std::string(view_of(field.name_string())), std::string(view_of(field.value()))});
 }
 
-// Some clients wait for a word before they send the body.
-void HttpSession::invite(bool waits, std::function<void()> then) {
+// Sends "100 Continue" if the client waits for it before it sends the body.
+void HttpSession::invite(std::function<void()> then) {
+  const bool waits = boost::beast::iequals(parser_->get()[http::field::expect], "100-continue");
   if (!waits) return then();
-  asio::async_write(stream_, asio::buffer(kContinue.data(), kContinue.size()),
-                    [self = shared_from_this(), then = std::move(then)](const ErrorCode& error, std::size_t) {
-                      if (!error) then();
-                    });
+  write_all(kContinue, {},
+            [self = shared_from_this(), then = std::move(then)](const ErrorCode& error, std::size_t) {
+              if (!error) then();
+            });
 }
 
 void HttpSession::read_body() {
-  const bool waits = boost::beast::iequals(parser_->get()[http::field::expect], "100-continue");
-  body_parser_.emplace(std::move(*parser_));
   expire_after(std::chrono::nanoseconds(shared_.limits.request_timeout));
-  invite(waits && !body_parser_->is_done(), [this, self = shared_from_this()] {
-    http::async_read(stream_, buffer_, *body_parser_,
-                     [self](const ErrorCode& ended, std::size_t) { self->on_body(ended); });
+  if (parser_->is_done()) return on_body({});
+  parser_->eager(true);
+  invite([self = shared_from_this()] { self->read_rest_of_body(); });
+}
+
+void HttpSession::read_rest_of_body() {
+  parse_some([self = shared_from_this()](const ErrorCode& error, std::size_t) {
+    if (!error && !self->parser_->is_done()) return self->read_rest_of_body();
+    self->on_body(error);
   });
 }
 
 // The site takes the body part by part, however long it is.
 void HttpSession::serve_body() {
-  const bool waits = boost::beast::iequals(parser_->get()[http::field::expect], "100-continue");
-  part_parser_.emplace(std::move(*parser_));
-  part_parser_->body_limit(boost::none);
+  in_parts_ = true;
+  parser_->body_limit(boost::none);
   part_within_ = shared_.limits.request_timeout;
-  invite(waits, [this, self = shared_from_this()] { shared_.site->serve(self); });
+  invite([this, self = shared_from_this()] { shared_.site->serve(self); });
 }
 
+// A part is what the parser has appended to the body since the last part, so it is no larger than buffer_.
 void HttpSession::receive_part(Received received) {
-  if (part_parser_->is_done() || gone_) {
-    return asio::post(stream_.get_executor(), [self = shared_from_this(), received = std::move(received)] {
-      received(std::nullopt);
-    });
-  }
+  if (parser_->is_done() || gone_) return post([received = std::move(received)] { received(std::nullopt); });
   // Between two events the client may take its time.
   expire_after(std::chrono::nanoseconds(std::exchange(part_within_, shared_.limits.silence_timeout)));
-  received_.resize(kPartBytes);
-  auto& body = part_parser_->get().body();
-  body.data = received_.data();
-  body.size = received_.size();
-  http::async_read_some(
-      stream_, buffer_, *part_parser_,
-      [self = shared_from_this(), received = std::move(received)](ErrorCode error, std::size_t) mutable {
-        if (error == http::error::need_buffer) error = {};
-        const std::size_t left = self->part_parser_->get().body().size;
-        self->received_.resize(self->received_.size() - left);
-        self->gone_ = static_cast<bool>(error);
-        if (error) return received(std::nullopt);
-        if (self->received_.empty()) return self->receive_part(std::move(received));
-        received(std::move(self->received_));
-      });
+  parse_some([self = shared_from_this(), received = std::move(received)](const ErrorCode& error,
+                                                                         std::size_t) mutable {
+    self->gone_ = static_cast<bool>(error);
+    if (error) return received(std::nullopt);
+    std::string part = std::exchange(self->parser_->get().body(), {});
+    if (part.empty()) return self->receive_part(std::move(received));
+    received(std::move(part));
+  });
 }
 
 void HttpSession::on_body(const ErrorCode& error) {
@@ -236,14 +257,13 @@ void HttpSession::on_body(const ErrorCode& error) {
   if (error && nonsense && error != http::error::partial_message)
     return refuse(400, fmt::format("this is no HTTP request: {}", error.message()));
   if (error) return;
-  manner_.keep_alive = body_parser_->get().keep_alive();
-  request_.body = std::move(body_parser_->get().body());
+  manner_.keep_alive = parser_->get().keep_alive();
+  request_.body = std::move(parser_->get().body());
   shared_.site->serve(shared_from_this());
 }
 
 void HttpSession::answer(HttpAnswer answer) {
-  if (part_parser_) manner_.keep_alive = part_parser_->is_done() && part_parser_->get().keep_alive();
-  part_parser_.reset();
+  if (std::exchange(in_parts_, false)) manner_.keep_alive = parser_->is_done() && parser_->get().keep_alive();
   write(std::move(answer), manner_);
 }
 
@@ -262,36 +282,42 @@ void HttpSession::refuse(unsigned status, const std::string& why) {
         {});
 }
 
-// What is sent next.
-void HttpSession::prepare(HttpAnswer answer, Manner manner) {
-  serializer_.reset();
-  response_.emplace(static_cast<http::status>(answer.status), manner.version);
-  set_fields(*response_, answer);
-  response_->keep_alive(manner.keep_alive);
-  response_->body() = std::move(answer.body);
+// Every write goes through this function, so that Asio's operation is compiled once.
+void HttpSession::write_all(std::string_view first, std::string_view second, StreamHandler done) {
+  const std::array<asio::const_buffer, 2> buffers = {asio::const_buffer(first.data(), first.size()),
+                                                     asio::const_buffer(second.data(), second.size())};
+  asio::async_write(stream_, buffers, std::move(done));
+}
+
+// Runs `work` after the caller has returned, and keeps the session alive until then.
+void HttpSession::post(std::function<void()> work) {
+  asio::post(stream_.get_executor(), [self = shared_from_this(), work = std::move(work)] { work(); });
+}
+
+void HttpSession::write_response(HttpAnswer answer, Manner manner, StreamHandler done) {
+  const bool has_body = may_have_body(answer.status);
+  head_ = head_of(answer, manner.version, manner.keep_alive,
+                  has_body ? std::optional(answer.body.size()) : std::nullopt);
+  body_ = has_body && !manner.head ? std::move(answer.body) : std::string();
   held_ = std::move(answer.held);
-  response_->prepare_payload();
-  if (answer.status == 204 || answer.status == 304) response_->content_length(boost::none);
-  serializer_.emplace(*response_);
   expire_after(std::chrono::nanoseconds(shared_.limits.response_timeout));
+  auto release = [self = shared_from_this(), done = std::move(done)](const ErrorCode& error,
+                                                                     std::size_t bytes) mutable {
+    std::string().swap(self->body_);  // an assignment would keep the memory
+    self->held_.reset();
+    done(error, bytes);
+  };
+  write_all(head_, body_, std::move(release));
 }
 
 void HttpSession::write(HttpAnswer answer, Manner manner) {
-  prepare(std::move(answer), manner);
-  auto done = [self = shared_from_this(), keep_alive = manner.keep_alive](const ErrorCode& error,
-                                                                          std::size_t) {
+  auto next = [this, keep_alive = manner.keep_alive](const ErrorCode& error, std::size_t) {
     if (error) return;
-    self->response_->body() = {};
-    self->held_.reset();
-    self->request_ = {};
-    if (keep_alive) return self->read();
-    self->finish();
+    request_ = {};
+    if (keep_alive) return read();
+    finish();
   };
-  if (manner.head) {
-    http::async_write_header(stream_, *serializer_, std::move(done));
-  } else {
-    http::async_write(stream_, *serializer_, std::move(done));
-  }
+  write_response(std::move(answer), manner, std::move(next));
 }
 
 void HttpSession::finish() {
@@ -303,11 +329,11 @@ void HttpSession::finish() {
 }
 
 void HttpSession::linger() {
-  stream_.next_layer().async_read_some(
-      asio::buffer(discarded_), [self = shared_from_this()](const ErrorCode& error, std::size_t bytes) {
-        self->lingered_ += bytes;
-        if (!error && self->lingered_ < kLingerBytesMax) self->linger();
-      });
+  stream_.tcp().async_read_some(asio::buffer(discarded_),
+                                [self = shared_from_this()](const ErrorCode& error, std::size_t bytes) {
+                                  self->lingered_ += bytes;
+                                  if (!error && self->lingered_ < kLingerBytesMax) self->linger();
+                                });
 }
 
 // The client has ended the connection before it got an answer.
@@ -317,18 +343,9 @@ bool HttpSession::left() {
 }
 
 void HttpSession::deliver(HttpAnswer answer, Sent written) {
-  if (left()) {
-    return asio::post(stream_.get_executor(),
-                      [self = shared_from_this(), written = std::move(written)] { written(false); });
-  }
-  prepare(std::move(answer), {.version = manner_.version, .head = false, .keep_alive = false});
-  http::async_write(
-      stream_, *serializer_,
-      [self = shared_from_this(), written = std::move(written)](const ErrorCode& error, std::size_t) {
-        self->response_->body() = {};
-        self->held_.reset();
-        written(!error);
-      });
+  if (left()) return post([written = std::move(written)] { written(false); });
+  write_response(std::move(answer), {.version = manner_.version, .head = false, .keep_alive = false},
+                 [written = std::move(written)](const ErrorCode& error, std::size_t) { written(!error); });
 }
 
 // Who closes a connection with unread bytes in it resets it; who has read them all ends it in order. So TLS's
@@ -341,7 +358,7 @@ void HttpSession::confirm(Sent taken) {
 }
 
 void HttpSession::discard(Sent taken) {
-  stream_.next_layer().async_read_some(
+  stream_.tcp().async_read_some(
       asio::buffer(discarded_),
       [self = shared_from_this(), taken = std::move(taken)](const ErrorCode& error, std::size_t) mutable {
         if (!error) return self->discard(std::move(taken));
@@ -358,21 +375,15 @@ bool HttpSession::arrived() {
 
 // The end of the connection is the end of the answer (RFC 9112, 6.3).
 void HttpSession::begin(HttpAnswer head, Sent begun) {
-  http::response<http::empty_body> response(static_cast<http::status>(head.status), 11);
-  set_fields(response, head);
-  response.keep_alive(false);
-  std::string text = fmt::format("HTTP/1.1 {} {}\r\n", head.status, text_of(response.reason()));
-  for (const auto& field : response)
-    text += fmt::format("{}: {}\r\n", text_of(field.name_string()), text_of(field.value()));
   stream_.next_layer().expires_never();
   endless_ = true;
-  if (!part_parser_) watch();
-  send(text + "\r\n", std::move(begun));
+  if (!in_parts_) watch();
+  send(head_of(head, 11, false, std::nullopt), std::move(begun));
 }
 
 void HttpSession::watch() {
-  stream_.next_layer().async_read_some(asio::buffer(discarded_), [self = std::weak_ptr(shared_from_this())](
-                                                                     const ErrorCode& error, std::size_t) {
+  stream_.tcp().async_read_some(asio::buffer(discarded_), [self = std::weak_ptr(shared_from_this())](
+                                                              const ErrorCode& error, std::size_t) {
     const auto session = self.lock();
     if (session == nullptr) return;
     session->gone_ = static_cast<bool>(error);
@@ -381,22 +392,19 @@ void HttpSession::watch() {
 }
 
 void HttpSession::open_socket(Sent opened) {
-  socket_ = WebSocket::open(std::move(stream_), body_parser_->get(), shared_from_this(), std::move(opened));
+  socket_ = WebSocket::open(std::move(stream_), parser_->get(), shared_from_this(), std::move(opened));
 }
 
 void HttpSession::send(std::string part, Sent sent) {
   if (socket_ != nullptr) return socket_->send(std::move(part), shared_from_this(), std::move(sent));
-  if (gone_) {
-    return asio::post(stream_.get_executor(),
-                      [self = shared_from_this(), sent = std::move(sent)] { sent(false); });
-  }
-  part_ = std::move(part);
+  if (gone_) return post([sent = std::move(sent)] { sent(false); });
+  body_ = std::move(part);
   expire_after(std::chrono::nanoseconds(shared_.limits.response_timeout));
-  asio::async_write(stream_, asio::buffer(part_),
-                    [self = shared_from_this(), sent = std::move(sent)](const ErrorCode& error, std::size_t) {
-                      self->gone_ = self->gone_ || error;
-                      sent(!error);
-                    });
+  write_all(body_, {},
+            [self = shared_from_this(), sent = std::move(sent)](const ErrorCode& error, std::size_t) {
+              self->gone_ = self->gone_ || error;
+              sent(!error);
+            });
 }
 
 void HttpSession::close() {
@@ -405,7 +413,7 @@ void HttpSession::close() {
 }
 
 void HttpSession::receive(Received received) {
-  if (part_parser_) return receive_part(std::move(received));
+  if (in_parts_) return receive_part(std::move(received));
   socket_->receive(shared_from_this(), std::move(received));
 }
 

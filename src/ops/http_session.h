@@ -4,7 +4,8 @@
 #include <array>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -12,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "client_stream.h"
@@ -66,19 +68,24 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
   void greet();
   void on_greeting(bool speaks_tls);
   void read();
+  void parse_some(StreamHandler done);
+  void read_header();
   void on_header(const ErrorCode& error);
   void on_request();
   void answer_page(const HttpPage& page, Manner manner);
   void take_head();
-  void invite(bool waits, std::function<void()> then);
+  void invite(std::function<void()> then);
   void read_body();
+  void read_rest_of_body();
   void serve_body();
   void receive_part(Received received);
   void on_body(const ErrorCode& error);
   [[nodiscard]] HttpAnswer not_found() const;
   void refuse(unsigned status, const std::string& why);
   void write(HttpAnswer answer, Manner manner);
-  void prepare(HttpAnswer answer, Manner manner);
+  void write_response(HttpAnswer answer, Manner manner, StreamHandler done);
+  void write_all(std::string_view first, std::string_view second, StreamHandler done);
+  void post(std::function<void()> work);
   void expire_after(std::chrono::nanoseconds time) { stream_.next_layer().expires_after(time); }
   [[nodiscard]] bool left();
   void discard(Sent taken);
@@ -89,17 +96,14 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
   HttpShared& shared_;
   ClientStream stream_;
   boost::beast::flat_buffer buffer_;
-  std::optional<boost::beast::http::request_parser<boost::beast::http::empty_body>> parser_;
-  std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> body_parser_;
-  std::optional<boost::beast::http::request_parser<boost::beast::http::buffer_body>> part_parser_;
-  std::optional<boost::beast::http::response<boost::beast::http::string_body>> response_;
-  std::optional<boost::beast::http::response_serializer<boost::beast::http::string_body>> serializer_;
+  std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
   HttpRequest request_;
   Manner manner_;                      // of the request that the site answers
+  std::string head_;                   // of the response that is being sent
+  std::string body_;                   // of that response, or the part of an endless one that is being sent
   std::shared_ptr<void> held_;         // for the answer that is being sent
-  std::string part_;                   // being sent
-  std::string received_;               // of a body that the site takes part by part
-  Nanos part_within_ = 0;              // the next of these has to come
+  bool in_parts_ = false;              // the site takes the body of the request part by part
+  Nanos part_within_ = 0;              // the timeout for the next part
   bool endless_ = false;               // the answer: it ends with this
   bool gone_ = false;                  // the client, while it gets an answer without an end
   std::unique_ptr<WebSocket> socket_;  // after open_socket()

@@ -13,7 +13,6 @@ namespace {
 
 namespace asio = boost::asio;
 namespace websocket = boost::beast::websocket;
-using ErrorCode = boost::system::error_code;
 
 constexpr std::size_t kMessageBytesMax = 16 * 1024;     // of what clients send
 constexpr auto kSilenceMax = std::chrono::seconds(30);  // they answer pings
@@ -29,7 +28,7 @@ class BeastSocket final : public WebSocket {
     stream_.set_option(timeout);
     stream_.read_message_max(kMessageBytesMax);
     stream_.async_accept(request, [owner = std::move(owner),
-                                   opened = std::move(opened)](const ErrorCode& error) { opened(!error); });
+                                   opened = std::move(opened)](const StreamError& error) { opened(!error); });
   }
 
   void send(std::string message, std::shared_ptr<void> owner, HttpExchange::Sent sent) override {
@@ -37,7 +36,7 @@ class BeastSocket final : public WebSocket {
     sending_ = true;
     stream_.text(true);
     stream_.async_write(asio::buffer(out_), [this, owner = std::move(owner), sent = std::move(sent)](
-                                                const ErrorCode& error, std::size_t) {
+                                                const StreamError& error, std::size_t) {
       sending_ = false;
       sent(!error);
     });
@@ -45,7 +44,7 @@ class BeastSocket final : public WebSocket {
 
   void receive(std::shared_ptr<void> owner, HttpExchange::Received received) override {
     stream_.async_read(in_, [this, owner = std::move(owner), received = std::move(received)](
-                                const ErrorCode& error, std::size_t) {
+                                const StreamError& error, std::size_t) {
       if (error) return received(std::nullopt);
       std::string message = boost::beast::buffers_to_string(in_.data());
       in_.consume(in_.size());
@@ -55,11 +54,11 @@ class BeastSocket final : public WebSocket {
 
   void close(std::shared_ptr<void> owner) override {
     if (sending_ || std::exchange(closing_, true)) return boost::beast::get_lowest_layer(stream_).close();
-    stream_.async_close(websocket::close_code::normal, [owner = std::move(owner)](const ErrorCode&) {});
+    stream_.async_close(websocket::close_code::normal, [owner = std::move(owner)](const StreamError&) {});
   }
 
  private:
-  websocket::stream<ClientStream> stream_;
+  websocket::stream<ClientStream, false> stream_;  // without the code for compression
   boost::beast::flat_buffer in_;
   std::string out_;
   bool sending_ = false;

@@ -59,14 +59,20 @@ class Client {
   }
   void end_sending() { ::shutdown(fd_, SHUT_WR); }
 
-  // The next response; status 0 when the connection ended, or nothing came, before it was complete.
-  Response receive(bool head_only = false, int timeout_ms = 30'000) {
+  // The status line and the headers of the next response; empty if they did not arrive.
+  std::string receive_head(int timeout_ms = 30'000) {
     std::size_t head_end = 0;
     while ((head_end = received_.find("\r\n\r\n")) == std::string::npos) {
       if (!receive_some(timeout_ms)) return {};
     }
-    Response response{.head = received_.substr(0, head_end + 2)};
+    std::string head = received_.substr(0, head_end + 2);
     received_.erase(0, head_end + 4);
+    return head;
+  }
+
+  // The next response; status 0 when the connection ended, or nothing came, before it was complete.
+  Response receive(bool head_only = false, int timeout_ms = 30'000) {
+    Response response{.head = receive_head(timeout_ms)};
     const std::size_t at = response.head.find("Content-Length: ");
     if (at == std::string::npos) return {};
     const std::size_t length = head_only ? 0 : std::strtoul(response.head.c_str() + at + 16, nullptr, 10);

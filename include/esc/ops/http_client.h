@@ -1,0 +1,62 @@
+// An HTTP/1.1 client on libcurl: one request on a connection of its own, driven by an Asio event loop.
+//
+// The client follows no redirects, uses no proxy and no .netrc file, and does not decompress responses. It
+// sends the target and the headers as they are given, except that it sets Host, Connection and Content-Length
+// itself and never sends Transfer-Encoding or Expect.
+//
+// Threading: an object belongs to the thread that runs its event loop and never blocks that thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "esc/base/result.h"
+#include "esc/base/units.h"
+#include "esc/ops/http_site.h"
+
+namespace esc::ops {
+
+enum class HttpSecurity : std::uint8_t {
+  plaintext,
+  unverified_tls,  // accepts any certificate
+  verified_tls,    // trusts the system's CAs, or those in SSL_CERT_FILE and SSL_CERT_DIR
+};
+
+// Both time limits begin after the name lookup, which has the limits of the system's resolver.
+struct HttpClientOptions {
+  std::string authority;  // HOST, HOST:PORT or [IPV6]:PORT
+  HttpSecurity security = HttpSecurity::verified_tls;
+  std::size_t body_bytes_max = 0;  // of the response; its header may have 8 KiB
+  Nanos connect_timeout = 0;       // for TCP and the TLS handshake
+  Nanos total_timeout = 0;         // until the response is complete
+};
+
+class HttpClient {
+ public:
+  // Gets the status, the content type and the body, or one of Errc::timeout, too_large, invalid_argument and
+  // closed. The callback may destroy the client.
+  using Done = std::function<void(Result<HttpAnswer>)>;
+
+  explicit HttpClient(boost::asio::io_context& context);
+  // Resets the connection unless close() has ended it. A pending callback is not called.
+  ~HttpClient();
+  HttpClient(const HttpClient&) = delete;
+  HttpClient& operator=(const HttpClient&) = delete;
+
+  // Call this once. No part of the request except the body may contain a line break. `done` never runs before
+  // send() has returned. The connection stays open after the response.
+  void send(const HttpClientOptions& options, HttpRequest request, Done done);
+  // Whether the connection was established. If it was not, the server has not seen the request.
+  [[nodiscard]] bool connected() const;
+  // Ends the connection with a FIN after the response, which shows the server that it was read.
+  void close();
+
+ private:
+  class Transfer;
+  std::shared_ptr<Transfer> transfer_;
+};
+
+}  // namespace esc::ops

@@ -1,0 +1,48 @@
+// An outgoing TCP connection on an Asio event loop, for code that does not include Asio.
+//
+// Threading: the thread that runs the event loop. A callback never runs before its call has returned, and it
+// may run after the destructor.
+// Errors: Errc::timeout or Errc::closed, with a message that begins with the address.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "esc/base/bytes.h"
+#include "esc/base/result.h"
+#include "esc/base/units.h"
+
+namespace boost::asio {
+class io_context;
+}
+
+namespace esc::ops {
+
+class TcpClient {
+ public:
+  // Gets the number of bytes that were transferred, which is 0 for connect().
+  using Done = std::function<void(Result<std::size_t>)>;
+
+  // `address` is HOST:PORT or [IPV6]:PORT.
+  TcpClient(boost::asio::io_context& context, std::string address);
+  ~TcpClient();
+  TcpClient(const TcpClient&) = delete;
+  TcpClient& operator=(const TcpClient&) = delete;
+
+  // The timeout begins after the name lookup, which runs on another thread.
+  void connect(Nanos timeout, Done done);
+  // Sets one deadline for all the reads and writes that follow.
+  void expire_after(Nanos timeout);
+  void read_some(ByteSpan buffer, Done done);
+  void write_some(ByteView bytes, Done done);
+  // Whether the connection is open and the server has sent nothing that is unread.
+  [[nodiscard]] bool idle() const;
+
+ private:
+  struct Impl;
+  std::shared_ptr<Impl> impl_;
+};
+
+}  // namespace esc::ops

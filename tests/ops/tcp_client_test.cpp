@@ -1,0 +1,57 @@
+#include "esc/ops/tcp_client.h"
+
+#include <gtest/gtest.h>
+
+#include <array>
+#include <boost/asio/io_context.hpp>
+#include <memory>
+#include <string>
+
+#include "client/server.h"
+
+namespace esc::ops::test {
+namespace {
+
+class TcpClientTest : public ::testing::Test {
+ protected:
+  TcpClient::Done record() {
+    return [this](const Result<std::size_t>& result) { outcome = result ? "ok" : result.error().message; };
+  }
+  std::string run() {
+    outcome.clear();
+    context.restart();
+    context.run();
+    return outcome;
+  }
+
+  const client::test::Port port;
+  // Asio does not take this short form for an address, so the resolver translates it to 127.0.0.1.
+  const std::string name = "127.1" + port.address().substr(port.address().rfind(':'));
+  boost::asio::io_context context;
+  std::unique_ptr<TcpClient> tcp = std::make_unique<TcpClient>(context, name);
+  std::string outcome;
+};
+
+TEST_F(TcpClientTest, names_the_address_in_its_errors) {
+  tcp->connect(3600 * kSecond, record());
+  EXPECT_EQ(run(), name + ": Connection refused");
+  port.listen();
+  tcp->connect(3600 * kSecond, record());
+  EXPECT_EQ(run(), "ok");
+  EXPECT_TRUE(tcp->idle());
+  std::array<std::byte, 1> buffer{};
+  tcp->expire_after(kMillisecond);
+  tcp->read_some(buffer, record());
+  EXPECT_EQ(run(), name + " did not answer in time");
+  EXPECT_FALSE(tcp->idle());
+}
+
+TEST_F(TcpClientTest, does_not_connect_if_it_is_destroyed_during_the_name_lookup) {
+  port.listen();
+  tcp->connect(3600 * kSecond, record());
+  tcp.reset();
+  EXPECT_EQ(run(), name + ": Operation canceled");
+}
+
+}  // namespace
+}  // namespace esc::ops::test
