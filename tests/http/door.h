@@ -27,6 +27,8 @@ using client::test::Bytes;
 using wire::ApiKey;
 using wire::ErrorCode;
 
+inline constexpr std::string_view kSecret = "the secret of this cluster";
+
 class Door {
  public:
   struct User {

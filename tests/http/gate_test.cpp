@@ -15,9 +15,8 @@ namespace esc::http {
 namespace {
 
 using test::Door;
+using test::kSecret;
 using wire::ErrorCode;
-
-constexpr std::string_view kSecret = "the secret of this cluster";
 
 ops::HttpRequest request_with(const std::string& field, const std::string& value) {
   return {.method = "GET", .target = "/api/state", .fields = {{field, value}}, .body = {}};

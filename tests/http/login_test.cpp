@@ -14,9 +14,9 @@ namespace esc::http {
 namespace {
 
 using test::Door;
+using test::kSecret;
 using wire::ErrorCode;
 
-constexpr std::string_view kSecret = "the secret of this cluster";
 constexpr std::string_view kOtherSecret = "the secret of another cluster";
 
 Task<void> knock(Kafka& kafka, std::string address, std::string& outcome) {

@@ -11,7 +11,7 @@ namespace {
 
 constexpr const char* kPage = "https://events.example/console/#/topics/orders";
 
-ops::HttpRequest request(std::vector<ops::HttpField> fields) {
+ops::HttpRequest proxied_request(std::vector<ops::HttpField> fields) {
   return {.method = "GET", .target = "/api/proxy", .fields = std::move(fields), .body = {}};
 }
 
@@ -39,20 +39,21 @@ TEST(Proxy, links_begin_with_what_the_client_calls_the_node) {
        "http://events.example"},
       {{{"Host", "events.example"}, {"X-Forwarded-Prefix", "/console/"}}, "http://events.example/console"},
       {{{"Host", "events.example"}, {"X-Forwarded-Prefix", "no path"}}, "http://events.example"}};
-  for (const auto& [fields, address] : examples) EXPECT_EQ(address_of(request(fields), false), address);
-  EXPECT_EQ(address_of(request({{"Host", "node1:9644"}}), true), "https://node1:9644");
+  for (const auto& [fields, address] : examples)
+    EXPECT_EQ(address_of(proxied_request(fields), false), address);
+  EXPECT_EQ(address_of(proxied_request({{"Host", "node1:9644"}}), true), "https://node1:9644");
 }
 
 TEST(Proxy, leaves_nothing_out_when_it_passes_everything_on) {
-  const auto passed = request(
+  const auto passed = proxied_request(
       {{"Host", "events.example"}, {"X-Forwarded-Proto", "https"}, {"X-Forwarded-Prefix", "/console"}});
   EXPECT_EQ(names_of(left_out(known_as("events.example"), passed, {.address = kPage})), "");
-  const auto direct = request({{"Host", "127.0.0.1:9644"}});
+  const auto direct = proxied_request({{"Host", "127.0.0.1:9644"}});
   EXPECT_EQ(names_of(left_out({}, direct, {.address = "http://127.0.0.1:9644/"})), "");
 }
 
 TEST(Proxy, is_told_which_line_it_lacks) {
-  const auto bare = request({{"Host", "127.0.0.1:9644"}});
+  const auto bare = proxied_request({{"Host", "127.0.0.1:9644"}});
   const auto missing = left_out({}, bare, {.address = kPage, .has_websocket = false});
   EXPECT_EQ(names_of(missing), "host scheme path websocket name ");
   EXPECT_EQ(missing[2].lines[0].where, "nginx");

@@ -12,7 +12,7 @@ namespace {
 
 const Visitor kAnn{.user = "Ann; the 1st.", .mark = "mark", .until = 1'800'000'000'000};
 
-ops::HttpRequest request_with(const std::string& field, const std::string& value) {
+ops::HttpRequest page_request_with(const std::string& field, const std::string& value) {
   return {.method = "GET", .target = "/", .fields = {{field, value}}, .body = {}};
 }
 
@@ -58,9 +58,9 @@ TEST(Session, lies_in_a_cookie_that_only_the_node_reads) {
   EXPECT_EQ(Sessions("key", "orders", true).cookie_field({}, "1.2.ann").value,
             "__Host-escd-orders=1.2.ann; Path=/; Max-Age=43200; HttpOnly; SameSite=Strict; Secure");
   EXPECT_NE(plain.cookie_field({}).value.find("escd-orders=; Path=/; Max-Age=0"), std::string::npos);
-  EXPECT_EQ(plain.in_cookie(request_with("Cookie", "a=b; escd-orders=1.2.ann; c=d")), "1.2.ann");
-  EXPECT_EQ(plain.in_cookie(request_with("Cookie", "escd-orders2=1.2.ann")), "");
-  EXPECT_EQ(plain.in_cookie(request_with("Cookie", ";;= ; ")), "");
+  EXPECT_EQ(plain.in_cookie(page_request_with("Cookie", "a=b; escd-orders=1.2.ann; c=d")), "1.2.ann");
+  EXPECT_EQ(plain.in_cookie(page_request_with("Cookie", "escd-orders2=1.2.ann")), "");
+  EXPECT_EQ(plain.in_cookie(page_request_with("Cookie", ";;= ; ")), "");
 }
 
 TEST(Session, behind_a_proxy_is_for_the_page_there_alone_and_needs_its_encryption) {
@@ -92,14 +92,14 @@ TEST(Session, behind_a_proxy_is_for_the_page_there_alone_and_needs_its_encryptio
 }
 
 TEST(BasicLogin, has_a_name_and_a_password_with_colons) {
-  const auto login = basic_login(request_with("authorization", "basic " + to_base64("ann:a:b")));
+  const auto login = basic_login(page_request_with("authorization", "basic " + to_base64("ann:a:b")));
   ASSERT_TRUE(login);
   EXPECT_EQ(login->user, "ann");
   EXPECT_EQ(login->password, "a:b");
   for (const std::string& value :
        {std::string(), std::string("Basic"), std::string("Basic !"), "Basic " + to_base64("ann"),
         "Basic " + to_base64(":x"), "Basic " + to_base64("ann:"), "Bearer " + to_base64("a:b")})
-    EXPECT_FALSE(basic_login(request_with("Authorization", value))) << value;
+    EXPECT_FALSE(basic_login(page_request_with("Authorization", value))) << value;
 }
 
 }  // namespace
