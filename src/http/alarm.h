@@ -1,21 +1,15 @@
 // A clock that somebody waits for, and that others can ring early.
 #pragma once
 
-#include <memory>
-
 #include "esc/base/units.h"
+#include "esc/ops/timer.h"
 #include "task.h"
-
-namespace boost::asio {
-class io_context;
-}
 
 namespace esc::http {
 
 class Alarm {
  public:
-  explicit Alarm(boost::asio::io_context& context);
-  ~Alarm();
+  explicit Alarm(boost::asio::io_context& context) : timer_(context) {}
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
@@ -26,8 +20,7 @@ class Alarm {
   void ring();
 
  private:
-  struct Timer;
-  std::unique_ptr<Timer> timer_;
+  ops::Timer timer_;
   bool rung_ = false;
 };
 

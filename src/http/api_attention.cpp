@@ -10,6 +10,7 @@
 #include "groups.h"
 #include "handlers.h"
 #include "services.h"
+#include "sorting.h"
 #include "transactions.h"
 #include "watching.h"
 
@@ -145,7 +146,7 @@ Task<Answer> attention_page(Call& call) {
   co_await add_cluster(call, needs);
   co_await add_transactions(call, needs);
   co_await add_groups(call, needs);
-  std::ranges::stable_sort(needs, std::greater(), &NeedsYou::level);
+  sort_by(needs, std::greater(), &NeedsYou::level);
   if (needs.size() > kNeedsMax) needs.resize(kNeedsMax);
   Json json = {{"at", wall_ms()}};
   json["items"] = Json::array();

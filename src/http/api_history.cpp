@@ -10,6 +10,7 @@
 #include "groups.h"
 #include "handlers.h"
 #include "services.h"
+#include "sorting.h"
 #include "watching.h"
 
 namespace esc::http {
@@ -114,7 +115,7 @@ Json mark_json(const History::Mark& mark) {
 // The oldest first: an election is noted when it is seen, which may be later than a loss.
 Json marks_json(const History& history, const HistoryRange& range) {
   std::vector<History::Mark> marks = history.marks();
-  std::ranges::sort(marks, {}, &History::Mark::at);
+  sort_by(marks, std::less(), &History::Mark::at);
   Json list = Json::array();
   for (const History::Mark& mark : marks) {
     if (mark.at >= range.begin * History::kMinuteMs) list.push_back(mark_json(mark));

@@ -10,6 +10,7 @@
 #include "handlers.h"
 #include "rule_words.h"
 #include "services.h"
+#include "sorting.h"
 
 namespace esc::http {
 
@@ -35,7 +36,7 @@ class RefusalList {
   [[nodiscard]] Json json() const {
     std::vector<const Seen::value_type*> order;
     for (const auto& each : seen_) order.push_back(&each);
-    std::ranges::sort(order, std::ranges::greater(), [](const auto* each) { return each->second.last_ms; });
+    sort_by(order, std::greater(), [](const auto* each) { return each->second.last_ms; });
     order.resize(std::min(order.size(), kRefusalsShown));
     Json list = Json::array();
     for (const auto* each : order) {

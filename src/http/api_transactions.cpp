@@ -8,6 +8,7 @@
 #include "handlers.h"
 #include "page.h"
 #include "services.h"
+#include "sorting.h"
 #include "transactions.h"
 
 namespace esc::http {
@@ -55,7 +56,7 @@ Task<Answer> transactions_page(Call& call) {
     const auto found = known.find(part.producer_id);
     return !page->fits(found == known.end() ? std::string_view() : std::string_view(found->second.id));
   });
-  std::ranges::sort(open->parts, {}, [&](const OpenPart& part) {
+  sort_by(open->parts, std::less(), [&](const OpenPart& part) {
     const auto found = known.find(part.producer_id);
     return std::tuple(found == known.end() ? INT64_MAX : found->second.started, part.producer_id,
                       part.partition);

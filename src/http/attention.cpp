@@ -11,6 +11,7 @@
 #include "esc/base/moment.h"
 #include "esc/base/text.h"
 #include "esc/client/health.h"
+#include "sorting.h"
 #include "transactions.h"
 
 namespace esc::http {
@@ -48,9 +49,8 @@ std::vector<std::pair<std::string, TopicLag>> late_topics(const GroupFacts& grou
   for (const auto& [name, topic] : group.topics) {
     if (topic.lag_events > 0) late.emplace_back(name, topic);
   }
-  std::ranges::stable_sort(late, std::greater(), [](const auto& entry) {
-    return std::pair(!entry.second.unread.empty(), entry.second.lag_events);
-  });
+  sort_by(late, std::greater(),
+          [](const auto& entry) { return std::pair(!entry.second.unread.empty(), entry.second.lag_events); });
   return late;
 }
 

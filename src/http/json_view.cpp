@@ -28,10 +28,10 @@ JsonFault fault_in(std::string_view text) {
   const std::size_t end = cursor.too_deep_at();
   JsonFault fault{.at = end, .why = fmt::format("it is nested deeper than {}", kJsonDepthMax)};
   if (end == text.size()) fault = passed_over_in(text);
-  const auto pass_over = [](int, nlohmann::json::parse_event_t, nlohmann::json&) { return false; };
+  const auto pass_over = [](int, Json::parse_event_t, Json&) { return false; };
   try {
-    [[maybe_unused]] const auto nothing = nlohmann::json::parse(text.data(), text.data() + end, pass_over);
-  } catch (const nlohmann::json::parse_error& error) {
+    [[maybe_unused]] const auto nothing = Json::parse(text.data(), text.data() + end, pass_over);
+  } catch (const Json::parse_error& error) {
     const std::size_t at = error.byte == 0 ? 0 : error.byte - 1;
     if (end < text.size() && at >= end) return fault;
     // "... while parsing value - invalid literal; last read: 'nul'; expected ...": what was read may be long.
@@ -39,7 +39,7 @@ JsonFault fault_in(std::string_view text) {
     const std::size_t dash = told.find(" - ");
     const std::string_view why = dash == std::string_view::npos ? told : told.substr(dash + 3);
     fault = {.at = std::min(at, end), .why = std::string(why.substr(0, why.find("; last read")))};
-  } catch (const nlohmann::json::out_of_range& error) {
+  } catch (const Json::out_of_range& error) {
     // "... number overflow parsing '1e999'": it has no position.
     const std::string_view told = error.what();
     const std::size_t number = std::min(told.find('\'') + 1, told.size());

@@ -44,6 +44,34 @@ Trouble Kafka::broken(const Error& error) {
   return {.status = 503, .code = 50302, .message = error.message, .passes = true};
 }
 
+Task<Outcome<void>> Kafka::perform(const Place& place, KafkaCall& call, std::int16_t newest,
+                                   Nanos answer_within) {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::nanoseconds(kPatience);
+  bool maybe_done = false;
+  while (true) {
+    Outcome<Lease> lease = co_await find(place);
+    Trouble trouble;
+    if (lease) {
+      const Status replied = co_await (*lease)->perform(call, answer_within, newest);
+      const wire::ErrorCode code = replied ? call.error_code() : wire::ErrorCode::none;
+      if (!replied) trouble = broken(replied.error());
+      maybe_done = maybe_done || trouble.passes || may_be_done(code);
+      const bool elsewhere = !replied || client::remedy_for(code) == client::Remedy::another_node;
+      if (elsewhere && place.kind == Place::Kind::any) ask_others();
+      if (replied && (!client::passes(code) || std::chrono::steady_clock::now() >= end)) {
+        if (place.changes && maybe_done && code != wire::ErrorCode::none)
+          co_return std::unexpected(unknown(trouble_of(code, place.name)));
+        co_return Outcome<void>();
+      }
+    } else {
+      trouble = std::move(lease.error());
+    }
+    if ((!trouble.passes && trouble.code != 0) || std::chrono::steady_clock::now() >= end)
+      co_return std::unexpected(place.changes && maybe_done ? unknown(trouble) : std::move(trouble));
+    co_await pause(kRetryPause);
+  }
+}
+
 Task<Outcome<Kafka::Lease>> Kafka::connect(std::string address) {
   auto& idle = idle_[address];
   while (!idle.empty()) {

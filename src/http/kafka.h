@@ -95,38 +95,15 @@ class Kafka {
   [[nodiscard]] Task<Outcome<client::Reply<Response>>> ask(
       Place place, const Request& request, std::function<wire::ErrorCode(const Response&)> code_of,
       std::int16_t newest = INT16_MAX, Nanos answer_within = kPatience) {
-    const auto end = std::chrono::steady_clock::now() + std::chrono::nanoseconds(kPatience);
-    bool maybe_done = false;
-    while (true) {
-      Outcome<Lease> lease = co_await find(place);
-      Trouble trouble;
-      if (lease) {
-        auto reply = co_await (*lease)->template call<Response>(request, answer_within, newest);
-        const wire::ErrorCode code = reply ? code_of(reply->message) : wire::ErrorCode::none;
-        if (!reply) trouble = broken(reply.error());
-        maybe_done = maybe_done || trouble.passes || may_be_done(code);
-        const bool elsewhere = !reply || client::remedy_for(code) == client::Remedy::another_node;
-        if (elsewhere && place.kind == Place::Kind::any) ask_others();
-        if (reply && (!client::passes(code) || std::chrono::steady_clock::now() >= end)) {
-          if (place.changes && maybe_done && code != wire::ErrorCode::none)
-            co_return std::unexpected(unknown(trouble_of(code, place.name)));
-          co_return std::move(*reply);
-        }
-      } else {
-        trouble = std::move(lease.error());
-      }
-      if ((!trouble.passes && trouble.code != 0) || std::chrono::steady_clock::now() >= end)
-        co_return std::unexpected(place.changes && maybe_done ? unknown(trouble) : std::move(trouble));
-      co_await pause(kRetryPause);
-    }
+    TypedKafkaCall<Request, Response> call(request, std::move(code_of));
+    Outcome<void> outcome = co_await perform(place, call, newest, answer_within);
+    if (!outcome) co_return std::unexpected(std::move(outcome.error()));
+    co_return std::move(call.reply);
   }
   // Of an answer that has no error of its own.
   template <class Response, class Request>
   [[nodiscard]] Task<Outcome<client::Reply<Response>>> ask(Place place, const Request& request) {
-    std::function<wire::ErrorCode(const Response&)> none = [](const Response&) {
-      return wire::ErrorCode::none;
-    };
-    co_return co_await ask<Response>(std::move(place), request, std::move(none));
+    return ask<Response>(std::move(place), request, nullptr);
   }
 
   // Nodes, and the topics that are named, with what the user may do there; all of them without `topics`.
@@ -145,6 +122,9 @@ class Kafka {
  private:
   static constexpr Nanos kRetryPause = 30 * kMillisecond;
 
+  // The retry loop of ask().
+  [[nodiscard]] Task<Outcome<void>> perform(const Place& place, KafkaCall& call, std::int16_t newest,
+                                            Nanos answer_within);
   [[nodiscard]] Task<Outcome<Lease>> find(const Place& place);
   [[nodiscard]] Task<Outcome<Lease>> any();
   // Who was asked last knows nothing right now: for a moment others are asked first.

@@ -1,97 +1,29 @@
 #include "kafka_link.h"
 
-#include <sys/socket.h>
-
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/write.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <cerrno>
-#include <chrono>
 #include <utility>
-#include <vector>
 
 #include "esc/auth/scram.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
-#include "esc/client/inbox.h"
 #include "esc/wire/api/sasl_authenticate.h"
 #include "esc/wire/api/sasl_handshake.h"
 
 namespace esc::http {
 namespace {
 
-namespace asio = boost::asio;
-using asio::ip::tcp;
-using SocketError = boost::system::error_code;
-
 constexpr std::string_view kClientId = "escd-http";
 
-struct Moved {
-  SocketError error;
-  std::size_t bytes = 0;
-};
-using Endpoints = std::vector<tcp::endpoint>;
-
-Error trouble_with(const std::string& address, const SocketError& error) {
-  const bool late = error == boost::beast::error::timeout;
-  return {late ? Errc::timeout : Errc::closed,
-          address + (late ? " did not answer in time" : ": " + error.message())};
-}
+using Transferred = Result<std::size_t>;
 
 }  // namespace
 
-struct KafkaLink::Wire {
-  explicit Wire(asio::io_context& context) : resolver(context), stream(context) {}
-
-  // A name is looked up on a thread of Asio's.
-  Task<std::pair<SocketError, Endpoints>> find(const std::string& host, const std::string& port) {
-    using Found = std::pair<SocketError, Endpoints>;
-    co_return co_await ended<Found>([&](auto done) {
-      resolver.async_resolve(host, port,
-                             [done](const SocketError& error, const tcp::resolver::results_type& all) {
-                               Found found{error, {}};
-                               for (const auto& entry : all) found.second.push_back(entry.endpoint());
-                               done(std::move(found));
-                             });
-    });
-  }
-
-  tcp::resolver resolver;
-  boost::beast::tcp_stream stream;
-  client::Inbox inbox;
-};
-
-KafkaLink::KafkaLink(asio::io_context& context, std::string address)
-    : address_(std::move(address)), wire_(std::make_unique<Wire>(context)), dialogue_(kClientId) {}
-
-KafkaLink::~KafkaLink() = default;
+KafkaLink::KafkaLink(boost::asio::io_context& context, std::string address)
+    : address_(std::move(address)), socket_(context, address_), dialogue_(kClientId) {}
 
 Task<Status> KafkaLink::connect(Nanos patience) {
-  const std::size_t colon = address_.rfind(':');
-  if (colon == std::string::npos) co_return fail(Errc::invalid_argument, address_ + " is no address");
-  std::string host = address_.substr(0, colon);
-  const std::string port = address_.substr(colon + 1);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  Endpoints endpoints;
-  SocketError error;
-  const auto numeric = asio::ip::make_address(host, error);
-  if (!error) {
-    endpoints.emplace_back(numeric, static_cast<std::uint16_t>(std::stoul("0" + port)));
-  } else {
-    auto found = co_await wire_->find(host, port);
-    error = found.first;
-    endpoints = std::move(found.second);
-  }
-  if (!error) {
-    wire_->stream.expires_after(std::chrono::nanoseconds(patience));
-    error = co_await ended<SocketError>([&](auto done) {
-      wire_->stream.async_connect(endpoints.begin(), endpoints.end(),
-                                  [done](const SocketError& failed, auto) { done(failed); });
-    });
-  }
-  if (error) co_return std::unexpected(trouble_with(address_, error));
-  wire_->stream.socket().set_option(tcp::no_delay(true), error);
+  if (!address_.contains(':')) co_return fail(Errc::invalid_argument, address_ + " is no address");
+  const auto connected = co_await ended<Transferred>([&](auto done) { socket_.connect(patience, done); });
+  if (!connected) co_return std::unexpected(connected.error());
   usable_ = true;
   co_return Status{};
 }
@@ -147,40 +79,43 @@ Task<Result<std::string>> KafkaLink::say(std::string word, Nanos patience) {
   co_return std::string(as_text(reply->message.auth_bytes));
 }
 
+Task<Status> KafkaLink::perform(KafkaCall& call, Nanos patience, std::int16_t newest) {
+  const auto version = client::pick_version(versions_.message, call.api(), newest);
+  if (!version) co_return fail(Errc::unsupported, address_ + " does not offer what this needs");
+  const ByteView request = call.encode(dialogue_, ByteSpan(request_.get(), kRequestBytesMax), *version);
+  const Result<ByteView> body = co_await exchange(request, patience);
+  if (!body) co_return std::unexpected(body.error());
+  if (!call.decode(*body, *version))
+    co_return fail(Errc::corruption, address_ + " sent an answer that cannot be read");
+  co_return Status{};
+}
+
 Task<Result<ByteView>> KafkaLink::exchange(ByteView request, Nanos patience) {
   if (request.empty()) co_return fail(Errc::too_large, "the request is too long");
   if (!std::exchange(usable_, false)) co_return fail(Errc::closed, address_ + ": an earlier request failed");
-  auto& stream = wire_->stream;
-  stream.expires_after(std::chrono::nanoseconds(patience));
-  Moved moved = co_await ended<Moved>([&](auto done) {
-    asio::async_write(stream, asio::buffer(request.data(), request.size()),
-                      [done](const SocketError& error, std::size_t bytes) { done({error, bytes}); });
-  });
-  while (!moved.error) {
-    if (const auto message = wire_->inbox.next()) {
+  socket_.expire_after(patience);
+  while (!request.empty()) {
+    const auto sent = co_await ended<Transferred>([&](auto done) { socket_.write_some(request, done); });
+    if (!sent) co_return std::unexpected(sent.error());
+    request = request.subspan(*sent);
+  }
+  while (true) {
+    if (const auto message = inbox_.next()) {
       const auto body = dialogue_.take(*message);
       if (!body) co_return fail(Errc::corruption, address_ + " sent a foreign answer");
-      stream.expires_never();
       usable_ = true;
       co_return *body;
     }
-    if (wire_->inbox.broken() != nullptr)
+    if (inbox_.broken() != nullptr)
       co_return fail(Errc::corruption, address_ + " does not speak Kafka's protocol");
-    const ByteSpan room = wire_->inbox.room();
-    moved = co_await ended<Moved>([&](auto done) {
-      stream.async_read_some(asio::buffer(room.data(), room.size()),
-                             [done](const SocketError& error, std::size_t bytes) { done({error, bytes}); });
-    });
-    wire_->inbox.filled(moved.bytes);
+    const auto read = co_await ended<Transferred>([&](auto done) { socket_.read_some(inbox_.room(), done); });
+    if (!read) co_return std::unexpected(read.error());
+    inbox_.filled(*read);
   }
-  co_return std::unexpected(trouble_with(address_, moved.error));
 }
 
 bool KafkaLink::usable() const {
-  if (!usable_) return false;
-  char byte = 0;
-  const int fd = wire_->stream.socket().native_handle();
-  return ::recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
+  return usable_ && socket_.idle();
 }
 
 }  // namespace esc::http

@@ -1,4 +1,4 @@
-// One connection to one broker, one request at a time: the `client` module's conversation over Asio.
+// One connection to one broker, one request at a time: the `client` module's conversation over TCP.
 //
 // After a failure it is of no use any more. Threading: the server's thread.
 #pragma once
@@ -11,12 +11,11 @@
 #include "esc/base/result.h"
 #include "esc/base/units.h"
 #include "esc/client/dialogue.h"
+#include "esc/client/inbox.h"
 #include "esc/client/reply.h"
+#include "esc/ops/tcp_client.h"
+#include "kafka_call.h"
 #include "task.h"
-
-namespace boost::asio {
-class io_context;
-}
 
 namespace esc::http {
 
@@ -33,7 +32,6 @@ class KafkaLink {
  public:
   // `address` is HOST:PORT or [IPV6]:PORT.
   KafkaLink(boost::asio::io_context& context, std::string address);
-  ~KafkaLink();
   KafkaLink(const KafkaLink&) = delete;
   KafkaLink& operator=(const KafkaLink&) = delete;
 
@@ -46,19 +44,15 @@ class KafkaLink {
   [[nodiscard]] bool logged_in() const { return logged_in_; }
 
   // At the highest version both sides speak, `newest` at most.
+  [[nodiscard]] Task<Status> perform(KafkaCall& call, Nanos patience, std::int16_t newest);
+  // Does the same for a request of a known type.
   template <class Response, class Request>
   [[nodiscard]] Task<Result<client::Reply<Response>>> call(const Request& request, Nanos patience,
                                                            std::int16_t newest = INT16_MAX) {
-    static_assert(Request::kApi == Response::kApi);
-    const auto version = client::pick_version(versions_.message, Request::kApi, newest);
-    if (!version) co_return fail(Errc::unsupported, address_ + " does not offer what this needs");
-    Task<Result<ByteView>> answer =
-        exchange(dialogue_.ask(ByteSpan(request_.get(), kRequestBytesMax), request, *version), patience);
-    const Result<ByteView> body = co_await answer;
-    if (!body) co_return std::unexpected(body.error());
-    client::Reply<Response> reply(*body, *version);
-    if (!reply) co_return fail(Errc::corruption, address_ + " sent an answer that cannot be read");
-    co_return std::move(reply);
+    TypedKafkaCall<Request, Response> typed(request);
+    Status status = co_await perform(typed, patience, newest);
+    if (!status) co_return std::unexpected(std::move(status.error()));
+    co_return std::move(typed.reply);
   }
 
   [[nodiscard]] const std::string& address() const { return address_; }
@@ -67,7 +61,6 @@ class KafkaLink {
 
  private:
   static constexpr std::size_t kRequestBytesMax = 4 * kMiB;
-  struct Wire;
 
   [[nodiscard]] Task<Status> connect(Nanos patience);
   [[nodiscard]] Task<Status> learn_versions(Nanos patience);
@@ -78,7 +71,8 @@ class KafkaLink {
   [[nodiscard]] Task<Result<ByteView>> exchange(ByteView request, Nanos patience);
 
   std::string address_;
-  std::unique_ptr<Wire> wire_;
+  ops::TcpClient socket_;
+  client::Inbox inbox_;
   bool usable_ = false;
   bool logged_in_ = false;
   client::Dialogue dialogue_;

@@ -6,9 +6,9 @@ module_sources = files(
   'api_session.cpp', 'api_state.cpp', 'api_topic_changes.cpp', 'api_topics.cpp', 'api_transactions.cpp', 'api_users.cpp', 'attention.cpp', 'base64.cpp', 'call.cpp', 'catalog.cpp', 'condition.cpp', 'configs.cpp',
   'console.cpp', 'consumer.cpp', 'conversation.cpp', 'courtesy.cpp', 'delivery.cpp', 'events.cpp', 'feed.cpp', 'fields.cpp', 'gate.cpp', 'groups.cpp', 'guard.cpp', 'json_objects.cpp',
   'json_cursor.cpp', 'json_path.cpp', 'json_view.cpp', 'judgement.cpp', 'kafka.cpp', 'kafka_link.cpp', 'line_place.cpp', 'look_back.cpp', 'membership.cpp', 'new_topic.cpp', 'points.cpp', 'produce.cpp', 'producers.cpp',
-  'proxy.cpp', 'read.cpp', 'relay.cpp', 'routes.cpp', 'services.cpp', 'session.cpp', 'shared.cpp', 'site.cpp', 'sizes.cpp', 'state.cpp', 'stream.cpp', 'survey.cpp', 'times.cpp',
+  'proxy.cpp', 'read.cpp', 'relay.cpp', 'routes.cpp', 'services.cpp', 'session.cpp', 'shared.cpp', 'site.cpp', 'sizes.cpp', 'sorting.cpp', 'state.cpp', 'stream.cpp', 'survey.cpp', 'times.cpp',
   'transactions.cpp', 'trouble.cpp', 'turns.cpp', 'v2.cpp', 'v2_consumers.cpp', 'v2_records.cpp', 'v2_topics.cpp', 'v3_acls.cpp', 'v3_cluster.cpp', 'v3_configs.cpp', 'v3_groups.cpp', 'v3_partitions.cpp', 'v3_records.cpp',
   'v3_topics.cpp', 'walk.cpp', 'watching.cpp') + [console_pack]
 module_needs = ['base', 'wire', 'obs', 'client', 'ops', 'auth']
-module_deps = [dep_boost, dep_fmt, dep_json, dep_ssl, dep_crypto, threads]
+module_deps = [dep_fmt, dep_json, dep_crypto, threads]
 module_options = off_data_path

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "call.h"
+#include "sorting.h"
 
 namespace esc::http {
 
@@ -32,8 +33,8 @@ struct RowOrder {
   // `key` is what a row is sorted by. Rows with the same one stay as they are.
   template <class Row, class Key>
   void sort(std::vector<Row>& rows, Key key) const {
-    if (falls) std::ranges::stable_sort(rows, std::greater(), key);
-    if (!falls) std::ranges::stable_sort(rows, std::less(), key);
+    if (falls) sort_by(rows, std::greater(), key);
+    if (!falls) sort_by(rows, std::less(), key);
   }
 };
 

@@ -3,31 +3,20 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ssl/context.hpp>
-#include <boost/asio/ssl/stream.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/http.hpp>
-#include <optional>
 #include <utility>
 
 #include "configs.h"
 #include "delivery.h"
+#include "guard.h"
 #include "services.h"
 
 namespace esc::http {
 
 namespace {
 
-namespace beast_http = boost::beast::http;
-using HttpSocket = boost::asio::ip::tcp;
-using RelayError = boost::system::error_code;
-
-constexpr std::chrono::seconds kRelayConnectWithin{2};
-constexpr std::chrono::seconds kRelayAnswerWithin{90};  // longer than any request may wait for events
-constexpr std::uint64_t kRelayedBytesMax = 32 * kMiB;
+constexpr Nanos kRelayConnectWithin = 2 * kSecond;
+constexpr Nanos kRelayAnswerWithin = 90 * kSecond;  // longer than any request may wait for events
+constexpr std::size_t kRelayedBytesMax = 32 * kMiB;
 constexpr std::chrono::seconds kNodesKnownFor{30};
 constexpr Nanos kSettingsWithin = 2 * kSecond;
 constexpr unsigned kDone = 200;
@@ -49,99 +38,33 @@ std::string reachable(const std::string& listen, const std::string& kafka) {
   return is_own_machine(host) && !is_own_machine(host_of(kafka)) ? std::string() : listen;
 }
 
-}  // namespace
-
-struct RelayedAnswer::Wire {
-  explicit Wire(boost::asio::io_context& context) : resolver(context), stream(context) {}
-
-  Task<RelayError> connect(const std::string& address, bool with_tls) {
-    std::string host = host_of(address);
-    if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-    const std::string port = address.substr(address.rfind(':') + 1);
-    using Places = std::pair<RelayError, std::vector<HttpSocket::endpoint>>;
-    const Places found = co_await ended<Places>([&](auto done) {
-      resolver.async_resolve(host, port,
-                             [done](const RelayError& error, const HttpSocket::resolver::results_type& all) {
-                               Places places{error, {}};
-                               for (const auto& entry : all) places.second.push_back(entry.endpoint());
-                               done(std::move(places));
-                             });
-    });
-    if (found.first) co_return found.first;
-    stream.expires_after(kRelayConnectWithin);
-    const auto connected = co_await ended<RelayError>([&](auto done) {
-      stream.async_connect(found.second.begin(), found.second.end(),
-                           [done](const RelayError& error, auto) { done(error); });
-    });
-    if (connected || !with_tls) co_return connected;
-    // Whose certificate it is is not looked at: it names the node as browsers call it, by a CA that this node
-    // need not know. So this keeps out who listens between the nodes, not who can answer in a node's place.
-    boost::asio::ssl::context context(boost::asio::ssl::context::tls_client);
-    context.set_verify_mode(boost::asio::ssl::verify_none);
-    tls.emplace(stream, context);
-    co_return co_await ended<RelayError>([&](auto done) {
-      tls->async_handshake(boost::asio::ssl::stream_base::client,
-                           [done](const RelayError& error) { done(error); });
-    });
-  }
-
-  // False: no whole answer came.
-  Task<bool> exchange(const ops::HttpRequest& given, const std::string& address, const std::string& pass) {
-    request.version(11);
-    request.method_string(given.method);
-    request.target(given.target);
-    for (const ops::HttpField& field : given.fields) request.insert(field.name, field.value);
-    request.erase(beast_http::field::transfer_encoding);
-    request.erase(beast_http::field::expect);
-    request.erase(beast_http::field::origin);  // the node that was asked has looked at it
-    request.set(beast_http::field::host, address);
-    request.set(std::string(kRelayedField), "1");
-    // Whoever answers in the node's place gets no password, and what he gets is soon worth nothing.
-    if (!pass.empty()) request.erase(beast_http::field::cookie);
-    if (!pass.empty()) request.set(beast_http::field::authorization, std::string(Sessions::kScheme) + pass);
-    request.keep_alive(false);
-    request.body() = given.body;
-    request.prepare_payload();
-    parser.body_limit(kRelayedBytesMax);
-    parser.skip(given.method == "HEAD");  // then no body follows
-    stream.expires_after(kRelayAnswerWithin);
-    if (tls) co_return co_await exchange_by(*tls);
-    co_return co_await exchange_by(stream);
-  }
-  Task<bool> exchange_by(auto& way) {
-    const auto sent = co_await ended<RelayError>([&](auto done) {
-      beast_http::async_write(way, request, [done](const RelayError& error, std::size_t) { done(error); });
-    });
-    if (sent) co_return false;
-    const auto read = co_await ended<RelayError>([&](auto done) {
-      beast_http::async_read(way, buffer, parser,
-                             [done](const RelayError& error, std::size_t) { done(error); });
-    });
-    co_return !read;
-  }
-
-  HttpSocket::resolver resolver;
-  boost::beast::tcp_stream stream;
-  std::optional<boost::asio::ssl::stream<boost::beast::tcp_stream&>> tls;  // over it, where the node has it
-  boost::beast::flat_buffer buffer;
-  beast_http::request<beast_http::string_body> request;
-  beast_http::response_parser<beast_http::string_body> parser;
-};
-
-RelayedAnswer::RelayedAnswer(ops::HttpAnswer given, std::unique_ptr<Wire> wire)
-    : answer(std::move(given)), wire_(std::move(wire)) {}
-RelayedAnswer::RelayedAnswer(RelayedAnswer&&) noexcept = default;
-RelayedAnswer& RelayedAnswer::operator=(RelayedAnswer&&) noexcept = default;
-
-// Breaks the connection: a reset says that the client has not got the answer.
-RelayedAnswer::~RelayedAnswer() {
-  RelayError ignored;
-  if (wire_ == nullptr || !wire_->stream.socket().is_open()) return;
-  wire_->stream.socket().set_option(boost::asio::socket_base::linger(true, 0), ignored);
+// A node's certificate has the name that browsers use, and this node need not know its CA. So the relay does
+// not verify it: TLS protects against eavesdropping between the nodes, but not against impersonation.
+ops::HttpClientOptions relay_options(const std::string& address, bool tls) {
+  return {.authority = address,
+          .security = tls ? ops::HttpSecurity::unverified_tls : ops::HttpSecurity::plaintext,
+          .body_bytes_max = kRelayedBytesMax,
+          .connect_timeout = kRelayConnectWithin,
+          .total_timeout = kRelayAnswerWithin};
 }
 
-void RelayedAnswer::take() {
-  if (wire_ != nullptr) wire_->stream.close();
+}  // namespace
+
+ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::string& pass) {
+  ops::HttpRequest request = given;
+  const auto remove = [&request](std::string_view name) {
+    std::erase_if(request.fields,
+                  [name](const ops::HttpField& field) { return is_same_word(field.name, name); });
+  };
+  remove("Origin");  // this node has checked it
+  remove(kRelayedField);
+  request.fields.push_back({std::string(kRelayedField), "1"});
+  if (pass.empty()) return request;
+  // A server that impersonates the other node gets no password or session, only a pass that expires soon.
+  remove("Cookie");
+  remove("Authorization");
+  request.fields.push_back({"Authorization", std::string(Sessions::kScheme) + pass});
+  return request;
 }
 
 // One try: a node that is away has no consumers. A release that does not know admin.tls says nothing of it.
@@ -185,24 +108,26 @@ Task<Outcome<RelayedAnswer>> OtherNodes::ask(const ops::HttpRequest& request, st
   if (!learnt) co_return std::unexpected(learnt.error());
   std::string silent;
   const std::vector<Node> nodes = nodes_;
+  const ops::HttpRequest relayed = relayed_request(request, pass);
   for (const Node& node : nodes) {
-    auto wire = std::make_unique<RelayedAnswer::Wire>(kafka_.context());
+    auto client = std::make_unique<ops::HttpClient>(kafka_.context());
     const bool is_private = node.tls || is_own_machine(host_of(node.address));
-    const bool may_ask = !node.address.empty() && (pass.empty() || is_private);
-    const bool connected = may_ask && !co_await wire->connect(node.address, node.tls);
-    if (!connected) silent += fmt::format("{}{}", silent.empty() ? "" : ", ", node.id);
-    if (!connected) continue;
-    const bool answered = co_await wire->exchange(request, node.address, pass);
-    if (!answered) {
+    Result<ops::HttpAnswer> response;
+    if (!node.address.empty() && (pass.empty() || is_private)) {
+      response = co_await ended<Result<ops::HttpAnswer>>(
+          [&](auto done) { client->send(relay_options(node.address, node.tls), relayed, done); });
+    }
+    if (!client->connected()) {
+      silent += fmt::format("{}{}", silent.empty() ? "" : ", ", node.id);
+      continue;
+    }
+    if (!response) {
       learnt_ = {};
       co_return refuse(503, 50302, fmt::format("node {} did not answer", node.id));
     }
-    auto& response = wire->parser.get();
-    if (response.body().contains(Consumers::kNotHere)) continue;
-    ops::HttpAnswer answer{.status = response.result_int(),
-                           .content_type = std::string(response[beast_http::field::content_type]),
-                           .body = std::move(response.body())};
-    co_return RelayedAnswer(std::move(answer), std::move(wire));
+    if (!response->body.contains(Consumers::kNotHere))
+      co_return RelayedAnswer(std::move(*response), std::move(client));
+    client->close();
   }
   learnt_ = {};
   co_return refuse(404, 40403,

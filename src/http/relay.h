@@ -8,8 +8,10 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "esc/ops/http_client.h"
 #include "esc/ops/http_site.h"
 #include "kafka.h"
 #include "routes.h"
@@ -21,21 +23,23 @@ namespace esc::http {
 // A request carries this field on its way from node to node: it is relayed once.
 inline constexpr std::string_view kRelayedField = "X-EventStreamCore-Relayed";
 
+// The request that another node gets in place of `given`. A non-empty `pass` replaces the client's
+// credentials.
+[[nodiscard]] ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::string& pass);
+
 // An answer of another node, which counts as taken when the client here has it.
 class RelayedAnswer {
  public:
-  struct Wire;
-  RelayedAnswer(ops::HttpAnswer answer, std::unique_ptr<Wire> wire);
-  RelayedAnswer(RelayedAnswer&&) noexcept;
-  RelayedAnswer& operator=(RelayedAnswer&&) noexcept;
-  ~RelayedAnswer();
+  RelayedAnswer(ops::HttpAnswer given, std::unique_ptr<ops::HttpClient> client)
+      : answer(std::move(given)), client_(std::move(client)) {}
 
   ops::HttpAnswer answer;
-  // Ends the connection as a client does that has read everything. Without it the connection breaks.
-  void take();
+  // Ends the connection in order. Otherwise the destructor resets it, which tells the other node that the
+  // client has not received the answer.
+  void take() { client_->close(); }
 
  private:
-  std::unique_ptr<Wire> wire_;
+  std::unique_ptr<ops::HttpClient> client_;
 };
 
 // Where the other nodes serve HTTP, as their settings say.

@@ -9,6 +9,7 @@
 #include "esc/base/text.h"
 #include "esc/base/wall_clock.h"
 #include "esc/wire/api/describe_nodes.h"
+#include "sorting.h"
 #include "watching.h"
 
 namespace esc::http {
@@ -181,7 +182,7 @@ void State::note_changes(const std::vector<Group>& groups) {
     }
     led_[i] = {group.leader, group.term};
   }
-  std::ranges::stable_sort(events_, std::greater(), &Event::at);
+  sort_by(events_, std::greater(), &Event::at);
 }
 
 // Events a second over the whole cluster; how long producers at this node waited in the last ten seconds.

@@ -16,6 +16,7 @@
 #include "groups.h"
 #include "json_view.h"
 #include "sizes.h"
+#include "sorting.h"
 #include "transactions.h"
 
 namespace esc::http {
@@ -49,7 +50,7 @@ std::vector<const std::pair<const std::string, Facts>*> largest(const std::map<s
                                                                 std::size_t count, Size size) {
   std::vector<const std::pair<const std::string, Facts>*> rows;
   for (const auto& entry : all) rows.push_back(&entry);
-  std::ranges::stable_sort(rows, std::greater(), [&](const auto* row) { return size(row->second); });
+  sort_by(rows, std::greater(), [&](const auto* row) { return size(row->second); });
   if (rows.size() > count) rows.resize(count);
   return rows;
 }

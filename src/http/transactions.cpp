@@ -1,12 +1,12 @@
 #include "transactions.h"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 
 #include "esc/auth/rule.h"
 #include "esc/wire/api/describe_producers.h"
 #include "esc/wire/api/list_transactions.h"
+#include "sorting.h"
 
 namespace esc::http {
 
@@ -71,7 +71,7 @@ Task<std::vector<client::Transaction>> open_transactions(Kafka& kafka, Transacti
   if (!metadata) co_return std::move(found);
   for (const auto& broker : metadata->message.brokers)
     co_await add_coordinated(kafka, client::address_text(broker.host, broker.port), wish, found);
-  std::ranges::stable_sort(found, {}, &client::Transaction::started);
+  sort_by(found, std::less(), &client::Transaction::started);
   co_return std::move(found);
 }
 

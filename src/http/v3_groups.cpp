@@ -4,6 +4,7 @@
 #include "groups.h"
 #include "handlers.h"
 #include "services.h"
+#include "sorting.h"
 #include "v3.h"
 
 namespace esc::http {
@@ -200,7 +201,7 @@ Task<Answer> v3_lags(Call& call) {
   const auto group = co_await describe_group(call.kafka, call.parts[1]);
   if (!group) co_return std::unexpected(group.error());
   std::vector<Lag> lags(lag->message.partitions.begin(), lag->message.partitions.end());
-  std::ranges::stable_sort(lags, std::ranges::greater{}, &Lag::lag_events);
+  sort_by(lags, std::greater(), &Lag::lag_events);
   Json data = Json::array();
   for (const Lag& one : lags)
     data.push_back(lag_json(call, one, group->owner(one.topic, one.partition_index)));

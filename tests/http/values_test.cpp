@@ -1,15 +1,28 @@
-// Bytes as text, and the partition of a key.
+// Bytes as text, the partition of a key, and the order of lists.
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 #include "../../src/http/base64.h"
 #include "../../src/http/call.h"
 #include "../../src/http/produce.h"
+#include "../../src/http/sorting.h"
 #include "../../src/http/times.h"
 
 namespace esc::http {
 namespace {
+
+TEST(SortBy, keeps_the_order_of_rows_with_equal_keys) {
+  std::vector<std::string> rows;
+  std::vector<std::string> expected(40);
+  for (std::size_t i = 0; i < 40; ++i) {
+    rows.push_back((i % 2 == 0 ? "a" : "b") + std::to_string(i));
+    expected[i / 2 + (i % 2 == 0 ? 20 : 0)] = rows.back();
+  }
+  sort_by(rows, std::greater(), [](const std::string& row) { return row.front(); });
+  EXPECT_EQ(rows, expected);
+}
 
 TEST(Base64, has_the_examples_of_its_standard) {
   const std::pair<const char*, const char*> examples[] = {{"", ""},

@@ -337,6 +337,30 @@ def a_consumer_gets_again_what_did_not_reach_its_client(context: Context) -> Non
 
 
 @test()
+def a_relayed_poll_counts_only_if_the_client_reads_it(context: Context) -> None:
+    cluster, webs = start(context)
+    cluster.create_topic("t", 1)
+    target = "/consumers/g/instances/one"
+    webs[0].post("/consumers/g", {"name": "one", "format": "text", "auto.offset.reset": "earliest"})
+    webs[2].post(f"{target}/assignments", {"partitions": [{"topic": "t", "partition": 0}]}, 204)
+
+    def values() -> list[str]:
+        answer = webs[2].ask("GET", f"{target}/records?timeout=1000")
+        return [record["value"] for record in answer.json] if answer.status == 200 else []
+
+    def leave_unread() -> bool:
+        with socket.create_connection(("127.0.0.1", webs[2].port), 60) as client:
+            client.sendall(f"GET {target}/records?timeout=1000 HTTP/1.1\r\nHost: 127.0.0.1:{webs[2].port}\r\n\r\n".encode())
+            return b"second" in client.recv(4096, socket.MSG_PEEK)  # closing with unread bytes resets the connection
+
+    cluster.produce("t", 0, [b"first"])
+    check_equal(eventually(values, what="records through another node"), ["first"], "the first poll")
+    cluster.produce("t", 0, [b"second"])
+    eventually(leave_unread, what="a response that the client does not read")
+    check_equal(eventually(values, what="the unread record comes again"), ["second"], "only the unread record")
+
+
+@test()
 def what_a_client_got_last_before_it_crashed_comes_to_the_next_one(context: Context) -> None:
     settings = ("--set", "http.consumer_idle_ms=5000", "--set", "tuning.consumer_groups.heartbeat_interval_ms=500")
     web = Web(web_port(context.start("--admin", "127.0.0.1:0", *settings)))
