@@ -44,12 +44,13 @@ def older(package: Path) -> Path:
 
 
 def check_copyright() -> None:
-    """It names every library that a program is linked with."""
+    """It names every library that a program is linked with, and only the server is linked with libcurl."""
     named = (ROOT / "tools/package/copyright").read_text()
     for program in ("escd", "esctl", "esc-bench"):
         linked = re.findall(r"NEEDED.*\[(lib.*?)\.so", output("readelf", "--dynamic", PACKAGES / "root/usr/bin" / program))
         missing = [library for library in linked if f"\n  {library} " not in named]
         assert linked and not missing, f"the copyright file does not name {missing}, which {program} is linked with"
+        assert program == "escd" or "libcurl" not in linked, f"{program} is linked with libcurl, which slows every start"
 
 
 def test_manuals() -> None:
