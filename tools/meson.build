@@ -14,14 +14,20 @@ esctl_sources = files(
   'esctl/wal_dump.cpp', 'esctl/wal_printer.cpp',
   'esctl/wal_verdict.cpp')
 
-escsim_sources = files(
+escsim_library_sources = files(
   'escsim/client.cpp', 'escsim/configurer.cpp', 'escsim/consumer.cpp', 'escsim/consumer_offsets.cpp', 'escsim/diarist.cpp', 'escsim/event_producer.cpp', 'escsim/farm.cpp', 'escsim/faults.cpp',
   'escsim/committed_reader.cpp', 'escsim/forced_start.cpp', 'escsim/jobs.cpp', 'escsim/ledger.cpp', 'escsim/mover.cpp',
   'escsim/transactional_calls.cpp',
   'escsim/group_member.cpp', 'escsim/growth.cpp', 'escsim/guest.cpp', 'escsim/host.cpp', 'escsim/idempotent_producer.cpp', 'escsim/keeper.cpp', 'escsim/lag_watcher.cpp',
-  'escsim/main.cpp', 'escsim/model.cpp', 'escsim/node_operator.cpp', 'escsim/officer.cpp', 'escsim/plants.cpp', 'escsim/producer.cpp',
+  'escsim/model.cpp', 'escsim/node_operator.cpp', 'escsim/officer.cpp', 'escsim/plants.cpp', 'escsim/producer.cpp',
   'escsim/rot.cpp', 'escsim/scenario.cpp',
   'escsim/simulation.cpp', 'escsim/tenant.cpp', 'escsim/upgrader.cpp')
+# The simulator is a library, which escsim and tests/failover both link.
+escsim_needs = [libraries['shard'], libraries['sim'], libraries['client'], build_commit, dep_fmt, threads]
+escsim_library = declare_dependency(
+  link_with: static_library('escsim', escsim_library_sources, dependencies: escsim_needs),
+  include_directories: include_directories('escsim'), dependencies: escsim_needs)
+escsim_sources = files('escsim/main.cpp')
 
 # The house rules are tests: floors, purity, sizes, dead files, banned words, formatting.
 python = find_program('python3')

@@ -141,6 +141,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   broker.groups_options.command_bytes_max = group.frame_bytes_max / 2;
   if (s.secured) add_listeners(options);
   if (world_.plant != nullptr && world_.plant->apply != nullptr) world_.plant->apply(options);
+  if (world_.configure) world_.configure(*this, options);
   return options;
 }
 

@@ -61,6 +61,8 @@ struct World {
   const Plant* plant = nullptr;
   obs::Logger* logger = nullptr;  // null: nodes are silent
   std::function<void(Host&, Moment)> moment{};
+  // Changes the options of a core at each boot, as a configuration file does. May be empty.
+  std::function<void(const Host&, shard::ShardOptions&)> configure{};
 };
 
 class Host {
@@ -99,6 +101,8 @@ class Host {
   // When the node is off: not to be booted before.
   [[nodiscard]] bool powered() const { return powered_; }
   [[nodiscard]] const std::string& last_failure() const { return last_failure_; }
+  // The node is off, and escd would now execute itself again, for example to quarantine damaged data.
+  [[nodiscard]] bool wants_restart() const { return !running() && control_ && control_->starts_anew.load(); }
 
   // --- faults ---
   // All of it, or the files whose path contains `path_part`.
@@ -113,6 +117,8 @@ class Host {
   void rot();
   // A sealed segment file or the log cannot be read from now on. Only when the node runs.
   void spoil();
+  // The caller damages files of this group itself. The node may quarantine them, and lose what they held.
+  void allow_quarantine(GroupId id) { excused_[id] = incarnation(id); }
   // A node has data that are damaged, or went back in time, and may not know it.
   [[nodiscard]] bool rotten() const { return !rotten_.empty() || !old_.empty() || latent_.has_value(); }
   // What nobody has met in a file was only the disk's whim: it reads well again.
