@@ -279,6 +279,9 @@ void Core::update_deadline() {
   }
   next_deadline_ = peers_.empty() ? kNever : std::min(heartbeat_deadline_, news_deadline_);
   if (transfer_to_ != NodeId(0)) next_deadline_ = std::min(next_deadline_, transfer_deadline_);
+  const Nanos stall = config_.timeouts.disk_stall;
+  if (stall != 0 && !peers_.empty() && transfer_to_ == NodeId(0) && durable_ < log_.last_index())
+    next_deadline_ = std::min(next_deadline_, std::max(now_, write_progress_ + stall));
   if (unsent_) next_deadline_ = 0;
 }
 

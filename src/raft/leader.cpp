@@ -18,6 +18,16 @@ constexpr Nanos kSilence = 20 * kMillisecond;
 // clients ask any node for a topic that they have just created.
 constexpr Nanos kCommitNews = 2 * kMillisecond;
 
+// The voter to which the leader has sent the most entries; null if no voter is being replicated to.
+const Progress* voter_furthest_ahead(const auto& peers, const Configuration& configuration) {
+  const Progress* best = nullptr;
+  for (const Progress& peer : peers) {
+    const bool fit = configuration.is_voter(peer.node) && peer.state == ProgressState::replicate;
+    if (fit && (best == nullptr || peer.next > best->next)) best = &peer;
+  }
+  return best;
+}
+
 }  // namespace
 
 Progress* Core::find_peer(NodeId node) {
@@ -56,6 +66,10 @@ void Core::leader_tick(Effects& effects) {
     return;
   }
   if (now_ >= quorum_check_after_ && !has_quorum_contact()) {
+    // The followers may still receive this leader's heartbeats. Without TimeoutNow their election timeouts
+    // would only begin now.
+    if (const Progress* successor = voter_furthest_ahead(peers_, configurations_.current()))
+      send(successor->node, hard_state_.term, TimeoutNow{}, effects);
     return become_follower(hard_state_.term, NodeId(0), effects);  // CheckQuorum (dissertation 6.2)
   }
   if (transfer_to_ != NodeId(0) && now_ >= transfer_deadline_)
