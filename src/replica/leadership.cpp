@@ -94,13 +94,16 @@ void Leadership::balance(Nanos now) {
   });
   const bool fit = wanted != options.node && stays(wanted) && found != peers.end() &&
                    core.last_index() - found->match <= kEntriesBehindMax + found->inflight.count();
-  if (!fit) {
+  // A node whose disk hangs still receives entries, but it cannot win the election that a handover starts.
+  const bool stalled = fit && balance_at_ != 0 && now >= balance_at_ && found->match < balance_index_;
+  if (!fit || stalled) {
     balance_at_ = 0;
     hurried_ = hurried_ && wanted != options.node;
   } else if (balance_at_ == 0 && !hurried_) {
     // Not all groups at once.
     balance_at_ =
         now + std::max(options.rebalance_after, balance_pause_) + options.id.value() * (kSecond / 4);
+    balance_index_ = core.commit_index();
   } else if (hurried_ ? now - found->last_contact < options.timeouts.election_timeout_min
                       : now >= balance_at_) {
     balance_at_ = 0;

@@ -55,6 +55,7 @@ class Leadership {
   NodeId preferred_;  // 0: nobody has said
   bool hurried_ = false;
   Nanos balance_at_ = 0;
+  Index balance_index_;      // the preferred node must have this entry on its disk by then
   Nanos balance_pause_ = 0;  // doubles when the preferred node does not take over
   Nanos full_since_ = 0;     // the disk, 0: it is not
 };
