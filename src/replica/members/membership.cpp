@@ -39,6 +39,18 @@ bool knows_history(MemberStatus::State state) {
   return state == MemberStatus::State::member || state == MemberStatus::State::lost;
 }
 
+// The rejected node's counterpart of the line that the leader writes in Admission.
+void log_foreign_data(const GroupContext& context) {
+  context.logger.error(
+      "member_refused",
+      {{"group", context.options.id},
+       {"node", context.options.node},
+       {"cause",
+        "the data of this node are of other members than the other nodes have: from before a forced start, "
+        "or of another cluster"},
+       {"fix", "correct data_dir, or copy the data directory away and start this node with an empty one"}});
+}
+
 }  // namespace
 
 void encode(const MemberStatus& status, bool with_starts, std::vector<std::byte>& out) {
@@ -468,7 +480,7 @@ std::uint32_t Membership::do_work(Nanos now) {
   const std::uint32_t work = leave_old_data() + starts_.do_work(now, heard) + tell();
   if (group_.context.failed) return work;
   const bool waits = state() != State::member || group_.log.core().configuration().voters.empty() ||
-                     (group_.log.core().leader() == NodeId(0) && majority_lost());
+                     (group_.log.core().leader() == NodeId(0) && (majority_lost() || majority_foreign()));
   if (!waits) {
     waiting_since_ = 0;
   } else if (waiting_since_ == 0) {
@@ -492,8 +504,17 @@ bool Membership::majority_lost() const {
   return voters > 0 && 2 * all > voters;
 }
 
+// A majority of the voters has data of another history than this node's.
+bool Membership::majority_foreign() const {
+  const auto& voters = group_.log.core().configuration().voters;
+  const auto foreign =
+      std::ranges::count_if(voters, [this](NodeId voter) { return heard(voter) && is_foreign(voter); });
+  return 2 * static_cast<std::size_t>(foreign) > voters.size();
+}
+
 void Membership::log_waiting(Nanos now) {
   log_waiting_at_ = now + kNextWord;
+  if (majority_foreign()) return log_foreign_data(group_.context);
   std::string what;
   bool founded = false;
   for (const Peer& peer : peers_) {

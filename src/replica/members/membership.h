@@ -146,6 +146,7 @@ class Membership {
   std::uint32_t leave_old_data();
   void log_waiting(Nanos now);
   [[nodiscard]] bool majority_lost() const;
+  [[nodiscard]] bool majority_foreign() const;
   [[nodiscard]] std::string waits_for(const Peer& peer) const;
 
   GroupState& group_;
