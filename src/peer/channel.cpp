@@ -11,6 +11,9 @@
 
 namespace esc::peer {
 
+// In the incarnation field of a Challenge that refuses: the acceptor has a link to another node with this id.
+constexpr std::uint64_t kTwinMark = 1;
+
 // --- beginning and end ---
 
 Errc Links::Channel::dial(Peer& peer) {
@@ -63,6 +66,8 @@ Errc Links::Channel::accept(Peer* peer, const Hello& hello, io::AcceptedSocket s
                          .version_min = links_.version_min_,
                          .version_max = options.version_max,
                          .cluster_id = options.cluster_id};
+  // The mark tells a node that only asked why it is not dialled. Older releases ignore it.
+  if (refusal == Refusal::twin) challenge_.incarnation = kTwinMark;
   if (refusal == Refusal::none) {
     challenge_.version = common_version(hello, links_.version_min_, options.version_max);
     challenge_.incarnation = options.incarnation;
@@ -170,7 +175,8 @@ void Links::Channel::handle_challenge() {
     if (challenge_.refusal == Refusal::version)
       detail = "it speaks " + std::to_string(challenge_.version_min) + " to " +
                std::to_string(challenge_.version_max);
-    const bool asked = challenge_.refusal == Refusal::direction && !links_.dials(peer_->address.node);
+    const bool asked = challenge_.refusal == Refusal::direction && !links_.dials(peer_->address.node) &&
+                       challenge_.incarnation != kTwinMark;
     // Who is right to dial is not refused for that, but for a node of the same id that has a link.
     const Refusal why = challenge_.refusal == Refusal::direction ? Refusal::twin : challenge_.refusal;
     if (!asked) links_.log_refusal(peer_, peer_->address.node, why, true, detail);
