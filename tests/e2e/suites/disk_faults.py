@@ -184,7 +184,7 @@ def break_down(disk, server, writer):
     disk.fail()
     os.kill(server.pid, signal.SIGCONT)
     code = server.wait(60)
-    check(code > 0, f"exit code {code}: a failed write must not end in success or a crash: {server.log_tail()}")
+    check(code == 1, f"exit code {code}: a failed write must end with 1: {server.log_tail()}")
     check(server.wait_log("EIO|Input/output|I/O error|failed"), f"the log does not say why: {server.log_tail()}")
     writer.join()
     return acknowledged
