@@ -98,5 +98,4 @@ executable('esctl', esctl_sources, dependencies: [libraries['client'], libraries
 executable('esc-bench', esc_bench_sources,
            dependencies: [libraries['obs'], libraries['client'], build_commit, dep_cli11, dep_fmt, dep_toml, dep_uring, threads], install: true)
 
-executable('escsim', escsim_sources, include_directories: include_directories('tools/escsim'),
-           dependencies: [libraries['shard'], libraries['sim'], libraries['client'], build_commit, dep_cli11, dep_fmt, threads] + allocator)
+executable('escsim', escsim_sources, dependencies: [escsim_library, dep_cli11] + allocator)

@@ -48,6 +48,10 @@ test('esctl', executable('test_esctl', test_sources,
                          include_directories: include_directories('../tools/esctl'),
                          dependencies: [libraries['client'], dep_fmt, dep_gtest, threads], override_options: quickly_built),
      protocol: 'gtest', suite: 'unit')
+# The promises of docs/FAILOVER.md, on simulated clusters.
+subdir('failover')
+test('failover', executable('test_failover', test_sources, dependencies: [escsim_library, dep_gtest], override_options: quickly_built),
+     protocol: 'gtest', suite: 'unit', timeout: 300)
 # The console's pages: src/console/test.
 test('console', find_program('python3'), args: [files('console/run.py'), meson.project_build_root() / 'src/http/console'],
      depends: console_pack, suite: 'unit', timeout: 300)
