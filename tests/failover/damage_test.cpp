@@ -9,7 +9,7 @@ namespace {
 
 using FileContents = std::map<std::string, std::vector<std::byte>>;
 
-// Of all files below the directory, as a process reads them.
+// Returns all files below the directory, as a process reads them.
 FileContents read_files(Host& host, const std::string& directory) {
   sim::SimFiles files(host.files());
   FileContents contents;

@@ -35,7 +35,7 @@ class ClusterTest : public testing::Test {
   [[nodiscard]] GroupId group() const { return group_; }
   [[nodiscard]] TopicPartition partition() const { return partition_; }
   [[nodiscard]] TopicPartition partition_in(GroupId id);
-  // Of the observed Raft group. Throws if it has no leader.
+  // These three refer to the observed Raft group, and throw if it has no leader.
   [[nodiscard]] Host& leader();
   [[nodiscard]] Host& follower(std::size_t index);
   [[nodiscard]] Term term() { return leader().group(group_)->term(); }

@@ -145,7 +145,7 @@ TEST_P(FailoverTwice, a_stopped_leader_waits_two_seconds_at_most_for_a_successor
   producer().stop();
   cluster().run_for(20 * kMillisecond);
   Host& stopped = leader();
-  // Of two followers with equal logs the leader chooses the first one.
+  // The leader chooses the first of two followers with equal logs.
   Host& chosen = cluster().node(stopped.group(group())->core().peers()[0].node.value());
   chosen.pause(true);
   stopped.terminate();
