@@ -105,6 +105,4 @@ executable('esc-bench', esc_bench_sources,
            dependencies: [libraries['obs'], libraries['client'], build_commit, dep_cli11, dep_fmt, dep_toml, dep_uring, threads],
            override_options: quickly_built, install: true)
 
-executable('escsim', escsim_sources, include_directories: include_directories('tools/escsim'),
-           dependencies: [libraries['shard'], libraries['sim'], libraries['client'], build_commit, dep_cli11, dep_fmt, threads] + allocator,
-           override_options: quickly_built)
+executable('escsim', escsim_sources, dependencies: [escsim_library, dep_cli11] + allocator, override_options: off_data_path)

@@ -49,7 +49,11 @@ test_esctl = executable('test_esctl', test_sources,
                         include_directories: include_directories('../tools/esctl'),
                         dependencies: [libraries['client'], dep_fmt, dep_gtest, threads], override_options: quickly_built)
 test('esctl', test_esctl, protocol: 'gtest', suite: 'unit')
-alias_target('unit-tests', unit_tests + [side_thread, model, test_esctl, test_bench])
+# The promises of docs/FAILOVER.md, on simulated clusters.
+subdir('failover')
+test_failover = executable('test_failover', test_sources, dependencies: [escsim_library, dep_gtest], override_options: quickly_built)
+test('failover', test_failover, protocol: 'gtest', suite: 'unit', timeout: 300)
+alias_target('unit-tests', unit_tests + [side_thread, model, test_esctl, test_failover, test_bench])
 # The console's pages: src/console/test.
 test('console', find_program('python3'), args: [files('console/run.py'), meson.project_build_root() / 'src/http/console'],
      depends: console_pack, suite: 'unit', timeout: 300)
