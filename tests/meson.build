@@ -1,7 +1,16 @@
 # Unit tests: one gtest executable per module. Each tests/<module>/meson.build sets test_sources,
 # and, where it needs more than its own module, test_needs and test_deps.
-longest_first = {'replica': 3, 'wal': 2, 'raft': 1}  # so that no other one waits for them at the end
-in_parts = {'replica': 4}                            # which run side by side
+longest_first = {'broker': 3, 'replica': 2, 'app': 1}  # so that no processor is idle while one of them ends the run
+# Tests that take about ten seconds or more under sanitizers. They form the suite 'slow', which tools/check runs with --all.
+slow_tests = {
+  'broker': ['AnyNumber.ten_thousand_topics_of_ten_partitions', 'FetchSessionRoom.who_finds_none_*'],
+  'coord': ['RandomConsumers.never_share_a_partition_*'],
+  'raft': ['Raft/PlantedBug.*'],
+  'replica': ['Group.every_acknowledged_batch_survives_*power_cuts*', 'CompactedCluster.every_member_ends_*',
+              'MissingFiles.whichever_*:MissingFiles.so_does_one_*', 'Rolling.members_end_segments_alike_*'],
+  'store': ['CompactedTwinTest.*', 'TwinTest.the_log_agrees_*'],
+  'wal': ['Truncation.the_log_after_any_crash_*', 'Crash.while_excess_segments_are_removed'],
+}
 unit_tests = []
 foreach module : modules
   test_sources = []
@@ -18,11 +27,12 @@ foreach module : modules
     program = executable('test_' + module, test_sources, include_directories: include_directories('.'),
                          dependencies: needs + test_deps + [dep_gtest, threads], override_options: quickly_built)
     unit_tests += program
-    parts = in_parts.get(module, 1)
-    foreach part : range(parts)
-      test(parts == 1 ? module : '@0@-@1@'.format(module, part + 1), program, protocol: 'gtest', suite: 'unit', timeout: 300,
-           priority: longest_first.get(module, 0),
-           env: ['GTEST_TOTAL_SHARDS=@0@'.format(parts), 'GTEST_SHARD_INDEX=@0@'.format(part)])
+    slow = slow_tests.get(module, [])
+    test(module, program, args: '--gtest_filter=-' + ':'.join(slow), protocol: 'gtest', suite: 'unit', timeout: 300,
+         priority: longest_first.get(module, 0))
+    foreach index : range(slow.length())
+      test('@0@-slow-@1@'.format(module, index + 1), program, args: '--gtest_filter=' + slow[index], protocol: 'gtest', suite: 'slow',
+           timeout: 300, priority: longest_first.get(module, 0))
     endforeach
   endif
 endforeach

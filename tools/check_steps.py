@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Installs missing packages, builds, and runs the tests. Call it as tools/check.
 
-Without options it runs the short check: the source rules, every unit test, simulator seeds and end-to-end smoke tests, all under
-sanitizers. Each step writes its output to build/check/<step>.log. A failed step stops only the steps that need its result. A step that
-does not fit into --minutes fails, and so does a skipped test, unless ALLOWED_SKIPS in tools/check_results.py names it.
+Without options it runs the short check: the source rules, and under sanitizers the unit tests of every module, simulator seeds and
+end-to-end smoke tests. Each step writes its output to build/check/<step>.log. A failed step stops only the steps that need its result.
+A step that does not fit into --minutes fails, and so does a skipped test, unless ALLOWED_SKIPS in tools/check_results.py names it.
 
 The last line is 'N passed, N failed, N skipped'. The exit code is 0 if everything passed, 1 if something failed, and 2 for wrong usage.
 """
@@ -36,7 +36,8 @@ RULES = ("tools/check_layers.py", "tools/check_format.py", "tools/check_layers_t
          "tools/run_test_test.py")
 
 SHORT = ["rules", "asan-build", "smoke", "unit", "seeds"]
-REST = ["release", "clients", "e2e", "profiles", "sim", "released", "package", "fuzz-build", "fuzz", "tsan-build", "tsan", "lint", "tidy"]
+REST = ["release", "clients", "e2e", "profiles", "sim", "released", "package", "slow-unit", "fuzz-build", "fuzz", "tsan-build", "tsan", "lint",
+        "tidy"]
 
 
 def build(variant: str, *targets: str) -> Callable[[Runner], Outcome]:
@@ -52,6 +53,12 @@ def run_rules(runner: Runner) -> Outcome:
 def build_released(runner: Runner) -> Outcome:
     code = runner.command("tools/build", "released-0.1.0") or runner.command("tools/build", "released-0.2.0")
     return one(code, runner.last_line())
+
+
+def run_slow_tests(runner: Runner) -> Outcome:
+    """After the short check, the build has nothing to do."""
+    built = build("asan", "unit-tests")(runner)
+    return built if built.failed else run_meson_tests(runner, "asan", "--suite", "slow")
 
 
 def run_profiles(runner: Runner) -> Outcome:
@@ -78,7 +85,7 @@ class Check:
                            env=SANITIZER_ENVIRONMENT)
 
     def unit(self, runner: Runner) -> Outcome:
-        return run_meson_tests(runner, "asan", "--suite", "unit", *(self.affected().unit_tests() if self.only_changed else []))
+        return run_meson_tests(runner, "asan", *(self.affected().unit_tests() if self.only_changed else ["--suite", "unit"]))
 
     def seeds(self, runner: Runner) -> Outcome:
         if self.only_changed and not self.affected().program("escsim"):
@@ -134,6 +141,7 @@ class Check:
                  "the commands of OPERATE.md on four servers; upgrades from earlier releases", self.package,
                  "one alone: tools/package/test.py bookworm; tests/e2e/run --filter operate --filter upgrade", 25, ("release", "released"),
                  waits=True),
+            Step("slow-unit", "the slow unit tests under sanitizers", run_slow_tests, "one test alone: tools/test --variant asan NAME", 25),
             Step("fuzz-build", "fuzz targets and micro-benchmarks with sanitizers", build("asan", "fuzzers", "benchmarks"),
                  "reproduce with: tools/build --werror asan fuzzers benchmarks", 20),
             Step("fuzz", f"every fuzz target for {FUZZ_SECONDS} s", run_fuzzers,
@@ -158,7 +166,7 @@ SCOPES = {
     "rest": (REST, "the steps that --all adds to the short check"),
     "all": (SHORT + REST, "everything that must pass before a merge"),
     "long": ([*SHORT, *REST, "exhaustive"], "--all with every client and more rounds; takes hours"),
-    "changed": ([*SHORT, "tidy"], "the tests of the short check that the change can affect, and clang-tidy on the changed files"),
+    "changed": ([*SHORT, "tidy"], "the short check and the slow unit tests, as far as the change can affect them, and clang-tidy"),
     "stress": (["stress"], f"new and changed end-to-end tests, {STRESS_ROUNDS} times each beside a CPU load"),
 }
 

@@ -1,5 +1,6 @@
 """The steps of tools/check that run GoogleTest programs and fuzz targets."""
 
+import json
 import re
 from concurrent.futures import ThreadPoolExecutor
 
@@ -26,6 +27,9 @@ def run_meson_tests(runner: Runner, variant: str, *selection: str) -> Outcome:
     outcome = cases_of(junit)
     if code != 0 and outcome.failed == 0:   # a crash or a timeout leaves no case behind
         outcome.fail("a test program crashed or timed out")
+    for test in map(json.loads, (logs / "testlog.json").read_text().splitlines()):
+        if "[==========] 0 tests from" in test.get("stdout", ""):
+            outcome.fail(f"failed: {test['name']} ran no test; check its filter in tests/meson.build")
     return fail_skips("unit", outcome)
 
 

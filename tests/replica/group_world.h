@@ -22,6 +22,7 @@
 #include "esc/store/resources.h"
 #include "esc/wire/record_batch.h"
 #include "sim/idle_network.h"
+#include "test_bytes.h"
 
 namespace esc::replica::test {
 
@@ -237,7 +238,7 @@ struct World : GroupListener, GroupOwner {
     wire::BatchBuilder builder(buffer);
     Bytes value(value_bytes);
     for (std::uint32_t i = 0; i < records; ++i) {
-      for (auto& byte : value) byte = static_cast<std::byte>(prng.next());
+      fill_at_random(value, prng);
       EXPECT_TRUE(builder.append(clock.wall_ms(), {}, wire::NullableBytes(ByteView(value))));
     }
     buffer.resize(builder.finish().size());
@@ -308,7 +309,7 @@ struct World : GroupListener, GroupOwner {
         ASSERT_LT(next, expected.size()) << "more than was appended";
         const Bytes& batch = expected[next].bytes;
         ASSERT_LE(position + batch.size(), bytes.size());
-        ASSERT_TRUE(std::equal(batch.begin(), batch.end(), bytes.begin() + static_cast<long>(position)))
+        ASSERT_TRUE(begins_with(ByteView(bytes).subspan(position), batch))
             << "partition " << id.value() << " batch " << next << " before " << expected[next].end.value();
         position += batch.size();
         at = expected[next].end;

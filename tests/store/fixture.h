@@ -21,6 +21,7 @@
 #include "esc/store/partition_log.h"
 #include "esc/store/resources.h"
 #include "esc/wire/record_batch.h"
+#include "test_bytes.h"
 
 namespace esc::store::testing {
 
@@ -155,7 +156,7 @@ inline TestBatch make_batch(Offset base, std::span<const WallMs> timestamps, std
   wire::BatchBuilder builder(batch.bytes, options);
   std::vector<std::byte> value(value_bytes);
   for (const WallMs timestamp : timestamps) {
-    for (auto& byte : value) byte = static_cast<std::byte>(prng.next());
+    fill_at_random(value, prng);
     EXPECT_TRUE(builder.append(timestamp, {}, wire::NullableBytes(ByteView(value))));
   }
   batch.bytes.resize(builder.finish().size());

@@ -198,8 +198,7 @@ class Twin {
       ASSERT_LT(i, applied_);
       const auto& expected = batch(i).bytes;
       ASSERT_LE(at + expected.size(), r.op.bytes.size());
-      ASSERT_TRUE(
-          std::equal(expected.begin(), expected.end(), r.op.bytes.begin() + static_cast<std::ptrdiff_t>(at)));
+      ASSERT_TRUE(begins_with(ByteView(r.op.bytes).subspan(at), expected));
       at += expected.size();
     }
   }
@@ -408,8 +407,7 @@ class Twin {
       for (std::size_t b = batch_at(now.segments[i].base_offset); at < now.segments[i].bytes; ++b) {
         const auto& expected = batch(b).bytes;
         ASSERT_LE(at + expected.size(), bytes->size());
-        ASSERT_TRUE(
-            std::equal(expected.begin(), expected.end(), bytes->begin() + static_cast<std::ptrdiff_t>(at)));
+        ASSERT_TRUE(begins_with(ByteView(*bytes).subspan(at), expected));
         at += expected.size();
       }
       EXPECT_EQ(at, now.segments[i].bytes);

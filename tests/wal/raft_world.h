@@ -14,7 +14,7 @@ namespace esc::wal {
 inline std::vector<std::byte> body_of(Index index, Term term) {
   Prng content(index.value() * 1'000'003 + term.value());
   std::vector<std::byte> body(content.below(3000));
-  for (std::byte& b : body) b = static_cast<std::byte>(content.next());
+  fill_at_random(body, content);
   return body;
 }
 
@@ -151,8 +151,7 @@ struct RaftWorld : World {
             shown[i] = frame.term;
           shown_end = std::max(frame.last_index, after);
           const auto expected = payload_of(frame.first_index, frame.last_index, frame.term);
-          entries_right &=
-              std::equal(frame.payload.begin(), frame.payload.end(), expected.begin(), expected.end());
+          entries_right &= same_bytes(frame.payload, expected);
           EXPECT_LE(frame.commit, frame.last_index);
           return {};
         },
@@ -225,7 +224,7 @@ struct RaftWorld : World {
     const NaiveLog naive = replay(steps.size());
     for (Index i = first; i <= read.last; ++i) ASSERT_EQ(naive.at(i), read.term) << i.value();
     const auto expected = payload_of(first, read.last, read.term);
-    ASSERT_TRUE(std::equal(read.entries.begin(), read.entries.end(), expected.begin(), expected.end()));
+    ASSERT_TRUE(same_bytes(read.entries, expected));
   }
 
   std::vector<Step> steps;

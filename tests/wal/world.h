@@ -18,6 +18,7 @@
 #include "esc/sim/disk.h"
 #include "esc/sim/file_system.h"
 #include "esc/wal/log.h"
+#include "test_bytes.h"
 
 namespace esc::wal {
 
@@ -206,8 +207,7 @@ struct World {
       header.partition = 9;
       header.index = (next_index + i).value();
       logfmt::store_entry_header(to, header);
-      for (std::uint32_t b = 0; b < body_bytes; ++b)
-        to[logfmt::kEntryHeaderBytes + b] = static_cast<std::byte>(content.next());
+      fill_at_random({to + logfmt::kEntryHeaderBytes, body_bytes}, content);
       logfmt::zero_entry_padding(to, body_bytes);
       to += logfmt::entry_bytes(body_bytes);
     }
