@@ -97,5 +97,6 @@ def run_tidy(runner: Runner, changed_files: list[str], with_critical: bool) -> O
     with ThreadPoolExecutor(max_workers=JOBS) as pool:
         ends = [float("inf")] * len(changed) + [end] * len(critical)
         outcome = sum(pool.map(check, changed + critical, ends), Outcome())
-    outcome.notes.append(f"checked {len(changed)} changed files and {outcome.passed + outcome.failed - len(changed)} of {len(critical)} critical files")
+    checked = outcome.passed + outcome.failed
+    outcome.notes.append(f"checked {len(changed)} changed files and {checked - len(changed)} of {len(critical)} critical files")
     return outcome

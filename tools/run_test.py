@@ -25,6 +25,7 @@ from check_unit import SANITIZER_ENVIRONMENT
 
 ROOT = Path(__file__).resolve().parent.parent
 SHOWN = 15  # near names
+OWN_PROGRAMS = {"bench_test.cpp": "perf/test_bench", "side_thread_test.cpp": "tests/test_side_thread"}
 
 
 @dataclass(frozen=True)
@@ -48,7 +49,7 @@ def unit_tests() -> Tests:
     sources = [*ROOT.glob("tests/*/**/*.cpp"), *ROOT.glob("perf/tests/*.cpp")]
     for path, match in matches(r"^TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\)", sources):
         place = path.relative_to(ROOT).parts
-        program = f"tests/test_{place[1]}" if place[0] == "tests" else "perf/test_bench"
+        program = OWN_PROGRAMS.get(path.name, f"tests/test_{place[1]}")
         suite, case = match.groups()
         for name, only in ((Path(program).name, "*"), (suite, f"{suite}.*:*/{suite}.*"),
                            (f"{suite}.{case}", f"{suite}.{case}:*/{suite}.{case}/*")):
@@ -86,8 +87,9 @@ def all_tests() -> Tests:
 def seeds(name: str) -> list[Run]:
     if not re.fullmatch(r"\d+(\.\.\d+)?", name):
         return []
-    many = ("--seeds", name, "--jobs", str(os.cpu_count())) if ".." in name else ("--seed", name)
-    return [Run("dev", "escsim", ("{build}/escsim", *many))]
+    if ".." in name:
+        return [Run("release", "escsim", ("{build}/escsim", "--seeds", name, "--jobs", str(os.cpu_count())))]
+    return [Run("dev", "escsim", ("{build}/escsim", "--seed", name))]
 
 
 def last_part(name: str) -> str:
@@ -124,7 +126,7 @@ def run(test: Run, variant: str, build: bool, arguments: list[str]) -> int:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="tools/test", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--variant", default="", help="of tools/build (default: dev for unit tests, release for everything else)")
+    parser.add_argument("--variant", default="", help="of tools/build (default: release for benchmarks and ranges of seeds, else dev)")
     parser.add_argument("--no-build", action="store_true", help="run what has been built")
     parser.add_argument("name", metavar="NAME")
     parser.add_argument("arguments", nargs=argparse.REMAINDER, metavar="...", help="for the test")

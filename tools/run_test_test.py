@@ -20,6 +20,7 @@ class Names(unittest.TestCase):
 
     def test_every_kind_is_found(self) -> None:
         for name, program in {"test_base": "test_base", "SimClock": "test_sim", "SimClock.the_past_means_now": "test_sim",
+                              "test_side_thread": "test_side_thread",
                               "chaos": "run", "peak": "run", "bench_wal": "bench_wal", "wal_append": "bench_wal"}.items():
             self.assertEqual(programs(name, self.tests), [program], name)
         self.assertIn("escsim", run_test.seeds("44")[0].target)
