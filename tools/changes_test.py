@@ -83,7 +83,7 @@ class Programs(InDirectory):
         self.write({"build/meson-info/intro-tests.json": json.dumps([*tests, {"name": "script", "cmd": ["/usr/bin/python3"]}]),
                     "build/build.ninja": "rule compile\n  command = g++ -MD -MF $out.d -c $in -o $out\n  depfile = $out.d\n  deps = gcc\n"
                                          "rule link\n  command = touch $out\n"
-                                         "build low.o: compile ../src/low.cpp\nbuild high.o: compile ../src/high.cpp\n"
+                                         "root = ..\nbuild low.o: compile $root/src/low.cpp\nbuild high.o: compile $root/src/high.cpp\n"
                                          "build test_low: link low.o\nbuild test_high: link high.o low.o\n"})
         subprocess.run(["ninja"], cwd=self.root / "build", capture_output=True, check=True)
         for name, selected in {"src/low.h": ["low", "high"], "src/high.cpp": ["high"], "tests/low/golden.txt": ["low"],
