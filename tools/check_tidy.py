@@ -23,6 +23,7 @@ BUILD = ROOT / "build" / "tsan"   # the only variant that compiles each file alo
 PASSED = CACHE / "tidy"
 CRITICAL = ["src/raft/*.cpp", "src/wal/*.cpp", "src/ring/*.cpp", "src/logfmt/*.cpp", "src/io/*.cpp", "src/store/*.cpp", "src/replica/**/*.cpp"]
 CRITICAL_SECONDS = 120
+FASTER = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always"}   # as for the compilers in tools/build
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 
 
@@ -86,7 +87,7 @@ def run_tidy(runner: Runner, changed_files: list[str], with_critical: bool) -> O
         if passed.exists():
             return Outcome(passed=1)
         log = LOGS / f"tidy-{name.replace('/', '-')}.log"
-        code = runner.command(TIDY, "-p", BUILD, "--quiet", "--extra-arg=-Wno-unknown-warning-option", name, log=log)
+        code = runner.command(TIDY, "-p", BUILD, "--quiet", "--extra-arg=-Wno-unknown-warning-option", name, env=FASTER, log=log)
         runner.note(name if code == 0 else log.read_text(errors="replace"))
         log.unlink()
         if code == 0:

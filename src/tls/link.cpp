@@ -214,7 +214,7 @@ void Link::on_detached(io::AcceptedSocket socket) {
   handover->inner = socket;
   handover->session = std::move(session_);
   finish().on_detached(Handover::wrap(std::move(handover)));
-}
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the socket's handle owns the Handover
 
 void Link::close() {
   owner_closes_ = true;

@@ -23,7 +23,7 @@ class TlsTransport::Door final : public io::AcceptHandler {
     handover->inner = socket;
     handover->is_new = true;
     owner_.on_accepted(Handover::wrap(std::move(handover)));
-  }
+  }  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the socket's handle owns the Handover
 
  private:
   io::AcceptHandler& owner_;
