@@ -320,6 +320,15 @@ TEST(AdminRelay, a_leader_that_does_not_answer_is_given_up) {
   EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::request_timed_out);
 }
 
+TEST(AdminRelay, a_node_that_stops_reports_a_forwarded_creation_as_timed_out) {
+  RelayNode node;
+  AdminCall* const call = ask(node, {creation("orders")});
+  node.view.shutting_down = true;
+  node.turn();
+  ASSERT_EQ(node.replied.size(), 1u);
+  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::request_timed_out);
+}
+
 TEST(AdminRelay, a_node_that_stops_keeps_nobody_waiting) {
   RelayNode node;
   AdminCall* const call = ask(node, {retention("orders")});

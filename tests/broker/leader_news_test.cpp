@@ -82,6 +82,15 @@ TEST_F(LeaderNews, a_consumer_is_told_who_leads_and_where) {
   expect_node(response.node_endpoints, 2);
 }
 
+TEST_F(LeaderNews, an_error_names_a_new_leader_that_still_counts_as_gone) {
+  world.broker->context().cluster().set_gone({NodeId(3)});
+  world.broker->on_leader_changed(kRaftGroup, NodeId(3), Term(10));
+  ask_produce(topic_id());
+  const auto response = answer<wire::ProduceResponse>(kProduceVersion);
+  EXPECT_EQ(response.responses[0].partition_responses[0].current_leader, (wire::LeaderIdAndEpoch{3, 10}));
+  expect_node(response.node_endpoints, 3);
+}
+
 TEST_F(LeaderNews, an_answer_waits_for_the_next_leader) {
   world.broker->on_leader_changed(kRaftGroup, NodeId(0), Term(9));
   ask_produce(topic_id());

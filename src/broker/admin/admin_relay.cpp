@@ -98,7 +98,8 @@ std::uint32_t AdminRelay::do_work(const View& view) {
 }
 
 bool AdminRelay::advance(AdminCall& call, const View& view) {
-  if (call.asked != NodeId(0) && asked_in_vain(call, view)) lost(call, view.now);
+  // A node that stops does not wait for the leader's response, so the leader may have applied the request.
+  if (call.asked != NodeId(0) && (view.shutting_down || asked_in_vain(call, view))) lost(call, view.now);
   if (view.shutting_down) settle_all(call, wire::ErrorCode::not_controller, "this node is being stopped");
   if (std::ranges::none_of(call.orders, open)) {
     const bool patient = view.now < call.deadline && !view.shutting_down;

@@ -61,7 +61,9 @@ std::span<const wire::NodeEndpoint> LeaderNews::name_leaders(Request& request) c
   if (endpoints.data() == nullptr) return {};
   std::size_t count = 0;
   for (const LeaderNote* note = request.leader_notes; note != nullptr; note = note->next) {
-    const NodeView* const node = cluster.find_node(cluster.leader(note->group));
+    // A restarted node can win an election while it still counts as gone, because its link for Raft group 0
+    // comes up separately. The response carries its address, so the client does not need it from metadata.
+    const NodeView* const node = cluster.find_node(cluster.group(note->group).leader);
     const auto address = node == nullptr ? std::nullopt : address_for(request, node->record);
     if (!address) continue;
     *note->leader = {to_wire(node->record.node),
