@@ -61,6 +61,7 @@ class Simulation {
   void advance();
   [[nodiscard]] std::string unhealthy() const;
   [[nodiscard]] std::string unhealed() const;
+  [[nodiscard]] std::string_view unfinished() const;
   [[nodiscard]] std::uint64_t commits() const;  // of the group
   [[nodiscard]] std::string converged() const;
   [[nodiscard]] std::string passing_topic() const;
@@ -218,6 +219,7 @@ void Simulation::tick() {
     advance();
   } else if (clock_.now() >= phase_end_) {
     std::string why = phase_ == Phase::heal ? unhealed() : unhealthy();
+    if (why.empty() && phase_ == Phase::quiet) why = unfinished();
     if (why.empty()) why = converged();
     if (why.empty() && jobs_ != nullptr && phase_ == Phase::audit) why = jobs_->unaudited();
     for (const auto& host : hosts_) trace_.note("stuck", "{}", host->state());
@@ -235,12 +237,7 @@ bool Simulation::phase_complete() {
   switch (phase_) {
     case Phase::chaos: return clock_.now() >= phase_end_;
     case Phase::heal: return unhealed().empty();
-    case Phase::quiet:
-      return std::ranges::all_of(producers_, [](const auto& p) { return p->quiet(); }) &&
-             std::ranges::all_of(members_, [](const auto& m) { return m->quiet(); }) &&
-             (watcher_ == nullptr || watcher_->quiet()) && (keeper_ == nullptr || keeper_->quiet()) &&
-             (diarist_ == nullptr || diarist_->quiet()) && (tenant_ == nullptr || tenant_->quiet()) &&
-             (jobs_ == nullptr || jobs_->quiet()) && converged().empty();
+    case Phase::quiet: return unfinished().empty() && converged().empty();
     case Phase::audit:
       return std::ranges::all_of(consumers_, [](const auto& c) { return c->at_end(); }) &&
              std::ranges::all_of(members_, [](const auto& m) { return m->audited(); }) &&
@@ -323,6 +320,18 @@ std::string Simulation::unhealed() const {
   }
   if (!members_.empty() && commits() <= commits_at_heal_) return "no member commits its offsets";
   return jobs_ == nullptr ? "" : jobs_->unhealed();
+}
+
+// What the clients still wait for after they were told to stop, or nothing.
+std::string_view Simulation::unfinished() const {
+  const auto busy = [](const auto& client) { return client != nullptr && !client->quiet(); };
+  if (std::ranges::any_of(producers_, busy)) return "a producer waits for a response";
+  if (std::ranges::any_of(members_, busy)) return "a member of the consumer group waits for a response";
+  if (busy(watcher_)) return "a request for consumer lag has no response";
+  if (busy(keeper_)) return "the producer of the compacted topic is not done";
+  if (busy(diarist_)) return "expired records are not deleted";
+  if (busy(tenant_)) return "the passing topic is still changing";
+  return busy(jobs_) ? "a transactional job is not done" : "";
 }
 
 // Why the replicas differ, or nothing.

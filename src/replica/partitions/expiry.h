@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <set>
 
 #include "../group_context.h"
@@ -27,12 +28,14 @@ class Expiry {
   void lose_leadership() { proposed_.clear(); }
 
  private:
+  void note_upgrade_time(WallMs now_ms);
   // Whether the partition begins later from now on.
   bool expire(const Partition& partition, WallMs now_ms);
 
   GroupState& group_;
   Proposals& proposals_;
   std::set<PartitionId> proposed_;  // their new beginning is not committed yet
+  std::optional<WallMs> seen_in_future_ms_;
   Nanos next_pass_ = 0;
   std::size_t cursor_ = 0;
 };
