@@ -72,9 +72,10 @@ bool NodeParts::needs_login() const {
 std::shared_ptr<ops::History> NodeParts::open_history() {
   auto history = ops::History::open(config.data_dir + "/history", wall_ms());
   if (history) return std::move(*history);
-  log.warn("history_not_kept",
-           {{"cause", history.error().message},
-            {"fix", "let this user write the file; until the next start the console begins anew"}});
+  log.warn(
+      "history_not_kept",
+      {{"cause", history.error().message},
+       {"fix", "give the node's user write access to the file; until then, each restart clears the charts"}});
   return std::make_shared<ops::History>();
 }
 
@@ -186,10 +187,8 @@ void NodeParts::tell_open_addresses(const NodeIdentity& identity) {
   for (const std::string& address : open) all += (all.empty() ? "" : ", ") + address;
   log.warn("open_to_others",
            {{"addresses", std::string_view(all)},
-            {"cause", "whoever reaches them reads, writes and deletes without a login"},
-            {"fix",
-             "esctl secure leads to a cluster where everybody logs in; until then let a firewall decide who "
-             "comes in"}});
+            {"cause", "clients on these addresses can read, write and delete without authentication"},
+            {"fix", "enable authentication with esctl secure; until then, restrict access with a firewall"}});
 }
 
 void NodeParts::log_warnings() {
@@ -198,9 +197,9 @@ void NodeParts::log_warnings() {
     log.warn("configuration", {{"warning", warning}});
   if (config.kafka.advertise && is_any_address(config.kafka.advertise->host))
     log.warn("configuration", {{"warning", "kafka.advertise = \"" + to_string(*config.kafka.advertise) +
-                                               "\" is no address to connect to: clients are told \"" +
+                                               "\" is a wildcard address, so the node advertises \"" +
                                                to_string(advertised_address(config)) +
-                                               "\"; set the one that they should use"}});
+                                               "\"; set the address that clients should use"}});
 }
 
 Status NodeParts::read_certificate(const NodeIdentity& identity) {

@@ -59,7 +59,7 @@ struct NodeParts {
   io::PosixFiles files;
   io::LoopWaker waker;
   std::optional<CertificateFiles> certificate;  // where a listener, or HTTP, has TLS
-  std::optional<IssuerKeys> issuer_keys;        // where clients log in by tokens
+  std::optional<IssuerKeys> issuer_keys;        // if clients authenticate with OAuth tokens
   io::Ports ports;                              // of the first cores, for their lanes
   std::vector<std::unique_ptr<io::UringLoop>> loops;
   std::unique_ptr<shard::Mesh> mesh;
