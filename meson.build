@@ -48,8 +48,9 @@ dep_benchmark = dependency('benchmark')
 sanitized = get_option('b_sanitize') != 'none'
 # Instrumented templates (GoogleTest's macros, Beast, fmt) are slow to optimise, so sanitizer builds do not optimise test code.
 quickly_built = sanitized ? ['optimization=0'] : []
-# Code that handles no records gets less optimisation, which saves a third of its compile time.
-off_data_path = sanitized or get_option('optimization') == '0' ? ['optimization=0'] : ['optimization=1']
+# Code outside the data path gets less optimisation, which saves a third of its compile time. It takes no part in link-time
+# optimisation, so that ccache keeps its machine code and a link does not generate it again.
+off_data_path = ['b_lto=false', sanitized or get_option('optimization') == '0' ? 'optimization=0' : 'optimization=1']
 # libFuzzer needs coverage counters in the code that it tests. Tests and programs compile faster without them.
 fuzzer_coverage = get_option('fuzz') ? ['-fsanitize=fuzzer-no-link'] : []
 
@@ -101,8 +102,7 @@ subdir('tests')
 executable('escd', escd_sources, dependencies: [libraries['app']] + allocator, install: true)
 executable('esctl', esctl_sources, dependencies: [libraries['client'], libraries['wal'], build_commit, dep_cli11, dep_fmt, threads],
            override_options: off_data_path, install: true)
-executable('esc-bench', esc_bench_sources,
-           dependencies: [libraries['obs'], libraries['client'], build_commit, dep_cli11, dep_fmt, dep_toml, dep_uring, threads],
-           override_options: quickly_built, install: true)
+executable('esc-bench', esc_bench_main, dependencies: [esc_bench_library, build_commit, dep_cli11],
+           override_options: off_data_path, install: true)
 
 executable('escsim', escsim_sources, dependencies: [escsim_library, dep_cli11] + allocator, override_options: off_data_path)

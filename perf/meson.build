@@ -16,10 +16,13 @@ esc_bench_sources = files(
   'bench/workload.cpp',
   'bench/zeroed_file.cpp',
 )
-test_bench = executable('test_bench', esc_bench_sources + files('tests/bench_test.cpp'),
-                        dependencies: [libraries['obs'], libraries['client'], dep_cli11, dep_fmt, dep_toml, dep_uring, dep_gtest, threads],
+esc_bench_needs = [libraries['obs'], libraries['client'], dep_fmt, dep_toml, dep_uring, threads]
+esc_bench_library = declare_dependency(
+  link_with: static_library('esc_bench', esc_bench_sources, dependencies: esc_bench_needs, override_options: quickly_built),
+  dependencies: esc_bench_needs)
+test_bench = executable('test_bench', 'tests/bench_test.cpp', dependencies: [esc_bench_library, dep_gtest],
                         override_options: quickly_built)
 test('bench', test_bench, protocol: 'gtest', suite: 'unit', timeout: 120)
 test('measurements', python, args: [files('tests/measurements_test.py')], suite: 'unit')
-esc_bench_sources += files('bench/main.cpp')
+esc_bench_main = files('bench/main.cpp')
 subdir('micro')
