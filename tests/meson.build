@@ -1,13 +1,15 @@
 # Unit tests: one gtest executable per module. Each tests/<module>/meson.build sets test_sources,
 # and, where it needs more than its own module, test_needs and test_deps.
-longest_first = {'broker': 3, 'replica': 2, 'app': 1}  # so that no processor is idle while one of them ends the run
+longest_first = {'broker': 3, 'replica': 2, 'app': 1, 'peer': 1}  # so that no processor is idle while one of them ends the run
 # Tests that take about ten seconds or more under sanitizers. They form the suite 'slow', which tools/check runs with --all.
 slow_tests = {
-  'broker': ['AnyNumber.ten_thousand_topics_of_ten_partitions', 'FetchSessionRoom.who_finds_none_*'],
-  'coord': ['RandomConsumers.never_share_a_partition_*'],
+  'broker': ['AnyNumber.ten_thousand_topics_of_ten_partitions', 'FetchSessionRoom.who_finds_none_*',
+             'GroupMetrics.tell_the_lag_of_each_partition_*'],
+  'coord': ['RandomConsumers.never_share_a_partition_*', 'RandomGroup.keeps_its_promises_*'],
   'raft': ['Raft/PlantedBug.*'],
   'replica': ['Group.every_acknowledged_batch_survives_*power_cuts*', 'CompactedCluster.every_member_ends_*',
-              'MissingFiles.whichever_*:MissingFiles.so_does_one_*', 'Rolling.members_end_segments_alike_*'],
+              'MissingFiles.whichever_*:MissingFiles.so_does_one_*', 'Rolling.members_end_segments_alike_*',
+              'Group.every_acknowledged_batch_survives_kills_at_*', 'EventIds.each_event_is_there_once_per_window_through_*'],
   'store': ['CompactedTwinTest.*', 'TwinTest.the_log_agrees_*'],
   'wal': ['Truncation.the_log_after_any_crash_*', 'Crash.while_excess_segments_are_removed'],
 }
@@ -62,7 +64,7 @@ test('esctl', test_esctl, protocol: 'gtest', suite: 'unit')
 # The promises of docs/FAILOVER.md, on simulated clusters.
 subdir('failover')
 test_failover = executable('test_failover', test_sources, dependencies: [escsim_library, dep_gtest], override_options: quickly_built)
-test('failover', test_failover, protocol: 'gtest', suite: 'unit', timeout: 300)
+test('failover', test_failover, protocol: 'gtest', suite: 'unit', timeout: 300, priority: 1)
 alias_target('unit-tests', unit_tests + [side_thread, model, test_esctl, test_failover, test_bench])
 # The console's pages: src/console/test.
 test('console', find_program('python3'), args: [files('console/run.py'), meson.project_build_root() / 'src/http/console'],

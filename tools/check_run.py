@@ -49,7 +49,7 @@ class Step:
     minutes: float                # at most, on two processors that do nothing else
     needs: tuple[str, ...] = ()   # steps whose failure makes this one pointless
     after: tuple[str, ...] = ()   # steps that only have to have ended
-    waits: bool = False           # more than it computes
+    waits: bool = False           # it leaves a processor idle, so other steps run beside it
 
 
 class Stopped(Exception):

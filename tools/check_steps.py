@@ -116,7 +116,7 @@ class Check:
         """Steps that compute run in this order."""
         return [
             Step("rules", "source rules (layers, purity, sizes, banned words), formatting, and the tests of these tools", run_rules,
-                 "the log names each file, line and rule; to format: tools/check_format.py --fix", 2),
+                 "the log names each file, line and rule; to format: tools/check_format.py --fix", 2, waits=True),
             Step("asan-build", "programs and tests with the address and undefined behaviour sanitizers (clang); warnings are errors",
                  build("asan"), "reproduce with: tools/build --werror asan", 20),
             Step("smoke", "end-to-end smoke tests under these sanitizers, including a three-node failover with a stock client", self.smoke,
