@@ -59,6 +59,7 @@ std::expected<io::ConnectionId, Errc> Connection::open(io::AcceptedSocket socket
   handshake_.begin(inner_, *session_);
   certificate_ends_ = 0;
   peer_subject_.clear();
+  client_address_.reset();
   is_new_ = true;
   owner_sends_ = sending_ = closing_ = abrupt_ = false;
   closed_.reset();
@@ -83,8 +84,9 @@ void Connection::on_received(ByteView bytes, io::ReceiveLoan loan) {
 }
 
 void Connection::on_step() {
-  if (closed_) return finish();
+  if (closed_) return finish_after_step();
   if (closing_) return;
+  if (!client_address_ && !session_->output().empty()) client_address_ = net_.inner_.peer_address(inner_);
   push();
   if (session_->state() == Session::State::open) return begin_records();
   if (handshake_.go_on() || session_->state() == Session::State::shakes_hands) return;
@@ -181,11 +183,17 @@ void Connection::on_sent() {
 // --- the end ---
 
 void Connection::refuse(std::string_view reason, std::string_view fix) {
+  const std::string client = client_address_ ? *client_address_ : net_.inner_.peer_address(inner_);
   net_.log_.log_limited(net_.limiter_, obs::Level::warn, "client_closed",
-                        {{"reason", reason}, {"client", net_.inner_.peer_address(inner_)}, {"fix", fix}});
+                        {{"reason", reason}, {"client", client}, {"fix", fix}});
 }
 
 void Connection::refuse_failed() {
+  log_failure();
+  part();
+}
+
+void Connection::log_failure() {
   const Session::Failure& failure = session_->failure();
   if (certificate_is_refused(failure.reason)) {
     refuse("the client refuses the certificate of this node: " + std::string(failure.text),
@@ -200,7 +208,6 @@ void Connection::refuse_failed() {
     refuse("TLS failed: " + std::string(failure.text),
            "clients need TLS 1.2 or 1.3 with AES-GCM or ChaCha20");
   }
-  part();
 }
 
 void Connection::close() {
@@ -224,11 +231,20 @@ void Connection::part() {
 }
 
 void Connection::on_closed(Errc reason) {
+  // A client that rejects the certificate sends an alert and closes at once. The pending step reads that
+  // alert.
+  awaits_alert_ = !closing_ && client_address_.has_value();
   closed_ = reason;
   closing_ = true;
   net_.clock_.disarm(timer_);
   if (!handshake_.is_away()) return finish();
-  handshake_.abandon();
+  if (!awaits_alert_) handshake_.abandon();
+}
+
+void Connection::finish_after_step() {
+  if (awaits_alert_ && handshake_.go_on()) return;
+  if (awaits_alert_ && session_->state() == Session::State::failed) log_failure();
+  finish();
 }
 
 void Connection::finish() {

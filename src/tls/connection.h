@@ -47,7 +47,9 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   void push();
   void refuse(std::string_view reason, std::string_view fix);
   void refuse_failed();
+  void log_failure();
   void part();
+  void finish_after_step();
   void finish();
 
   TlsNet& net_;
@@ -58,6 +60,8 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   Handshake handshake_;
   io::Timer timer_;  // of the handshake, of the client's certificate, of the last words
 
+  // Set when the node sends its first handshake message, because a closed socket has no address.
+  std::optional<std::string> client_address_;
   std::string peer_subject_;              // empty: the client has shown no certificate
   WallMs certificate_ends_ = 0;           // of the client's; 0: there is none to watch
   ssl_ctx_st* certificate_by_ = nullptr;  // whose CAs it holds by
@@ -69,6 +73,7 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
 
   bool is_new_ = false;  // nothing has come
   bool closing_ = false;
+  bool awaits_alert_ = false;   // the client has closed, and its last bytes may say why
   bool abrupt_ = false;         // the client is to see an error
   std::optional<Errc> closed_;  // by the inner Net
 };

@@ -37,6 +37,8 @@ class Client {
     BIO_free(key_text);
     BIO_free(certificate_text);
   }
+  // The client trusts no CA, so it rejects every certificate.
+  void verify_server() { SSL_set_verify(ssl_, SSL_VERIFY_PEER, nullptr); }
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
   ~Client() {
@@ -72,6 +74,7 @@ class Client {
   }
 
   [[nodiscard]] bool is_open() const { return SSL_is_init_finished(ssl_) != 0; }
+  [[nodiscard]] bool expects_server_hello() const { return SSL_get_state(ssl_) == TLS_ST_CW_CLNT_HELLO; }
   [[nodiscard]] const std::string& heard() const { return heard_; }
   [[nodiscard]] bool told_end() const { return told_end_; }
 

@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdio>
+#include <memory>
 #include <utility>
 
 #include "certificate.h"
@@ -38,7 +40,18 @@ class TlsNetTest : public ::testing::TestWithParam<int> {
       step->done();
     }
   }
+  std::string log() {
+    std::string text(4096, '\0');
+    std::rewind(log_file.get());
+    text.resize(std::fread(text.data(), 1, text.size(), log_file.get()));
+    return text;
+  }
 
+  struct CloseFile {
+    void operator()(std::FILE* file) const { std::fclose(file); }
+  };
+  const std::unique_ptr<std::FILE, CloseFile> log_file{std::tmpfile()};
+  obs::Logger logger{{.fd = ::fileno(log_file.get())}};
   sim::SimClock clock;
   sim::Network network{clock, Prng(7), {.split_one_in = 2}};
   Core near{clock, network, 1};
@@ -47,7 +60,7 @@ class TlsNetTest : public ::testing::TestWithParam<int> {
   std::vector<Step*> steps;
   TlsNet net{near.loop,
              near.loop,
-             {},
+             logger.source("core0"),
              {.credentials = &credentials(), .secured = {false, true}, .give_away = [this](Step& step) {
                 steps.push_back(&step);
                 if (!steps_wait) do_steps();
@@ -137,6 +150,26 @@ TEST_P(TlsNetTest, a_client_that_leaves_during_a_step_is_gone_when_the_step_is_b
   do_steps();
   EXPECT_TRUE(owner().closed);
   clock.run_for(60 * kSecond);
+  EXPECT_EQ(near.loop.receive_buffers_lent(), 0u);
+}
+
+TEST_P(TlsNetTest, the_alert_of_a_client_that_closes_during_a_step_is_logged) {
+  caller.session.emplace(GetParam());
+  caller.session->verify_server();
+  steps_wait = true;
+  dial(kSecurePort, false);
+  while (caller.session->expects_server_hello()) {
+    ASSERT_FALSE(steps.empty());
+    do_steps();
+    clock.run_for(100 * kMillisecond);
+  }
+  ASSERT_EQ(steps.size(), 1u) << "the alert has arrived";
+  far.loop.close(caller.id);
+  clock.run_for(100 * kMillisecond);
+  while (!steps.empty()) do_steps();
+  EXPECT_TRUE(owner().closed);
+  EXPECT_NE(log().find("the client refuses the certificate"), std::string::npos) << log();
+  EXPECT_NE(log().find("client=\"host 2\""), std::string::npos) << log();
   EXPECT_EQ(near.loop.receive_buffers_lent(), 0u);
 }
 
