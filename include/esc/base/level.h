@@ -15,7 +15,7 @@ namespace esc {
 using Level = Strong<struct LevelTag, std::uint16_t>;
 
 inline constexpr Level kLevelFirst{1};  // release 0.1.0: it knows no levels
-inline constexpr Level kLevelMax{3};    // of this release
+inline constexpr Level kLevelMax{4};    // of this release
 
 // What a level brings, for operators: one line per feature that waits for it.
 struct LevelNews {
@@ -37,6 +37,9 @@ inline constexpr std::array kLevelNews = {
     LevelNews{Level(3), "quotas say how much clients may take (esctl quota, kafka-configs.sh)"},
     LevelNews{Level(3), "who did what is in a topic, too (audit.topic)"},
     LevelNews{Level(3), "producers can use transactions (transactional.id)"},
+    LevelNews{Level(4),
+              "checkpoints write only the producer state and aborted transactions that have changed"},
+    LevelNews{Level(4), "a node forwards an OffsetFetch request to the coordinator of the consumer group"},
 };
 
 }  // namespace esc
