@@ -86,6 +86,13 @@ void Coordinator::became_leader() {
     for (const End& end : record.ends)
       send(unconfirmed_[{end.owner.producer, end.number}] = {.id = record.id, .end = end, .committed = true});
   }
+  // A start in the future comes from a wrong clock. If it stayed, each election would restart the timeout.
+  for (const auto& [id, open] : open_) {
+    Record record = *find(id);
+    if (record.started_ms <= wall_ms_) continue;
+    record.started_ms = wall_ms_;
+    propose(std::move(record));
+  }
 }
 
 void Coordinator::lost_leadership() {
@@ -109,10 +116,12 @@ void Coordinator::set_time(Nanos now, WallMs wall_ms) {
   wall_ms_ = wall_ms;
 }
 
-// A new leader begins anew: a transaction times out late, never early.
+// The timeout counts from the stored start. The wall clock is read once, so that setting it later has no
+// effect.
 void Coordinator::note_open(const Record& record) {
   Open& open = open_[record.id];
-  open.deadline = now_ + Nanos{record.timeout_ms} * kMillisecond;
+  const WallMs elapsed_ms = std::clamp<WallMs>(wall_ms_ - record.started_ms, 0, record.timeout_ms);
+  open.deadline = now_ + (record.timeout_ms - elapsed_ms) * kMillisecond;
   next_timeout_ = std::min(next_timeout_, open.deadline);
 }
 

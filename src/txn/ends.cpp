@@ -94,7 +94,7 @@ Coordinator::Completion& Coordinator::decide(const Record& known, Record next) {
   return completion;
 }
 
-// The epoch rises, so that nothing of the transaction counts any more. Its owner may abort and go on.
+// The epoch rises, so that nothing of the transaction counts any more.
 Coordinator::Completion* Coordinator::impose_abort(const Record& known) {
   Record next = known;
   if (!raise_epoch(next)) return nullptr;

@@ -9,9 +9,8 @@ using wire::ErrorCode;
 
 namespace {
 
-// For a request that is not the owner's.
+// For a request that is not the owner's. As in Kafka, a producer whose transaction has timed out is fenced.
 ErrorCode refusal_of(const Record& known, Owner owner) {
-  if (owner == known.previous && known.imposed) return ErrorCode::transaction_abortable;
   const bool was_ours = owner.producer == known.owner.producer || owner.producer == known.previous.producer;
   return was_ours ? ErrorCode::producer_fenced : ErrorCode::invalid_producer_id_mapping;
 }
@@ -109,7 +108,9 @@ bool Coordinator::end(const Request& request, const Record& known) {
         .answers.push_back({request.token, {}, owner});
     return true;
   }
-  if (request.owner == known.previous && request.verdict == known.verdict)
+  // After a timeout, only the second version's response can give the producer its new epoch.
+  const bool may_repeat = request.second_version || !known.imposed;
+  if (request.owner == known.previous && request.verdict == known.verdict && may_repeat)
     return answer(request, ErrorCode::none, known.owner);
   const bool contradicts =
       request.owner == known.owner || (request.owner == known.previous && !known.imposed);

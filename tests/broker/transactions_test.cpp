@@ -121,8 +121,11 @@ TEST_F(InTransactions, a_fetch_that_waits_is_woken_by_the_end_and_not_by_the_rec
   EXPECT_EQ(read.aborted_from, Offsets{0});
   EXPECT_NEAR(static_cast<double>(world.clock.now() - asked), kSecond, kSecond / 2) << "virtual time";
   EXPECT_EQ(produce(0, 1), ErrorCode::invalid_producer_epoch);
-  EXPECT_EQ(end(true, 4), ErrorCode::unknown_producer_id) << "the first version";
-  EXPECT_EQ(end(true), ErrorCode::transaction_abortable);
+  for (const bool commit : {true, false}) {
+    EXPECT_EQ(end(commit, 1), ErrorCode::invalid_producer_epoch) << "this version has no PRODUCER_FENCED";
+    EXPECT_EQ(end(commit, 4), ErrorCode::producer_fenced);
+  }
+  EXPECT_EQ(end(true), ErrorCode::producer_fenced);
   EXPECT_EQ(end(false), ErrorCode::none);
   EXPECT_EQ(produce(0), ErrorCode::none);
 }
@@ -185,7 +188,7 @@ TEST_F(InTransactions, an_abort_by_hand_in_one_partition_is_one_in_all) {
   EXPECT_EQ(write_marker(9, false), ErrorCode::invalid_producer_epoch);
   EXPECT_EQ(write_marker(owner.epoch, false), ErrorCode::none);
   EXPECT_EQ(read(1).aborted_from, Offsets{0});
-  EXPECT_EQ(end(true), ErrorCode::transaction_abortable);
+  EXPECT_EQ(end(true), ErrorCode::producer_fenced);
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ class Coordinating : public ::testing::Test {
   }
   void pass(Nanos time) {
     now += time;
-    coordinator->set_time(now, now / kMillisecond);
+    coordinator->set_time(now, now / kMillisecond + clock_error_ms);
   }
   void tick(Nanos time) {
     pass(time);
@@ -98,6 +98,7 @@ class Coordinating : public ::testing::Test {
   std::uint64_t token = 0;
   Index index{0};
   Nanos now = kSecond;
+  WallMs clock_error_ms = 0;
 };
 
 TEST_F(Coordinating, a_decision_is_told_when_it_is_committed_and_until_it_is_confirmed) {
@@ -170,18 +171,53 @@ TEST_F(Coordinating, the_owner_gets_the_next_epoch_however_often_it_asks) {
   EXPECT_EQ(call(init(owner)).owner, next);
 }
 
-TEST_F(Coordinating, a_transaction_times_out_late_after_an_election_and_its_producer_lives) {
-  const Owner owner = call(init()).owner;
-  (void)join(owner);
-  tick(9 * kSecond);
-  elect();
-  tick(9 * kSecond);
-  EXPECT_EQ(coordinator->oldest_open_ms() / 1000, 18);
-  tick(2 * kSecond);
+TEST_F(Coordinating, a_timeout_counts_from_the_start_across_elections) {
+  (void)join(call(init()).owner);
+  for (int election = 0; election < 3; ++election) {
+    tick(3 * kSecond);
+    elect();
+  }
+  tick(900 * kMillisecond);
+  EXPECT_EQ(state(), "Ongoing");
+  EXPECT_EQ(coordinator->oldest_open_ms() / 1000, 9);
+  tick(100 * kMillisecond);
   EXPECT_EQ(coordinator->stats().timed_out, 1U);
-  EXPECT_EQ(call(end(owner, Verdict::commit)).code, ErrorCode::transaction_abortable);
+}
+
+TEST_F(Coordinating, a_start_in_the_future_delays_the_timeout_only_once) {
+  clock_error_ms = 86'400'000;
+  pass(0);
+  (void)join(call(init()).owner);
+  clock_error_ms = 0;
+  for (int election = 0; election < 3; ++election) {
+    elect();
+    tick(3 * kSecond);
+  }
+  EXPECT_EQ(state(), "Ongoing");
+  tick(kSecond);
+  EXPECT_EQ(coordinator->stats().timed_out, 1U);
+}
+
+TEST_F(Coordinating, setting_the_clock_does_not_change_a_running_timeout) {
+  (void)join(call(init()).owner);
+  clock_error_ms = 86'400'000;
+  tick(9 * kSecond);
+  EXPECT_EQ(state(), "Ongoing");
+  clock_error_ms = -86'400'000;
+  tick(kSecond);
+  EXPECT_EQ(coordinator->stats().timed_out, 1U);
+}
+
+TEST_F(Coordinating, a_timeout_fences_the_producer) {
+  const Owner owner = call(init()).owner;
+  (void)call(add(owner));
+  tick(kTimeoutMs * kMillisecond);
+  EXPECT_EQ(call(add(owner)).code, ErrorCode::producer_fenced);
+  EXPECT_EQ(call(end(owner, Verdict::commit, false)).code, ErrorCode::producer_fenced);
+  EXPECT_EQ(call(end(owner, Verdict::abort, false)).code, ErrorCode::producer_fenced);
+  EXPECT_EQ(call(end(owner, Verdict::commit)).code, ErrorCode::producer_fenced);
   const Answer aborted = call(end(owner, Verdict::abort));
-  EXPECT_EQ(aborted.code, ErrorCode::none);
+  EXPECT_EQ(aborted.code, ErrorCode::none) << "the second version returns the new epoch";
   EXPECT_EQ(join(aborted.owner)->kind, Kind::joined);
 }
 

@@ -41,8 +41,7 @@ bool says_fenced(ErrorCode code) {
 }
 
 bool says_abort(ErrorCode code) {
-  return code == ErrorCode::transaction_abortable || code == ErrorCode::invalid_txn_state ||
-         code == ErrorCode::unknown_producer_id;
+  return code == ErrorCode::transaction_abortable || code == ErrorCode::invalid_txn_state;
 }
 
 }  // namespace
@@ -353,8 +352,8 @@ void Mover::on_ended(const Told& told) {
   world_.trace.event(name_, "transaction {}: {}: {}", open_->number, commits ? "commit" : "abort",
                      wire::to_string(told.code));
   if (told.code != ErrorCode::none) {
-    if (!commits && told.code == ErrorCode::transaction_abortable)
-      return world_.model.fail(name_ + ": an abort is answered with the advice to abort");
+    if (told.code == ErrorCode::transaction_abortable)
+      return world_.model.fail(name_ + ": EndTxn got TRANSACTION_ABORTABLE (120)");
     // Who is fenced cannot learn what became of an earlier copy. Nor who keeps its epoch: a late
     // AddPartitionsToTxn may have begun another transaction since.
     const bool certain = !open_->repeated || (second && says_abort(told.code));

@@ -16,15 +16,12 @@ namespace {
 
 constexpr std::int16_t kEndTxnRaisesEpochSince = 5;
 
-// Older versions know no PRODUCER_FENCED. And only where EndTxn brings the next epoch is an abort enough to
-// go on: after UNKNOWN_PRODUCER_ID the others ask for it.
+// Older versions know no PRODUCER_FENCED.
 wire::ErrorCode in_version_of(const Request& request, wire::ErrorCode code) {
   const std::int16_t version = request.header.version;
   const bool init = request.header.api->key == wire::ApiKey::init_producer_id;
   if (code == wire::ErrorCode::producer_fenced && version < (init ? 4 : 2))
     return wire::ErrorCode::invalid_producer_epoch;
-  if (code == wire::ErrorCode::transaction_abortable && version < kEndTxnRaisesEpochSince)
-    return wire::ErrorCode::unknown_producer_id;
   return code;
 }
 
