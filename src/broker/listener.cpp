@@ -97,6 +97,9 @@ void Broker::on_service(GroupId group, NodeId from, peer::Service service, ByteV
     case kServiceProducerId: return producer_ids_->on_service(group, from, service, payload);
     case kServiceAudit:
     case kServiceAuditStored: return audit_topic_->on_service(group, from, service, payload);
+    case kServiceOffsetRead:
+    case kServiceOffsetReadIndex:
+      return coordinators_->forwarded_reads().on_service(group, from, service, payload);
     case kServiceInSync: return replica_watch_->on_in_sync(group, from, service.tag, payload);
     case kServiceBalance: return context_.group(group)->hurry_balance();
     case kServiceTransactions: return transactions_->on_service(group, payload);

@@ -8,7 +8,7 @@ module_sources = files(
   'produce/produce_call.cpp', 'produce/produce_queue.cpp', 'produce/produce_round.cpp', 'produce/produce_stream.cpp',
   'produce/producer_ids.cpp', 'produce/record_reader.cpp',
   'fetch/failed_read.cpp', 'fetch/fetch_call.cpp', 'fetch/fetch_session.cpp',
-  'groups/coordinators.cpp', 'groups/group_metrics.cpp', 'groups/lag_metrics.cpp', 'groups/lag_survey.cpp',
+  'groups/coordinators.cpp', 'groups/forwarded_reads.cpp', 'groups/group_metrics.cpp', 'groups/lag_metrics.cpp', 'groups/lag_survey.cpp',
   'transactions/transaction_post.cpp', 'transactions/transactions.cpp',
   'admin/admin_queue.cpp', 'admin/admin_relay.cpp', 'admin/controller.cpp', 'admin/metadata_receiver.cpp',
   'admin/audit_topic.cpp', 'admin/canaries.cpp', 'admin/node_admin.cpp', 'admin/node_homes.cpp', 'admin/order_audit.cpp', 'admin/order_codec.cpp',

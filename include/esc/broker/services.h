@@ -25,5 +25,8 @@ inline constexpr std::uint16_t kServiceLeaseGiven = 79;
 inline constexpr std::uint16_t kServiceAudit = 80;
 inline constexpr std::uint16_t kServiceAuditStored = 81;
 inline constexpr std::uint16_t kServiceTransactions = 82;
+// OffsetFetch at a node that is not the coordinator, and the commit index that the node must reach.
+inline constexpr std::uint16_t kServiceOffsetRead = 83;
+inline constexpr std::uint16_t kServiceOffsetReadIndex = 84;
 
 }  // namespace esc::broker

@@ -202,15 +202,23 @@ struct OffsetFetchCall final : CoordinatorCall {
     owner->context().group(group)->confirm_leadership(confirmed);
   }
   void on_confirmed(Errc code) {
-    if (code == Errc::ok) {
-      const coord::State& stored = owner->coordinators().of(group).state();
-      read(stored.find(name), owner->context().cluster());
-      if (require_stable && owner->context().options().plant != Plant::staged_offsets_stable)
-        hide_staged(stored);
-    } else {
+    if (code == Errc::ok)
+      read_offsets();
+    else
       answer.code = wire::ErrorCode::not_coordinator;
-    }
-    owner->coordinators().finish(*this);
+    // A coordinator that has just lost its leadership forwards the request like any other node.
+    if (code == Errc::ok || !owner->coordinators().forwarded_reads().forward(*this))
+      owner->coordinators().finish(*this);
+  }
+  [[nodiscard]] std::optional<OffsetReader> offset_reader() const override {
+    if (name.empty()) return std::nullopt;
+    return OffsetReader{std::string(name), std::string(member.value_or("")), member_epoch};
+  }
+  void read_offsets() override {
+    const coord::State& stored = owner->coordinators().of(group).state();
+    read(stored.find(name), owner->context().cluster());
+    if (require_stable && owner->context().options().plant != Plant::staged_offsets_stable)
+      hide_staged(stored);
   }
   void finish(Broker& broker) override;
 

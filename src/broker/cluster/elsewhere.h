@@ -13,7 +13,8 @@
 //
 // librdkafka never asks again for committed offsets after not_coordinator: the consumer reads nothing more of
 // those partitions. Leaders move by themselves here, so it gets the end instead, looks for the coordinator
-// and asks there. Other clients need the code to look for it.
+// and asks there. Other clients need the code to look for it. From feature level 4 on the node forwards the
+// request (groups/forwarded_reads.h), and this applies only if no coordinator responds in time.
 //
 // Threading: the connection's core.
 #pragma once

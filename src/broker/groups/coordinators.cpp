@@ -111,6 +111,7 @@ wire::ErrorCode Coordinators::check(GroupId id) {
 void Coordinators::begin(Broker& owner, CoordinatorCall& call) {
   call.owner = &owner;
   call.answer.code = check(call.group);
+  if (call.answer.code == wire::ErrorCode::not_coordinator && forwarded_reads_.forward(call)) return;
   if (call.answer.code != wire::ErrorCode::none) return finish(call);
   if (!call.may_begin(context_)) return beginning_.push_back(call);
   Machine& here = machine(call.group);
@@ -190,6 +191,7 @@ std::uint32_t Coordinators::do_work(Nanos now) {
     if (check_topics) forget_topics(here);
     work += flush(here);
   }
+  work += forwarded_reads_.do_work(now);
   work += look_again(beginning_, [this](Call& base) {
     auto& call = static_cast<CoordinatorCall&>(base);
     const bool ready = context_.shutting_down() || call.may_begin(context_);
@@ -223,6 +225,7 @@ void Coordinators::begin_shutdown() {
     follow(*slot);  // the broker is shutting down: leadership ends here
     flush(*slot);
   }
+  forwarded_reads_.do_work(context_.env().clock.now());
 }
 
 }  // namespace esc::broker

@@ -18,6 +18,7 @@
 #include "esc/broker/core_context.h"
 #include "esc/coord/coordinator.h"
 #include "esc/coord/topics.h"
+#include "forwarded_reads.h"
 
 namespace esc::broker {
 
@@ -35,6 +36,10 @@ struct CoordinatorCall : Call {
   // On the group's core, each turn: whether it may begin, and whether its answer may leave.
   [[nodiscard]] virtual bool may_begin(CoreContext&) { return true; }
   [[nodiscard]] virtual bool may_finish(CoreContext&) { return true; }
+  // A call that only reads offsets names its reader, and can be served by a follower: see ForwardedReads.
+  [[nodiscard]] virtual std::optional<OffsetReader> offset_reader() const { return std::nullopt; }
+  // On the group's core, when the replica is known to be current.
+  virtual void read_offsets() {}
   // On the request's core; the call is deleted afterwards.
   virtual void finish(Broker& origin) = 0;
   [[nodiscard]] coord::Token token() const { return reinterpret_cast<coord::Token>(this); }
@@ -82,6 +87,7 @@ class Coordinators {
   void begin(Broker& owner, CoordinatorCall& call);
   void finish(CoordinatorCall& call);
   [[nodiscard]] coord::Coordinator& of(GroupId group) { return *machine(group).coordinator; }
+  [[nodiscard]] ForwardedReads& forwarded_reads() { return forwarded_reads_; }
   // That the log has had no room for so far.
   [[nodiscard]] bool has_proposals(GroupId group) { return of(group).proposal() != nullptr; }
 
@@ -118,6 +124,7 @@ class Coordinators {
   CoreContext& context_;
   KnownTopics topics_;
   std::vector<std::unique_ptr<Machine>> machines_;  // by Raft group; null until the group is known here
+  ForwardedReads forwarded_reads_{context_, *this};
   IntrusiveList<Call> beginning_;
   IntrusiveList<Call> finishing_;
   Nanos next_topic_check_ = 0;

@@ -9,7 +9,7 @@ import shutil
 
 from harness import records as rec
 from harness.cases import Context, check, check_equal, eventually, test
-from harness.cluster import STEADY, TUNING, Cluster
+from harness.cluster import STEADY, TUNING, Cluster, Node
 from harness.disk import SmallDisk
 from harness.protocol import RawClient, fetch_body, produce_body
 from harness.transactions import TRANSACTION, Reader, Transactor, code_of, of_partition, transaction_version, visible
@@ -120,6 +120,36 @@ def offsets_count_with_their_transaction(context: Context) -> None:
 
 
 @test()
+def every_node_serves_current_offsets(context: Context) -> None:
+    cluster, reader = start(context)
+    groups = list("abcd")
+    asked = [{"group_id": group, "topics": [{"name": "t", "partitions": [0]}]} for group in groups]
+
+    def check_every_node(stable: bool, expected: tuple[int, int], what: str) -> None:
+        for node in cluster.nodes:
+            body = {"groups": asked, "require_stable": stable}
+
+            def fetch(node: Node = node, body: dict[str, object] = body) -> list[tuple[int, int]] | None:
+                with node.connect() as client:
+                    found = client.call("OffsetFetch", 8, body)["groups"]
+                if any(group["error_code"] for group in found):
+                    return None  # an election, or a machine that stalls for a second
+                return [(one["error_code"], one["offset"]) for group in found for one in group["topics"][0]["partitions"]]
+
+            check_equal(eventually(fetch, what="the node serves all groups"), [expected] * len(groups), what)
+
+    writer = Transactor(cluster, "writer").init()
+    for before, offset in ((-1, 5), (5, 9)):
+        for group in groups:
+            writer.offset(group, "t", offset)
+        check_every_node(True, (UNSTABLE, -1), "stable offsets in an open transaction")
+        check_every_node(False, (0, before), "offsets in an open transaction")
+        writer.commit()
+        check_equal([reader.stable_offset(group, "t") for group in groups], [offset] * len(groups), "at the coordinators")
+        check_every_node(True, (0, offset), "after the commit")
+
+
+@test()
 def a_newer_producer_fences_the_older_and_aborts_what_it_has_left(context: Context) -> None:
     cluster, reader = start(context)
     kept = []
@@ -174,7 +204,9 @@ def a_transaction_that_takes_too_long_is_aborted_and_an_idle_id_is_forgotten(con
     for writer in slow:
         eventually(lambda writer=writer: state_of(writer) != "Ongoing", what="its coordinator has ended it")
         check(writer.try_end(True) != 0, f"{writer.name} commits after its time")
-    check_equal([slow[1].try_end(commit) for commit in (True, False)], [ABORTABLE, 0], "it is told to abort, and does")
+    refusals = [slow[0].try_add("t", 0), slow[0].try_offset("g", "t", 1), slow[0].try_end(True), slow[0].try_end(False)]
+    check_equal(refusals, [FENCED] * 4, "both Add requests, commit and abort in the first version")
+    check_equal([slow[1].try_end(commit) for commit in (True, False)], [FENCED, 0], "commit and abort in the second version")
 
     cluster.stop_all()
     cluster.tuning = CLEANING + "[tuning.transactions]\ntimeout_max_ms = 7200000\nid_expiration_ms = 1000\n"

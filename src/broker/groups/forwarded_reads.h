@@ -1,0 +1,80 @@
+// OffsetFetch at a node that is not the coordinator, from feature level 4 on. The node forwards the request's
+// group and member to the coordinator, which validates the member, confirms its leadership and returns its
+// commit index (ReadIndex, Raft dissertation 6.4). The node then reads the offsets from its own replica once
+// that has reached the index. The read is linearizable, and the messages stay small for any number of
+// offsets.
+//
+// Threading: the core of the Raft group. Errors: NOT_COORDINATOR (16) after kTimeout.
+#pragma once
+
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "esc/broker/core_context.h"
+
+namespace esc::broker {
+
+class Coordinators;
+struct CoordinatorCall;
+
+// The client that reads offsets: a member of a consumer group, or any other client (no member, epoch -1).
+struct OffsetReader {
+  std::string group;
+  std::string member;
+  std::int32_t epoch = -1;
+  static void describe(auto& fields, auto& self) { fields(self.group, self.member, self.epoch); }
+};
+
+class ForwardedReads {
+ public:
+  static constexpr Level kSince{4};
+  // Longer than an election. A node that is cut off must let its clients look for another one.
+  static constexpr Nanos kTimeout = kSecond;
+
+  ForwardedReads(CoreContext& context, Coordinators& coordinators)
+      : context_(context), coordinators_(coordinators) {}
+
+  // Takes over a call that this node cannot coordinate. False: the call cannot be forwarded.
+  [[nodiscard]] bool forward(CoordinatorCall& call);
+  void on_service(GroupId group, NodeId from, peer::Service service, ByteView payload);
+  std::uint32_t do_work(Nanos now);
+
+ private:
+  struct Response {
+    wire::ErrorCode code = wire::ErrorCode::none;
+    Index index{0};
+    static void describe(auto& fields, auto& self) { fields(self.code, self.index); }
+  };
+  // A read of one of this node's clients.
+  struct Read {
+    CoordinatorCall* call = nullptr;
+    std::vector<std::byte> request;
+    Nanos deadline = 0;
+    Nanos send_at = 0;
+    std::optional<Response> response{};
+  };
+  // A read of another node, while this coordinator confirms its leadership.
+  struct Confirmation {
+    replica::Group* group = nullptr;
+    NodeId from;
+    std::uint64_t tag = 0;
+    wire::ErrorCode code = wire::ErrorCode::none;
+    std::optional<Errc> outcome;
+    replica::CommitWaiter waiter;
+  };
+
+  void confirm(GroupId group, NodeId from, std::uint64_t tag, const OffsetReader& reader);
+  // Both return true when the item is finished.
+  [[nodiscard]] bool advance(std::uint64_t tag, Read& read, Nanos now);
+  [[nodiscard]] static bool respond(const Confirmation& confirmation);
+
+  CoreContext& context_;
+  Coordinators& coordinators_;
+  std::map<std::uint64_t, Read> reads_;  // by tag
+  std::list<Confirmation> confirmations_;
+  std::uint64_t last_tag_ = 0;
+};
+
+}  // namespace esc::broker
