@@ -200,7 +200,7 @@ Task<Outcome<void>> Walk::read_between(Lane& lane, Part part) {
     const auto& told = reply->told();
     const bool is_gone = told.error_code == ErrorCode::offset_out_of_range;  // by retention
     if (is_gone) lane.first = std::max(lane.first, told.log_start_offset);
-    const std::int64_t next = is_gone ? told.log_start_offset : measure(lane, told.records.bytes, part);
+    const std::int64_t next = is_gone ? told.log_start_offset : measure(lane, reply->batches(), part);
     // Whose quota is used up gets nothing for a while.
     if (!is_gone && next <= part.from && told.high_watermark > part.from) {
       if (began >= heard + std::chrono::nanoseconds(kLeaderWait)) co_return cannot_be_read();
@@ -259,9 +259,34 @@ Task<Outcome<void>> Walk::find_leaders() {
   co_return Outcome<void>();
 }
 
+ByteView Walk::Read::batches() const {
+  const ByteView all = told().records.bytes;
+  if (!aborted_until) return all;
+  std::size_t bytes = 0;
+  wire::BatchIterator iterator(all);
+  for (auto batch = iterator.next(); batch && batch->base_offset() < *aborted_until; batch = iterator.next())
+    bytes += batch->size();
+  return all.first(bytes);
+}
+
 Task<Walk::Fetched> Walk::fetch(std::int32_t partition, std::int64_t offset, std::int32_t bytes_max) {
-  auto stable = co_await fetch_as(Isolation::read_committed, partition, offset, bytes_max);
-  if (!stable) co_return std::move(stable);
+  Fetched stable = cannot_be_read();
+  Part skipped = skipped_[partition];
+  const bool is_known = offset >= skipped.from && offset < skipped.to;
+  if (!is_known) {
+    stable = co_await fetch_as(Isolation::read_committed, partition, offset, bytes_max);
+    if (!stable) co_return std::move(stable);
+    const auto first = wire::BatchView::parse(stable->batches());
+    skipped = skipped_[partition] = {offset, first ? first->base_offset() : offset};
+  }
+  if (offset < skipped.to) {
+    auto aborted = co_await fetch_as(Isolation::read_uncommitted, partition, offset, bytes_max);
+    if (aborted) aborted->aborted_until = skipped.to;
+    if (!aborted || !aborted->batches().empty()) co_return std::move(aborted);
+    if (is_known) stable = co_await fetch_as(Isolation::read_committed, partition, offset, bytes_max);
+    // An empty response to the second fetch (a quota) does not show that the range has no records.
+    co_return aborted->told().records.bytes.empty() ? std::move(aborted) : std::move(stable);
+  }
   const auto& told = stable->told();
   const bool is_held_back = told.error_code == ErrorCode::none && offset < told.high_watermark &&
                             offset >= client::readable_end(told, Isolation::read_committed);
@@ -319,11 +344,12 @@ std::int64_t Walk::measure(Lane& lane, ByteView bytes, Part part) {
 
 std::int64_t Walk::look_at(Lane& lane, const Read& read, Part part) {
   const auto until = Clock::now() + kLookAtOnce;
-  wire::BatchIterator batches(read.told().records.bytes);
+  wire::BatchIterator batches(read.batches());
   client::AbortedBatches aborted(read.told());
   while (const auto batch = batches.next()) {
     event_.fate = aborted.next_is_one(*batch) ? Fate::aborted : Fate::counts;
-    if (!read.is_stable && batch->transactional()) event_.fate = Fate::undecided;
+    if (!read.is_stable && batch->transactional())
+      event_.fate = read.aborted_until ? Fate::aborted : Fate::undecided;
     if (batch->next_offset() <= part.from || batch->control()) continue;
     if (batch->base_offset() >= part.to) break;
     const auto records = plain_.of(*batch);

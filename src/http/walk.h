@@ -94,7 +94,11 @@ class Walk {
   struct Read {
     client::Reply<wire::FetchResponse> reply;
     bool is_stable = true;  // no open transaction begins before its batches: aborts are listed
+    // If set, the batches before this offset are those that a read_committed fetch has skipped, and the other
+    // batches are ignored.
+    std::optional<std::int64_t> aborted_until{};
 
+    [[nodiscard]] ByteView batches() const;
     [[nodiscard]] const wire::FetchResponse::Partition& told() const {
       return reply->responses[0].partitions[0];
     }
@@ -113,7 +117,7 @@ class Walk {
   static void size_next_part(Lane& lane, std::int64_t events);
   [[nodiscard]] Task<Fetched> next_reply(const Lane& lane, Part part);
   void read_ahead(const Lane& lane, Part part);
-  // What is committed; behind that, what there is.
+  // Fetches with read_committed, and with read_uncommitted the records which that withholds or skips.
   [[nodiscard]] Task<Fetched> fetch(std::int32_t partition, std::int64_t offset, std::int32_t bytes_max);
   // From whoever leads the partition, which is waited for.
   [[nodiscard]] Task<Fetched> fetch_as(Isolation isolation, std::int32_t partition, std::int64_t offset,
@@ -141,6 +145,7 @@ class Walk {
   std::int64_t searched_ = 0;
   std::int64_t bytes_ = 0;
   std::map<std::int32_t, std::string> leaders_;  // addresses by partition
+  std::map<std::int32_t, Part> skipped_;  // by partition: the last range that a read_committed fetch skipped
   wire::PlainRecords plain_;
   EventView event_;  // that is looked at
 

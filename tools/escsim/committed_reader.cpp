@@ -148,7 +148,9 @@ void CommittedReader::take(const Asked& asked, const wire::FetchResponse::Partit
   while (const auto batch = batches.next()) {
     if (!batch->crc_valid()) return fail(asked, "a damaged batch is served");
     if (batch->base_offset() >= result.last_stable_offset) return fail(asked, "what is not stable is served");
-    if (batch->base_offset() > position && !world_.scenario.output_compacted)
+    // The broker may skip aborted batches before the first one. Ledger::check finds a skipped committed
+    // record.
+    if (position > asked.offset && batch->base_offset() > position && !world_.scenario.output_compacted)
       return fail(asked, fmt::format("offset {} is missing", position));
     for (; !aborted.empty() && aborted.front().first_offset <= batch->last_offset();
          aborted = aborted.subspan(1))

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "../core/asked.h"
+#include "esc/wire/compression.h"
 #include "esc/wire/record_batch.h"
 #include "failed_read.h"
 
@@ -11,6 +12,7 @@ namespace esc::broker {
 namespace {
 
 constexpr std::size_t kReadBytesMin = 4096;  // not worth a read of its own
+constexpr std::size_t kSearchScratchBytes = 256 * kKiB;
 
 // Fills in offsets and errors. Returns the bytes that a read would find, up to `limit`.
 std::uint64_t inspect(CoreContext& context, const FetchCall& call, FetchItem& item, std::uint64_t limit) {
@@ -54,6 +56,7 @@ void on_bytes(replica::FetchWaiter& waiter, std::uint64_t bytes, Errc code) {
 void read_on(Broker& broker, FetchCall& call);
 void end_read(Broker& broker, FetchCall& call);
 void read_from(Broker& broker, FetchCall& call, FetchItem* first);
+bool begin_searches(Broker& broker, FetchCall& call);
 
 ByteView batches_before(Offset until, ByteView records) {
   wire::BatchIterator batches(records);
@@ -112,14 +115,16 @@ void on_file_read(store::ReadOp& op, Errc code) {
 bool start_read(Broker& broker, FetchCall& call) {
   FetchItem& item = *call.cursor;
   item.records = {};
+  item.aborted = {};
   item.first_batch_bytes = 0;
   if (inspect(broker.context(), call, item, 1) == 0) return true;
   replica::Group& group = *broker.context().group(item.group);
   replica::Partition& partition = *group.find(item.partition);
   const ByteSpan left = call.buffer.subspan(call.taken);
   const ByteSpan part = left.first(std::min<std::size_t>(left.size(), item.bytes_max));
-  if (group.in_tail(partition, item.offset)) {
-    const auto read = group.read_tail(partition, item.offset, part, item.until);
+  const Offset from = std::max(item.offset, item.skip_to);
+  if (group.in_tail(partition, from)) {
+    const auto read = group.read_tail(partition, from, part, item.until);
     item.records = part.first(read.bytes);
     item.first_batch_bytes = read.bytes == 0 ? read.needed : 0;
     call.taken += read.bytes;
@@ -134,9 +139,8 @@ bool start_read(Broker& broker, FetchCall& call) {
   idle->call = &call;
   idle->item = &item;
   idle->op = store::ReadOp{};
-  idle->op.offset = item.offset;
-  idle->op.buffer =
-      part.first(std::min<std::size_t>(part.size(), partition.log().readable_bytes(item.offset)));
+  idle->op.offset = from;
+  idle->op.buffer = part.first(std::min<std::size_t>(part.size(), partition.log().readable_bytes(from)));
   idle->op.context = &*idle;
   idle->op.done = &on_file_read;
   const std::size_t bytes = idle->op.buffer.size();
@@ -162,19 +166,18 @@ void end_read(Broker& broker, FetchCall& call) {
   FetchItem* first = call.first;
   while (first != nullptr && first->records.empty() && first->first_batch_bytes == 0) first = first->next;
   if (first != nullptr && first->records.empty()) {
-    const std::uint32_t needed = first->first_batch_bytes;
-    if (needed > call.buffer.size()) {
-      call.bytes_needed = needed;
-      broker.context().router().reply(call);
-      return;
+    if (first->first_batch_bytes <= call.buffer.size()) {
+      first->bytes_max = std::max(first->bytes_max, first->first_batch_bytes);
+      return read_from(broker, call, first);
     }
-    first->bytes_max = std::max(first->bytes_max, needed);
-    read_from(broker, call, first);
+    call.bytes_needed = first->first_batch_bytes;
+  } else if (begin_searches(broker, call)) {
     return;
   }
+  // Also when the buffer is too small: if another core has records, the response is sent as it is.
   for (; first != nullptr; first = first->next) {
     if (call.reader == replica::Readers::of_committed) list_aborted(broker.context(), call, *first);
-    call.bytes_read += first->records.size();
+    if (call.bytes_needed == 0) call.bytes_read += first->records.size();
   }
   broker.context().router().reply(call);
 }
@@ -183,6 +186,148 @@ void read_from(Broker& broker, FetchCall& call, FetchItem* first) {
   call.cursor = first;
   call.taken = 0;
   read_on(broker, call);
+}
+
+// --- searching for the next record ----------------------------------------------------------------------
+
+void search_on(Broker& broker, FetchCall& call);
+
+bool is_aborted(const replica::Partition& partition, wire::BatchView batch) {
+  const Offset base(batch.base_offset());
+  bool aborted = false;
+  partition.memory().transactions.each_aborted(base, base.next(), [&](const auto& range) {
+    aborted = aborted || range.producer == batch.producer_id();
+  });
+  return aborted;
+}
+
+// Compaction extends a batch over the offsets that it removes, so the header does not say where the last
+// record is. A batch that cannot be decoded counts as having one: the client decides.
+bool has_record_from(wire::BatchView batch, Offset from) {
+  if (batch.base_offset() + batch.record_count() > from.value()) return true;
+  wire::PlainRecords plain;
+  const auto bytes = plain.of(batch);
+  if (!bytes) return true;
+  wire::RecordIterator records(*bytes, batch.record_count());
+  while (const auto record = records.next()) {
+    if (batch.base_offset() + record->offset_delta >= from.value()) return true;
+  }
+  return records.failed();
+}
+
+struct BatchScan {
+  bool found = false;  // a batch with a record that the client passes to its application
+  Offset last;         // base offset of that batch, or else of the last batch
+  Offset next;         // the offset after it
+};
+
+// `bytes` has at least one batch.
+BatchScan scan_batches(const replica::Partition& partition, const FetchCall& call, const FetchItem& item,
+                       ByteView bytes) {
+  const bool hides_aborted = call.reader == replica::Readers::of_committed;
+  BatchScan scan;
+  wire::BatchIterator batches(bytes);
+  std::optional<wire::BatchView> begins_earlier;  // decoded only if no later batch has a record
+  while (const auto batch = batches.next()) {
+    scan.last = Offset(batch->base_offset());
+    scan.next = Offset(batch->next_offset());
+    if (batch->control() || batch->record_count() == 0) continue;
+    if (hides_aborted && batch->transactional() && is_aborted(partition, *batch)) continue;
+    scan.found = scan.last >= item.offset;
+    if (scan.found) return scan;
+    begins_earlier = batch;
+  }
+  scan.found = begins_earlier && has_record_from(*begins_earlier, item.offset);
+  return scan;
+}
+
+// Moves the cursor to the next item that needs a search, beginning with `item`.
+void choose_search(Broker& broker, FetchCall& call, FetchItem* item) {
+  for (; item != nullptr; item = item->next) {
+    if (item->records.empty() || item->skip_to >= Offset(0)) continue;
+    const replica::Partition* const partition = broker.context().group(item->group)->find(item->partition);
+    if (partition == nullptr) continue;
+    const BatchScan scan = scan_batches(*partition, call, *item, item->records);
+    if (scan.found || scan.next >= item->until) continue;
+    item->skip_to = item->offset;
+    call.search_from = scan.next;
+    break;
+  }
+  call.cursor = item;
+}
+
+void free_scratch(Broker& broker, FetchCall& call) {
+  if (!call.scratch.empty()) broker.desk().response_pool().free(std::exchange(call.scratch, {}));
+}
+
+// Evaluates one read of the search. `needed` is the size of a first batch that did not fit. False: the search
+// for this item is over.
+bool take_searched(Broker& broker, FetchCall& call, ByteView bytes, std::uint32_t needed) {
+  FetchItem& item = *call.cursor;
+  const replica::Partition* const partition = broker.context().group(item.group)->find(item.partition);
+  if (partition == nullptr) return false;
+  if (bytes.empty() && needed > call.scratch.size()) {
+    free_scratch(broker, call);
+    call.scratch = broker.desk().response_pool().allocate_batch(needed);
+    item.skip_to = call.search_from;
+    return !call.scratch.empty();
+  }
+  bytes = batches_before(item.until, bytes);
+  if (bytes.empty()) return false;
+  call.bytes_searched += bytes.size();
+  const BatchScan scan = scan_batches(*partition, call, item, bytes);
+  // A concurrent compaction may have extended an earlier batch over the start of this read.
+  item.skip_to = scan.found && wire::BatchView::parse(bytes)->base_offset() < call.search_from.value()
+                     ? call.search_from
+                     : scan.last;
+  call.search_from = scan.next;
+  return !scan.found && scan.next < item.until;
+}
+
+void on_search_read(store::ReadOp& op, Errc code) {
+  auto& call = *static_cast<FetchCall*>(op.context);
+  Broker& broker = *call.owner;
+  broker.context().group(call.cursor->group)->unpin();
+  if (code != Errc::ok) call.cursor->skip_to = call.search_from;  // the repeated read reports the error
+  if (code != Errc::ok || !take_searched(broker, call, op.bytes, op.first_batch_bytes))
+    choose_search(broker, call, call.cursor->next);
+  search_on(broker, call);
+}
+
+// Searches for one item after the other, then reads all items again.
+void search_on(Broker& broker, FetchCall& call) {
+  while (call.cursor != nullptr && !call.scratch.empty() && call.bytes_searched < kFetchSearchBytesMax) {
+    FetchItem& item = *call.cursor;
+    replica::Group& group = *broker.context().group(item.group);
+    replica::Partition* const partition = group.find(item.partition);
+    if (partition != nullptr && !group.in_tail(*partition, call.search_from)) {
+      store::ReadOp& op = call.reads.front().op;
+      op = store::ReadOp{};
+      op.offset = call.search_from;
+      op.buffer = call.scratch;
+      op.context = &call;
+      op.done = &on_search_read;
+      group.pin();
+      return partition->log().read(op);
+    }
+    replica::TailRead read;
+    if (partition != nullptr) read = group.read_tail(*partition, call.search_from, call.scratch, item.until);
+    if (!take_searched(broker, call, call.scratch.first(read.bytes), read.needed))
+      choose_search(broker, call, item.next);
+  }
+  free_scratch(broker, call);
+  read_from(broker, call, call.first);
+}
+
+// False: no item needs a search, or none is possible. The client then advances over the batches it gets.
+bool begin_searches(Broker& broker, FetchCall& call) {
+  if (call.bytes_searched >= kFetchSearchBytesMax) return false;
+  choose_search(broker, call, call.first);
+  if (call.cursor == nullptr) return false;
+  call.scratch = broker.desk().response_pool().allocate(kSearchScratchBytes);
+  if (call.scratch.empty()) return false;
+  search_on(broker, call);
+  return true;
 }
 
 }  // namespace
@@ -210,7 +355,8 @@ void wait_for_records(Call& base, Broker& broker) {
   call.bytes_ready = 0;
   call.any_error = false;
   for (FetchItem* item = call.first; item != nullptr; item = item->next) {
-    call.bytes_ready += inspect(broker.context(), call, *item, item->bytes_max);
+    // The first batch is returned whatever the limit is, also 0.
+    call.bytes_ready += inspect(broker.context(), call, *item, std::max(item->bytes_max, 1U));
     call.any_error = call.any_error || item->code != wire::ErrorCode::none;
   }
   if (call.any_error || call.hurried || call.bytes_ready >= call.bytes_wanted) {

@@ -1,5 +1,8 @@
 // The part of one fetch request that concerns one core's groups. Two rounds: wait until enough is committed,
 // then read into a buffer of the origin, from the tail in memory or the segment files.
+//
+// If the batches that a partition yields have no record for the client, a search finds the next batch that
+// has one, and the read is repeated from there.
 #pragma once
 
 #include <span>
@@ -22,7 +25,8 @@ struct FetchItem {
   Offset high_watermark{-1};
   Offset last_stable{-1};
   Offset log_start{-1};
-  Offset until{-1};  // one of the first two: where this reader's records end
+  Offset until{-1};    // one of the first two: where this reader's records end
+  Offset skip_to{-1};  // result of the search: no record for this reader lies before it; -1: no search
   ByteView records;
   std::span<const AbortedRange> aborted;  // that the records have a part of, in the request's memory
   std::uint32_t first_batch_bytes = 0;    // no records, because this first batch did not fit
@@ -39,6 +43,9 @@ struct FetchRead {
 };
 
 inline constexpr std::size_t kFetchReadsMax = 8;  // of one call, side by side
+// The searches of one call end after so many bytes, so that the response arrives before the client's timeout.
+// The response then has the last batches searched, and the client continues after them.
+inline constexpr std::uint64_t kFetchSearchBytesMax = 64 * kMiB;
 
 struct FetchCall : Part<FetchItem> {
   Request* request = nullptr;
@@ -60,6 +67,10 @@ struct FetchCall : Part<FetchItem> {
   std::uint32_t taken = 0;         // of the buffer, by the items before the cursor
   std::uint64_t bytes_read = 0;    // of records
   std::uint32_t bytes_needed = 0;  // the first batch is larger than the buffer: give me this much
+  // The search, for the item at the cursor.
+  ByteSpan scratch;    // from the response pool of the owner's core
+  Offset search_from;  // the first offset that has not been searched
+  std::uint64_t bytes_searched = 0;
   // Of `new`, for the origin to put into the request's memory; null: no item has any.
   std::vector<std::pair<FetchItem*, std::vector<AbortedRange>>>* aborted = nullptr;
 };
