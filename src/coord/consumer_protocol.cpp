@@ -1,7 +1,9 @@
 #include "consumer_protocol.h"
 
+#include <set>
 #include <string_view>
 
+#include "esc/coord/assigned.h"
 #include "in_order.h"
 
 namespace esc::coord {
@@ -121,6 +123,21 @@ Partitions read_assignment(ByteView assignment, const Topics& topics) {
   Reader reader(assignment);
   (void)reader.number<std::int16_t>();
   return read_partitions(reader, topics);
+}
+
+Partitions assigned_partitions(const StoredGroup& group, const Topics& topics) {
+  std::set<TopicPartition> all;
+  for (const auto& [id, member] : group.consumers) {
+    all.insert(member.assigned.begin(), member.assigned.end());
+    all.insert(member.revoking.begin(), member.revoking.end());
+  }
+  if (group.protocol_type == "consumer") {
+    for (const auto& [id, member] : group.members) {
+      const Partitions own = read_assignment(member.assignment, topics);
+      all.insert(own.begin(), own.end());
+    }
+  }
+  return {all.begin(), all.end()};
 }
 
 }  // namespace esc::coord

@@ -53,12 +53,12 @@ void add_partitions(Json& json, const wire::GroupLagResponse& lag, const Describ
   Json list = Json::array();
   for (const Lag& one : lag.partitions) {
     topics.insert(one.topic);
-    committed += one.committed_offset;
+    committed += std::max<std::int64_t>(one.committed_offset, 0);
     if (!page.has(row++)) continue;
     const GroupMember* owner = group.owner(one.topic, one.partition_index);
     list.push_back({{"topic", one.topic},
                     {"partition", one.partition_index},
-                    {"committed", one.committed_offset},
+                    {"committed", or_null(one.committed_offset)},
                     {"end", or_null(one.log_end_offset)},
                     {"lag_events", or_null(one.lag_events)},
                     {"lag_ms", or_null(one.lag_ms)},

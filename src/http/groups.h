@@ -48,7 +48,7 @@ struct DescribedGroup {
 // The node that coordinates it, or would.
 [[nodiscard]] Task<Outcome<std::int32_t>> coordinator_of(Kafka& kafka, const std::string& group);
 
-// Where the group has committed offsets, and how far it is behind.
+// The lag on each partition that has a committed offset or is assigned to a member.
 [[nodiscard]] Task<Outcome<client::Reply<wire::GroupLagResponse>>> lag_of(Kafka& kafka,
                                                                           const std::string& group);
 

@@ -217,7 +217,9 @@ Task<Answer> v3_lag(Call& call) {
   const auto found = std::ranges::find_if(
       all, [&](const Lag& one) { return one.topic == call.parts[2] && one.partition_index == *partition; });
   if (found == all.end())
-    co_return refuse(404, 40403, "group " + call.parts[1] + " has committed no offset of this partition");
+    co_return refuse(
+        404, 40403,
+        "group " + call.parts[1] + " has no offset of this partition and no member that reads it");
   const auto group = co_await describe_group(call.kafka, call.parts[1]);
   if (!group) co_return std::unexpected(group.error());
   co_return json_answer(lag_json(call, *found, group->owner(found->topic, found->partition_index)));

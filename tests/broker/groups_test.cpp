@@ -2,6 +2,7 @@
 // one that does not. The protocol itself is the coordinator's (tests/coord).
 #include "esc/base/crc32c.h"
 #include "esc/wire/api/api_versions.h"
+#include "esc/wire/api/consumer_group_heartbeat.h"
 #include "esc/wire/api/delete_groups.h"
 #include "esc/wire/api/delete_topics.h"
 #include "esc/wire/api/describe_groups.h"
@@ -49,9 +50,10 @@ wire::JoinGroupResponse join(World& world, std::string_view member) {
   return world.call<wire::JoinGroupResponse>(request, 9);
 }
 
-wire::SyncGroupResponse sync(World& world, std::string_view member, std::int32_t generation) {
+wire::SyncGroupResponse sync(World& world, std::string_view member, std::int32_t generation,
+                             std::string_view assignment = "all of it") {
   const std::array assignments = {
-      wire::SyncGroupRequest::Assignment{.member_id = member, .assignment = as_bytes("all of it")}};
+      wire::SyncGroupRequest::Assignment{.member_id = member, .assignment = as_bytes(assignment)}};
   wire::SyncGroupRequest request;
   request.group_id = kGroup;
   request.generation_id = generation;
@@ -373,6 +375,55 @@ TEST(GroupRequests, librdkafka_alone_loses_its_connection_when_it_asks_another_n
   EXPECT_FALSE(is_ended(3, "apache-kafka-java", "4.4.0"));
   EXPECT_FALSE(is_ended(3, "kgo", "1.22.4"));
   EXPECT_FALSE(is_ended(1, "librdkafka", "2.0.2")) << "this node is the coordinator";
+}
+
+// Partition 0 of "orders" has three records, and the only member has both partitions and no committed offset.
+void expect_lag_before_first_commit(World& world) {
+  produce_records(world, 3);
+  world.turn_for(10'100 * kMillisecond);
+  const auto partitions = lag(world).partitions;
+  ASSERT_EQ(partitions.size(), 2U);
+  EXPECT_EQ(partitions[0].committed_offset, -1);
+  EXPECT_EQ(partitions[0].lag_events, 3);
+  EXPECT_GE(partitions[0].lag_ms, 10'000);
+  EXPECT_EQ(partitions[1].lag_events, 0);
+  std::string text;
+  world.registry.write_prometheus(text);
+  EXPECT_TRUE(
+      text.contains("esc_consumer_group_lag_events{group=\"readers\",topic=\"orders\",partition=\"0\"} 3\n"));
+}
+
+TEST(GroupLag, counts_the_partitions_of_a_classic_member_before_its_first_commit) {
+  World world(1);
+  world.lead_with_topic("orders", 2);
+  const std::string id(join(world, "").member_id);
+  ASSERT_EQ(join(world, id).error_code, ErrorCode::none);
+  // ConsumerProtocolAssignment v0: partitions 0, 1 and 9 of "orders". Partition 9 does not exist.
+  constexpr auto kAssignment = std::to_array("\0\0\0\0\0\1\0\6orders\0\0\0\3\0\0\0\0\0\0\0\1\0\0\0\11\0\0\0");
+  ASSERT_EQ(sync(world, id, 1, {kAssignment.data(), kAssignment.size()}).error_code, ErrorCode::none);
+  expect_lag_before_first_commit(world);
+  ASSERT_EQ(commit(world, {.offset = 2, .member = id, .generation = 1}), ErrorCode::none);
+  const auto partitions = lag(world).partitions;
+  ASSERT_EQ(partitions.size(), 2U);
+  EXPECT_EQ(partitions[0].lag_events, 1);
+  ASSERT_EQ(leave(world, id), ErrorCode::none);
+  world.turn_for(100 * kMillisecond);
+  EXPECT_EQ(lag(world).partitions.size(), 1U) << "only the committed offset remains";
+}
+
+TEST(GroupLag, counts_the_partitions_of_a_member_of_the_consumer_protocol_before_its_first_commit) {
+  World world(1);
+  world.lead_with_topic("orders", 2);
+  world.finalize();
+  const std::array topics = {wire::String("orders")};
+  wire::ConsumerGroupHeartbeatRequest request;
+  request.group_id = kGroup;
+  request.member_id = "member";
+  request.rebalance_timeout_ms = 30'000;
+  request.subscribed_topic_names = wire::Array<wire::String>(topics);
+  request.topic_partitions = wire::Array<wire::ConsumerGroupHeartbeatRequest::TopicPartitions>();
+  ASSERT_EQ(world.call<wire::ConsumerGroupHeartbeatResponse>(request, 1).error_code, ErrorCode::none);
+  expect_lag_before_first_commit(world);
 }
 
 TEST(GroupMetrics, count_groups_by_state_members_rebalances_and_commits) {

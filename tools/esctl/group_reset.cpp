@@ -55,7 +55,8 @@ Status group_reset(const Options& options, const GroupResetOptions& reset) {
   std::map<std::int32_t, std::int64_t> before;
   if (lag) {
     for (const auto& each : lag->message.partitions) {
-      if (each.topic == reset.topic) before[each.partition_index] = each.committed_offset;
+      if (each.topic == reset.topic && each.committed_offset >= 0)
+        before[each.partition_index] = each.committed_offset;
     }
   }
   const auto targets = find_places(options.addresses(), {reset.topic, reset.partitions, reset.to}, deadline);

@@ -48,14 +48,6 @@ std::string or_unknown(std::int64_t value) {
   return value < 0 ? "?" : fmt::format("{}", value);
 }
 
-// A partition that a member has, without a committed offset.
-struct Unread {
-  std::string topic;
-  std::int32_t partition = 0;
-  std::int64_t first = -1;
-  std::int64_t end = -1;
-};
-
 struct Totals {
   std::int64_t events = 0;
   std::int64_t milliseconds = 0;  // of the partition that is furthest behind
@@ -89,28 +81,41 @@ Json partition_lag_json(const PartitionLag& lag) {
   return json;
 }
 
-Json unread_json(const std::vector<Unread>& unread) {
-  Json list = Json::array();
-  for (const Unread& each : unread) {
-    Json json = Json::object();
-    json.set("topic", each.topic).set("partition", each.partition);
-    json.set("log_start_offset", json_or_null(each.first)).set("log_end_offset", json_or_null(each.end));
-    list.push(json.set("events", each.end < 0 ? Json() : Json(each.end - each.first)));
-  }
-  return list;
+Json uncommitted_json(const PartitionLag& lag) {
+  Json json = Json::object();
+  json.set("topic", lag.topic).set("partition", lag.partition_index);
+  json.set("log_start_offset", json_or_null(lag.log_start_offset));
+  json.set("log_end_offset", json_or_null(lag.log_end_offset));
+  json.set("events", json_or_null(lag.lag_events)).set("lag_ms", json_or_null(lag.lag_ms));
+  return json;
+}
+
+bool is_uncommitted(const PartitionLag& lag) {
+  return lag.committed_offset < 0;
 }
 
 void print_lag(const Options& options, const std::string& group, const wire::GroupLagResponse& lag,
-               const std::vector<Unread>& unread) {
-  const Totals totals = total_of(lag.partitions);
+               const std::vector<PartitionLag>& all) {
+  const Totals totals = total_of(all);
   if (options.output == Output::json) {
     Json partitions = Json::array();
-    for (const PartitionLag& each : lag.partitions) partitions.push(partition_lag_json(each));
+    Json uncommitted = Json::array();
+    for (const PartitionLag& each : all) {
+      if (is_uncommitted(each)) {
+        uncommitted.push(uncommitted_json(each));
+      } else {
+        partitions.push(partition_lag_json(each));
+      }
+    }
     Json json = Json::object();
     json.set("group", group).set("state", lag.group_state).set("generation", lag.generation_id);
     json.set("lag_events", totals.events).set("lag_ms", totals.milliseconds).set("complete", !totals.unknown);
-    json.set("partitions", std::move(partitions)).set("never_committed", unread_json(unread));
+    json.set("partitions", std::move(partitions)).set("never_committed", std::move(uncommitted));
     fmt::print("{}\n", json.text());
+    return;
+  }
+  if (all.empty()) {
+    fmt::print("Group {} has committed no offsets and has no assigned partitions.\n", shown(group));
     return;
   }
   using Align = Table::Align;
@@ -120,60 +125,55 @@ void print_lag(const Options& options, const std::string& group, const wire::Gro
                {"END", Align::right},
                {"LAG", Align::right},
                {"SECONDS", Align::right}});
-  for (const PartitionLag& each : lag.partitions) {
+  for (const PartitionLag& each : all) {
     table.add({std::string(each.topic), std::to_string(each.partition_index),
-               or_unknown(each.committed_offset), or_unknown(each.log_end_offset),
-               or_unknown(each.lag_events), seconds(each.lag_ms)});
+               is_uncommitted(each) ? "never" : std::to_string(each.committed_offset),
+               or_unknown(each.log_end_offset), or_unknown(each.lag_events), seconds(each.lag_ms)},
+              is_uncommitted(each) ? Tone::doubtful : Tone::plain);
   }
-  for (const Unread& each : unread) {
-    table.add({each.topic, std::to_string(each.partition), "never", or_unknown(each.end),
-               each.end < 0 ? "?" : std::to_string(each.end - each.first), "-"},
-              Tone::doubtful);
-  }
-  if (lag.partitions.empty() && unread.empty()) {
-    fmt::print("Group {} has committed no offsets, and nobody reads in it.\n", shown(group));
-    return;
-  }
-  fmt::print("{}", table.text());
-  if (!lag.partitions.empty()) fmt::print("Group {}: {}.\n", shown(group), text_of(totals));
-  if (!unread.empty()) {
-    fmt::print("Of {} partitions the group has never committed an offset: LAG is all that they hold.\n",
-               unread.size());
-  }
+  fmt::print("{}Group {}: {}.\n", table.text(), shown(group), text_of(totals));
+  if (const auto uncommitted = std::ranges::count_if(all, is_uncommitted); uncommitted > 0)
+    fmt::print("Partitions without a committed offset: {}. Their lag counts all their records.\n",
+               uncommitted);
 }
 
-// Partitions that members read and of which no offset was ever committed: their lag is known to nobody but
-// them.
-Result<std::vector<Unread>> find_unread(const Bootstrap& bootstrap, const DescribedGroup& group,
-                                        const wire::GroupLagResponse& lag, Deadline deadline) {
-  std::map<std::string, std::set<std::int32_t>> wanted;
+// The partitions of the response, and the assigned partitions that it lacks: nodes up to release 0.2.0 report
+// only those with a committed offset. The result refers to `group` and `lag`.
+Result<std::vector<PartitionLag>> all_partitions(const Bootstrap& bootstrap, const DescribedGroup& group,
+                                                 const wire::GroupLagResponse& lag, Deadline deadline) {
+  std::vector<PartitionLag> all(lag.partitions.begin(), lag.partitions.end());
+  if (group.protocol_type != "consumer") return all;
+  std::map<std::string_view, std::set<std::int32_t>> missing;
   for (const DescribedMember& member : group.members) {
     for (const auto& [topic, partitions] : member.assignment)
-      wanted[topic].insert(partitions.begin(), partitions.end());
+      missing[topic].insert(partitions.begin(), partitions.end());
   }
-  for (const PartitionLag& each : lag.partitions) {
-    if (const auto topic = wanted.find(std::string(each.topic)); topic != wanted.end())
-      topic->second.erase(each.partition_index);
-  }
+  for (const PartitionLag& each : all) missing[each.topic].erase(each.partition_index);
   std::vector<std::string> topics;
-  for (const auto& [topic, partitions] : wanted) {
-    if (!partitions.empty()) topics.push_back(topic);
+  for (const auto& [topic, partitions] : missing) {
+    if (!partitions.empty()) topics.emplace_back(topic);
   }
-  if (topics.empty()) return {};
+  if (topics.empty()) return all;
   const auto leaders = find_leaders_of(bootstrap, topics, deadline);
   if (!leaders) return std::unexpected(leaders.error());
   const TopicOffsets firsts = offsets_at(*leaders, wire::kEarliestTimestamp, deadline);
   const TopicOffsets ends = offsets_at(*leaders, wire::kLatestTimestamp, deadline);
-  std::vector<Unread> unread;
-  for (const auto& [topic, end] : ends) {  // others were deleted meanwhile
-    for (const std::int32_t partition : wanted[topic]) {
+  for (const auto& [topic, partitions] : missing) {
+    const auto found = ends.find(std::string(topic));
+    if (found == ends.end()) continue;  // deleted meanwhile
+    for (const std::int32_t partition : partitions) {
       const auto index = static_cast<std::size_t>(partition);
-      if (index >= end.size()) continue;
-      const auto& first = firsts.at(topic)[index];
-      unread.push_back({topic, partition, first ? first->offset : -1, end[index] ? end[index]->offset : -1});
+      if (index >= found->second.size()) continue;
+      PartitionLag& added = all.emplace_back(PartitionLag{.topic = topic, .partition_index = partition});
+      const auto& first = firsts.at(found->first)[index];
+      const auto& end = found->second[index];
+      if (!first || !end) continue;
+      added.log_start_offset = first->offset;
+      added.log_end_offset = end->offset;
+      added.lag_events = end->offset - first->offset;
     }
   }
-  return unread;
+  return all;
 }
 
 // Every node tells of the groups that it coordinates. One that hangs does not use up the others' time.
@@ -228,9 +228,9 @@ Status group_lag(const Options& options, const std::string& group) {
   if (!lag) return std::unexpected(lag.error());
   const auto found = describe_group(options.addresses(), group, deadline);
   if (!found) return std::unexpected(found.error());
-  const auto unread = find_unread(options.addresses(), *found, lag->message, deadline);
-  if (!unread) return std::unexpected(unread.error());
-  print_lag(options, group, lag->message, *unread);
+  const auto all = all_partitions(options.addresses(), *found, lag->message, deadline);
+  if (!all) return std::unexpected(all.error());
+  print_lag(options, group, lag->message, *all);
   return {};
 }
 

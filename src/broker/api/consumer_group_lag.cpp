@@ -64,17 +64,7 @@ struct LagOffsetsCall final : CoordinatorCall {
     if (stored == nullptr && state->view.phase == coord::Phase::dead) {
       answer.code = wire::ErrorCode::group_id_not_found;
     }
-    if (stored != nullptr) {
-      for (const auto& [topic, offsets] : stored->topics) {
-        if (!is_current(owner.context().cluster(), topic, offsets)) continue;
-        for (const auto& [partition, offset] : offsets.partitions) {
-          LagItem& item = state->items.emplace_back();
-          item.topic = topic;
-          item.index = partition;
-          item.committed = offset;
-        }
-      }
-    }
+    if (stored != nullptr) state->items = lag_items(owner.context(), *stored);
     owner.coordinators().finish(*this);
   }
   void finish(Broker& broker) override {

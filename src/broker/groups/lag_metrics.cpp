@@ -30,7 +30,7 @@ void LagMetrics::do_work(Nanos now) {
   measure(context_, room_, kLagBatchBytesMax);
 }
 
-// What is committed in the groups that are coordinated here.
+// Lists the partitions of the consumer groups that are coordinated here.
 void LagMetrics::collect() {
   items.clear();
   asked_.clear();
@@ -40,21 +40,15 @@ void LagMetrics::collect() {
     const replica::Group* const raft_group = context_.group(GroupId(id));
     if (raft_group == nullptr || !raft_group->leading()) continue;
     for (const auto& [group, stored] : coordinators_.of(GroupId(id)).state().groups()) {
-      for (const auto& [topic, offsets] : stored.topics) {
-        if (!is_current(context_.cluster(), topic, offsets)) continue;
-        for (const auto& [index, offset] : offsets.partitions) {
-          Series* const series = series_of(group, topic, index);
-          if (series == nullptr) {
-            ++left_out;
-            continue;
-          }
-          LagItem& item = items.emplace_back();
-          item.topic = topic;
-          item.index = index;
-          item.committed.offset = offset.offset;
-          series->known = true;
-          asked_.push_back(series);
+      for (LagItem& item : lag_items(context_, stored)) {
+        Series* const series = series_of(group, item.topic, item.index);
+        if (series == nullptr) {
+          ++left_out;
+          continue;
         }
+        series->known = true;
+        asked_.push_back(series);
+        items.push_back(std::move(item));
       }
     }
   }

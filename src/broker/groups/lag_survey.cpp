@@ -1,8 +1,11 @@
 #include "lag_survey.h"
 
 #include <algorithm>
+#include <map>
 
 #include "../core/asked.h"
+#include "coordinators.h"
+#include "esc/coord/assigned.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::broker {
@@ -12,6 +15,29 @@ namespace {
 constexpr std::size_t kFirstReadBytes = 16 * 1024;
 
 }  // namespace
+
+std::vector<LagItem> lag_items(CoreContext& context, const coord::StoredGroup& group) {
+  std::map<std::pair<std::string_view, std::int32_t>, const coord::CommittedOffset*> partitions;
+  for (const auto& [topic, offsets] : group.topics) {
+    if (!is_current(context.cluster(), topic, offsets)) continue;
+    for (const auto& [index, offset] : offsets.partitions) partitions[{topic, index}] = &offset;
+  }
+  const KnownTopics topics(context);
+  for (const coord::TopicPartition& assigned : coord::assigned_partitions(group, topics)) {
+    const auto topic = topics.find(assigned.topic);
+    if (topic && assigned.index >= 0 && assigned.index < topic->partitions)
+      partitions.try_emplace({topic->name, assigned.index}, nullptr);
+  }
+  std::vector<LagItem> items;
+  for (const auto& [partition, committed] : partitions) {
+    LagItem& item = items.emplace_back();
+    item.topic = partition.first;
+    item.index = partition.second;
+    item.committed =
+        committed == nullptr ? coord::CommittedOffset{.metadata = {}, .committed_ms = -1} : *committed;
+  }
+  return items;
+}
 
 void LagSurvey::take_time(CorePart& part, LagItem& item, ByteView bytes) {
   const auto batch = wire::BatchView::parse(bytes);

@@ -24,7 +24,7 @@ namespace esc::broker {
 struct LagItem {
   std::string topic;
   std::int32_t index = 0;
-  coord::CommittedOffset committed;
+  coord::CommittedOffset committed;  // offset -1: none yet, so the lag counts from the log start offset
   // Answers; -1 is not known.
   PartitionId partition;
   GroupId group;
@@ -35,6 +35,9 @@ struct LagItem {
   std::int64_t lag_ms = -1;
   LagItem* next = nullptr;  // of the same core
 };
+
+// One item for each partition that has a committed offset or is assigned to a member, by topic and partition.
+[[nodiscard]] std::vector<LagItem> lag_items(CoreContext& context, const coord::StoredGroup& group);
 
 class LagSurvey {
  public:

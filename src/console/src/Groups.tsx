@@ -179,7 +179,7 @@ function DeleteGroup({ group, state }: Options) {
 const partitionColumns: Column<GroupPartition>[] = [
   { name: 'Topic', cell: (row) => <a href={link('topics', row.topic)}>{row.topic}</a>, by: (row) => row.topic },
   { name: 'Partition', cell: (row) => row.partition, right: true, by: (row) => row.partition },
-  { name: 'Committed', cell: (row) => <a href={link('topics', row.topic, row.partition, row.committed)}>{count(row.committed)}</a>, right: true },
+  { name: 'Committed', cell: (row) => (row.committed === null ? 'never' : <a href={link('topics', row.topic, row.partition, row.committed)}>{count(row.committed)}</a>), right: true },
   { name: 'End', cell: (row) => (row.end === null ? '?' : count(row.end)), right: true },
   { name: 'Behind (lag)', cell: (row) => (row.lag_events === null ? '?' : count(row.lag_events)), right: true, by: (row) => row.lag_events ?? -1 },
   { name: 'Oldest of them', cell: (row) => (row.lag_ms ? `${duration(row.lag_ms)} ago` : ''), right: true, by: (row) => row.lag_ms ?? -1 },

@@ -125,7 +125,7 @@ export interface GroupPage {
 export interface GroupPartition {
   topic: string
   partition: number
-  committed: number
+  committed: number | null // null before the first commit
   end: number | null
   lag_events: number | null
   lag_ms: number | null

@@ -607,6 +607,8 @@ def the_lag_of_a_group_that_never_commits_is_all_that_there_is(context):
     eventually(lambda: len(got(member)) == 30, what="everything is consumed")
     told = json.loads(esctl(context, server, "--output", "json", "group", "lag", "silent"))
     check_equal((told["partitions"], sum(each["events"] for each in told["never_committed"])), ([], 30), "lag")
+    described = json.loads(esctl(context, server, "--output", "json", "group", "describe", "silent"))
+    check_equal((told["lag_events"], described["lag_events"]), (30, 30), "the total lag")
     check("never" in esctl(context, server, "group", "lag", "silent"), "the table says so")
     member.stop()
     check("has committed no offsets" in esctl(context, server, "group", "lag", "silent"), "nobody reads, nothing is committed")
