@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 
+#include "esc/base/wall_clock.h"
 #include "esc/wire/api/list_offsets.h"
 
 namespace esc::http {
@@ -98,6 +100,47 @@ Task<Outcome<std::map<Spot, Size>>> sizes_of(Kafka& kafka, const std::vector<std
     }
   }
   co_return std::move(sizes);
+}
+
+Task<Outcome<std::map<std::string, client::GrowthEstimate>>> growth_of(Kafka& kafka,
+                                                                       const std::map<Spot, Size>& sizes) {
+  using client::GrowthEstimate;
+  std::vector<std::string> topics;
+  for (const auto& [spot, size] : sizes) {
+    if (topics.empty() || topics.back() != spot.topic) topics.push_back(spot.topic);
+  }
+  const auto metadata = co_await kafka.metadata(&topics);
+  if (!metadata) co_return std::unexpected(metadata.error());
+  std::map<std::string, Partitions> by_leader;
+  for (const auto& topic : metadata->message.topics) {
+    for (const auto& partition : topic.partitions) {
+      const std::string address = client::address_in(metadata->message, partition.leader_id);
+      if (!address.empty())
+        by_leader[address][std::string(topic.name.value_or(""))].push_back(partition.partition_index);
+    }
+  }
+  const std::int64_t now = wall_ms();
+  std::map<Spot, std::vector<GrowthEstimate::Found>> found;
+  const TakeFound take = [&](const Spot& spot, const auto& one) {
+    found[spot].push_back({one.offset, one.timestamp});
+  };
+  for (const auto& [address, led] : by_leader) {
+    for (const std::int64_t age : GrowthEstimate::kAgesMs)
+      co_await ask_offsets(kafka, address, led, now - age, take);
+  }
+  std::map<std::string, GrowthEstimate> estimates;
+  std::set<std::string> incomplete;
+  for (const auto& [spot, size] : sizes) {
+    GrowthEstimate::Partition partition{.first = size.first, .end = size.end};
+    if (size.first < 0 || size.end < 0 || found[spot].size() != partition.at_age.size()) {
+      incomplete.insert(spot.topic);
+      continue;
+    }
+    std::ranges::copy(found[spot], partition.at_age.begin());
+    estimates.try_emplace(spot.topic, now).first->second.add(partition);
+  }
+  for (const std::string& topic : incomplete) estimates.erase(topic);
+  co_return std::move(estimates);
 }
 
 }  // namespace esc::http

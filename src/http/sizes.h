@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "esc/client/growth.h"
 #include "kafka.h"
 #include "read.h"
 #include "task.h"
@@ -29,5 +30,10 @@ struct Size {
 // Of all partitions of the topics; asks each node for what it leads. Who does not answer is left out.
 [[nodiscard]] Task<Outcome<std::map<Spot, Size>>> sizes_of(Kafka& kafka,
                                                            const std::vector<std::string>& topics);
+
+// The growth of each topic in `sizes`, which is a result of sizes_of(). A topic is missing if the leader of
+// one of its partitions does not respond.
+[[nodiscard]] Task<Outcome<std::map<std::string, client::GrowthEstimate>>> growth_of(
+    Kafka& kafka, const std::map<Spot, Size>& sizes);
 
 }  // namespace esc::http

@@ -29,10 +29,9 @@ constexpr Nanos kEachPartition = 6 * kMillisecond;
 constexpr Nanos kEachGroup = 50 * kMillisecond;
 constexpr std::chrono::minutes kOthersEvery{1};
 constexpr Nanos kBreath = 5 * kMillisecond;
-constexpr std::size_t kGroupsKept = 200;  // in the history: those that are behind most
-constexpr std::size_t kTopicsKept = 250;  // the largest
-constexpr double kSmoothSeconds = 3600;
-constexpr double kDaySeconds = 86'400;
+constexpr std::size_t kGroupsKept = 200;         // in the history: those that are behind most
+constexpr std::size_t kTopicsKept = 250;         // the largest
+constexpr std::chrono::minutes kGrowthEvery{1};  // lookups by time read from the disk
 constexpr std::int64_t kSameElectionMs = 5'000;
 constexpr std::int64_t kSameLossMs = 15'000;  // they look every ten seconds
 constexpr double kNobodyKnows = std::numeric_limits<double>::quiet_NaN();
@@ -70,8 +69,7 @@ std::set<Spot> read_by_members(const DescribedGroup& group) {
 }  // namespace
 
 double TopicFacts::bytes_per_day() const {
-  if (bytes < 0 || smooth_rate < 0 || events <= 0) return -1;
-  return smooth_rate * kDaySeconds * static_cast<double>(bytes) / static_cast<double>(events);
+  return bytes < 0 || !growth || events <= 0 ? -1 : growth->bytes_per_day(bytes);
 }
 
 void GroupFacts::take_lag(const wire::GroupLagResponse& lag, const DescribedGroup* group) {
@@ -410,20 +408,33 @@ Task<Outcome<std::int64_t>> Survey::measure_topics() {
       if (unknown.contains(name)) continue;
       TopicFacts& topic = topics_[name];
       const double elapsed = std::chrono::duration<double>(now - topic.at).count();
-      if (topic.at != Clock::time_point() && newer.end >= topic.end && elapsed > 0) {
+      if (topic.at != Clock::time_point() && newer.end >= topic.end && elapsed > 0)
         topic.events_per_second = static_cast<double>(newer.end - topic.end) / elapsed;
-        if (topic.smooth_rate < 0) topic.smooth_rate = topic.events_per_second;
-        const double weight = std::min(elapsed / kSmoothSeconds, 1.0);
-        topic.smooth_rate += (topic.events_per_second - topic.smooth_rate) * weight;
-      }
       topic.at = now;
       topic.events = newer.events;
       topic.end = newer.end;
     }
+    co_await measure_growth(*sizes);
     co_await nodes_.pause(kBreath);
   }
   std::erase_if(topics_, [&](const auto& entry) { return !known.contains(entry.first); });
   co_return partitions;
+}
+
+// A topic keeps its estimate while a partition has no leader.
+Task<void> Survey::measure_growth(std::map<Spot, Size> sizes) {
+  const auto now = Clock::now();
+  std::erase_if(sizes, [&](const auto& entry) {
+    const TopicFacts* const facts = topic(entry.first.topic);
+    return facts == nullptr || facts->events <= 0 || (facts->growth && now < facts->growth_at + kGrowthEvery);
+  });
+  if (sizes.empty()) co_return;
+  const auto estimates = co_await growth_of(nodes_, sizes);
+  if (!estimates) co_return;
+  for (const auto& [name, estimate] : *estimates) {
+    topics_[name].growth = estimate;
+    topics_[name].growth_at = now;
+  }
 }
 
 // Every node has every partition: one is asked.

@@ -10,16 +10,19 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "esc/client/growth.h"
 #include "esc/http/site.h"
 #include "esc/ops/history.h"
 #include "groups.h"
 #include "kafka.h"
+#include "sizes.h"
 #include "state.h"
 #include "task.h"
 
@@ -31,10 +34,11 @@ struct TopicFacts {
   std::int64_t end = 0;                        // sum of the ends: grows with every event
   std::int64_t bytes = -1;                     // on one node; -1: not known
   double events_per_second = -1;
-  double smooth_rate = -1;  // of the last hour or so
+  std::optional<client::GrowthEstimate> growth{};
+  std::chrono::steady_clock::time_point growth_at{};  // when it was estimated
   std::map<std::int32_t, std::int64_t> partition_bytes{};
 
-  // At the rate of late; -1: not known.
+  // -1: not known.
   [[nodiscard]] double bytes_per_day() const;
 };
 
@@ -127,6 +131,7 @@ class Survey {
   Task<void> watch_topics();
   // Returns how many partitions there are.
   [[nodiscard]] Task<Outcome<std::int64_t>> measure_topics();
+  Task<void> measure_growth(std::map<Spot, Size> sizes);
   [[nodiscard]] Task<Outcome<void>> measure_bytes();
 
   Kafka& nodes_;

@@ -8,6 +8,7 @@
 #include "esc/base/moment.h"
 #include "esc/base/quantity.h"
 #include "esc/base/wall_clock.h"
+#include "esc/client/growth.h"
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/describe_log_dirs.h"
 #include "esc/wire/api/list_offsets.h"
@@ -21,9 +22,9 @@ namespace esc::esctl {
 
 namespace {
 
-constexpr std::int64_t kDayMs = 86'400'000;
+using client::GrowthEstimate;
+
 constexpr std::size_t kTopicsShown = 20;
-constexpr std::int64_t kWindowMsMin = 3'600'000;  // a burst of a few seconds tells nothing about a day
 
 struct TopicDisk {
   std::string name;
@@ -90,39 +91,45 @@ Result<std::map<std::string, Retention>> read_retentions(Client& client,
   return retentions;
 }
 
-// Of each partition of a topic: where it begins and ends, and what was the first record a day ago.
-struct Reach {
-  const std::vector<Result<OffsetAt>>& first;
-  const std::vector<Result<OffsetAt>>& end;
-  const std::vector<Result<OffsetAt>>& day_ago;
+// The offsets that GrowthEstimate needs, for all topics.
+struct GrowthOffsets {
+  std::int64_t now = 0;
+  TopicOffsets first;
+  TopicOffsets end;
+  std::vector<TopicOffsets> at_age;
 };
 
-// From the share of its records that the last day has brought.
-Growth measure_growth(std::int64_t bytes, const Reach& reach, const Retention& retention, std::int64_t now) {
-  Growth growth{.bytes = static_cast<double>(bytes)};
-  double records = 0;
-  double recent = 0;
-  std::int64_t window = kWindowMsMin;
-  for (std::size_t i = 0; i < reach.first.size(); ++i) {
-    if (!reach.first[i] || !reach.end[i] || !reach.day_ago[i]) continue;
-    const std::int64_t first = reach.first[i]->offset;
-    const std::int64_t end = reach.end[i]->offset;
-    const OffsetAt& day_ago = *reach.day_ago[i];
-    records += static_cast<double>(end - first);
-    if (day_ago.offset < 0) continue;  // nothing that young
-    recent += static_cast<double>(end - day_ago.offset);
-    const bool older_ones = day_ago.offset > first;
-    window = std::max(window, older_ones ? kDayMs : std::min(kDayMs, now - day_ago.time_ms));
+GrowthOffsets list_growth_offsets(const TopicMaps& leaders, Deadline deadline) {
+  GrowthOffsets offsets{.now = wall_ms(),
+                        .first = offsets_at(leaders, wire::kEarliestTimestamp, deadline),
+                        .end = offsets_at(leaders, wire::kLatestTimestamp, deadline),
+                        .at_age = {}};
+  for (const std::int64_t age : GrowthEstimate::kAgesMs)
+    offsets.at_age.push_back(offsets_at(leaders, offsets.now - age, deadline));
+  return offsets;
+}
+
+Growth measure_growth(const TopicDisk& topic, const GrowthOffsets& offsets, const Retention& retention) {
+  GrowthEstimate estimate(offsets.now);
+  const auto& firsts = offsets.first.at(topic.name);
+  for (std::size_t i = 0; i < firsts.size(); ++i) {
+    const auto& end = offsets.end.at(topic.name)[i];
+    const auto is_known = [&](const TopicOffsets& all) { return all.at(topic.name)[i].has_value(); };
+    if (!firsts[i] || !end || !std::ranges::all_of(offsets.at_age, is_known)) continue;
+    GrowthEstimate::Partition partition{.first = firsts[i]->offset, .end = end->offset};
+    for (std::size_t age = 0; age < partition.at_age.size(); ++age) {
+      const OffsetAt& found = *offsets.at_age[age].at(topic.name)[i];
+      partition.at_age[age] = {found.offset, found.time_ms};
+    }
+    estimate.add(partition);
   }
-  if (records > 0) {
-    growth.bytes_per_day =
-        growth.bytes * recent / records * static_cast<double>(kDayMs) / static_cast<double>(window);
-  }
+  Growth growth{.bytes = static_cast<double>(topic.bytes),
+                .bytes_per_day = estimate.bytes_per_day(topic.bytes)};
   const double by_time =
-      retention.ms < 0 ? -1 : growth.bytes_per_day * static_cast<double>(retention.ms) / kDayMs;
-  const double by_size = retention.bytes < 0
-                             ? -1
-                             : static_cast<double>(retention.bytes) * static_cast<double>(reach.first.size());
+      retention.ms < 0 ? -1
+                       : growth.bytes_per_day * static_cast<double>(retention.ms) / GrowthEstimate::kDayMs;
+  const double by_size =
+      retention.bytes < 0 ? -1 : static_cast<double>(retention.bytes) * static_cast<double>(firsts.size());
   growth.bytes_max = by_time < 0 ? by_size : by_size < 0 ? by_time : std::min(by_time, by_size);
   return growth;
 }
@@ -140,16 +147,12 @@ Result<std::vector<TopicDisk>> judge_topics(const std::map<std::string, std::int
   if (!client) return std::unexpected(client.error());
   auto retentions = read_retentions(*client, filled);
   if (!retentions) return std::unexpected(retentions.error());
-  const std::int64_t now = wall_ms();
-  const TopicOffsets firsts = offsets_at(*leaders, wire::kEarliestTimestamp, deadline);
-  const TopicOffsets ends = offsets_at(*leaders, wire::kLatestTimestamp, deadline);
-  const TopicOffsets days_ago = offsets_at(*leaders, now - kDayMs, deadline);
+  const GrowthOffsets offsets = list_growth_offsets(*leaders, deadline);
   std::vector<TopicDisk> topics;
   for (const auto& [name, bytes] : sizes) {
     TopicDisk& topic = topics.emplace_back(name, bytes, Growth{.bytes = static_cast<double>(bytes)});
     if (!leaders->contains(name)) continue;  // empty, or deleted meanwhile
-    const Reach reach{firsts.at(name), ends.at(name), days_ago.at(name)};
-    topic.growth = measure_growth(bytes, reach, (*retentions)[name], now);
+    topic.growth = measure_growth(topic, offsets, (*retentions)[name]);
   }
   std::ranges::stable_sort(topics, std::greater(), &TopicDisk::bytes);
   return topics;
