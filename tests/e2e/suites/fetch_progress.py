@@ -1,5 +1,7 @@
 """Consumers read past the gaps that compaction leaves, and past aborted ranges that are longer than a fetch response."""
 
+from itertools import pairwise
+
 from harness import records as rec
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import Cluster
@@ -53,7 +55,7 @@ def a_fetch_from_a_gap_or_an_aborted_range_returns_the_next_record(context: Cont
     reader.await_stable("orders", 0)
     records = reader.records("orders", 0)
     check_equal([record.value for record in records], [value.encode() for value in values], "the records")
-    for before, record in zip(records, records[1:]):
+    for before, record in pairwise(records):
         found, _ = visible(reader.fetch("orders", 0, before.offset + 1), before.offset + 1)
         check_equal([each.offset for each in found[:1]], [record.offset], f"the first record after offset {before.offset}")
     shown = on_page(Web(web_port(cluster[1])), f"at={records[-1].offset - ABORTED - 1}&limit=1&partition=0")
