@@ -49,7 +49,7 @@ struct GroupLagResponse {
   ErrorCode error_code = ErrorCode::none;
   std::int32_t generation_id = 0;
   String group_state{};
-  Array<Partition> partitions{};  // those with a committed offset, by topic and partition
+  Array<Partition> partitions{};  // committed or assigned to a member, by topic and partition
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);
