@@ -78,6 +78,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Consumer group {{ $labels.group }} of {{ $labels.cluster }} is five minutes behind"}
+      - alert: EscdLagSeriesTruncated
+        expr: sum by (job, cluster) (esc_consumer_group_lag_left_out) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $value }} consumer group partitions of {{ $labels.cluster }} have no lag series, so their lag raises no alert"}
       - alert: EscdTransactionOpen
         expr: max by (job, cluster) (esc_transaction_oldest_open_seconds) > 300
         labels: {severity: warning}
