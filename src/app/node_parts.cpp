@@ -143,6 +143,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     const std::string name = "core" + std::to_string(core);
     shard::ShardOptions options = shard_options(config, identity, plan, core);
     options.group.lane.port = of_loop.port;
+    options.broker.connections_max = of_loop.connections_max;
     options.broker.node_users = users;
     if (issuer_keys) options.broker.tokens = &*issuer_keys;
     if (certificate) options.credentials = &certificate->credentials();

@@ -6,6 +6,7 @@
 #include "admin/metadata_receiver.h"
 #include "cluster/late_catalog.h"
 #include "cluster/leader_news.h"
+#include "cluster/limit_survey.h"
 #include "cluster/quorum_news.h"
 #include "cluster/replica_watch.h"
 #include "fetch/fetch_call.h"
@@ -46,7 +47,8 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       group_metrics_(std::make_unique<GroupMetrics>(context_, *coordinators_, *replica_watch_,
                                                     desk_.response_pool(), metrics)),
       fetch_sessions_(std::make_unique<FetchSessions>(context_, metrics)),
-      audit_topic_(std::make_unique<AuditTopic>(context_)) {}
+      audit_topic_(std::make_unique<AuditTopic>(context_)),
+      limit_survey_(std::make_unique<LimitSurvey>(*this)) {}
 
 Broker::~Broker() = default;
 
@@ -76,6 +78,7 @@ std::uint32_t Broker::do_work(Nanos now) {
           quorum_news_->do_work(now);
   group_metrics_->do_work(now);
   replica_watch_->do_work(now);
+  limit_survey_->do_work(now);
   work += ended_waits_->do_work(context_.router());
   clients_->end_outdated_logins();  // before what has waited for the catalog goes on
   work += late_catalog_->do_work(now) + produce_queue_->do_work() + leader_news_->do_work(now);

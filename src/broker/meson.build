@@ -1,10 +1,10 @@
 module_sources = files(
   'settings/node_settings.cpp', 'settings/quota_keys.cpp', 'settings/topic_keys.cpp', 'settings/topic_settings.cpp',
-  'core/access.cpp', 'core/audit.cpp', 'core/cluster_view.cpp', 'core/core_context.cpp', 'core/metrics.cpp', 'core/refusals.cpp',
+  'core/access.cpp', 'core/audit.cpp', 'core/cluster_view.cpp', 'core/core_context.cpp', 'core/limits.cpp', 'core/metrics.cpp', 'core/refusals.cpp',
   'requests/buffer_pool.cpp', 'requests/clients.cpp', 'requests/connection.cpp', 'requests/login.cpp', 'requests/memory_line.cpp', 'requests/quotas.cpp',
   'requests/request_desk.cpp', 'requests/request_memory.cpp',
   'cluster/client_address.cpp', 'cluster/elsewhere.cpp', 'cluster/in_sync_message.cpp', 'cluster/late_catalog.cpp', 'cluster/leader_news.cpp',
-  'cluster/node_watch.cpp', 'cluster/quorum_news.cpp', 'cluster/replica_lists.cpp', 'cluster/replica_watch.cpp',
+  'cluster/limit_survey.cpp', 'cluster/node_watch.cpp', 'cluster/quorum_news.cpp', 'cluster/replica_lists.cpp', 'cluster/replica_watch.cpp',
   'produce/produce_call.cpp', 'produce/produce_queue.cpp', 'produce/produce_round.cpp', 'produce/produce_stream.cpp',
   'produce/producer_ids.cpp', 'produce/record_reader.cpp',
   'fetch/failed_read.cpp', 'fetch/fetch_call.cpp', 'fetch/fetch_session.cpp',

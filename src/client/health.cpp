@@ -18,6 +18,7 @@ constexpr std::int64_t kBehindMsMax = 1000;
 constexpr std::int64_t kEntriesBehindMax = 200;
 constexpr std::int64_t kClockStepMs = 10'000;  // as clocks are corrected
 constexpr std::int64_t kFreePercentMin = 5;
+constexpr std::int64_t kFreeInodesPercentMin = 10;
 constexpr std::int64_t kDayMs = 24 * 3600 * 1000;
 // Before a certificate ends: somebody should know; somebody has to do it now.
 constexpr std::int64_t kCertificateDaysNoted = 60;
@@ -59,6 +60,8 @@ class Judge {
     judge_lags();
     judge_clocks();
     judge_certificates();
+    report_limits();
+    report_lanes();
     tell_open();
     tell_unknown();
     judge_stops();
@@ -219,14 +222,24 @@ class Judge {
         health_.degraded.push_back(name + ": its disk hangs, and takes no writes");
       if (full || node.status == nullptr) continue;
       for (const Status::Disk& disk : node.status->disks) {
-        if (disk.free_bytes * 100 < disk.total_bytes * kFreePercentMin)
+        if (disk.free_bytes * 100 < disk.total_bytes * kFreePercentMin || lacks_inodes(disk))
           health_.notes.push_back(name + ": " + percent_of(disk));
       }
     }
   }
+  [[nodiscard]] static bool lacks_inodes(const Status::Disk& disk) {
+    return disk.free_inodes < disk.total_inodes / 100 * kFreeInodesPercentMin ||
+           (disk.total_inodes > 0 && disk.free_inodes == 0);
+  }
   [[nodiscard]] static std::string percent_of(const Status::Disk& disk) {
-    return shown(disk.directory) + " has " +
-           std::to_string(disk.total_bytes == 0 ? 0 : disk.free_bytes * 100 / disk.total_bytes) + " % free";
+    const std::string has = shown(disk.directory) + " has ";
+    const std::string bytes =
+        std::to_string(disk.total_bytes == 0 ? 0 : disk.free_bytes * 100 / disk.total_bytes) + " % free";
+    if (!lacks_inodes(disk)) return has + bytes;
+    const std::string inodes =
+        std::to_string(disk.free_inodes) + " of " + std::to_string(disk.total_inodes) + " inodes free";
+    // A node without inodes reports no free bytes, whatever the file system has.
+    return has + (disk.free_inodes == 0 ? inodes : bytes + " and " + inodes);
   }
   [[nodiscard]] static std::string space_of(const NodeWord& node) {
     std::string text;
@@ -311,6 +324,39 @@ class Judge {
       (left < kCertificateDaysLeast * kDayMs ? health_.degraded : health_.notes)
           .push_back(counted("node", Numbers{node.id}) + ": its certificate " + what +
                      ": renew it, see \"certificate_ends\" in the manual");
+    }
+  }
+
+  // A limit does not degrade the cluster: restarts and upgrades, which wait for health, remain safe.
+  void report_limits() {
+    std::map<std::string, Numbers> reporters;
+    for (const NodeWord& node : nodes_) {
+      if (node.status == nullptr) continue;
+      for (const Status::Limit& limit : node.status->limits) {
+        std::string text = "the limit " + shown(limit.name) +
+                           (limit.rejecting               ? " has rejected requests ("
+                            : limit.used >= limit.maximum ? " is reached ("
+                                                          : " is nearly reached (") +
+                           std::to_string(limit.used) + " of " + std::to_string(limit.maximum) + ")";
+        if (!limit.largest.empty()) text += ", and the largest user is " + shown(limit.largest);
+        if (!limit.rejected.empty()) text += "; the last rejection was for " + shown(limit.rejected);
+        if (Numbers& ids = reporters[text]; !among(ids, node.id)) ids.push_back(node.id);
+      }
+    }
+    for (const auto& [text, ids] : reporters)
+      health_.notes.push_back(counted("node", ids) + ": " + text + ": see \"limit_near\" in the manual");
+  }
+
+  void report_lanes() {
+    for (const NodeWord& node : nodes_) {
+      if (node.status == nullptr || node.status->lane.empty()) continue;
+      std::int64_t links = 0;
+      for (const Status::Group& group : node.status->groups) links += std::ssize(group.linked);
+      if (node.status->lane_links >= links) continue;
+      health_.notes.push_back(
+          counted("node", Numbers{node.id}) + ": tuning.net.lane is " + shown(node.status->lane) + ", but " +
+          std::to_string(links - node.status->lane_links) + " of " + std::to_string(links) +
+          " links to other nodes use only TCP: the server log has the cause");
     }
   }
 

@@ -239,7 +239,7 @@ std::expected<ConsumerGroup*, Refusal> Coordinator::open_consumers(std::string_v
     return std::unexpected(Refusal{ErrorCode::unknown_member_id, "the group has no such member"});
   }
   if (classic != nullptr && classic->phase != Phase::empty) return upgrade(*classic, now);
-  if (classic == nullptr && too_many_groups())
+  if (classic == nullptr && rejects_new_group(id))
     return std::unexpected(Refusal{ErrorCode::group_max_size_reached, "there is no room for another group"});
   auto group = std::make_unique<ConsumerGroup>(id, classic == nullptr ? 0 : classic->generation);
   if (classic != nullptr) {
@@ -301,6 +301,7 @@ std::expected<LiveConsumer*, Refusal> Coordinator::admit(ConsumerGroup& group, s
   } else if (known != group.members.end()) {
     member = &known->second;
   } else if (group.members.size() >= options_.group_members_max) {
+    rejections_.members.add(group.id);
     return refuse(ErrorCode::group_max_size_reached, "the group has as many members as it may have");
   } else {
     ConsumerMember fresh;

@@ -190,15 +190,19 @@ Coordinator::Live* Coordinator::find(std::string_view id, Nanos now) {
   return &take_from_state(id, *stored, now);
 }
 
-bool Coordinator::too_many_groups() const {
-  return state_.groups().size() + live_.size() + consumers_.size() >= 2 * std::size_t{options_.groups_max} ||
-         state_.groups().size() >= options_.groups_max || state_.bytes() >= options_.state_bytes_max;
+bool Coordinator::rejects_new_group(std::string_view id) const {
+  const bool too_many =
+      state_.groups().size() + live_.size() + consumers_.size() >= 2 * std::size_t{options_.groups_max} ||
+      state_.groups().size() >= options_.groups_max;
+  if (!too_many && state_.bytes() < options_.state_bytes_max) return false;
+  (too_many ? rejections_.groups : rejections_.bytes).add(id);
+  return true;
 }
 
 // Null: there is no room for another group.
 Coordinator::Live* Coordinator::find_or_create(std::string_view id, Nanos now) {
   if (Live* group = find(id, now)) return group;
-  if (too_many_groups()) return nullptr;
+  if (rejects_new_group(id)) return nullptr;
   Live& group = live_[std::string(id)];
   group.id = id;
   return &group;

@@ -33,7 +33,10 @@ ErrorCode Coordinator::check_join(const wire::JoinGroupRequest& request, const J
                                   const Live* group) const {
   if (const ErrorCode code = check_alone(request); code != ErrorCode::none) return code;
   if (group == nullptr && !request.member_id.empty()) return ErrorCode::unknown_member_id;
-  if (group != nullptr && !accepts(*group, request.member_id)) return ErrorCode::group_max_size_reached;
+  if (group != nullptr && !accepts(*group, request.member_id)) {
+    rejections_.members.add(group->id);
+    return ErrorCode::group_max_size_reached;
+  }
   if (!supports(group, request)) return ErrorCode::inconsistent_group_protocol;
   // Everybody's metadata must fit one command, with as much again for the assignments.
   std::uint64_t bytes = request_bytes(request) + context.client_id.size();

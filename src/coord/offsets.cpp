@@ -113,8 +113,9 @@ void Coordinator::commit(Token token, const CommitRequest& request, Nanos now) {
   if (code == ErrorCode::none) {
     encode_commit(request.group, request.offsets, command, request.producer);
     const bool full = state_.bytes() + command.size() > options_.state_bytes_max;
+    if (full) rejections_.bytes.add(request.group);
     if (full || command.size() > options_.command_bytes_max ||
-        (timed(request.group) == nullptr && too_many_groups()))
+        (timed(request.group) == nullptr && rejects_new_group(request.group)))
       code = ErrorCode::invalid_commit_offset_size;
   }
   if (group != nullptr && code == ErrorCode::none) {

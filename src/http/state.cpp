@@ -136,7 +136,8 @@ std::vector<State::Group> State::groups() const {
                .behind = {},
                .behind_ms = {}};
       for (const auto& peer : told.peers) {
-        group.behind[peer.node_id] = std::max<std::int64_t>(told.last_index - peer.match_index, 0);
+        group.behind[peer.node_id] =
+            peer.position_known() ? std::max<std::int64_t>(told.last_index - peer.match_index, 0) : -1;
         group.behind_ms[peer.node_id] = peer.behind_ms;
       }
     }
@@ -218,9 +219,11 @@ void State::measure(const std::vector<Group>& groups) {
 
 Json State::node_json(const Node& node, const std::vector<Group>& groups) const {
   std::int64_t behind = 0;
+  bool known = true;
   for (const Group& group : groups) {
     const auto found = group.behind.find(node.id);
     if (found != group.behind.end()) behind = std::max(behind, found->second);
+    if (group.leader < 0 || (found != group.behind.end() && found->second < 0)) known = false;
   }
   Json json = {
       {"id", node.id}, {"address", node.address}, {"answers", node.answers()}, {"leaving", node.leaving}};
@@ -237,7 +240,7 @@ Json State::node_json(const Node& node, const std::vector<Group>& groups) const 
                              {"free_bytes", disk.free_bytes}});
   }
   json["leads"] = std::ranges::count(groups, node.id, &Group::leader);
-  json["behind_entries"] = behind;
+  json["behind_entries"] = known ? Json(behind) : Json(nullptr);
   return json;
 }
 

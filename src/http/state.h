@@ -38,7 +38,7 @@ class State {
     std::int64_t records = 0;
     std::int64_t partitions = 0;
     std::vector<std::int32_t> voters;
-    std::map<std::int32_t, std::int64_t> behind;     // entries, by follower
+    std::map<std::int32_t, std::int64_t> behind;     // entries, by follower; -1: unknown
     std::map<std::int32_t, std::int64_t> behind_ms;  // -1: not said
   };
   [[nodiscard]] std::vector<Group> groups() const;

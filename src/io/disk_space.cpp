@@ -12,7 +12,9 @@ DiskSpace measure(const std::string& directory) {
   // File systems without a table of files say that they have none.
   const bool no_files = space.f_files > 0 && space.f_favail == 0;
   return {.total_bytes = std::uint64_t{space.f_blocks} * space.f_frsize,
-          .free_bytes = no_files ? 0 : std::uint64_t{space.f_bavail} * space.f_frsize};
+          .free_bytes = no_files ? 0 : std::uint64_t{space.f_bavail} * space.f_frsize,
+          .total_inodes = space.f_files,
+          .free_inodes = space.f_favail};
 }
 
 }  // namespace

@@ -65,6 +65,11 @@ class NodeMetrics {
         .gauge("esc_disk_free_bytes", "What is free of it; 0 also when it has no room for more files.",
                labels)
         .set(static_cast<std::int64_t>(space.free_bytes));
+    if (space.total_inodes == 0) return;
+    scope_.gauge("esc_disk_inodes", "Inodes of a file system that this node uses.", labels)
+        .set(static_cast<std::int64_t>(space.total_inodes));
+    scope_.gauge("esc_disk_free_inodes", "Free inodes of that file system.", labels)
+        .set(static_cast<std::int64_t>(space.free_inodes));
   }
 
   obs::Registry& registry_;

@@ -295,5 +295,37 @@ TEST(Health, what_an_earlier_release_does_not_say_is_not_guessed) {
   EXPECT_EQ(text_of(cluster.judge().degraded), "node 1 is behind in group 1, by 999 log entries\n");
 }
 
+TEST(Health, names_exhausted_inodes) {
+  Cluster cluster;
+  std::vector<Status::Disk> disks{
+      {.directory = "/d", .total_bytes = 100, .free_bytes = 90, .total_inodes = 200, .free_inodes = 19}};
+  cluster.status(1).disks = disks;
+  EXPECT_EQ(text_of(cluster.judge().notes), "node 1: /d has 90 % free and 19 of 200 inodes free\n");
+  disks[0].free_bytes = disks[0].free_inodes = 0;
+  cluster.group(1, 0).disk = Status::kDiskFull;
+  EXPECT_TRUE(text_of(cluster.judge().degraded).contains("(/d has 0 of 200 inodes free)"));
+}
+
+TEST(Health, notes_a_configured_lane_that_is_not_in_use) {
+  Cluster cluster;
+  cluster.status(1).lane = "udp";
+  cluster.status(1).lane_links = 6;
+  EXPECT_EQ(text_of(cluster.judge().notes), "");
+  cluster.status(1).lane_links = 2;
+  EXPECT_TRUE(text_of(cluster.judge().notes).starts_with("node 1: tuning.net.lane is udp, but 4 of 6 links"));
+}
+
+TEST(Health, names_the_largest_user_of_a_limit) {
+  Cluster cluster;
+  const std::vector<Status::Limit> limits{
+      {.name = "partitions", .used = 8, .maximum = 10, .largest = "topic orders"}};
+  cluster.status(2).limits = limits;
+  const Health health = cluster.judge();
+  EXPECT_TRUE(text_of(health.notes)
+                  .starts_with("node 2: the limit partitions is nearly reached (8 of 10), and the largest "
+                               "user is topic orders"));
+  EXPECT_EQ(text_of(health.degraded), "");
+}
+
 }  // namespace
 }  // namespace esc::client

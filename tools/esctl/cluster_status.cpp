@@ -28,8 +28,8 @@ constexpr std::size_t kNodesThatSpareOne = 3;
 // How far one follower of one group is behind its leader.
 struct Lag {
   std::int32_t node = -1;
-  std::int64_t entries = 0;            // log entries that are not durable there
-  std::optional<std::int64_t> events;  // records not committed there; unknown when the node gives no answer
+  std::optional<std::int64_t> entries;  // log entries that are not durable there, if the leader knows
+  std::optional<std::int64_t> events;   // records not committed there; unknown when the node gives no answer
   std::optional<double> seconds;  // since it had all that the leader had then; release 0.2.0 does not say
 };
 
@@ -58,10 +58,8 @@ std::vector<Lag> lags_of(const ClusterReport& report, std::size_t group) {
   if (leader == nullptr) return lags;
   const GroupReport& lead = leader->groups[group];
   for (const PeerReport& peer : lead.peers) {
-    Lag& lag = lags.emplace_back(Lag{.node = peer.node,
-                                     .entries = std::max<std::int64_t>(0, lead.last - peer.match),
-                                     .events = {},
-                                     .seconds = {}});
+    Lag& lag = lags.emplace_back(Lag{.node = peer.node, .entries = {}, .events = {}, .seconds = {}});
+    if (peer.position_known) lag.entries = std::max<std::int64_t>(0, lead.last - peer.match);
     const NodeReport* const node = find_node(report, peer.node);
     if (node != nullptr && group < node->groups.size())
       lag.events = std::max<std::int64_t>(0, lead.records - node->groups[group].records);
@@ -136,7 +134,9 @@ Json optional_json(const auto& value) {
 
 Json lag_json(const Lag& lag) {
   Json json = Json::object();
-  json.set("node", lag.node).set("lag_entries", lag.entries).set("lag_events", optional_json(lag.events));
+  json.set("node", lag.node)
+      .set("lag_entries", optional_json(lag.entries))
+      .set("lag_events", optional_json(lag.events));
   // Milliseconds are exact as an integer, and that is how they are known.
   json.set("lag_ms",
            lag.seconds ? Json(static_cast<std::int64_t>(std::llround(*lag.seconds * 1000))) : Json());
@@ -169,9 +169,25 @@ Json disks_json(const NodeReport& node) {
   for (const auto& disk : node.told->message.disks) {
     Json json = Json::object();
     json.set("directory", std::string(disk.directory)).set("bytes", disk.total_bytes);
+    json.set("inodes", disk.total_inodes > 0 ? Json(disk.total_inodes) : Json());
+    json.set("free_inodes", disk.total_inodes > 0 ? Json(disk.free_inodes) : Json());
     disks.push(json.set("free_bytes", disk.free_bytes));
   }
   return disks;
+}
+
+// The limits that are at least 80 % used or are rejecting; null if the node does not respond.
+Json limits_json(const NodeReport& node) {
+  if (node.told == nullptr) return {};
+  Json limits = Json::array();
+  for (const auto& limit : node.told->message.limits) {
+    Json json = Json::object();
+    json.set("limit", std::string(limit.name)).set("used", limit.used).set("maximum", limit.maximum);
+    json.set("rejecting", limit.rejecting)
+        .set("rejected", limit.rejected.empty() ? Json() : Json(std::string(limit.rejected)));
+    limits.push(json.set("largest", limit.largest.empty() ? Json() : Json(std::string(limit.largest))));
+  }
+  return limits;
 }
 
 bool may_be_stopped(const Health& health, std::int32_t node) {
@@ -193,6 +209,7 @@ Json status_json(const Health& health) {
     const std::int64_t end = node.told == nullptr ? 0 : node.told->message.certificate_end_ms;
     json.set("certificate_end_ms", end == 0 ? Json() : Json(end));
     json.set("open_addresses", node.told == nullptr ? Json() : Json(node.told->message.open_addresses));
+    json.set("near_limits", limits_json(node));
     nodes.push(std::move(json));
   }
   Json trouble = Json::array();
@@ -227,8 +244,9 @@ std::string lags_text(const ClusterReport& report, const std::vector<Lag>& lags)
       parts.push_back(fmt::format("node {}: no answer", lag.node));
       continue;
     }
-    const std::string events =
-        lag.events ? fmt::format("{} events", *lag.events) : fmt::format("{} entries", lag.entries);
+    const std::string events = lag.events    ? fmt::format("{} events", *lag.events)
+                               : lag.entries ? fmt::format("{} entries", *lag.entries)
+                                             : "position unknown";
     parts.push_back(fmt::format("node {}: {}, {}", lag.node, events,
                                 lag.seconds ? fmt::format("{:.1f} s", *lag.seconds) : "? s"));
   }
@@ -238,6 +256,9 @@ std::string lags_text(const ClusterReport& report, const std::vector<Lag>& lags)
 // Of the fullest.
 std::string disk_text(const NodeReport& node) {
   if (node.disk_bytes <= 0) return "";
+  for (const auto& disk : node.told->message.disks) {
+    if (disk.total_inodes > 0 && disk.free_inodes == 0) return "no inodes";
+  }
   std::int64_t percent = node.disk_free_bytes * 100 / node.disk_bytes;
   for (const auto& disk : node.told->message.disks)
     percent = std::min(percent, disk.free_bytes * 100 / std::max<std::int64_t>(disk.total_bytes, 1));

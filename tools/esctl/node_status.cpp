@@ -41,8 +41,8 @@ GroupReport group_report(const wire::NodeStatusResponse::Group& group) {
                      .voters = {group.voters.begin(), group.voters.end()},
                      .learners = {group.learners.begin(), group.learners.end()}};
   for (const auto& peer : group.peers)
-    report.peers.push_back(
-        {peer.node_id, peer.state, peer.match_index, peer.last_contact_ms, peer.behind_ms});
+    report.peers.push_back({peer.node_id, peer.state, peer.match_index, peer.last_contact_ms, peer.behind_ms,
+                            peer.position_known()});
   return report;
 }
 

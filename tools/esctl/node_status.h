@@ -19,6 +19,7 @@ struct PeerReport {
   std::int64_t match = 0;
   std::int64_t last_contact_ms = -1;
   std::int64_t behind_ms = -1;
+  bool position_known = true;
 };
 
 struct GroupReport {

@@ -23,6 +23,7 @@ class FetchSessions;
 class GroupMetrics;
 class LateCatalog;
 class LeaderNews;
+class LimitSurvey;
 class Logins;
 class MetadataReceiver;
 class ProduceQueue;
@@ -113,6 +114,7 @@ class Broker final : public replica::GroupListener {
   std::unique_ptr<GroupMetrics> group_metrics_;
   std::unique_ptr<FetchSessions> fetch_sessions_;
   std::unique_ptr<AuditTopic> audit_topic_;
+  std::unique_ptr<LimitSurvey> limit_survey_;
 };
 
 }  // namespace esc::broker

@@ -10,6 +10,7 @@
 #include "esc/broker/audit.h"
 #include "esc/broker/call.h"
 #include "esc/broker/cluster_view.h"
+#include "esc/broker/limits.h"
 #include "esc/broker/metrics.h"
 #include "esc/broker/options.h"
 #include "esc/broker/refusals.h"
@@ -34,6 +35,7 @@ class CoreContext {
   [[nodiscard]] obs::LogLimiter& refusal_limiter() { return refusal_limiter_; }
   [[nodiscard]] Refusals& refusals() { return refusals_; }
   [[nodiscard]] BrokerMetrics& metrics() { return metrics_; }
+  [[nodiscard]] Limits& limits() { return limits_; }
   [[nodiscard]] Audit& audit() { return audit_; }
   [[nodiscard]] Router& router() { return router_; }
   [[nodiscard]] const Router& router() const { return router_; }
@@ -84,6 +86,7 @@ class CoreContext {
   obs::LogLimiter refusal_limiter_{.burst = 50};
   Refusals refusals_;
   BrokerMetrics metrics_;
+  Limits limits_;
   Audit audit_;
   Router& router_;
   const BrokerOptions file_options_;

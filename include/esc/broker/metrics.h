@@ -27,6 +27,7 @@ struct BrokerMetrics {
   obs::Counter& memory_stalls;
   obs::Counter& connections_refused;
   obs::Counter& connections_throttled;
+  const obs::Gauge& lane_open_links;  // the peer links of this core write it
   obs::Gauge& connections;
   obs::Histogram& produce_latency;
   obs::Histogram& throttle;

@@ -165,6 +165,19 @@ struct CoordinatorStats {
   std::uint64_t offsets_committed = 0;  // offsets in them
 };
 
+// Requests that the limits in Options have rejected.
+struct LimitRejections {
+  struct Count {
+    std::uint64_t count = 0;
+    std::string last_group;
+    void add(std::string_view group) {
+      ++count;
+      last_group = group;
+    }
+  };
+  Count groups, members, bytes;
+};
+
 struct GroupCounts {
   std::array<std::uint64_t, kPhases> groups{};  // by phase
   std::uint64_t members = 0;
@@ -248,6 +261,8 @@ class Coordinator {
   // Answers since the last call.
   [[nodiscard]] std::vector<Answer> take_answers() { return std::exchange(answers_, {}); }
   [[nodiscard]] const CoordinatorStats& stats() const { return stats_; }
+  // Since the last call.
+  [[nodiscard]] LimitRejections take_rejections() { return std::exchange(rejections_, {}); }
 
   static constexpr Nanos kNever = std::numeric_limits<Nanos>::max();
 
@@ -293,7 +308,7 @@ class Coordinator {
   [[nodiscard]] Live* find(std::string_view group, Nanos now);
   [[nodiscard]] Live* find_or_create(std::string_view group, Nanos now);
   [[nodiscard]] Live& take_from_state(std::string_view id, const StoredGroup& stored, Nanos now);
-  [[nodiscard]] bool too_many_groups() const;
+  [[nodiscard]] bool rejects_new_group(std::string_view id) const;
   void settle(Live& group);
   void arm(TimedGroup& group, Nanos deadline);
   void disarm(TimedGroup& group);
@@ -398,6 +413,7 @@ class Coordinator {
   Nanos next_expiry_ = 0;
   Nanos now_ = 0;  // of the last tick
   CoordinatorStats stats_;
+  mutable LimitRejections rejections_;  // the checks that count here change no state
 };
 
 }  // namespace esc::coord

@@ -9,8 +9,10 @@
 namespace esc::io {
 
 struct DiskSpace {
-  std::uint64_t total_bytes = 0;  // of a file system; 0: unknown
-  std::uint64_t free_bytes = 0;   // none when it has no room for more files
+  std::uint64_t total_bytes = 0;   // of a file system; 0: unknown
+  std::uint64_t free_bytes = 0;    // none when it has no room for more files
+  std::uint64_t total_inodes = 0;  // 0: the file system has no fixed number
+  std::uint64_t free_inodes = 0;
 };
 
 struct DiskSpaces {

@@ -48,16 +48,18 @@ std::vector<replica::PartitionAssignment> assign(const CoreContext& context, con
 }
 
 // Of so many more partitions of a topic; empty: there is room.
-std::string over_limits(const CoreContext& context, const replica::Catalog& master, const std::string& name,
+std::string over_limits(CoreContext& context, const replica::Catalog& master, const std::string& name,
                         std::size_t topics, std::size_t partitions) {
   const bool internal = name.starts_with("__");
   const std::size_t topics_max = context.options().topics_max + (internal ? kInternalTopics : 0);
   const std::size_t partitions_max = context.options().partitions_max + (internal ? kInternalPartitions : 0);
   if (master.topics().size() + topics > topics_max) {
+    context.limits().reject(Limit::topics, "topic " + name);
     return "this would be more topics than tuning.limits.topics_max, " +
            std::to_string(context.options().topics_max) + ": delete some, or raise it";
   }
   if (master.partition_count() + partitions > partitions_max) {
+    context.limits().reject(Limit::partitions, "topic " + name);
     return "this would be more partitions than tuning.limits.partitions_max, " +
            std::to_string(context.options().partitions_max) + "; there are " +
            std::to_string(master.partition_count()) + ": delete some, or raise it";

@@ -5,6 +5,7 @@
 #include <array>
 #include <functional>
 #include <utility>
+#include <vector>
 
 #include "../admin/canaries.h"
 #include "../admin/order_judge.h"
@@ -32,12 +33,14 @@ struct StatusRoom {
   std::span<std::int32_t> members;  // twice kMembersMax per group: members, and who is linked
 };
 
-// How fast a core is, since its start.
+// What a core measures apart from its Raft groups. The counts are since its start.
 struct Pace {
   io::DiskReport disk;
   std::uint64_t produces = 0;
   std::int64_t produce_ns = 0;
   obs::ShortHistogram waits{};
+  std::int64_t lane_links = 0;
+  std::vector<LimitUse> limits{};
 };
 
 bool may_still_be_told(Broker& broker, Request& request, Index rights_known);
@@ -117,6 +120,8 @@ void tell_status(Broker& broker, Request& request, CanaryOutcomes canaries) {
           total.disk.direct_writes += core.answer.disk.direct_writes;
           total.disk.direct_write_ns += core.answer.disk.direct_write_ns;
           total.disk.space = core.answer.disk.space;  // they share the disks
+          total.lane_links += core.answer.lane_links;
+          total.limits.insert(total.limits.end(), core.answer.limits.begin(), core.answer.limits.end());
           total.produces += core.answer.produces;
           total.produce_ns += core.answer.produce_ns;
           std::ranges::transform(core.answer.waits, total.waits, total.waits.begin(), std::plus());
@@ -148,7 +153,9 @@ Pace measure(CoreContext& context) {
   const obs::Histogram& produces = context.metrics().produce_latency;
   Pace pace{.disk = io::report_disk(context.env().disk),
             .produces = produces.count(),
-            .produce_ns = produces.sum()};
+            .produce_ns = produces.sum(),
+            .lane_links = context.metrics().lane_open_links.value(),
+            .limits = context.limits().near()};
   obs::add_to(pace.waits, produces);
   return pace;
 }
@@ -185,6 +192,22 @@ void answer(Broker& broker, Request& request, std::span<Status::Group> groups, c
   std::array<Status::Disk, 2> disks;
   response.disks = std::span(disks).first(describe_disks(options, total.disk, disks));
   describe_pace(total, response);
+  if (const std::string_view lane = options.of_file("tuning.net.lane"); lane != "off") response.lane = lane;
+  response.lane_links = static_cast<std::int32_t>(total.lane_links);
+  // The right to describe the cluster does not include the names of topics, consumer groups and producers.
+  const bool may_see_names =
+      total.limits.empty() || options.rights != RightsMode::on ||
+      Access(broker.context(), request).check_cluster(auth::Operation::alter) == wire::ErrorCode::none;
+  std::vector<Status::Limit> limits;
+  for (const LimitUse& use : total.limits) {
+    limits.push_back({.name = use.name,
+                      .used = static_cast<std::int64_t>(use.used),
+                      .maximum = static_cast<std::int64_t>(use.maximum),
+                      .largest = may_see_names ? std::string_view(use.largest) : std::string_view(),
+                      .rejecting = !use.rejected.empty(),
+                      .rejected = may_see_names ? std::string_view(use.rejected) : std::string_view()});
+  }
+  response.limits = limits;
   broker.desk().respond(request, response);
 }
 
@@ -195,7 +218,9 @@ std::size_t describe_disks(const BrokerOptions& options, const io::DiskReport& d
     if (space.total_bytes == 0) return;
     out[count++] = {.directory = options.of_file(key),
                     .total_bytes = static_cast<std::int64_t>(space.total_bytes),
-                    .free_bytes = static_cast<std::int64_t>(space.free_bytes)};
+                    .free_bytes = static_cast<std::int64_t>(space.free_bytes),
+                    .total_inodes = static_cast<std::int64_t>(space.total_inodes),
+                    .free_inodes = static_cast<std::int64_t>(space.free_inodes)};
   };
   add("data_dir", disk.space.data);
   add("wal_dir", disk.space.log);

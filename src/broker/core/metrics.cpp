@@ -1,5 +1,7 @@
 #include "esc/broker/metrics.h"
 
+#include "esc/peer/lane_setup.h"
+
 namespace esc::broker {
 
 BrokerMetrics::BrokerMetrics(obs::Scope& scope)
@@ -40,6 +42,7 @@ BrokerMetrics::BrokerMetrics(obs::Scope& scope)
                                         "Connections closed at once, over tuning.limits.connections_max.")),
       connections_throttled(scope.counter("esc_connections_throttled_total",
                                           "Connections refused by the quota of their address.")),
+      lane_open_links(peer::LaneMetrics(scope).open),
       connections(scope.gauge("esc_connections", "Open client connections.")),
       produce_latency(scope.histogram("esc_produce_latency_seconds",
                                       "Produce request, from its last byte to its answer.",

@@ -23,6 +23,7 @@ void Clients::adopt(io::AcceptedSocket socket) {
   const auto id = context_.env().net.adopt(socket, connection);
   if (!id) {
     context_.metrics().connections_refused.add();
+    context_.limits().reject(Limit::connections, "a new connection");
     context_.log().log_limited(context_.client_limiter(), obs::Level::warn, "connection_refused",
                                {{"cause", id.error()},
                                 {"open", open_},

@@ -17,7 +17,7 @@ const nodeColumns: Column<NodeState>[] = [
   { name: 'Data cores', cell: (node) => (node.answers ? node.cores : ''), right: true },
   { name: 'Disk free', cell: (node) => (node.disk ? free(node.disk) : ''), right: true },
   { name: 'Leads', cell: (node) => node.leads, right: true },
-  { name: 'Entries behind', cell: (node) => count(node.behind_entries), right: true },
+  { name: 'Entries behind', cell: (node) => (node.behind_entries === null ? 'unknown' : count(node.behind_entries)), right: true },
 ]
 
 const groupColumns: Column<RaftGroup>[] = [

@@ -23,7 +23,7 @@ function NodeTile({ node }: { node: NodeState }) {
             </small>
           ))
         : node.disk && <small>{free(node.disk)} of its disk free</small>}
-      {node.behind_entries > 200 && <small>{count(node.behind_entries)} entries behind</small>}
+      {node.behind_entries !== null && node.behind_entries > 200 && <small>{count(node.behind_entries)} entries behind</small>}
     </li>
   )
 }

@@ -16,7 +16,7 @@ export interface NodeState {
   disk: Disk | null // with the data
   disks: (Disk & { directory: string })[] // all that it uses
   leads: number
-  behind_entries: number
+  behind_entries: number | null // null: a leader does not know the position of this node
 }
 
 export interface RaftGroup {

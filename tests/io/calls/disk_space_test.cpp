@@ -44,6 +44,8 @@ TEST_F(DiskSpaceCalls, free_space_is_what_an_ordinary_user_can_fill) {
   EXPECT_EQ(seam.take(), calls({{"statvfs", directory}}));
   EXPECT_EQ(space.total_bytes, 1000u * 512);
   EXPECT_EQ(space.free_bytes, 200u * 512);
+  EXPECT_EQ(space.total_inodes, 10u);
+  EXPECT_EQ(space.free_inodes, 5u);
   report_space(10, 0);
   EXPECT_EQ(measure_disks(directory, "").data.free_bytes, 0u) << "no inode is free";
   report_space(0, 0);

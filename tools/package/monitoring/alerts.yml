@@ -42,6 +42,20 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.directory }} of {{ $labels.instance }} is nearly full"}
+      - alert: EscdInodesNearlyExhausted
+        expr: esc_disk_free_inodes / esc_disk_inodes < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.directory }} of {{ $labels.instance }} has few free inodes"}
+      - alert: EscdLimitNear
+        expr: esc_limit_used / esc_limit_maximum >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The limit {{ $labels.limit }} of {{ $labels.instance }} is at least 80 % used"}
+      - alert: EscdLimitRejects
+        expr: increase(esc_limit_rejections_total[5m]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "The limit {{ $labels.limit }} of {{ $labels.instance }} rejects clients"}
       - alert: EscdDiskHangs
         expr: max by (job, cluster, instance) (esc_disk_hangs) == 1
         for: 1m

@@ -49,6 +49,9 @@ struct NodeStatusResponse {
     // How long ago it had everything that the leader had then; -1: not said (release 0.2.0).
     std::int64_t behind_ms = -1;
 
+    // False until the follower has confirmed a position to this leader: match_index is then only a default.
+    [[nodiscard]] bool position_known() const { return match_index > 0 || last_contact_ms >= 0; }
+
     static void describe(auto& field, auto& self) {
       field("node_id", self.node_id);
       field("state", self.state);
@@ -128,11 +131,36 @@ struct NodeStatusResponse {
     String directory{};  // of the configuration
     std::int64_t total_bytes = 0;
     std::int64_t free_bytes = 0;
+    std::int64_t total_inodes = 0;  // 0: not reported, or the file system has no fixed number
+    std::int64_t free_inodes = 0;
 
     static void describe(auto& field, auto& self) {
       field("directory", self.directory);
       field("total_bytes", self.total_bytes);
       field("free_bytes", self.free_bytes);
+    }
+    static void describe_tagged(auto& field, auto& self) {
+      field(0, "total_inodes", self.total_inodes, {.since = 0});
+      field(1, "free_inodes", self.free_inodes, {.since = 0});
+    }
+  };
+
+  // A limit that rejects clients, or soon will.
+  struct Limit {
+    String name{};
+    std::int64_t used = 0;
+    std::int64_t maximum = 0;
+    String largest{};        // the largest user, such as "topic orders"; may be empty
+    bool rejecting = false;  // it has rejected a request in the last five minutes
+    String rejected{};       // the subject of the last one; may be empty
+
+    static void describe(auto& field, auto& self) {
+      field("name", self.name);
+      field("used", self.used);
+      field("maximum", self.maximum);
+      field("largest", self.largest);
+      field("rejecting", self.rejecting);
+      field("rejected", self.rejected);
     }
   };
 
@@ -161,6 +189,9 @@ struct NodeStatusResponse {
   // Of the cluster, without the canaries': also for whom Metadata shows fewer. -1: not said (release 0.2.0),
   // or not known.
   std::int32_t topics = -1;
+  Array<Limit> limits{};        // those that are at least 80 % used, or are rejecting
+  String lane{};                // tuning.net.lane; empty: off, or not reported
+  std::int32_t lane_links = 0;  // links to other nodes that use the datagram path now
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);
@@ -186,6 +217,9 @@ struct NodeStatusResponse {
     field(11, "secrets", self.secrets, {.since = 0});
     field(12, "open_addresses", self.open_addresses, {.since = 0});
     field(13, "topics", self.topics, {.since = 0});
+    field(14, "limits", self.limits, {.since = 0});
+    field(15, "lane", self.lane, {.since = 0});
+    field(16, "lane_links", self.lane_links, {.since = 0});
   }
 };
 

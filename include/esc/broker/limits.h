@@ -1,0 +1,72 @@
+// The limits that can reject clients, as one data core sees them: how full each is, and what uses most of it.
+// This table feeds the metrics, the server log and NodeStatus.
+//
+// Threading: one core.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "esc/obs/log.h"
+#include "esc/obs/metrics.h"
+
+namespace esc::broker {
+
+enum class Limit : std::uint8_t {
+  topics,
+  partitions,
+  consumer_groups,
+  consumer_group_members,
+  consumer_group_bytes,
+  transactional_id_bytes,
+  connections,
+};
+inline constexpr std::size_t kLimitCount = 7;
+
+struct LimitUse {
+  std::string_view name;  // the label in the metrics
+  std::uint64_t used = 0;
+  std::uint64_t maximum = 0;  // 0: the limit does not apply to this core
+  std::string largest{};      // the largest user, such as "topic orders"; empty while the limit is far
+  std::string rejected{};     // the subject of the last rejection; empty if there was none for five minutes
+};
+
+class Limits {
+ public:
+  static constexpr std::uint64_t kNearPercent = 80;
+
+  Limits(obs::LogSource log, obs::Scope& scope);
+
+  // Adds a measurement to the current survey. If a limit applies to several Raft groups, the fullest counts.
+  // `largest` may be slow: it runs only if the limit is near.
+  void measure(Limit limit, std::uint64_t used, std::uint64_t maximum,
+               const std::function<std::string()>& largest = {});
+  // Counts and logs rejected requests. `subject` is what they were for, such as "topic orders".
+  void reject(Limit limit, std::string subject, std::uint64_t count = 1);
+  // Ends the survey: updates the metrics, and logs each limit that is near, every ten minutes.
+  void publish(Nanos now);
+  // The limits that were near in the last survey, or have rejected a request recently.
+  [[nodiscard]] std::vector<LimitUse> near() const;
+
+ private:
+  struct Row {
+    LimitUse published;
+    LimitUse measured;
+    obs::Gauge* used = nullptr;
+    obs::Gauge* maximum = nullptr;
+    obs::Counter* rejections = nullptr;
+    std::string rejected;  // since the last survey
+    Nanos rejected_at = 0;
+    obs::LogLimiter rejection_limiter{.burst = 1};
+    obs::LogLimiter limiter{.burst = 1, .interval = 600 * kSecond};
+  };
+
+  obs::LogSource log_;
+  std::array<Row, kLimitCount> rows_;
+};
+
+}  // namespace esc::broker

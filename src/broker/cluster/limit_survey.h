@@ -1,0 +1,26 @@
+// Measures the limits of one core once a second, so that the data path does not have to.
+//
+// Threading: the core of the broker.
+#pragma once
+
+#include "esc/broker/broker.h"
+
+namespace esc::broker {
+
+class LimitSurvey {
+ public:
+  explicit LimitSurvey(Broker& broker) : broker_(broker) {}
+  void do_work(Nanos now);
+
+ private:
+  void measure_catalog();
+  void measure_consumer_groups(GroupId id);
+  void measure_transactional_ids(GroupId id);
+  void log_exhausted_inodes();
+
+  Broker& broker_;
+  Nanos next_ = 0;
+  obs::LogLimiter inodes_limiter_{.burst = 1, .interval = 600 * kSecond};
+};
+
+}  // namespace esc::broker
