@@ -50,7 +50,7 @@ struct NodeStatusResponse {
     std::int64_t behind_ms = -1;
 
     // False until the follower has confirmed a position to this leader: match_index is then only a default.
-    [[nodiscard]] bool position_known() const { return match_index > 0 || last_contact_ms >= 0; }
+    [[nodiscard]] bool position_known() const { return match_index > 0 || state != 0; }
 
     static void describe(auto& field, auto& self) {
       field("node_id", self.node_id);
