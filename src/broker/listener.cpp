@@ -66,6 +66,16 @@ void Broker::save_metadata(GroupId group, std::vector<std::byte>& out) {
   if (!ids.empty()) writer.blob(ids);
 }
 
+void Broker::begin_saving_metadata(GroupId group, StateRecords& out, bool everything) {
+  if (group == GroupId(0)) controller_->save(out, everything);
+  coordinators_->begin_saving(group, out, everything);
+  transactions_->begin_saving(group, out, everything);
+}
+
+bool Broker::save_some_metadata(GroupId group) {
+  return coordinators_->save_some(group) && transactions_->save_some(group);
+}
+
 Status Broker::load_metadata(GroupId group, ByteView state) {
   if (state.empty()) return {};
   ByteReader reader(state);

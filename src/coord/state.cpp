@@ -1,6 +1,7 @@
 #include "esc/coord/state.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "command.h"
 #include "esc/base/log_time.h"
@@ -11,7 +12,8 @@ namespace {
 // 2 also has groups whose coordinator assigns the partitions, which exist since the cluster's level 2. A
 // state without them is written as 1. 3 also has staged offsets, and is written only with them.
 constexpr std::uint32_t kStateVersion = 1;
-constexpr std::uint32_t kStateVersionMax = 3;
+// 4 is made of state records: the staged offsets come first, and the groups have no count.
+constexpr std::uint32_t kStateVersionMax = 4;
 // What a node of a map and the strings in it take beside their bytes, about.
 constexpr std::uint64_t kNodeBytes = 96;
 
@@ -166,6 +168,7 @@ void State::advance(Index index, WallMs timestamp) {
 // What was remembered at a time that was wrong counts from now on.
 void State::end_times_by(std::int64_t now_ms) {
   for (auto& [name, group] : groups_) {
+    before_change(name);
     group.empty_since_ms = std::min(group.empty_since_ms, now_ms);
     for (auto& [topic, offsets] : group.topics) {
       for (auto& [partition, offset] : offsets.partitions)
@@ -175,11 +178,13 @@ void State::end_times_by(std::int64_t now_ms) {
 }
 
 void State::drop(std::map<std::string, StoredGroup, std::less<>>::iterator group) {
+  before_change(group->first);
   bytes_ -= group_bytes(group->first, group->second);
   groups_.erase(group);
 }
 
 void State::set_members(Decoded& command, std::int64_t now_ms) {
+  before_change(command.group);
   const auto [at, created] = groups_.try_emplace(command.group);
   StoredGroup& group = at->second;
   bytes_ -= created ? 0 : group_bytes(at->first, group);
@@ -191,6 +196,7 @@ void State::set_members(Decoded& command, std::int64_t now_ms) {
 }
 
 void State::change_consumers(Decoded& command, std::int64_t now_ms) {
+  before_change(command.group);
   const auto [at, created] = groups_.try_emplace(command.group);
   StoredGroup& group = at->second;
   if (created || !group.assigned_here) {  // what was known of its members belongs to the classic protocol
@@ -220,6 +226,7 @@ void State::change_consumers(Decoded& command, std::int64_t now_ms) {
 }
 
 void State::commit(Decoded& command, Index index, std::int64_t now_ms) {
+  before_change(command.group);
   const auto [at, created] = groups_.try_emplace(command.group);
   if (created) bytes_ += group_bytes(at->first, at->second);
   for (Decoded::Offset& offset : command.offsets) {
@@ -244,6 +251,7 @@ void State::commit(Decoded& command, Index index, std::int64_t now_ms) {
 void State::forget(Decoded& command) {
   const auto group = groups_.find(command.group);
   if (group == groups_.end()) return;
+  before_change(command.group);
   for (const Decoded::Offset& offset : command.offsets) {
     const auto topic = group->second.topics.find(offset.topic);
     if (topic == group->second.topics.end()) continue;
@@ -265,10 +273,15 @@ void State::expire(std::int64_t until_ms) {
     StoredGroup& stored = group->second;
     if (!stored.empty()) continue;
     if (!stored.protocol_type.empty() && stored.empty_since_ms > until_ms) continue;
+    const auto expired = [until_ms](const auto& offset) { return offset.second.committed_ms <= until_ms; };
+    const auto loses_offsets = [&](const auto& topic) {
+      return topic.second.partitions.empty() || std::ranges::any_of(topic.second.partitions, expired);
+    };
+    if (!stored.topics.empty() && std::ranges::none_of(stored.topics, loses_offsets)) continue;
+    before_change(group->first);
     bytes_ -= group_bytes(group->first, stored);
     for (auto topic = stored.topics.begin(); topic != stored.topics.end();) {
-      std::erase_if(topic->second.partitions,
-                    [until_ms](const auto& offset) { return offset.second.committed_ms <= until_ms; });
+      std::erase_if(topic->second.partitions, expired);
       topic = topic->second.partitions.empty() ? stored.topics.erase(topic) : std::next(topic);
     }
     if (stored.topics.empty()) {
@@ -292,6 +305,31 @@ void State::save(std::vector<std::byte>& out) const {
   if (version >= 3) save_staged(writer);
 }
 
+void State::append_group(std::string_view name, std::vector<std::byte>& out) const {
+  ByteWriter writer(out);
+  if (const auto group = groups_.find(name); group != groups_.end())
+    put_group(writer, group->first, group->second, kStateVersionMax);
+}
+
+void State::before_change(std::string_view group) {
+  saver_.before_change(group, std::bind_front(&State::append_group, this));
+}
+
+void State::begin_saving(StateRecords& out, bool everything) {
+  out.put(StateTable::consumer_groups, {}, [this](std::vector<std::byte>& header) {
+    ByteWriter writer(header);
+    writer.number(kStateVersionMax);
+    writer.number(applied_.value());
+    writer.number(log_time_ms_);
+    save_staged(writer);
+  });
+  saver_.begin(out, everything);
+}
+
+bool State::save_some() {
+  return saver_.save_some(groups_, std::bind_front(&State::append_group, this));
+}
+
 Status State::load(ByteView state) {
   ByteReader reader(state);
   const auto version = reader.number<std::uint32_t>();
@@ -303,15 +341,16 @@ Status State::load(ByteView state) {
   State loaded;
   loaded.applied_ = Index(reader.number<std::uint64_t>());
   loaded.log_time_ms_ = reader.number<std::int64_t>();
-  const std::uint32_t groups = reader.count(36);
-  for (std::uint32_t i = 0; i < groups && !reader.failed(); ++i) {
+  if (version == 4) loaded.load_staged(reader);
+  const std::uint32_t groups = version == 4 ? 0 : reader.count(36);
+  for (std::uint32_t i = 0; (version == 4 ? !reader.at_end() : i < groups) && !reader.failed(); ++i) {
     std::string name = reader.text();
     StoredGroup group = get_group(reader, version);
     loaded.bytes_ += group_bytes(name, group);
     if (!loaded.groups_.try_emplace(std::move(name), std::move(group)).second)
       return fail(Errc::corruption, "the consumer groups in the checkpoint name a group twice");
   }
-  if (version >= 3) loaded.load_staged(reader);
+  if (version == 3) loaded.load_staged(reader);
   if (!reader.at_end()) return fail(Errc::corruption, "the consumer groups in the checkpoint do not decode");
   *this = std::move(loaded);
   return {};

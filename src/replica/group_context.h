@@ -40,6 +40,11 @@ struct GroupContext {
     const auto heard = planted(Plant::own_clock_stamps) ? std::nullopt : clock.heard();
     return heard ? *heard + env.clock.now() / kMillisecond : env.clock.wall_ms();
   }
+  // Called before an entry changes what the partition remembers, or deletes it.
+  void memory_changes(Partition& partition) const {
+    if (before_memory_changes) before_memory_changes(partition);
+  }
+  std::function<void(Partition&)> before_memory_changes{};  // set while a checkpoint saves the state
   // Unrecoverable: the group fails. `what` names cause and fix.
   std::function<void(const std::string& what)> fail{};
   // See Group::report_damage.

@@ -2,7 +2,7 @@ module_sources = files(
     'catalog.cpp', 'catalog_command.cpp', 'commands.cpp', 'group.cpp', 'group_parts.cpp', 'group_state.cpp', 'leadership.cpp', 'proposals.cpp', 'recovery.cpp',
     'state_machine.cpp', 'timekeeper.cpp', 'waiters.cpp',
     'log/checkpoint_format.cpp', 'log/checkpointer.cpp', 'log/file_saver.cpp', 'log/frame_ring.cpp', 'log/readable.cpp',
-    'log/replicated_log.cpp', 'log/replicated_log_core.cpp',
+    'log/replicated_log.cpp', 'log/replicated_log_core.cpp', 'log/state_file.cpp', 'log/state_format.cpp', 'log/state_saver.cpp',
     'partitions/compactor.cpp', 'partitions/expiry.cpp', 'partitions/partition.cpp', 'partitions/partition_set.cpp',
     'partitions/scrub.cpp', 'partitions/segment_writer.cpp', 'partitions/tails.cpp',
     'memory/deduper.cpp', 'memory/event_ids.cpp', 'memory/id_files.cpp', 'memory/memories.cpp',

@@ -38,6 +38,7 @@ Status Recovery::run() {
   parts_.partitions.remove_unclaimed_files();
   if (Status status = parts_.memories.ids().files().remove_strangers(context.env.files); !status)
     return status;
+  if (Status status = parts_.checkpointer.state().recovered(checkpoint_.state); !status) return status;
   context.recovering = false;
 
   const Nanos now = context.env.clock.now();

@@ -159,7 +159,9 @@ void StateMachine::create_partition(const PartitionIdentity& identity) {
 void StateMachine::delete_partition(PartitionId id, Index at) {
   Partition* const partition = parts_.partitions.find(id);
   if (partition == nullptr) return;
+  parts_.checkpointer.state().before_deleting(*partition);
   partition->mark_deleted();
+  parts_.memories.shares().forget(*partition);
   parts_.memories.producers().forget(id);
   parts_.segments.drop(partition->backlog());
   // What is not committed yet need not be written.

@@ -1,5 +1,7 @@
 #include "esc/txn/state.h"
 
+#include <functional>
+
 #include "esc/base/fields.h"
 
 namespace esc::txn {
@@ -29,6 +31,7 @@ bool State::apply(Index index, WallMs timestamp, ByteView command) {
   if (!reader.at_end()) return false;
   applied_ = index;
   ends_ = ends;
+  saver_.before_change(record.id, std::bind_front(&State::append_id, this));
   remove(record.id);
   if (record.owner.producer >= 0) add({std::move(record), index, timestamp});
   return true;
@@ -62,13 +65,32 @@ void State::remove(std::string_view id) {
   by_use_.erase(index);
 }
 
-void State::save(std::vector<std::byte>& out) const {
+void State::append_header(std::vector<std::byte>& out) const {
   if (applied_ == Index(0)) return;
   ByteWriter writer(out);
   writer.number(kVersion);
   writer.number(applied_.value());
   writer.number(ends_);
+}
+
+void State::append_id(std::string_view id, std::vector<std::byte>& out) const {
+  ByteWriter writer(out);
+  if (const auto found = by_id_.find(id); found != by_id_.end()) write_fields(writer, *found->second);
+}
+
+void State::save(std::vector<std::byte>& out) const {
+  append_header(out);
+  ByteWriter writer(out);
   for (const auto& [index, stored] : by_use_) write_fields(writer, stored);
+}
+
+void State::begin_saving(StateRecords& out, bool everything) {
+  out.put(StateTable::transactional_ids, {}, std::bind_front(&State::append_header, this));
+  saver_.begin(out, everything);
+}
+
+bool State::save_some() {
+  return saver_.save_some(by_id_, std::bind_front(&State::append_id, this));
 }
 
 Status State::load(ByteView state) {

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <vector>
 
-#include "../../src/replica/log/checkpoint_format.h"
+#include "../../src/replica/log/state_format.h"
 #include "esc/base/crc32c.h"
 
 namespace esc::replica {
@@ -19,7 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     store_le(file.data() + 12, static_cast<std::uint32_t>(checked - kPrefixBytes));
     store_le(file.data() + checked, crc32c(ByteView(file).first(checked)));
   }
-  const auto checkpoint = decode_checkpoint(file, "checkpoint");
+  auto checkpoint = decode_checkpoint(file, "checkpoint");
   if (!checkpoint) return 0;
   std::vector<std::byte> written;
   encode_checkpoint(*checkpoint, written);
@@ -28,6 +28,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::vector<std::byte> again;
   encode_checkpoint(*read, again);
   if (again != written) std::abort();
+  static_cast<void>(expand_state(*checkpoint, {}, "checkpoint"));
   return 0;
 }
 

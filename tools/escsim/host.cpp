@@ -112,6 +112,8 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   group.batch_delay = s.batch_delay;
   group.checkpoint_interval = s.checkpoint_interval;
   group.checkpoint_bytes = s.checkpoint_bytes;
+  // Small steps let the state change while a checkpoint saves it, and put small states into files.
+  if (number_ % 3 != 0) group.checkpoint_step_bytes = number_ % 3 == 1 ? 512 : 4096;
   if (s.forgets || s.expires_after > 0 || s.output_compacted) group.retention_interval = 100 * kMillisecond;
   if (s.start_renewal > 0) group.start_renewal = s.start_renewal;
   if (core < ports_.size()) group.lane.port = ports_[core].get();

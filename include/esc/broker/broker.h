@@ -60,6 +60,8 @@ class Broker final : public replica::GroupListener {
                       txn::Verdict verdict) override;
   void on_level(GroupId group, Level level) override;
   void save_metadata(GroupId group, std::vector<std::byte>& out) override;
+  void begin_saving_metadata(GroupId group, StateRecords& out, bool everything) override;
+  [[nodiscard]] bool save_some_metadata(GroupId group) override;
   [[nodiscard]] Status load_metadata(GroupId group, ByteView state) override;
   void on_partition(GroupId group, replica::Partition& partition) override;
   void on_leading(GroupId group, Term term) override;

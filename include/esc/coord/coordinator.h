@@ -210,6 +210,8 @@ class Coordinator {
     state_.end_transaction(index, timestamp, producer, committed);
   }
   void save(std::vector<std::byte>& out) const { state_.save(out); }
+  void begin_saving(StateRecords& out, bool everything) { state_.begin_saving(out, everything); }
+  [[nodiscard]] bool save_some() { return state_.save_some(); }
   // Of a follower or at the start; groups of a leader never come from outside.
   [[nodiscard]] Status load(ByteView state);
   [[nodiscard]] const State& state() const { return state_; }

@@ -25,6 +25,7 @@
 #include "esc/base/byte_codec.h"
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
+#include "esc/base/state_records.h"
 #include "esc/base/units.h"
 #include "esc/coord/topics.h"
 #include "esc/wire/types.h"
@@ -150,6 +151,9 @@ class State {
   void end_transaction(Index index, WallMs timestamp, std::int64_t producer, bool committed);
 
   void save(std::vector<std::byte>& out) const;
+  // As state records: see MapSaver. load() takes their values in the order of their keys.
+  void begin_saving(StateRecords& out, bool everything);
+  [[nodiscard]] bool save_some();
   [[nodiscard]] Status load(ByteView state);
 
   [[nodiscard]] const StoredGroup* find(std::string_view group) const;
@@ -183,6 +187,8 @@ class State {
   friend bool valid_command(ByteView command);
   friend std::string describe_command(ByteView command);
   [[nodiscard]] static std::optional<Decoded> decode(ByteView command);
+  void before_change(std::string_view group);
+  void append_group(std::string_view name, std::vector<std::byte>& out) const;
   void set_members(Decoded& command, std::int64_t now_ms);
   void change_consumers(Decoded& command, std::int64_t now_ms);
   void advance(Index index, WallMs timestamp);
@@ -201,6 +207,7 @@ class State {
   void load_staged(ByteReader& reader);
 
   std::map<std::string, StoredGroup, std::less<>> groups_;
+  MapSaver saver_{StateTable::consumer_groups};
   Staged staged_;
   std::map<std::int64_t, std::set<StagedName>> staged_by_;  // producer
   Index applied_;

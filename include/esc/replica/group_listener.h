@@ -9,6 +9,7 @@
 #include "esc/base/ids.h"
 #include "esc/base/level.h"
 #include "esc/base/result.h"
+#include "esc/base/state_records.h"
 #include "esc/base/units.h"
 #include "esc/peer/links.h"
 #include "esc/replica/partition.h"
@@ -40,6 +41,10 @@ class GroupListener {
   // Contents for, and from, the group's checkpoint: the state that the calls above have built.
   virtual void save_metadata(GroupId group, std::vector<std::byte>& out) = 0;
   [[nodiscard]] virtual Status load_metadata(GroupId group, ByteView state) = 0;
+  // From level 4 on, in place of save_metadata(): writes the state of this moment as records, either all of
+  // it or what changed since the last call. save_some_metadata() follows until it returns true.
+  virtual void begin_saving_metadata(GroupId, StateRecords& /*out*/, bool /*everything*/) {}
+  [[nodiscard]] virtual bool save_some_metadata(GroupId) { return true; }
   // A partition exists from now on (created, replayed, or loaded), or has been deleted.
   virtual void on_partition(GroupId group, Partition& partition) = 0;
   // The group leads and has applied its term's no-op: it may assign offsets.

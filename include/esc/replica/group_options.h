@@ -40,6 +40,8 @@ struct GroupOptions {
   Nanos batch_delay = kMillisecond;
   Nanos checkpoint_interval = 10 * kSecond;
   std::uint64_t checkpoint_bytes = 64 * kMiB;
+  // About as many bytes of state records are written in one event-loop iteration.
+  std::uint64_t checkpoint_step_bytes = 32 * kKiB;
   Nanos retention_interval = 30 * kSecond;
   // What compaction reads, writes and unpacks, and the keys it holds at once (32 bytes each).
   std::uint64_t compaction_bytes_per_second = 16 * kMiB;

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <vector>
 
 #include "esc/base/ids.h"
@@ -46,8 +47,8 @@ struct AbortedTransaction {
 };
 
 struct PartitionTransactions {
-  std::vector<OpenTransaction> open;        // by their first offsets
-  std::vector<AbortedTransaction> aborted;  // by their markers
+  std::vector<OpenTransaction> open;       // by their first offsets
+  std::deque<AbortedTransaction> aborted;  // by their markers
   // Behind the last transactional batch that this knows of. After a snapshot that was given up the files may
   // have more.
   Offset known_until{0};

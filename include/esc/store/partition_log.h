@@ -173,6 +173,7 @@ struct PartitionState {
     std::uint32_t generation = 0;  // of the compaction that wrote it; 0: as it was appended
     WallMs first_timestamp = -1;   // the largest of its first batch; -1: none, or not known
     WallMs untimed_ms = -1;  // when the newest batch without a time was appended; -1: none, or not known
+    bool operator==(const Segment&) const = default;
   };
   std::vector<Segment> segments;  // ascending; the last one is active
   Offset compacted_until{0};      // below it no key occurs twice

@@ -90,6 +90,8 @@ class Coordinator {
   // Also on replay and on followers. False: a later release's, nothing was done.
   bool committed(Index index, WallMs timestamp, ByteView command);
   void save(std::vector<std::byte>& out) const { state_.save(out); }
+  void begin_saving(StateRecords& out, bool everything) { state_.begin_saving(out, everything); }
+  [[nodiscard]] bool save_some() { return state_.save_some(); }
   [[nodiscard]] Status load(ByteView state) { return state_.load(state); }
   void became_leader();
   // Every request that waits is answered not_coordinator.

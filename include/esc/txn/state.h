@@ -13,6 +13,7 @@
 
 #include "esc/base/bytes.h"
 #include "esc/base/result.h"
+#include "esc/base/state_records.h"
 #include "esc/txn/message.h"
 
 namespace esc::txn {
@@ -63,6 +64,9 @@ class State {
   bool apply(Index index, WallMs timestamp, ByteView command);
   // Nothing when no command has come yet.
   void save(std::vector<std::byte>& out) const;
+  // As state records: see MapSaver. load() takes their values in the order of their keys.
+  void begin_saving(StateRecords& out, bool everything);
+  [[nodiscard]] bool save_some();
   [[nodiscard]] Status load(ByteView state);
 
   [[nodiscard]] const Record* find(std::string_view id) const;
@@ -76,10 +80,13 @@ class State {
  private:
   void add(Stored stored);
   void remove(std::string_view id);
+  void append_header(std::vector<std::byte>& out) const;
+  void append_id(std::string_view id, std::vector<std::byte>& out) const;
 
   std::map<Index, Stored> by_use_;
   std::map<std::string_view, const Stored*> by_id_;
   std::map<std::int64_t, const Stored*> by_producer_;
+  MapSaver saver_{StateTable::transactional_ids};
   Index applied_;
   std::uint64_t ends_ = 0;
   std::uint64_t bytes_ = 0;

@@ -78,6 +78,11 @@ bool Controller::on_metadata(Index index, ByteView command) {
   return true;
 }
 
+void Controller::save(StateRecords& out, bool everything) {
+  if (std::exchange(saved_, master_.applied()) == master_.applied() && !everything) return;
+  out.put(StateTable::catalog, {}, [this](std::vector<std::byte>& bytes) { master_.save(bytes); });
+}
+
 Status Controller::load(ByteView state) {
   Status status = master_.load(state);
   // At runtime it comes with a snapshot from the leader.

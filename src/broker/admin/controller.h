@@ -33,6 +33,8 @@ class Controller {
   // Committed or replayed. False: a command of a later release.
   [[nodiscard]] bool on_metadata(Index index, ByteView command);
   void save(std::vector<std::byte>& out) const { master_.save(out); }
+  // As one state record, unless the catalog is unchanged since the last call.
+  void save(StateRecords& out, bool everything);
   [[nodiscard]] Status load(ByteView state);
   // Every core is up: tells all of them the whole cluster view. ready() turns true when they have it.
   void start();
@@ -65,6 +67,7 @@ class Controller {
 
   CoreContext& context_;
   replica::Catalog master_;
+  Index saved_{0};  // the catalog index of the last state record
   NodeWatch watch_;
   CatalogAge age_;
   bool has_caught_up_ = false;  // since the start

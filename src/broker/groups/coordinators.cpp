@@ -175,6 +175,11 @@ void Coordinators::save(GroupId group, std::vector<std::byte>& out) {
   if (context_.options().plant != Plant::groups_not_saved) machine(group).coordinator->save(out);
 }
 
+void Coordinators::begin_saving(GroupId group, StateRecords& out, bool everything) {
+  if (context_.options().plant != Plant::groups_not_saved)
+    machine(group).coordinator->begin_saving(out, everything);
+}
+
 Status Coordinators::load(GroupId group, ByteView state) {
   return machine(group).coordinator->load(state);
 }

@@ -102,6 +102,8 @@ class Coordinators {
   // False: a command of a later release.
   [[nodiscard]] bool on_committed(GroupId group, Index index, WallMs timestamp, ByteView command);
   void save(GroupId group, std::vector<std::byte>& out);
+  void begin_saving(GroupId group, StateRecords& out, bool everything);
+  [[nodiscard]] bool save_some(GroupId group) { return machine(group).coordinator->save_some(); }
   [[nodiscard]] Status load(GroupId group, ByteView state);
 
   std::uint32_t do_work(Nanos now);

@@ -51,6 +51,10 @@ class Transactions {
   // False: a command of a later release.
   [[nodiscard]] bool on_committed(GroupId group, Index index, WallMs timestamp, ByteView command);
   void save(GroupId group, std::vector<std::byte>& out) { machine(group).coordinator.save(out); }
+  void begin_saving(GroupId group, StateRecords& out, bool everything) {
+    machine(group).coordinator.begin_saving(out, everything);
+  }
+  [[nodiscard]] bool save_some(GroupId group) { return machine(group).coordinator.save_some(); }
   [[nodiscard]] Status load(GroupId group, ByteView state) { return machine(group).coordinator.load(state); }
 
   std::uint32_t do_work(Nanos now);

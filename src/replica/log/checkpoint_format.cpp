@@ -5,6 +5,7 @@
 #include "esc/base/byte_codec.h"
 #include "esc/base/crc32c.h"
 #include "readable.h"
+#include "state_format.h"
 
 namespace esc::replica {
 namespace {
@@ -18,6 +19,24 @@ constexpr std::uint32_t kVersionMin = 2;          // nor the memory of partition
 constexpr std::size_t kPrefixBytes = 16;
 constexpr std::size_t kPartitionBytesMin = 16 + 4 + 4 + 8 + 4 + 8 + 8 + 4;
 
+void encode_segment(ByteWriter& writer, const store::PartitionState::Segment& segment, Level level) {
+  writer.number(segment.base_offset.value());
+  writer.number(segment.bytes);
+  writer.number(segment.generation);
+  writer.number(segment.first_timestamp);
+  if (level > kLevelFirst) writer.number(segment.untimed_ms);
+}
+
+store::PartitionState::Segment decode_segment(ByteReader& reader, std::uint32_t version, Level level) {
+  store::PartitionState::Segment segment;
+  segment.base_offset = Offset(reader.number<std::int64_t>());
+  segment.bytes = reader.number<std::uint64_t>();
+  if (version > kVersionUncompacted) segment.generation = reader.number<std::uint32_t>();
+  if (version > kVersionUntimed) segment.first_timestamp = reader.number<std::int64_t>();
+  if (level > kLevelFirst) segment.untimed_ms = reader.number<std::int64_t>();
+  return segment;
+}
+
 void encode_partition(ByteWriter& writer, const CheckpointPartition& partition, Level level) {
   writer.number(partition.identity.id.value());
   writer.bytes(partition.identity.topic_id);
@@ -26,13 +45,9 @@ void encode_partition(ByteWriter& writer, const CheckpointPartition& partition, 
   writer.text(partition.identity.topic);
   writer.number(partition.state.log_start_offset.value());
   writer.number(partition.state.next_offset.value());
-  writer.number(static_cast<std::uint32_t>(partition.state.segments.size()));
-  for (const auto& segment : partition.state.segments) {
-    writer.number(segment.base_offset.value());
-    writer.number(segment.bytes);
-    writer.number(segment.generation);
-    writer.number(segment.first_timestamp);
-    if (level > kLevelFirst) writer.number(segment.untimed_ms);
+  if (level < kLevelOfStateRecords) {
+    writer.number(static_cast<std::uint32_t>(partition.state.segments.size()));
+    for (const auto& segment : partition.state.segments) encode_segment(writer, segment, level);
   }
   writer.number(partition.identity.segment_ms);
   writer.number(partition.state.compacted_until.value());
@@ -53,16 +68,9 @@ CheckpointPartition decode_partition(ByteReader& reader, std::uint32_t version, 
   partition.state.next_offset = Offset(reader.number<std::int64_t>());
   const bool compacted = version > kVersionUncompacted;
   const bool timed = version > kVersionUntimed;
-  const bool aged = level > kLevelFirst;
-  const std::uint32_t segments = reader.count(16 + (compacted ? 4 : 0) + (timed ? 8 : 0) + (aged ? 8 : 0));
-  for (std::uint32_t i = 0; i < segments; ++i) {
-    store::PartitionState::Segment& segment = partition.state.segments.emplace_back();
-    segment.base_offset = Offset(reader.number<std::int64_t>());
-    segment.bytes = reader.number<std::uint64_t>();
-    if (compacted) segment.generation = reader.number<std::uint32_t>();
-    if (timed) segment.first_timestamp = reader.number<std::int64_t>();
-    if (aged) segment.untimed_ms = reader.number<std::int64_t>();
-  }
+  const std::uint32_t segments = level < kLevelOfStateRecords ? reader.count(16) : 0;
+  for (std::uint32_t i = 0; i < segments; ++i)
+    partition.state.segments.push_back(decode_segment(reader, version, level));
   if (timed) partition.identity.segment_ms = reader.number<std::int64_t>();
   if (compacted) {
     partition.state.compacted_until = Offset(reader.number<std::int64_t>());
@@ -101,7 +109,56 @@ bool decode_members(ByteReader& reader, bool incarnations, raft::Configuration& 
   return true;
 }
 
+void encode_saved_state(ByteWriter& writer, const SavedState& state) {
+  writer.number(state.generation);
+  writer.number(state.file_bytes);
+  writer.number(state.file_crc);
+  writer.number(state.through.value());
+  writer.number(state.oldest_producer);
+  writer.blob(state.tail);
+}
+
+SavedState decode_saved_state(ByteReader& reader) {
+  SavedState state;
+  state.generation = reader.number<std::uint64_t>();
+  state.file_bytes = reader.number<std::uint64_t>();
+  state.file_crc = reader.number<std::uint32_t>();
+  state.through = Index(reader.number<std::uint64_t>());
+  state.oldest_producer = reader.number<std::uint64_t>();
+  const ByteView tail = reader.blob();
+  state.tail.assign(tail.begin(), tail.end());
+  return state;
+}
+
+// `path` is that of the checkpoint file.
+Status read_state_file(io::Files& files, const std::string& path, Checkpoint& checkpoint) {
+  if (checkpoint.state.file_bytes == 0) return expand_state(checkpoint, {}, path);
+  const std::string file = state_file_path(path.substr(0, path.rfind('/')), checkpoint.state.generation);
+  const auto bytes = io::read_whole_file(files, file, UINT64_MAX);
+  if (!bytes && bytes.error().code == Errc::not_found) return damaged_checkpoint(file, "it is missing");
+  if (!bytes) return std::unexpected(bytes.error());
+  return expand_state(checkpoint, *bytes, file);
+}
+
 }  // namespace
+
+void encode_partition(const CheckpointPartition& partition, std::vector<std::byte>& out) {
+  ByteWriter writer(out);
+  encode_partition(writer, partition, kLevelOfStateRecords);
+}
+
+CheckpointPartition decode_partition(ByteReader& reader) {
+  return decode_partition(reader, kCheckpointVersion, kLevelOfStateRecords);
+}
+
+void encode_segment(const store::PartitionState::Segment& segment, std::vector<std::byte>& out) {
+  ByteWriter writer(out);
+  encode_segment(writer, segment, kLevelOfStateRecords);
+}
+
+store::PartitionState::Segment decode_segment(ByteReader& reader) {
+  return decode_segment(reader, kCheckpointVersion, kLevelOfStateRecords);
+}
 
 void encode_configuration(const raft::Configuration& configuration, ByteWriter& writer) {
   encode_members(configuration, configuration.voters, writer);
@@ -133,23 +190,33 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
   writer.number(static_cast<std::uint8_t>(checkpoint.installed ? 1 : 0));
   writer.number(checkpoint.partition_max.value());
   writer.number(checkpoint.producer_ids);
-  writer.blob(checkpoint.metadata);
-  writer.number(static_cast<std::uint32_t>(checkpoint.partitions.size()));
-  for (const CheckpointPartition& partition : checkpoint.partitions)
-    encode_partition(writer, partition, checkpoint.level);
+  if (checkpoint.level >= kLevelOfStateRecords) {
+    encode_saved_state(writer, checkpoint.state);
+  } else {
+    writer.blob(checkpoint.metadata);
+    writer.number(static_cast<std::uint32_t>(checkpoint.partitions.size()));
+    for (const CheckpointPartition& partition : checkpoint.partitions)
+      encode_partition(writer, partition, checkpoint.level);
+  }
   if (checkpoint.level > kLevelFirst) writer.number(checkpoint.log_ms);
   if (!checkpoint.shares.empty()) writer.blob(checkpoint.shares);
   store_le(out.data() + start + 12, static_cast<std::uint32_t>(out.size() - start - kPrefixBytes));
   writer.number(crc32c(ByteView(out).subspan(start)));
 }
 
+std::unexpected<Error> damaged_checkpoint(const std::string& path, const std::string& what) {
+  return fail(Errc::corruption, "checkpoint " + path + " is damaged: " + what +
+                                    "; restore this file from a copy, or replace this node's data directory "
+                                    "from its peers. Nothing was changed");
+}
+
+std::size_t checkpoint_size(ByteView bytes) {
+  if (bytes.size() < kPrefixBytes) return bytes.size();
+  return std::min(bytes.size(), kPrefixBytes + load_le<std::uint32_t>(bytes.data() + 12) + 4);
+}
+
 Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Level level_max) {
-  const auto damaged = [&](const std::string& what) {
-    return fail(Errc::corruption,
-                "checkpoint " + path + " is damaged: " + what +
-                    "; restore this file from a copy, or replace this node's data directory from "
-                    "its peers. Nothing was changed");
-  };
+  const auto damaged = [&](const std::string& what) { return damaged_checkpoint(path, what); };
   if (bytes.size() < kPrefixBytes + 4)
     return damaged("it has only " + std::to_string(bytes.size()) + " bytes");
   const ByteView checked = bytes.first(bytes.size() - 4);
@@ -178,11 +245,14 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Le
   checkpoint.installed = reader.number<std::uint8_t>() != 0;
   checkpoint.partition_max = PartitionId(reader.number<std::uint32_t>());
   if (version > kVersionMin) checkpoint.producer_ids = reader.number<std::uint64_t>();
-  const ByteView metadata = reader.blob();
-  checkpoint.metadata.assign(metadata.begin(), metadata.end());
-  const std::uint32_t partitions = reader.count(kPartitionBytesMin);
-  for (std::uint32_t i = 0; i < partitions; ++i) {
-    checkpoint.partitions.push_back(decode_partition(reader, version, checkpoint.level));
+  if (checkpoint.level >= kLevelOfStateRecords) {
+    checkpoint.state = decode_saved_state(reader);
+  } else {
+    const ByteView metadata = reader.blob();
+    checkpoint.metadata.assign(metadata.begin(), metadata.end());
+    const std::uint32_t partitions = reader.count(kPartitionBytesMin);
+    for (std::uint32_t i = 0; i < partitions; ++i)
+      checkpoint.partitions.push_back(decode_partition(reader, version, checkpoint.level));
   }
   // Builds between the releases have written level 2 without it.
   if (checkpoint.level > kLevelFirst && !reader.at_end()) checkpoint.log_ms = reader.number<std::int64_t>();
@@ -201,7 +271,11 @@ Result<std::optional<Checkpoint>> read_checkpoint(io::Files& files, const std::s
   if (!*exists) return std::nullopt;
   const auto bytes = io::read_whole_file(files, path, kCheckpointBytesMax);
   if (!bytes) return std::unexpected(bytes.error());
-  return decode_checkpoint(*bytes, path, level_max);
+  auto checkpoint = decode_checkpoint(*bytes, path, level_max);
+  if (!checkpoint) return checkpoint;
+  if (Status status = read_state_file(files, path, *checkpoint); !status)
+    return std::unexpected(std::move(status.error()));
+  return checkpoint;
 }
 
 bool log_continues(const Checkpoint& checkpoint, const wal::RecoveryReport& report) {

@@ -27,6 +27,18 @@ struct CheckpointPartition {
   std::vector<std::byte> memory;
 };
 
+inline constexpr Level kLevelOfStateRecords{4};
+
+// The state records of a checkpoint: the start of a state file, and then a tail in the checkpoint file.
+struct SavedState {
+  std::uint64_t generation = 0;  // in the name of the file
+  std::uint64_t file_bytes = 0;  // 0: there is no file
+  std::uint32_t file_crc = 0;
+  Index through{0};                   // the memory of partitions is as of this entry, or a later one
+  std::uint64_t oldest_producer = 0;  // producers with a lower serial number are forgotten
+  std::vector<std::byte> tail{};
+};
+
 struct Checkpoint {
   // Says what the file has. At level 1 it is one that release 0.1.0 reads; what a later level brings is
   // written and read where `level` has it.
@@ -45,16 +57,27 @@ struct Checkpoint {
   std::vector<CheckpointPartition> partitions;
   WallMs log_ms = 0;  // the time of the group's log when this was written; 0: not known, as at level 1
   std::vector<std::byte> shares{};  // of transactions, see Shares; from level 3 on
+  SavedState state{};  // from level 4 on, the file has this in place of `metadata` and `partitions`
 };
 
 // Appends to `out`.
 void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out);
-// `path` is for the message only. unsupported: a newer release wrote it, of a level above `level_max`.
+// `path` is for the message only. unsupported: a newer release wrote it, of a level above `level_max`. From
+// level 4 on, expand_state() has to follow.
 [[nodiscard]] Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path,
                                                    Level level_max = kLevelMax);
-// Nothing when there is no such file. Blocking.
+// The size of the checkpoint file at the start of `bytes`, at most all of them.
+[[nodiscard]] std::size_t checkpoint_size(ByteView bytes);
+[[nodiscard]] std::unexpected<Error> damaged_checkpoint(const std::string& path, const std::string& what);
+// Also reads the state file beside it. Nothing when there is no checkpoint file. Blocking.
 [[nodiscard]] Result<std::optional<Checkpoint>> read_checkpoint(io::Files& files, const std::string& path,
                                                                 Level level_max = kLevelMax);
+
+// Values of state records. The segments of a partition have records of their own.
+void encode_partition(const CheckpointPartition& partition, std::vector<std::byte>& out);
+[[nodiscard]] CheckpointPartition decode_partition(ByteReader& reader);
+void encode_segment(const store::PartitionState::Segment& segment, std::vector<std::byte>& out);
+[[nodiscard]] store::PartitionState::Segment decode_segment(ByteReader& reader);
 
 // Whether the log that was found beside the checkpoint goes on from it. Not so when a crash came between a
 // snapshot's checkpoint and the reset of the log that it replaces, unless the log has the snapshot's last
@@ -71,6 +94,6 @@ void encode_configuration(const raft::Configuration& configuration, ByteWriter& 
 [[nodiscard]] std::optional<raft::Configuration> decode_configuration(ByteReader& reader,
                                                                       bool incarnations = true);
 
-inline constexpr std::uint64_t kCheckpointBytesMax = 256 * kMiB;
+inline constexpr std::uint64_t kCheckpointBytesMax = 2048 * kMiB;
 
 }  // namespace esc::replica

@@ -13,6 +13,7 @@ constexpr Nanos kDeletedAfter = kSecond;  // somebody may be waiting for the spa
 // That the next checkpoint may be longer than this one and still be written to a full disk: without it
 // nothing that is deleted would free any space.
 constexpr std::uint64_t kSpareBytes = 64 * kKiB;
+constexpr std::size_t kReleasesPerIteration = 512;
 
 const char* doing(FileSaver::Step step) {
   switch (step) {
@@ -32,7 +33,8 @@ const char* doing(FileSaver::Step step) {
 
 }  // namespace
 
-Checkpointer::Checkpointer(GroupParts& parts) : parts_(parts), saver_(parts.context.env.disk) {}
+Checkpointer::Checkpointer(GroupParts& parts)
+    : parts_(parts), saver_(parts.context.env.disk), state_(parts, forgotten_) {}
 
 std::string Checkpointer::path(const std::string& data_directory) {
   return data_directory + "/" + std::string(kFileName);
@@ -66,7 +68,7 @@ Index Checkpointer::target() {
 
 bool Checkpointer::due(Nanos now) {
   if (held_ || parts_.snapshots.holds_state()) return false;
-  if (!saver_.idle() || now < retry_at_ || parts_.context.recovering || target() < covered_) return false;
+  if (!idle() || now < retry_at_ || parts_.context.recovering || target() < covered_) return false;
   if (target() == covered_ && !files_changed_) return false;
   if (parts_.context.shutting_down)
     return !parts_.ring.has_queued() && parts_.log.wal().in_flight() == 0 && parts_.segments.idle();
@@ -89,7 +91,9 @@ std::uint32_t Checkpointer::do_work(Nanos now) {
         return 0;
       }
       return sync_some();
+    case Phase::saving: return save_some();
     case Phase::file: return 0;
+    case Phase::releasing: return release_some();
   }
   ESC_UNREACHABLE("phase");
 }
@@ -120,16 +124,15 @@ void Checkpointer::install(Index index, Term term, const raft::Configuration& co
 void Checkpointer::list_partitions() {
   phase_ = Phase::syncing;
   cursor_ = 0;
-  checkpoint_.partitions.resize(parts_.partitions.list().size());
-  for (std::size_t i = 0; i < checkpoint_.partitions.size(); ++i)
-    checkpoint_.partitions[i].identity.id = parts_.partitions.list()[i]->id();
+  listed_ = parts_.partitions.list();
+  checkpoint_.partitions.reserve(listed_.size());
 }
 
 // The partition at the cursor; those deleted meanwhile are passed. Null at the end.
 Partition* Checkpointer::partition_to_sync() {
-  for (; cursor_ < checkpoint_.partitions.size(); ++cursor_) {
-    Partition* const partition = parts_.partitions.find(checkpoint_.partitions[cursor_].identity.id);
-    if (partition != nullptr) return partition;
+  for (; cursor_ < listed_.size(); ++cursor_) {
+    if (cursor_ == checkpoint_.partitions.size()) checkpoint_.partitions.emplace_back();
+    if (!listed_[cursor_]->deleted()) return listed_[cursor_];
   }
   return nullptr;
 }
@@ -141,6 +144,7 @@ std::uint32_t Checkpointer::sync_some() {
     Partition* const next = partition_to_sync();
     if (next == nullptr) break;
     Partition& partition = *next;
+    state_.listed(partition.id(), cursor_);
     CheckpointPartition& record = checkpoint_.partitions[cursor_++];
     record.identity = partition.identity();
     record.state.segments.clear();
@@ -160,7 +164,7 @@ std::uint32_t Checkpointer::sync_some() {
     partition.log().sync(sync.op);
     ++work;
   }
-  if (syncs_in_flight_ == 0 && partition_to_sync() == nullptr) start_file();
+  if (syncs_in_flight_ == 0 && partition_to_sync() == nullptr) take_state();
   return work;
 }
 
@@ -169,31 +173,53 @@ void Checkpointer::on_synced(Errc code) {
   if (code != Errc::ok && code != Errc::not_found && error_ == Errc::ok) error_ = code;
 }
 
-void Checkpointer::start_file() {
-  phase_ = Phase::file;
+// The state of this moment is the one that the checkpoint has.
+void Checkpointer::take_state() {
   checkpoint_.level = parts_.context.level;
   checkpoint_.upgraded_ms = parts_.upgraded_ms;
   checkpoint_.log_ms = parts_.context.clock.known_time(parts_.context.now);
   checkpoint_.group = parts_.context.options.id;
   checkpoint_.through = target_;
   checkpoint_.through_term = target_term_;
-  // Deleted partitions have left the list while we were syncing: forget their records.
-  std::erase_if(checkpoint_.partitions, [this](const CheckpointPartition& record) {
-    return parts_.partitions.find(record.identity.id) == nullptr;
-  });
   checkpoint_.installed = installing_;
   checkpoint_.partition_max = parts_.partitions.highest_id().at(target_);
-  const std::vector<ForgottenIds> forgotten = parts_.memories.ids().collect();
-  forgotten_.insert(forgotten_.end(), forgotten.begin(), forgotten.end());
   checkpoint_.producer_ids = parts_.memories.producers().ids_given();
-  parts_.memories.shares().forget_aborted(checkpoint_);
   checkpoint_.shares.clear();
   parts_.memories.shares().save(checkpoint_.shares);
-  for (CheckpointPartition& record : checkpoint_.partitions)
-    parts_.memories.save(*parts_.partitions.find(record.identity.id), parts_.commit, record);
   if (!installing_) checkpoint_.configuration = parts_.log.core().configurations().in_force_at(target_);
+  checkpoint_.partitions.resize(listed_.size());
+  if (checkpoint_.level < kLevelOfStateRecords) return take_whole_state();
+  phase_ = Phase::saving;
+  state_.begin(checkpoint_, listed_, disk_full_ || parts_.segments.disk_full());
+}
+
+// Earlier releases read all state from the checkpoint file.
+void Checkpointer::take_whole_state() {
+  std::size_t kept = 0;
+  for (std::size_t i = 0; i < listed_.size(); ++i) {
+    if (listed_[i]->deleted()) continue;
+    std::swap(checkpoint_.partitions[kept], checkpoint_.partitions[i]);
+    parts_.memories.save(*listed_[i], parts_.commit, checkpoint_.partitions[kept++], forgotten_);
+  }
+  checkpoint_.partitions.resize(kept);
   checkpoint_.metadata.clear();
   parts_.context.listener.save_metadata(parts_.context.options.id, checkpoint_.metadata);
+  start_file();
+}
+
+std::uint32_t Checkpointer::save_some() {
+  const std::uint32_t work = state_.do_work();
+  if (!state_.done()) return work;
+  if (state_.error() != Errc::ok) {
+    give_up(state_.error(), "writing the state file");
+  } else {
+    start_file();
+  }
+  return 1;
+}
+
+void Checkpointer::start_file() {
+  phase_ = Phase::file;
   saver_.contents().clear();
   encode_checkpoint(checkpoint_, saver_.contents());
   // The ids come first: the checkpoint says how many of them there are.
@@ -207,21 +233,23 @@ void Checkpointer::start_file() {
 }
 
 void Checkpointer::write_file() {
-  parts_.memories.ids().drop_flushed();
   saver_.save(
       parts_.context.options.data_directory, kFileName,
       [](void* context, Errc code) {
         auto& self = *static_cast<Checkpointer*>(context);
         const bool planted = code == Errc::no_space && self.parts_.context.planted(Plant::full_disk_forgets);
-        if (code != Errc::ok && !planted) return self.give_up(code, doing(self.saver_.step()));
-        self.finish();
+        if (code == Errc::ok || planted) return self.finish();
+        const bool renaming = self.saver_.step() >= FileSaver::Step::rename;
+        self.give_up(code, doing(self.saver_.step()),
+                     renaming ? StateSaver::Outcome::unknown : StateSaver::Outcome::not_written);
       },
       this);
 }
 
 // A full disk is waited for. Any other failed write or sync is never retried: the kernel may have dropped
 // the dirty pages, and only the WAL still has the bytes.
-void Checkpointer::give_up(Errc code, const char* what) {
+void Checkpointer::give_up(Errc code, const char* what, StateSaver::Outcome outcome) {
+  if (state_.saving()) state_.end(outcome);
   phase_ = Phase::idle;
   installing_ = false;
   if (code == Errc::no_space) {
@@ -239,9 +267,10 @@ void Checkpointer::give_up(Errc code, const char* what) {
 }
 
 void Checkpointer::finish() {
-  phase_ = Phase::idle;
+  phase_ = Phase::releasing;
+  cursor_ = 0;
   disk_full_ = false;
-  saver_.reserve(saver_.contents().size() + kSpareBytes);
+  if (state_.saving()) state_.end(StateSaver::Outcome::written);
   parts_.partitions.highest_id().checkpointed(target_);
   if (target_ != covered_) covered_before_ = covered_;
   covered_ = target_;
@@ -252,15 +281,29 @@ void Checkpointer::finish() {
   ++parts_.context.stats.checkpoints;
   parts_.context.stats.last_checkpoint_duration = parts_.context.now - started_;
   if (installing_) {
-    installing_ = false;
     covered_before_ = target_;
-    for (Partition* partition : parts_.partitions.list()) partition->log().release_removed();
-    return parts_.snapshots.installed();
+  } else {
+    Index released = releasable();
+    if (target_ >= void_before()) released = std::max(released, void_before());
+    parts_.log.release_through(released);
   }
-  Index released = releasable();
-  if (target_ >= void_before()) released = std::max(released, void_before());
-  parts_.log.release_through(released);
-  for (Partition* partition : parts_.partitions.list()) partition->log().release_removed();
+  release_some();
+}
+
+// On a full disk, the reserve needs the space of the old state file, so that is removed first.
+std::uint32_t Checkpointer::release_some() {
+  if (!state_.idle()) return 0;
+  if (cursor_ == 0) saver_.reserve(saver_.contents().size() + state_.file_bytes() + kSpareBytes);
+  for (const std::size_t end = std::min(cursor_ + kReleasesPerIteration, listed_.size()); cursor_ < end;) {
+    Partition& partition = *listed_[cursor_++];
+    if (partition.deleted()) continue;
+    partition.log().release_removed();
+    if (partition.memory().ids != nullptr) partition.memory().ids->window.drop_flushed();
+  }
+  if (cursor_ < listed_.size()) return 1;
+  phase_ = Phase::idle;
+  if (std::exchange(installing_, false)) parts_.snapshots.installed();
+  return 1;
 }
 
 // Up to where the log may be recycled. In a cluster the last stretch stays for followers that lag a little,

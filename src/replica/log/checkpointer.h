@@ -1,7 +1,7 @@
 // Makes the segment files durable from time to time, so that the WAL can be recycled. Private to the group.
 //
-//   idle -> syncing (fdatasync per changed partition) -> file (temporary file, sync, rename, sync of the
-//   directory) -> idle
+//   idle -> syncing (fdatasync per changed partition) -> saving (state records, from level 4 on) -> file
+//   (temporary file, sync, rename, sync of the directory) -> releasing (what it no longer names) -> idle
 //
 // It covers what was in the files when it began, and hurries nobody to write what was not (decision 0026).
 // The partition states it records may be ahead of the recorded index: replay skips what the files have.
@@ -14,6 +14,7 @@
 #include "../memory/event_ids.h"
 #include "checkpoint_format.h"
 #include "file_saver.h"
+#include "state_saver.h"
 
 namespace esc::replica {
 
@@ -24,7 +25,8 @@ class Checkpointer {
   explicit Checkpointer(GroupParts& parts);
 
   std::uint32_t do_work(Nanos now);
-  [[nodiscard]] bool idle() const { return phase_ == Phase::idle && saver_.idle(); }
+  [[nodiscard]] bool idle() const { return phase_ == Phase::idle && saver_.idle() && state_.idle(); }
+  [[nodiscard]] StateSaver& state() { return state_; }
   // The last one could not be written for want of space.
   [[nodiscard]] bool disk_full() const { return disk_full_; }
   // The newest checkpoint has everything up to here.
@@ -48,7 +50,7 @@ class Checkpointer {
   [[nodiscard]] static std::string path(const std::string& data_directory);
 
  private:
-  enum class Phase : std::uint8_t { idle, syncing, file };
+  enum class Phase : std::uint8_t { idle, syncing, saving, file, releasing };
   struct Sync {
     store::SyncOp op;
     Checkpointer* owner = nullptr;
@@ -63,10 +65,14 @@ class Checkpointer {
   [[nodiscard]] Partition* partition_to_sync();
   std::uint32_t sync_some();
   void on_synced(Errc code);
+  void take_state();
+  void take_whole_state();
+  std::uint32_t save_some();
   void start_file();
   void write_file();
-  void give_up(Errc code, const char* what);
+  void give_up(Errc code, const char* what, StateSaver::Outcome outcome = StateSaver::Outcome::not_written);
   void finish();
+  std::uint32_t release_some();
   [[nodiscard]] Index releasable() const;
   [[nodiscard]] Index void_before() const;
 
@@ -85,13 +91,16 @@ class Checkpointer {
   Nanos started_ = 0;
   Nanos retry_at_ = 0;
   std::uint64_t settled_cursor_ = 0;  // entries before it are settled
-  std::size_t cursor_ = 0;            // next partition of the checkpoint to sync
+  // As they were at the start. One that is deleted meanwhile is buried only after a later checkpoint.
+  std::vector<Partition*> listed_;
+  std::size_t cursor_ = 0;  // next of them to sync, or to release
   std::uint32_t syncs_in_flight_ = 0;
   Errc error_ = Errc::ok;
   std::array<Sync, 8> syncs_;
   std::vector<ForgottenIds> forgotten_;  // files that the coming checkpoint does not name
   Checkpoint checkpoint_;                // reused, keeps its capacity
   FileSaver saver_;
+  StateSaver state_;
 };
 
 }  // namespace esc::replica

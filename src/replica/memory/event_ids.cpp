@@ -89,22 +89,12 @@ void EventIds::bury(Partition& partition) {
   for (const std::uint64_t generation : window.take_forgotten()) files().remove(partition.id(), generation);
 }
 
-std::vector<ForgottenIds> EventIds::collect() {
-  std::vector<ForgottenIds> forgotten;
-  for (Partition* partition : partitions_.list()) {
-    if (partition->memory().ids == nullptr) continue;
-    dedup::Window& window = partition->memory().ids->window;
-    for (auto& part : window.take_unflushed()) files().add(partition->id(), std::move(part));
-    for (const std::uint64_t generation : window.take_forgotten())
-      forgotten.push_back({partition->id(), generation});
-  }
-  return forgotten;
-}
-
-void EventIds::drop_flushed() {
-  for (Partition* partition : partitions_.list()) {
-    if (partition->memory().ids != nullptr) partition->memory().ids->window.drop_flushed();
-  }
+void EventIds::collect(Partition& partition, std::vector<ForgottenIds>& forgotten) {
+  if (partition.memory().ids == nullptr) return;
+  dedup::Window& window = partition.memory().ids->window;
+  for (auto& part : window.take_unflushed()) files().add(partition.id(), std::move(part));
+  for (const std::uint64_t generation : window.take_forgotten())
+    forgotten.push_back({partition.id(), generation});
 }
 
 Status EventIds::load_files() {

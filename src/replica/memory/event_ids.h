@@ -47,10 +47,9 @@ class EventIds {
 
   // --- checkpoints ------------------------------------------------------------------------------------
 
-  // Gives the files what they lack of the state that is about to be saved, and returns those that it will not
-  // name.
-  [[nodiscard]] std::vector<ForgottenIds> collect();
-  void drop_flushed();
+  // Gives the files what they lack of the state that is about to be saved, and adds those that it will not
+  // name to `forgotten`.
+  void collect(Partition& partition, std::vector<ForgottenIds>& forgotten);
   // Blocking: fills the windows that a checkpoint has described. corruption: a file is missing, or damaged.
   [[nodiscard]] Status load_files();
   // The files that windows need.

@@ -2,15 +2,12 @@
 
 #include <algorithm>
 
+#include "../log/state_format.h"
 #include "esc/base/fields.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::replica {
 namespace {
-
-// Sections of a partition's memory in a checkpoint (docs/formats/checkpoint.md). Values are on disk: never
-// renumber.
-enum class Section : std::uint8_t { producers = 1, duplicates = 2, epochs = 3, transactions = 4 };
 
 // More terms than that within what a topic retains are a sick cluster; the oldest are forgotten.
 constexpr std::size_t kEpochsMax = 256;
@@ -21,15 +18,6 @@ void note_epoch(std::vector<EpochStart>& epochs, std::int32_t epoch, Offset base
   while (epochs.size() > 1 && (epochs[1].start <= log_start || epochs.size() >= kEpochsMax))
     epochs.erase(epochs.begin());
   epochs.push_back({epoch, base});
-}
-
-template <class F>
-void write_section(ByteWriter& writer, std::vector<std::byte>& out, Section kind, F&& body) {
-  writer.number(static_cast<std::uint8_t>(kind));
-  const std::size_t at = out.size();
-  writer.number(std::uint32_t{0});
-  body();
-  store_le(out.data() + at, static_cast<std::uint32_t>(out.size() - at - sizeof(std::uint32_t)));
 }
 
 bool decode_epochs(ByteView bytes, std::vector<EpochStart>& epochs) {
@@ -43,6 +31,17 @@ bool decode_epochs(ByteView bytes, std::vector<EpochStart>& epochs) {
     epochs.push_back({epoch, start});
   }
   return reader.at_end();
+}
+
+// State records are not erased when their aborted transactions are forgotten.
+bool add_aborted(ByteView bytes, PartitionTransactions& transactions) {
+  ByteReader reader(bytes);
+  while (!reader.at_end()) {
+    const auto aborted = read_fields<AbortedTransaction>(reader);
+    if (reader.failed()) return false;
+    if (aborted.marker >= transactions.forgotten_until) transactions.aborted.push_back(aborted);
+  }
+  return true;
 }
 
 std::optional<ByteView> find_section(ByteView memory, Section wanted) {
@@ -63,6 +62,7 @@ Status Memories::remember_batch(const EntryRecord& record) {
   Partition* const partition = partitions_.find(record.partition_id);
   const auto batch = wire::BatchView::parse(ByteView(record.body, record.body_bytes));
   if (partition == nullptr || !batch || record.index <= partition->memory().through) return {};
+  context_.memory_changes(*partition);
   note_epoch(partition->memory().epochs, batch->leader_epoch(), Offset(batch->base_offset()),
              partition->log_start_offset());
   OpenTransaction* const open = batch->transactional() ? shares_.remember(*partition, *batch) : nullptr;
@@ -90,25 +90,40 @@ void Memories::lose_leadership() {
   ids_.lose_leadership();
 }
 
-void Memories::save(const Partition& partition, Index commit, CheckpointPartition& out) const {
+void Memories::save(Partition& partition, Index commit, CheckpointPartition& out,
+                    std::vector<ForgottenIds>& forgotten) {
+  save_sections(partition, out, forgotten, true);
+  out.memory_through = std::max(commit, out.memory_through);
+  if (context_.planted(Plant::producers_not_in_checkpoint) || !producers_.table().remembers(partition.id()))
+    return;
+  write_section(out.memory, Section::producers, [&] { producers_.table().save(partition.id(), out.memory); });
+}
+
+void Memories::save_sections(Partition& partition, CheckpointPartition& out,
+                             std::vector<ForgottenIds>& forgotten, bool with_aborted) {
+  ids_.collect(partition, forgotten);
+  shares_.forget_aborted(partition, out.state);
   const PartitionMemory& memory = partition.memory();
   out.memory.clear();
-  out.memory_through = std::max(commit, memory.through);
+  out.memory_through = memory.through;
   if (context_.planted(Plant::producers_not_in_checkpoint)) return;
   ByteWriter writer(out.memory);
-  if (producers_.table().remembers(partition.id())) {
-    write_section(writer, out.memory, Section::producers,
-                  [&] { producers_.table().save(partition.id(), out.memory); });
-  }
   const bool plant = context_.planted(Plant::event_ids_not_in_checkpoint);
   if (memory.ids != nullptr && !memory.ids->window.empty() && !plant) {
-    write_section(writer, out.memory, Section::duplicates, [&] { memory.ids->window.save(out.memory); });
+    write_section(out.memory, Section::duplicates, [&] { memory.ids->window.save(out.memory); });
   }
-  if (memory.transactions.known_until > Offset(0) && !context_.planted(Plant::transactions_not_in_checkpoint))
-    write_section(writer, out.memory, Section::transactions,
-                  [&] { write_fields(writer, memory.transactions); });
+  const PartitionTransactions& transactions = memory.transactions;
+  if (transactions.known_until > Offset(0) && !context_.planted(Plant::transactions_not_in_checkpoint)) {
+    write_section(out.memory, Section::transactions, [&] {
+      if (with_aborted) return write_fields(writer, transactions);
+      write_fields(writer, transactions.known_until);
+      write_fields(writer, transactions.forgotten_until);
+      write_fields(writer, transactions.open);
+      writer.number(std::uint32_t{0});
+    });
+  }
   if (!memory.epochs.empty()) {
-    write_section(writer, out.memory, Section::epochs, [&] {
+    write_section(out.memory, Section::epochs, [&] {
       writer.number(static_cast<std::uint32_t>(memory.epochs.size()));
       for (const EpochStart& at : memory.epochs) {
         writer.number(at.epoch);
@@ -162,6 +177,9 @@ Status Memories::load(Partition& partition, const CheckpointPartition& record, c
         if (!section.at_end()) return damaged("list of transactions");
         break;
       }
+      case Section::aborted:
+        if (!add_aborted(body, memory.transactions)) return damaged("list of aborted transactions");
+        break;
       default: return damaged("memory of an unknown kind");
     }
   }

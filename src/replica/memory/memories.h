@@ -37,13 +37,22 @@ class Memories {
   // What was appended and is not committed.
   void lose_leadership();
 
-  // As of `commit`.
-  void save(const Partition& partition, Index commit, CheckpointPartition& out) const;
+  // As of `commit`, for a checkpoint with the segments in `out.state`. It hands new event ids to their files,
+  // and adds the files that the checkpoint no longer names to `forgotten`.
+  void save(Partition& partition, Index commit, CheckpointPartition& out,
+            std::vector<ForgottenIds>& forgotten);
+  // The same without producers and aborted transactions, which have state records of their own.
+  void save_for_state_records(Partition& partition, CheckpointPartition& out,
+                              std::vector<ForgottenIds>& forgotten) {
+    save_sections(partition, out, forgotten, false);
+  }
   // Replaces what all partitions remember; those that the checkpoint names are there. `path` is for the
   // message.
   [[nodiscard]] Status load(const Checkpoint& checkpoint, const std::string& path);
 
  private:
+  void save_sections(Partition& partition, CheckpointPartition& out, std::vector<ForgottenIds>& forgotten,
+                     bool with_aborted);
   [[nodiscard]] Status load(Partition& partition, const CheckpointPartition& record, const std::string& path);
 
   const GroupContext& context_;

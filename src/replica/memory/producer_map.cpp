@@ -62,6 +62,7 @@ ProducerState& ProducerMap::insert(const ProducerKey& key) {
 // At the new end of both orders.
 void ProducerMap::link(std::uint32_t at) {
   Place& added = place(at);
+  added.state.serial = ++serial_;
   added.older = newest_;
   added.newer = kNone;
   (newest_ == kNone ? oldest_ : place(newest_).newer) = at;
@@ -75,6 +76,7 @@ void ProducerMap::link(std::uint32_t at) {
 
 void ProducerMap::unlink(std::uint32_t at) {
   const Place& gone = place(at);
+  if (walk_ == at) walk_ = gone.older;
   (gone.older == kNone ? oldest_ : place(gone.older).newer) = gone.newer;
   (gone.newer == kNone ? newest_ : place(gone.newer).older) = gone.older;
   Chain& chain = chains_[gone.key.partition.value()];
@@ -85,7 +87,10 @@ void ProducerMap::unlink(std::uint32_t at) {
 void ProducerMap::touch(const ProducerKey& key) {
   const std::uint32_t at = locate(key);
   ESC_ASSERT(at != kNone);
-  if (at == newest_) return;  // then it is the last of its partition, too
+  if (at == newest_ && at != walk_) {  // then it is the last of its partition, too
+    place(at).state.serial = ++serial_;
+    return;
+  }
   unlink(at);
   link(at);
 }

@@ -38,6 +38,13 @@ class ProducerMap {
   // The one that was inserted or touched longest ago; requires size() > 0.
   [[nodiscard]] ProducerKey oldest() const { return place(oldest_).key; }
   [[nodiscard]] ProducerKey newest() const { return place(newest_).key; }
+  [[nodiscard]] std::uint64_t last_serial() const { return serial_; }
+  // A walk from the newest entry to the oldest. It passes over entries that are used or erased meanwhile.
+  void begin_walk() { walk_ = newest_; }
+  // The entry at which the walk stands; null at its end.
+  [[nodiscard]] const ProducerState* walked() const { return walk_ == kNone ? nullptr : &place(walk_).state; }
+  [[nodiscard]] const ProducerKey& walked_key() const { return place(walk_).key; }
+  void walk_on() { walk_ = place(walk_).older; }
   // fn(const ProducerKey&, const ProducerState&), oldest first.
   template <class F>
   void for_each(F&& fn) const {
@@ -89,6 +96,8 @@ class ProducerMap {
   std::uint32_t free_ = kNone;
   std::uint32_t oldest_ = kNone;
   std::uint32_t newest_ = kNone;
+  std::uint32_t walk_ = kNone;
+  std::uint64_t serial_ = 0;
 };
 
 }  // namespace esc::replica

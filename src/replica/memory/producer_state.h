@@ -47,6 +47,7 @@ struct ProducerBatch {
 struct ProducerState {
   std::int16_t epoch = -1;
   FixedVector<SequencedBatch, kProducerBatchesMax> batches;  // oldest first, never empty in a map
+  std::uint64_t serial = 0;  // rises with each use of any entry of its map; local to this process
 };
 
 // The last sequence of a batch of `count` records.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "../log/state_format.h"
 #include "esc/base/byte_codec.h"
 #include "esc/base/log_time.h"
 #include "esc/logfmt/entry.h"
@@ -23,6 +24,13 @@ void encode(const SequencedBatch& batch, ByteWriter& writer) {
   writer.number(batch.last_offset.value());
   writer.number(batch.time);
   writer.number(batch.index.value());
+}
+
+void encode(const ProducerKey& key, const ProducerState& state, ByteWriter& writer) {
+  writer.number(key.producer);
+  writer.number(state.epoch);
+  writer.number(static_cast<std::uint8_t>(state.batches.size()));
+  for (const SequencedBatch& batch : state.batches) encode(batch, writer);
 }
 
 std::optional<SequencedBatch> decode_batch(ByteReader& reader) {
@@ -63,11 +71,12 @@ void ProducerTable::apply(ProducerBatch batch) {
   ProducerState* state = map_.find(batch.key);
   if (state == nullptr) {
     if (map_.full()) {
-      map_.erase(map_.oldest());
+      erase(map_.oldest());
       ++evicted_;
     }
     state = &map_.insert(batch.key);
   } else {
+    save_if_pending(batch.key, *state);
     map_.touch(batch.key);
   }
   advance(*state, batch);
@@ -77,12 +86,19 @@ void ProducerTable::expire() {
   for (int i = 0; i < kExpiredPerBatch && map_.size() > 0; ++i) {
     const ProducerKey oldest = map_.oldest();
     if (time_ - map_.find(oldest)->batches.back().time <= kProducerExpiryMs) return;
-    map_.erase(oldest);
+    erase(oldest);
   }
+}
+
+void ProducerTable::erase(ProducerKey key) {
+  if (out_ != nullptr) save_if_pending(key, *map_.find(key));
+  map_.erase(key);
 }
 
 // The time is that of the newest, so that a loaded table goes on as this one does.
 void ProducerTable::forget(PartitionId partition) {
+  if (out_ != nullptr)
+    map_.for_each(partition, [this](const auto& key, const auto& state) { save_if_pending(key, state); });
   map_.erase_partition(partition);
   time_ = map_.size() == 0 ? 0 : map_.find(map_.newest())->batches.back().time;
 }
@@ -99,12 +115,42 @@ void ProducerTable::save(PartitionId partition, std::vector<std::byte>& out) con
   std::uint32_t count = 0;
   map_.for_each(partition, [&](const ProducerKey& key, const ProducerState& state) {
     ++count;
-    writer.number(key.producer);
-    writer.number(state.epoch);
-    writer.number(static_cast<std::uint8_t>(state.batches.size()));
-    for (const SequencedBatch& batch : state.batches) encode(batch, writer);
+    encode(key, state, writer);
   });
   store_le(out.data() + start, count);
+}
+
+void ProducerTable::begin_saving(StateRecords& out, bool everything) {
+  out_ = &out;
+  saving_above_ = everything ? 0 : saving_through_;
+  saving_through_ = map_.last_serial();
+  map_.begin_walk();
+}
+
+bool ProducerTable::save_some() {
+  if (out_ == nullptr) return true;
+  for (; map_.walked() != nullptr && map_.walked()->serial > saving_above_; map_.walk_on()) {
+    if (out_->budget_used()) return false;
+    save_if_pending(map_.walked_key(), *map_.walked());
+  }
+  out_ = nullptr;
+  return true;
+}
+
+// The walk goes down the serial numbers, so it has already saved the entries above its own.
+void ProducerTable::save_if_pending(const ProducerKey& key, const ProducerState& state) {
+  if (out_ == nullptr || map_.walked() == nullptr) return;
+  if (state.serial <= saving_above_ || state.serial > map_.walked()->serial) return;
+  out_->put(StateTable::producers, state_key(key.partition, key.producer),
+            [&](std::vector<std::byte>& bytes) {
+              ByteWriter writer(bytes);
+              writer.number(state.serial);
+              encode(key, state, writer);
+            });
+}
+
+std::uint64_t ProducerTable::oldest_serial() const {
+  return map_.size() == 0 ? map_.last_serial() + 1 : map_.find(map_.oldest())->serial;
 }
 
 bool ProducerTable::load(PartitionId partition, ByteView bytes) {

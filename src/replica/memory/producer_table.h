@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "esc/base/bytes.h"
+#include "esc/base/state_records.h"
 #include "esc/replica/frame_ring.h"
 #include "producer_map.h"
 
@@ -47,16 +48,28 @@ class ProducerTable {
   [[nodiscard]] bool load(PartitionId partition, ByteView bytes);
   void finish_load();
 
+  // Begins to save the table as it is now, either all of it or the entries that changed since the last call.
+  // save_some() follows until it returns true.
+  void begin_saving(StateRecords& out, bool everything);
+  [[nodiscard]] bool save_some();
+  // Entries leave in the order of their serial numbers, so this one number replaces a record for each.
+  [[nodiscard]] std::uint64_t oldest_serial() const;
+
   [[nodiscard]] std::uint32_t size() const { return map_.size(); }
   // Forgotten before their time, because the table was full.
   [[nodiscard]] std::uint64_t evicted() const { return evicted_; }
 
  private:
   void expire();
+  void erase(ProducerKey key);
+  void save_if_pending(const ProducerKey& key, const ProducerState& state);
 
   ProducerMap map_;
   WallMs time_ = 0;  // of the log, as far as producers have moved it
   std::uint64_t evicted_ = 0;
+  StateRecords* out_ = nullptr;     // while it saves
+  std::uint64_t saving_above_ = 0;  // the serial numbers of the entries that it saves
+  std::uint64_t saving_through_ = 0;
 };
 
 class ProducerOverlay {

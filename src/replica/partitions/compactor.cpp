@@ -28,7 +28,8 @@ class Fates {
       : context_(context),
         decided_until_(
             std::min(partition.memory().transactions.known_until, partition.last_stable_offset())) {
-    if (!context.planted(Plant::aborted_keys_compacted)) aborted_ = partition.memory().transactions.aborted;
+    const auto& aborted = partition.memory().transactions.aborted;
+    if (!context.planted(Plant::aborted_keys_compacted)) aborted_.assign(aborted.begin(), aborted.end());
     std::ranges::sort(aborted_, {}, &place_of);
   }
 

@@ -6,6 +6,7 @@
 
 #include "../group_state.h"
 #include "../log/checkpointer.h"
+#include "../log/state_format.h"
 #include "../members/peers.h"
 #include "../members/repair.h"
 #include "../partitions/compactor.h"
@@ -129,13 +130,15 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
     not_before_ = group_.context.now + kNoCheckpointYet;
     return;
   }
-  if (message->total_bytes > kCheckpointBytesMax) return give_up("its checkpoint is too large");
   state_.insert(state_.end(), message->part.begin(), message->part.end());
   if (state_.size() < message->total_bytes) return;
-  auto decoded = decode_checkpoint(state_, "of the leader", group_.context.options.level_max);
+  const std::size_t size = checkpoint_size(state_);  // the state file follows
+  auto decoded =
+      decode_checkpoint(ByteView(state_).first(size), "of the leader", group_.context.options.level_max);
   if (!decoded && decoded.error().code == Errc::unsupported)
     return group_.context.fail(decoded.error().message);
-  if (!decoded) {  // parts of two files
+  if (!decoded ||
+      !expand_state(*decoded, ByteView(state_).subspan(size), "of the leader")) {  // parts of two files
     state_.clear();
     return give_up("its checkpoint does not decode");
   }
@@ -153,6 +156,7 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
 // Brings the set of partitions in line. Those that the leader's log no longer reaches back to begin anew.
 void SnapshotFetch::begin_records() {
   phase_ = Phase::records;
+  neighbours_.checkpointer.state().forget_changes();
   group_.tails.dissolve_all(group_.partitions.list());
   std::vector<PartitionId> gone;
   for (const Partition* partition : group_.partitions.list()) {

@@ -29,7 +29,7 @@ inline constexpr std::uint16_t kFirstKindAbove = 64;
 inline constexpr std::uint64_t kDamagedHere = 0;   // repair.h
 inline constexpr std::uint64_t kLeaderLeaves = 1;  // admission.h
 
-// A part of the leader's checkpoint file, from `offset` on. Offset 0 takes the newest file.
+// A part of the leader's checkpoint file and the state file behind it. Offset 0 takes the newest checkpoint.
 struct SnapshotStateRequest {
   std::uint64_t offset = 0;
 };

@@ -4,6 +4,7 @@
 
 #include "../group_state.h"
 #include "../log/checkpointer.h"
+#include "../log/state_format.h"
 #include "../members/peers.h"
 
 namespace esc::replica {
@@ -73,7 +74,12 @@ void SnapshotSource::on_state_request(NodeId from, std::uint64_t tag, ByteView p
 void SnapshotSource::load_checkpoint() {
   checkpoint_.clear();
   if (checkpointer_.covered() == Index(0)) return send_state();
-  path_ = Checkpointer::path(group_.context.options.data_directory);
+  state_file_bytes_ = 0;
+  open_file(Checkpointer::path(group_.context.options.data_directory));
+}
+
+void SnapshotSource::open_file(std::string path) {
+  path_ = std::move(path);
   phase_ = Phase::opening;
   op_ = io::DiskOp{};
   op_.kind = io::DiskOp::Kind::open;
@@ -83,24 +89,28 @@ void SnapshotSource::load_checkpoint() {
   group_.context.env.disk.submit(op_);
 }
 
-// The file is replaced by renaming, so what was opened stays whole.
+// The checkpoint file is replaced by renaming, and the state file only grows, so what was opened stays whole.
+// If a newer checkpoint has removed the state file, the member asks again.
 void SnapshotSource::on_disk_done() {
   if (phase_ == Phase::opening) {
     if (op_.error != Errc::ok) {
+      checkpoint_.clear();
       phase_ = Phase::idle;
       return;
     }
     file_ = op_.file;
     phase_ = Phase::reading;
-    checkpoint_.resize(kPartBytes);
+    const std::size_t start = checkpoint_.size();
+    checkpoint_.resize(start + (state_file_bytes_ > 0 ? state_file_bytes_ : kPartBytes));
     op_.kind = io::DiskOp::Kind::read;
     op_.offset = 0;
-    op_.buffer = checkpoint_;
+    op_.buffer = ByteSpan(checkpoint_).subspan(start);
     return group_.context.env.disk.submit(op_);
   }
   if (phase_ == Phase::reading) {
-    const std::size_t have = op_.offset + op_.transferred;
-    if (op_.error == Errc::ok && have == checkpoint_.size() && have < kCheckpointBytesMax) {
+    const std::size_t have = checkpoint_.size() - op_.buffer.size() + op_.transferred;
+    if (op_.error == Errc::ok && state_file_bytes_ == 0 && have == checkpoint_.size() &&
+        have < kCheckpointBytesMax) {
       checkpoint_.resize(checkpoint_.size() * 2);
       op_.offset = have;
       op_.buffer = ByteSpan(checkpoint_).subspan(have);
@@ -112,6 +122,12 @@ void SnapshotSource::on_disk_done() {
     return group_.context.env.disk.submit(op_);
   }
   phase_ = Phase::idle;
+  if (state_file_bytes_ == 0 && group_.context.level >= kLevelOfStateRecords) {
+    const auto checkpoint = decode_checkpoint(checkpoint_, path_);
+    state_file_bytes_ = checkpoint ? checkpoint->state.file_bytes : 0;
+    if (state_file_bytes_ > 0)
+      return open_file(state_file_path(group_.context.options.data_directory, checkpoint->state.generation));
+  }
   send_state();
 }
 

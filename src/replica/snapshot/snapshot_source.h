@@ -53,6 +53,7 @@ class SnapshotSource {
   [[nodiscard]] bool fits_checkpoint_of(NodeId fetcher, const store::PartitionLog& log) const;
   void reserve_buffer();
   void load_checkpoint();
+  void open_file(std::string path);
   void on_disk_done();
   void send_state();
   void read_records();
@@ -74,7 +75,8 @@ class SnapshotSource {
   std::string path_;
   io::DiskOp op_;
   io::FileHandle file_;
-  std::vector<std::byte> checkpoint_;
+  std::vector<std::byte> checkpoint_;   // its file, and then its state file
+  std::uint64_t state_file_bytes_ = 0;  // 0 while it reads the checkpoint file
   std::uint64_t state_offset_ = 0;
 
   SnapshotRecordsRequest request_;

@@ -60,7 +60,8 @@ std::expected<Index, Errc> LeaderShares::enter(const txn::Writer& writer) {
   if (holds_up(writer)) return std::unexpected(Errc::timeout);
   const std::int64_t producer = writer.owner.producer;
   if (shares_.contains(producer)) return std::unexpected(Errc::stale_epoch);
-  if (shares_.size() >= kOpenMax || committed_.aborted() >= kAbortedMax)
+  if (shares_.size() >= kOpenMax ||
+      (context_.level < kLevelOfStateRecords && committed_.aborted() >= kAbortedMaxOfLevel3))
     return std::unexpected(Errc::no_space);
   const std::uint64_t after = ends_[txn::coordinator_of(producer)];
   const auto index = append({.begins = true, .writer = writer, .number = after});

@@ -20,8 +20,9 @@ class LeaderShares final : public Participant {
  public:
   // Of one group. Every member keeps them in memory and in its checkpoints.
   static constexpr std::size_t kOpenMax = 100'000;
-  static constexpr std::size_t kAbortedMax = 2'000'000;
   static constexpr std::size_t kEventIdsMax = 2'000'000;
+  // Only below feature level 4, where the previous release must be able to read the checkpoint file.
+  static constexpr std::size_t kAbortedMaxOfLevel3 = 2'000'000;
 
   LeaderShares(const GroupContext& context, const PartitionSet& partitions, Tails& tails, ReplicatedLog& log,
                const Shares& committed)

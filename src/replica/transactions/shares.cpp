@@ -74,6 +74,7 @@ void Shares::end_in(Partition& partition, std::int64_t producer, txn::Verdict ve
   PartitionTransactions& transactions = partition.memory().transactions;
   OpenTransaction* const open = transactions.find_open(producer);
   if (open == nullptr) return;
+  context_.memory_changes(partition);
   const bool commit = verdict == txn::Verdict::commit;
   if (!open->ids.empty()) {
     PartitionIds& ids = partition.memory().event_ids();
@@ -102,17 +103,15 @@ void Shares::tell_stable(Partition& partition, Offset before) const {
 }
 
 // By what the checkpoint says of the files: those at hand may be compacted further, and not last.
-void Shares::forget_aborted(const Checkpoint& checkpoint) {
-  aborted_ = 0;
-  for (const CheckpointPartition& record : checkpoint.partitions) {
-    PartitionTransactions& transactions = partitions_.find(record.identity.id)->memory().transactions;
-    std::vector<AbortedTransaction>& aborted = transactions.aborted;
-    const Offset gone = std::max(record.state.log_start_offset, record.state.compacted_until);
-    const auto kept = std::ranges::lower_bound(aborted, gone, {}, &AbortedTransaction::marker);
-    if (kept != aborted.begin()) transactions.forgotten_until = std::prev(kept)->marker.next();
-    aborted.erase(aborted.begin(), kept);
-    aborted_ += aborted.size();
-  }
+void Shares::forget_aborted(Partition& partition, const store::PartitionState& saved) {
+  PartitionTransactions& transactions = partition.memory().transactions;
+  auto& aborted = transactions.aborted;
+  const Offset gone = std::max(saved.log_start_offset, saved.compacted_until);
+  const auto kept = std::ranges::lower_bound(aborted, gone, {}, &AbortedTransaction::marker);
+  if (kept == aborted.begin()) return;
+  transactions.forgotten_until = std::prev(kept)->marker.next();
+  aborted_ -= static_cast<std::size_t>(kept - aborted.begin());
+  aborted.erase(aborted.begin(), kept);
 }
 
 void Shares::save(std::vector<std::byte>& out) const {

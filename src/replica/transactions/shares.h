@@ -54,11 +54,12 @@ class Shares {
   [[nodiscard]] const std::map<std::int64_t, Share>& open() const { return open_; }  // by producer
   // The number of the last end of each coordinator.
   [[nodiscard]] const std::map<GroupId, std::uint64_t>& ends() const { return ends_; }
-  // Of all partitions; of deleted ones too, until the next checkpoint.
+  // The number of aborted transactions in all partitions.
   [[nodiscard]] std::size_t aborted() const { return aborted_; }
 
-  // Before a checkpoint: forgets the aborted transactions that it has no records of.
-  void forget_aborted(const Checkpoint& checkpoint);
+  // Before a checkpoint with these segments: forgets the aborted transactions that have no records in them.
+  void forget_aborted(Partition& partition, const store::PartitionState& saved);
+  void forget(const Partition& deleted) { aborted_ -= deleted.memory().transactions.aborted.size(); }
   // Nothing while no transaction has written here.
   void save(std::vector<std::byte>& out) const;
   // After the partitions have their memory.

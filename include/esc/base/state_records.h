@@ -1,0 +1,125 @@
+// Records from which a Raft group's state is rebuilt: docs/formats/checkpoint.md. A record sets the value of
+// one key in one table, and replaces earlier records of that key. An empty value erases the key.
+//
+// A checkpoint writes its records over several event-loop iterations. The budget bounds the work in each.
+//
+// Pure. Threading: one core.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "esc/base/byte_codec.h"
+
+namespace esc {
+
+// The values are on disk.
+enum class StateTable : std::uint8_t {
+  catalog = 0,
+  consumer_groups = 1,
+  transactional_ids = 2,
+  partitions = 3,
+  segments = 4,
+  aborted = 5,
+  producers = 6,
+};
+
+class StateRecords {
+ public:
+  // `append_value(std::vector<std::byte>&)` appends the value.
+  void put(StateTable table, ByteView key, auto&& append_value) {
+    const std::size_t start = bytes_.size();
+    ByteWriter writer(bytes_);
+    writer.number(std::to_underlying(table));
+    writer.blob(key);
+    writer.number(std::uint32_t{0});
+    const std::size_t value = bytes_.size();
+    append_value(bytes_);
+    store_le(bytes_.data() + value - sizeof(std::uint32_t),
+             static_cast<std::uint32_t>(bytes_.size() - value));
+    charge(bytes_.size() - start);
+  }
+  void erase(StateTable table, ByteView key) {
+    put(table, key, [](const std::vector<std::byte>&) {});
+  }
+
+  void set_budget(std::uint64_t bytes) { budget_ = static_cast<std::int64_t>(bytes); }
+  // Counts work that costs as much time as writing so many bytes.
+  void charge(std::uint64_t bytes) { budget_ -= static_cast<std::int64_t>(bytes); }
+  [[nodiscard]] bool budget_used() const { return budget_ <= 0; }
+
+  [[nodiscard]] std::vector<std::byte>& bytes() { return bytes_; }
+
+ private:
+  std::vector<std::byte> bytes_;
+  std::int64_t budget_ = 0;
+};
+
+// Saves an ordered map with text keys as it was at begin(), although the map changes meanwhile: an entry that
+// is about to change is saved first.
+//
+// `append(key, std::vector<std::byte>&)` appends the present value of a key, or nothing if the key is absent.
+class MapSaver {
+ public:
+  explicit MapSaver(StateTable table) : table_(table) {}
+
+  // The owner calls this before it adds, changes or erases an entry.
+  void before_change(std::string_view key, const auto& append) {
+    if (!tracking_ || changed_.contains(key)) return;
+    const std::string& kept = *changed_.emplace(key).first;
+    if (out_ != nullptr && (everything_ ? kept >= next_ : unsaved_.erase(kept) > 0)) put(kept, append);
+  }
+
+  // Begins to save all entries, or those that changed since the last begin(). The first call must save all.
+  // The owner then calls save_some() until that returns true.
+  void begin(StateRecords& out, bool everything) {
+    tracking_ = true;
+    out_ = &out;
+    everything_ = everything;
+    unsaved_ = std::exchange(changed_, {});
+    next_.clear();
+  }
+
+  [[nodiscard]] bool save_some(const auto& map, const auto& append) {
+    if (out_ == nullptr) return true;
+    for (; !unsaved_.empty(); unsaved_.erase(unsaved_.begin())) {
+      if (out_->budget_used()) return false;
+      out_->charge(kLookupCost);
+      if (!everything_) put(*unsaved_.begin(), append);
+    }
+    for (auto at = everything_ ? map.lower_bound(next_) : map.end(); at != map.end(); ++at) {
+      if (out_->budget_used()) {
+        next_ = at->first;
+        return false;
+      }
+      out_->charge(kLookupCost);
+      if (!changed_.contains(at->first)) put(at->first, append);
+    }
+    out_ = nullptr;
+    return true;
+  }
+
+ private:
+  static constexpr std::uint64_t kLookupCost = 128;
+
+  // The empty key belongs to the table's header, so each entry's key begins with one more byte.
+  void put(std::string_view key, const auto& append) {
+    key_.assign(1, '/').append(key);
+    out_->put(table_, as_bytes(key_), [&](std::vector<std::byte>& bytes) { append(key, bytes); });
+  }
+
+  StateTable table_;
+  bool tracking_ = false;
+  std::set<std::string, std::less<>> changed_;  // since begin()
+  std::set<std::string, std::less<>> unsaved_;  // changed before begin()
+  StateRecords* out_ = nullptr;                 // while it saves
+  bool everything_ = false;
+  std::string next_;  // with `everything_`: the first key that is not saved yet
+  std::string key_;
+};
+
+}  // namespace esc

@@ -1,0 +1,49 @@
+// The state records of a checkpoint from feature level 4 on: docs/formats/checkpoint.md.
+//
+// Pure.
+#pragma once
+
+#include <array>
+#include <string>
+
+#include "checkpoint_format.h"
+#include "esc/base/state_records.h"
+
+namespace esc::replica {
+
+// Sections of a partition's memory. The values are on disk.
+enum class Section : std::uint8_t {
+  producers = 1,
+  duplicates = 2,
+  epochs = 3,
+  transactions = 4,
+  aborted = 5
+};
+
+// `body()` appends to `out`.
+void write_section(std::vector<std::byte>& out, Section kind, auto&& body) {
+  ByteWriter writer(out);
+  writer.number(static_cast<std::uint8_t>(kind));
+  const std::size_t at = out.size();
+  writer.number(std::uint32_t{0});
+  body();
+  store_le(out.data() + at, static_cast<std::uint32_t>(out.size() - at - sizeof(std::uint32_t)));
+}
+
+// The key of a partition's record. It is big-endian, so that keys sort as their numbers do.
+using StateKey = std::array<std::byte, 12>;
+[[nodiscard]] inline StateKey state_key(PartitionId partition, std::int64_t number = 0) {
+  StateKey key{};
+  store_be(key.data(), partition.value());
+  store_be(key.data() + sizeof(std::uint32_t), number);
+  return key;
+}
+
+[[nodiscard]] std::string state_file_path(const std::string& directory, std::uint64_t generation);
+inline constexpr std::string_view kStateFilePrefix = "state-";
+
+// Fills the metadata and the partitions of a decoded checkpoint from its state records. `file` is the start
+// of its state file. `path` is for the message.
+[[nodiscard]] Status expand_state(Checkpoint& checkpoint, ByteView file, const std::string& path);
+
+}  // namespace esc::replica
