@@ -16,7 +16,7 @@ Upgrader::Upgrader(World& world, std::uint32_t host_number, std::string name, Pr
                    std::vector<std::unique_ptr<Host>>& hosts)
     : Client(world, host_number, std::move(name), prng),
       hosts_(hosts),
-      old_(prng_.chance(1, 2) ? Level(2) : kLevelFirst),
+      old_(prng_.chance(1, 2) ? Level(prng_.fork(1).chance(1, 2) ? 3 : 2) : kLevelFirst),
       turns_(prng_.chance(1, 2) ? 2 * prng_.between(1, 2) : 0),
       // Who is set back counts by what he ran last until he is heard, and who is out does not count.
       may_ask_early_(turns_ == 0 && !world.scenario.nodes_change && prng_.chance(1, 2)) {

@@ -27,7 +27,7 @@ class Upgrader final : public Client {
   [[nodiscard]] bool all_replaced() const;
 
   std::vector<std::unique_ptr<Host>>& hosts_;
-  Level old_;  // of the release that all begin with: 0.1.0 or 0.2.0
+  Level old_;  // of the earlier release that all nodes begin with
   Level goal_ = kLevelMax;
   std::int64_t turns_;  // back and up again, that are left
   bool may_ask_early_;  // to finalize while some node cannot follow: it must be refused
