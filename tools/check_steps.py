@@ -51,7 +51,9 @@ def run_rules(runner: Runner) -> Outcome:
 
 
 def build_released(runner: Runner) -> Outcome:
-    code = runner.command("tools/build", "released-0.1.0") or runner.command("tools/build", "released-0.2.0")
+    code = 0
+    for version in ("0.1.0", "0.2.0", "78fc34fb"):
+        code = code or runner.command("tools/build", f"released-{version}")
     return one(code, runner.last_line())
 
 
@@ -135,8 +137,8 @@ class Check:
                  "reproduce with: build/release/escd --data DIR --profile NAME --check-config", 1, ("release",)),
             Step("sim", f"the simulator: {SEEDS_FRESH} fresh seeds, fixed seeds, seeds that failed once, injected bugs", run_simulator,
                  "replay: build/release/escsim --seed S --logs; an injected bug: --seed S --plant NAME", 25, ("release",)),
-            Step("released", "releases 0.1.0 and 0.2.0 from git history, for the upgrade tests", build_released,
-                 "reproduce with: tools/build released-0.1.0, tools/build released-0.2.0; in a shallow clone first: git fetch --unshallow", 15),
+            Step("released", "the earlier releases from git history, for the upgrade tests", build_released,
+                 "reproduce with: tools/build released-VERSION; in a shallow clone first: git fetch --unshallow", 15),
             Step("package", "the Debian package under systemd in bare Debian 12 and 13; the console built by Debian 12's Node.js; "
                  "the commands of OPERATE.md on four servers; upgrades from earlier releases", self.package,
                  "one alone: tools/package/test.py bookworm; tests/e2e/run --filter operate --filter upgrade", 25, ("release", "released"),

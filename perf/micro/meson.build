@@ -10,6 +10,7 @@ micro_benches = {
   'index': ['store'],
   'dedup': ['dedup'],
   'wal': ['wal'],
+  'checkpoint': ['replica'],
 }
 benchmarks = []
 foreach noun, bench_modules : micro_benches

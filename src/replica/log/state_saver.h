@@ -26,7 +26,7 @@ class StateSaver {
 
   // Blocking: takes over from the checkpoint that recovery has read, and removes other state files.
   [[nodiscard]] Status recovered(const SavedState& state);
-  // A snapshot changes the state without notice, so the next checkpoint saves everything.
+  // The next checkpoint saves everything: a snapshot replaces the state, or the state file is damaged.
   void forget_changes() { tracks_changes_ = false; }
 
   // The coming checkpoint has this partition at `position` of its list.

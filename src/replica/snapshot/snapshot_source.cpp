@@ -6,6 +6,7 @@
 #include "../log/checkpointer.h"
 #include "../log/state_format.h"
 #include "../members/peers.h"
+#include "esc/base/crc32c.h"
 
 namespace esc::replica {
 namespace {
@@ -74,7 +75,7 @@ void SnapshotSource::on_state_request(NodeId from, std::uint64_t tag, ByteView p
 void SnapshotSource::load_checkpoint() {
   checkpoint_.clear();
   if (checkpointer_.covered() == Index(0)) return send_state();
-  state_file_bytes_ = 0;
+  state_file_.reset();
   open_file(Checkpointer::path(group_.context.options.data_directory));
 }
 
@@ -94,6 +95,7 @@ void SnapshotSource::open_file(std::string path) {
 void SnapshotSource::on_disk_done() {
   if (phase_ == Phase::opening) {
     if (op_.error != Errc::ok) {
+      if (state_file_) check_state_file({});
       checkpoint_.clear();
       phase_ = Phase::idle;
       return;
@@ -101,7 +103,7 @@ void SnapshotSource::on_disk_done() {
     file_ = op_.file;
     phase_ = Phase::reading;
     const std::size_t start = checkpoint_.size();
-    checkpoint_.resize(start + (state_file_bytes_ > 0 ? state_file_bytes_ : kPartBytes));
+    checkpoint_.resize(start + (state_file_ ? state_file_->file_bytes : kPartBytes));
     op_.kind = io::DiskOp::Kind::read;
     op_.offset = 0;
     op_.buffer = ByteSpan(checkpoint_).subspan(start);
@@ -109,8 +111,7 @@ void SnapshotSource::on_disk_done() {
   }
   if (phase_ == Phase::reading) {
     const std::size_t have = checkpoint_.size() - op_.buffer.size() + op_.transferred;
-    if (op_.error == Errc::ok && state_file_bytes_ == 0 && have == checkpoint_.size() &&
-        have < kCheckpointBytesMax) {
+    if (op_.error == Errc::ok && !state_file_ && have == checkpoint_.size() && have < kCheckpointBytesMax) {
       checkpoint_.resize(checkpoint_.size() * 2);
       op_.offset = have;
       op_.buffer = ByteSpan(checkpoint_).subspan(have);
@@ -122,13 +123,24 @@ void SnapshotSource::on_disk_done() {
     return group_.context.env.disk.submit(op_);
   }
   phase_ = Phase::idle;
-  if (state_file_bytes_ == 0 && group_.context.level >= kLevelOfStateRecords) {
-    const auto checkpoint = decode_checkpoint(checkpoint_, path_);
-    state_file_bytes_ = checkpoint ? checkpoint->state.file_bytes : 0;
-    if (state_file_bytes_ > 0)
-      return open_file(state_file_path(group_.context.options.data_directory, checkpoint->state.generation));
+  if (state_file_) {
+    check_state_file(ByteView(checkpoint_).subspan(checkpoint_size(checkpoint_)));
+  } else if (group_.context.level >= kLevelOfStateRecords) {
+    auto checkpoint = decode_checkpoint(checkpoint_, path_);
+    if (checkpoint && checkpoint->state.file_bytes > 0) {
+      const SavedState& state = state_file_.emplace(std::move(checkpoint->state));
+      return open_file(state_file_path(group_.context.options.data_directory, state.generation));
+    }
   }
   send_state();
+}
+
+// The state in memory is intact, so the next checkpoint replaces a damaged file.
+void SnapshotSource::check_state_file(ByteView bytes) {
+  if (state_file_ && bytes.size() == state_file_->file_bytes && crc32c(bytes) == state_file_->file_crc)
+    return;
+  checkpointer_.state().forget_changes();
+  checkpointer_.files_changed();
 }
 
 void SnapshotSource::send_state() {

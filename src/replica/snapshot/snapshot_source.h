@@ -9,9 +9,11 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "../log/checkpoint_format.h"
 #include "esc/io/disk.h"
 #include "esc/raft/config.h"
 #include "esc/store/partition_log.h"
@@ -55,6 +57,7 @@ class SnapshotSource {
   void load_checkpoint();
   void open_file(std::string path);
   void on_disk_done();
+  void check_state_file(ByteView bytes);
   void send_state();
   void read_records();
   void on_records(Errc code);
@@ -75,8 +78,8 @@ class SnapshotSource {
   std::string path_;
   io::DiskOp op_;
   io::FileHandle file_;
-  std::vector<std::byte> checkpoint_;   // its file, and then its state file
-  std::uint64_t state_file_bytes_ = 0;  // 0 while it reads the checkpoint file
+  std::vector<std::byte> checkpoint_;     // its file, and then its state file
+  std::optional<SavedState> state_file_;  // once the checkpoint file is read and names one
   std::uint64_t state_offset_ = 0;
 
   SnapshotRecordsRequest request_;

@@ -3,6 +3,7 @@
 What a level brings has a line in NEWS: it must not work before `esctl cluster upgrade --finalize`, and must after it.
 """
 
+import itertools
 import json
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -26,9 +27,10 @@ QUICK = (TUNING.replace("[tuning]\n", "[tuning]\nretention_check_interval_ms = 2
          "[tuning.checkpoint]\ninterval_ms = 500\n[tuning.consumer_groups]\ninitial_rebalance_delay_ms = 100\n")
 OK, FAILED, USAGE = 0, 1, 2
 NOT_CONTROLLER, POLICY_VIOLATION = 41, 44
-LEVEL = 3  # of this release
+LEVEL = 4  # of this release
 TOPIC, GROUP = 2, 32  # what can be configured
 ALTER_USER_SCRAM_CREDENTIALS, END_TXN = 51, 26
+TOPIC_NUMBERS = itertools.count()
 
 
 @dataclass(frozen=True)
@@ -82,11 +84,12 @@ def is_refused_a_transaction(cluster: Cluster) -> bool:
 def transactions_work(cluster: Cluster) -> bool:
     if is_refused_a_transaction(cluster):
         return False
-    cluster.create_topic("transacted", 3)
+    topic = f"transacted-{next(TOPIC_NUMBERS)}"
+    cluster.create_topic(topic, 3)
     writer = Transactor(cluster, "first").init()
-    writer.send("transacted", range(3), b"aborted").abort()
-    writer.send("transacted", range(3), b"committed").commit()
-    Reader(cluster).check_ends_as("transacted", range(3), b"committed")
+    writer.send(topic, range(3), b"aborted").abort()
+    writer.send(topic, range(3), b"committed").commit()
+    Reader(cluster).check_ends_as(topic, range(3), b"committed")
     return True
 
 
@@ -228,6 +231,11 @@ def go_up_and_back_and_up(context: Context, cluster: Cluster, old: Path, traffic
 
 @test(timeout=400)
 def nodes_of_the_last_release_go_up_and_back_and_up_for_good_under_load(context: Context) -> None:
+    go_up_for_good(context, released("78fc34fb"), 3, "knows levels up to 3")
+
+
+@test(timeout=400)
+def nodes_of_the_second_release_go_up_and_back_and_up_for_good_under_load(context: Context) -> None:
     go_up_for_good(context, released("0.2.0"), 2, "knows levels up to 2")
 
 
@@ -245,6 +253,11 @@ def go_up_for_good(context: Context, old: Path, old_level: int, refusal: str) ->
     told = go_up_and_back_and_up(context, cluster, old, traffic)
     check_equal(levels(context, cluster), (old_level, dict.fromkeys((1, 2, 3), LEVEL)), "before it is finalized")
     check_news(cluster, old_level)
+    if old_level >= 3:
+        cluster.create_topic("aborted-before", 3)
+        writer = Transactor(cluster, "before").init()
+        writer.send("aborted-before", range(3), b"aborted").abort()
+        writer.send("aborted-before", range(3), b"committed").commit()
 
     # One that is down counts by what it ran last, and misses it. Then somebody starts the old release there.
     late = cluster[3]
@@ -268,6 +281,10 @@ def go_up_for_good(context: Context, old: Path, old_level: int, refusal: str) ->
     for contents in told:
         history.check_contents(cluster, contents)
     traffic.finish()
+    if old_level >= 3:
+        cluster.stop_all()
+        cluster.start()
+        Reader(cluster).check_ends_as("aborted-before", range(3), b"committed")
     cluster.stop_all()
     # A node that learns a quiet partition by snapshot keeps the file of its deleted records until it is written to again.
     cluster.check_equal_logs(but_for=[".table", "quiet"])
