@@ -23,7 +23,7 @@ SavedProducers producers_in(StateRecords records, std::uint64_t oldest) {
     CheckpointPartition partition;
     partition.identity.id = PartitionId(id);
     records.put(StateTable::partitions, state_key(PartitionId(id)),
-                [&](std::vector<std::byte>& out) { encode_partition(partition, out); });
+                [&](std::vector<std::byte>& out) { encode_partition_value(partition, out); });
   }
   Checkpoint checkpoint;
   checkpoint.level = kLevelOfStateRecords;

@@ -142,21 +142,21 @@ Status read_state_file(io::Files& files, const std::string& path, Checkpoint& ch
 
 }  // namespace
 
-void encode_partition(const CheckpointPartition& partition, std::vector<std::byte>& out) {
+void encode_partition_value(const CheckpointPartition& partition, std::vector<std::byte>& out) {
   ByteWriter writer(out);
   encode_partition(writer, partition, kLevelOfStateRecords);
 }
 
-CheckpointPartition decode_partition(ByteReader& reader) {
+CheckpointPartition decode_partition_value(ByteReader& reader) {
   return decode_partition(reader, kCheckpointVersion, kLevelOfStateRecords);
 }
 
-void encode_segment(const store::PartitionState::Segment& segment, std::vector<std::byte>& out) {
+void encode_segment_value(const store::PartitionState::Segment& segment, std::vector<std::byte>& out) {
   ByteWriter writer(out);
   encode_segment(writer, segment, kLevelOfStateRecords);
 }
 
-store::PartitionState::Segment decode_segment(ByteReader& reader) {
+store::PartitionState::Segment decode_segment_value(ByteReader& reader) {
   return decode_segment(reader, kCheckpointVersion, kLevelOfStateRecords);
 }
 

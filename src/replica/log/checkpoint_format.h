@@ -74,10 +74,10 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
                                                                 Level level_max = kLevelMax);
 
 // Values of state records. The segments of a partition have records of their own.
-void encode_partition(const CheckpointPartition& partition, std::vector<std::byte>& out);
-[[nodiscard]] CheckpointPartition decode_partition(ByteReader& reader);
-void encode_segment(const store::PartitionState::Segment& segment, std::vector<std::byte>& out);
-[[nodiscard]] store::PartitionState::Segment decode_segment(ByteReader& reader);
+void encode_partition_value(const CheckpointPartition& partition, std::vector<std::byte>& out);
+[[nodiscard]] CheckpointPartition decode_partition_value(ByteReader& reader);
+void encode_segment_value(const store::PartitionState::Segment& segment, std::vector<std::byte>& out);
+[[nodiscard]] store::PartitionState::Segment decode_segment_value(ByteReader& reader);
 
 // Whether the log that was found beside the checkpoint goes on from it. Not so when a crash came between a
 // snapshot's checkpoint and the reset of the log that it replaces, unless the log has the snapshot's last

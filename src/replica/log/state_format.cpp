@@ -56,7 +56,7 @@ bool expand_partition(const StateTables& tables, std::uint64_t oldest_producer,
   bool valid = true;
   each_of_partition(table(StateTable::segments), id, [&](ByteView value) {
     ByteReader reader(value);
-    partition.state.segments.push_back(decode_segment(reader));
+    partition.state.segments.push_back(decode_segment_value(reader));
     valid = valid && reader.at_end();
   });
   ByteWriter memory(partition.memory);
@@ -94,7 +94,7 @@ Status expand_state(Checkpoint& checkpoint, ByteView file, const std::string& pa
   expand_metadata(tables, checkpoint.metadata);
   for (const auto& [key, value] : tables[std::to_underlying(StateTable::partitions)]) {
     ByteReader reader(value);
-    CheckpointPartition& partition = checkpoint.partitions.emplace_back(decode_partition(reader));
+    CheckpointPartition& partition = checkpoint.partitions.emplace_back(decode_partition_value(reader));
     partition.memory_through = std::max(partition.memory_through, state.through);
     if (!reader.at_end() || key != as_text(state_key(partition.identity.id)) ||
         !expand_partition(tables, state.oldest_producer, partition))

@@ -131,7 +131,7 @@ void StateSaver::save_partition(Partition& partition) {
   before.aborted_until = partition.memory().transactions.known_until;
   save_segments(record, before);
   encoded_.clear();
-  encode_partition(record, encoded_);
+  encode_partition_value(record, encoded_);
   if (encoded_ == before.record) return;
   before.record = encoded_;
   records_.put(StateTable::partitions, state_key(partition.id()),
@@ -151,7 +151,7 @@ void StateSaver::save_segments(const CheckpointPartition& record, SavedPartition
     const bool known = old != before.segments.end() && old->base_offset == segment.base_offset;
     if (known && *old++ == segment) continue;
     records_.put(StateTable::segments, state_key(id, segment.base_offset.value()),
-                 [&](std::vector<std::byte>& out) { encode_segment(segment, out); });
+                 [&](std::vector<std::byte>& out) { encode_segment_value(segment, out); });
   }
   erase_below(Offset(INT64_MAX));
   before.segments = record.state.segments;
