@@ -472,6 +472,7 @@ def every_refusal_has_its_code(context):
 
 @test()
 def only_the_coordinator_answers_for_a_group(context):
+    """Other nodes forward only OffsetFetch."""
     cluster = Cluster(context, tuning=QUICK_TUNING).start()
     cluster.create_topic("t", 1)
 
@@ -491,7 +492,7 @@ def only_the_coordinator_answers_for_a_group(context):
                 fetched = client.call("OffsetFetch", 7, {"group_id": group, "topics": None})
                 listed = [g["group_id"] for g in client.call("ListGroups", 4)["groups"]]
             codes = (heartbeat["error_code"], commit["topics"][0]["partitions"][0]["error_code"], fetched["error_code"])
-            check_equal(codes, (25, 0, 0) if node.number == home else (16, 16, 16), f"group {group} at node {node.number}")
+            check_equal(codes, (25, 0, 0) if node.number == home else (16, 16, 0), f"group {group} at node {node.number}")
             check_equal(group in listed, node.number == home, f"group {group} listed by node {node.number}")
 
     for group in ("a", "b", "c", "d"):

@@ -117,7 +117,7 @@ def librdkafka_gets_committed_offsets_after_its_coordinator_has_moved(context: C
                 move_coordinator()
                 print(file=consumer.stdin, flush=True)
                 check_equal(consumer.stdout.readline(), "committed\n", f"what {program[0]} reads first")
-    check(any(node.wait_log("another node coordinates", 0) for node in cluster.nodes), "no consumer has asked the old coordinator")
+    check(not any("another node coordinates" in node.log() for node in cluster.nodes), "a node closed a connection instead of forwarding")
 
 
 @test(timeout=300)
