@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "../../src/replica/log/state_format.h"
 #include "esc/base/crc32c.h"
 
 namespace esc::replica {
@@ -70,7 +71,7 @@ TEST(CheckpointFormat, of_level_1_it_is_one_that_release_0_1_0_reads) {
 
 TEST(CheckpointFormat, of_a_later_level_it_is_refused_with_the_fix) {
   Checkpoint checkpoint = example();
-  checkpoint.level = kLevelMax;
+  checkpoint.level = Level(3);
   checkpoint.upgraded_ms = 1'800'000'000'000;
   checkpoint.log_ms = 1'900'000'000'000;
   checkpoint.partitions[0].state.segments[1].untimed_ms = 1'800'000'000'001;
@@ -78,7 +79,7 @@ TEST(CheckpointFormat, of_a_later_level_it_is_refused_with_the_fix) {
   encode_checkpoint(checkpoint, bytes);
   const auto decoded = decode_checkpoint(bytes, "x");
   ASSERT_TRUE(decoded.has_value()) << decoded.error().message;
-  EXPECT_EQ(decoded->level, kLevelMax);
+  EXPECT_EQ(decoded->level, Level(3));
   EXPECT_EQ(decoded->upgraded_ms, 1'800'000'000'000);
   EXPECT_EQ(decoded->log_ms, 1'900'000'000'000);
   EXPECT_EQ(decoded->partitions[0].state.segments[1].untimed_ms, 1'800'000'000'001);
@@ -87,6 +88,30 @@ TEST(CheckpointFormat, of_a_later_level_it_is_refused_with_the_fix) {
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().code, Errc::unsupported);
   EXPECT_NE(refused.error().message.find("start the newer release"), std::string::npos);
+}
+
+TEST(CheckpointFormat, at_level_4_the_partitions_come_from_state_records) {
+  Checkpoint checkpoint = example();
+  CheckpointPartition& partition = checkpoint.partitions[0];
+  partition.state.segments[1].untimed_ms = 1'800'000'000'001;
+  StateRecords records;
+  records.put(StateTable::partitions, state_key(partition.identity.id),
+              [&](std::vector<std::byte>& out) { encode_partition_value(partition, out); });
+  for (const auto& segment : partition.state.segments) {
+    records.put(StateTable::segments, state_key(partition.identity.id, segment.base_offset.value()),
+                [&](std::vector<std::byte>& out) { encode_segment_value(segment, out); });
+  }
+  checkpoint.level = kLevelOfStateRecords;
+  checkpoint.state = {.through = Index(1'000'000), .tail = records.bytes()};
+  std::vector<std::byte> bytes;
+  encode_checkpoint(checkpoint, bytes);
+  auto decoded = decode_checkpoint(bytes, "x");
+  ASSERT_TRUE(decoded.has_value() && expand_state(*decoded, {}, "x").has_value());
+  ASSERT_EQ(decoded->partitions.size(), 1u);
+  EXPECT_EQ(decoded->partitions[0].state.segments, partition.state.segments);
+  EXPECT_EQ(decoded->partitions[0].memory, partition.memory);
+  EXPECT_EQ(decoded->partitions[0].memory_through, Index(1'000'000));
+  EXPECT_EQ(decode_checkpoint(bytes, "x", Level(3)).error().code, Errc::unsupported);
 }
 
 // The same without producer ids and memory, and members without incarnations.
