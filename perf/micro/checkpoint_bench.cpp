@@ -102,6 +102,7 @@ class Node final : GroupListener, GroupOwner {
   double take_longest_iteration_us() {
     return static_cast<double>(std::exchange(longest_iteration_, 0)) / 1e3;
   }
+  [[nodiscard]] Nanos now() const { return loop_->now(); }
   [[nodiscard]] Group& group() { return *group_; }
 
  private:
@@ -139,7 +140,7 @@ void add_aborts(Node& node, std::uint32_t partitions, std::int32_t aborts) {
   Participant& participant = node.group().participant();
   for (std::int32_t sequence = 0; sequence < aborts; ++sequence) {
     node.run_until([&] {
-      static_cast<void>(participant.take_messages(INT64_MAX / 2));  // also writes markers that had no room
+      static_cast<void>(participant.take_messages(node.now()));  // also writes markers that had no room
       return participant.enter(writer).has_value();
     });
     for (std::uint32_t partition = 0; partition < partitions; ++partition) {
