@@ -72,7 +72,9 @@ ByteView batches_before(Offset until, ByteView records) {
 void list_aborted(CoreContext& context, FetchCall& call, FetchItem& item) {
   const replica::Partition* const partition = context.group(item.group)->find(item.partition);
   if (partition == nullptr) item.records = {};
-  if (item.records.empty() || partition->memory().transactions.known_until == Offset(0)) return;
+  if (partition == nullptr || item.records.empty() ||
+      partition->memory().transactions.known_until == Offset(0))
+    return;
   const replica::PartitionTransactions& transactions = partition->memory().transactions;
   std::optional<Offset> from;
   Offset until;
