@@ -32,7 +32,7 @@ std::uint64_t member_bytes(const Member& member) {
 std::uint64_t consumer_bytes(const ConsumerMember& member) {
   std::uint64_t bytes = member_bytes(member) + kNodeBytes + member.pattern.size() +
                         (member.assigned.size() + member.revoking.size()) * sizeof(TopicPartition);
-  for (const std::string& topic : member.topics) bytes += sizeof topic + topic.size();
+  for (const std::string& topic : member.topics) bytes += sizeof(std::string) + topic.size();
   return bytes;
 }
 
