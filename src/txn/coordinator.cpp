@@ -40,11 +40,12 @@ Coordinator::Completion& Coordinator::propose(Record record) {
 }
 
 Coordinator::Completion& Coordinator::settled() {
-  return ledger_.newest() == nullptr ? ready_ : *ledger_.newest();
+  Completion* const newest = ledger_.newest();
+  return newest == nullptr ? ready_ : *newest;
 }
 
 Coordinator::Completion& Coordinator::proven() {
-  return ledger_.proposal() == nullptr ? ledger_.propose({}, {}) : *ledger_.newest();
+  return ledger_.proposal() == nullptr ? ledger_.propose({}, {}) : settled();
 }
 
 std::optional<Message> Coordinator::proposed(Index index) {
