@@ -119,7 +119,7 @@ TEST_F(InTransactions, a_fetch_that_waits_is_woken_by_the_end_and_not_by_the_rec
   ask_fetch(0, 0, 1, 30'000);
   const Read read = fetched();  // the transaction times out
   EXPECT_EQ(read.aborted_from, Offsets{0});
-  EXPECT_NEAR(static_cast<double>(world.clock.now() - asked), kSecond, kSecond / 2) << "virtual time";
+  EXPECT_NEAR(static_cast<double>(world.clock.now() - asked), kSecond, kSecond / 2.0) << "virtual time";
   EXPECT_EQ(produce(0, 1), ErrorCode::invalid_producer_epoch);
   for (const bool commit : {true, false}) {
     EXPECT_EQ(end(commit, 1), ErrorCode::invalid_producer_epoch) << "this version has no PRODUCER_FENCED";
