@@ -40,6 +40,7 @@ struct CoordinatorCall : Call {
   [[nodiscard]] virtual std::optional<OffsetReader> offset_reader() const { return std::nullopt; }
   // On the group's core, when the replica is known to be current.
   virtual void read_offsets() {}
+  bool forwarded = false;  // only once: a leader that cannot confirm its leadership would forward it forever
   // On the request's core; the call is deleted afterwards.
   virtual void finish(Broker& origin) = 0;
   [[nodiscard]] coord::Token token() const { return reinterpret_cast<coord::Token>(this); }

@@ -1,5 +1,7 @@
 #include "forwarded_reads.h"
 
+#include <utility>
+
 #include "coordinators.h"
 #include "esc/base/fields.h"
 #include "esc/broker/services.h"
@@ -16,7 +18,7 @@ constexpr std::size_t kConfirmationsMax = 100'000;
 bool ForwardedReads::forward(CoordinatorCall& call) {
   if (context_.cluster().level() < kSince || context_.shutting_down()) return false;
   const std::optional<OffsetReader> reader = call.offset_reader();
-  if (!reader || context_.group(call.group) == nullptr) return false;
+  if (!reader || context_.group(call.group) == nullptr || std::exchange(call.forwarded, true)) return false;
   Read read{.call = &call, .request = {}, .deadline = context_.env().clock.now() + kTimeout};
   ByteWriter writer(read.request);
   write_fields(writer, *reader);
