@@ -1,5 +1,7 @@
 """The steps of tools/check that run GoogleTest programs and fuzz targets."""
 
+import base64
+import gzip
 import json
 import re
 from concurrent.futures import ThreadPoolExecutor
@@ -50,7 +52,9 @@ def run_fuzzers(runner: Runner) -> Outcome:
         runs = re.findall(r"^stat::number_of_executed_units: *(\d+)", log.read_text(errors="replace"), re.MULTILINE)
         count = len(list(seeds.iterdir())) + len(list(corpus.iterdir()))
         if code != 0:
-            return f"exit code {code}"
+            # The run is random, and a CI machine may not keep its files. The input reproduces the failure anywhere.
+            inputs = [base64.b64encode(gzip.compress(file.read_bytes())).decode() for file in findings.glob(f"{name}-*")]
+            return f"exit code {code}; inputs (gzip, base64): {' '.join(inputs)}"
         return "" if runs and int(runs[0]) > count else f"{runs[0] if runs else 0} inputs were tried, and {count} were given"
 
     outcome = Outcome()

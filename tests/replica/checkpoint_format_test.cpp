@@ -74,7 +74,7 @@ TEST(CheckpointFormat, of_a_later_level_it_is_refused_with_the_fix) {
   checkpoint.level = Level(3);
   checkpoint.upgraded_ms = 1'800'000'000'000;
   checkpoint.log_ms = 1'900'000'000'000;
-  checkpoint.partitions[0].state.segments[1].untimed_ms = 1'800'000'000'001;
+  checkpoint.partitions[0].state.segments[1].appended_ms = 1'800'000'000'001;
   std::vector<std::byte> bytes;
   encode_checkpoint(checkpoint, bytes);
   const auto decoded = decode_checkpoint(bytes, "x");
@@ -82,7 +82,7 @@ TEST(CheckpointFormat, of_a_later_level_it_is_refused_with_the_fix) {
   EXPECT_EQ(decoded->level, Level(3));
   EXPECT_EQ(decoded->upgraded_ms, 1'800'000'000'000);
   EXPECT_EQ(decoded->log_ms, 1'900'000'000'000);
-  EXPECT_EQ(decoded->partitions[0].state.segments[1].untimed_ms, 1'800'000'000'001);
+  EXPECT_EQ(decoded->partitions[0].state.segments[1].appended_ms, 1'800'000'000'001);
   EXPECT_EQ(decoded->partitions.size(), 1u);
   const auto refused = decode_checkpoint(bytes, "x", Level(1));
   ASSERT_FALSE(refused.has_value());
@@ -93,7 +93,7 @@ TEST(CheckpointFormat, of_a_later_level_it_is_refused_with_the_fix) {
 TEST(CheckpointFormat, at_level_4_the_partitions_come_from_state_records) {
   Checkpoint checkpoint = example();
   CheckpointPartition& partition = checkpoint.partitions[0];
-  partition.state.segments[1].untimed_ms = 1'800'000'000'001;
+  partition.state.segments[1].appended_ms = 1'800'000'000'001;
   StateRecords records;
   records.put(StateTable::partitions, state_key(partition.identity.id),
               [&](std::vector<std::byte>& out) { encode_partition_value(partition, out); });
@@ -196,6 +196,18 @@ TEST(CheckpointFormat, every_flipped_bit_is_noticed_and_the_message_names_the_fi
       EXPECT_NE(decoded.error().message.find("/data/group-3/checkpoint"), std::string::npos);
     }
   }
+}
+
+TEST(CheckpointFormat, a_voter_without_an_incarnation_cannot_also_be_a_learner) {
+  std::vector<std::byte> bytes;
+  ByteWriter writer(bytes);
+  for (const std::uint64_t incarnation : {0U, 5U}) {
+    writer.number(std::uint32_t{1});  // members
+    writer.number(std::uint32_t{2});  // node
+    writer.number(incarnation);
+  }
+  ByteReader reader(bytes);
+  EXPECT_FALSE(decode_configuration(reader).has_value());
 }
 
 TEST(CheckpointFormat, every_truncation_is_refused) {

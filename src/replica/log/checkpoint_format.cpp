@@ -24,7 +24,7 @@ void encode_segment(ByteWriter& writer, const store::PartitionState::Segment& se
   writer.number(segment.bytes);
   writer.number(segment.generation);
   writer.number(segment.first_timestamp);
-  if (level > kLevelFirst) writer.number(segment.untimed_ms);
+  if (level > kLevelFirst) writer.number(segment.appended_ms);
 }
 
 store::PartitionState::Segment decode_segment(ByteReader& reader, std::uint32_t version, Level level) {
@@ -33,7 +33,7 @@ store::PartitionState::Segment decode_segment(ByteReader& reader, std::uint32_t 
   segment.bytes = reader.number<std::uint64_t>();
   if (version > kVersionUncompacted) segment.generation = reader.number<std::uint32_t>();
   if (version > kVersionUntimed) segment.first_timestamp = reader.number<std::int64_t>();
-  if (level > kLevelFirst) segment.untimed_ms = reader.number<std::int64_t>();
+  if (level > kLevelFirst) segment.appended_ms = reader.number<std::int64_t>();
   return segment;
 }
 
@@ -102,7 +102,7 @@ bool decode_members(ByteReader& reader, bool incarnations, raft::Configuration& 
     const NodeId node(reader.number<std::uint32_t>());
     const raft::Incarnation incarnation(incarnations ? reader.number<std::uint64_t>() : 0);
     if (node == NodeId(0) || (!out.empty() && node <= out.back())) return false;
-    if (into.incarnation_of(node) != raft::Incarnation(0)) return false;  // voter and learner
+    if (into.contains(node)) return false;  // voter and learner
     out.push_back(node);
     into.set_incarnation(node, incarnation);
   }
