@@ -80,7 +80,7 @@ std::uint32_t Group::do_work(Nanos now) {
   work += parts.write_segments();
   parts.log.reclaim_apart();
   work += parts.checkpointer.do_work(now);
-  work += parts.expiry.do_work(now);
+  work += parts.expiry.do_work(now, parts.timekeeper.time_is_settled());
   work += parts.compactor.do_work(now);
   parts.partitions.bury(parts.checkpointer.covered());
   if (parts.peers == nullptr) return work;

@@ -30,6 +30,10 @@ namespace esc::replica {
 
 class GroupClock {
  public:
+  static constexpr WallMs kStepMs = 10'000;  // as clocks are corrected, and producers are late
+  static constexpr Nanos kBelievedAfter = 3600 * kSecond;
+  static constexpr WallMs kEarliestMs = 1'690'000'000'000;  // no clock is right that is before July 2023
+
   [[nodiscard]] WallMs time(Nanos now) const { return distance_ + now / kMillisecond; }
   // Where the clocks that are heard stand now, as their distance from the monotonic one. Nothing: this node's
   // own is the only one there is.
@@ -96,10 +100,7 @@ class GroupClock {
   }
 
  private:
-  static constexpr WallMs kStepMs = 10'000;            // as clocks are corrected, and producers are late
   static constexpr Nanos kAgreedAfter = 30 * kSecond;  // links to nodes that are off have ended by then
-  static constexpr Nanos kBelievedAfter = 3600 * kSecond;
-  static constexpr WallMs kEarliestMs = 1'690'000'000'000;  // no clock is right that is before July 2023
 
   static bool near(WallMs a, WallMs b) { return std::max(a, b) - std::min(a, b) <= kStepMs; }
   void go_by(WallMs distance) {

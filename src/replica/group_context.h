@@ -13,6 +13,7 @@
 #include "esc/replica/group_options.h"
 #include "esc/replica/group_stats.h"
 #include "group_clock.h"
+#include "suspect_stamps.h"
 
 namespace esc::replica {
 
@@ -26,6 +27,7 @@ struct GroupContext {
   GroupOwner& owner;
   GroupStats stats{};
   GroupClock clock{};
+  SuspectStamps suspect_stamps{options.peers.empty()};
   Nanos now = 0;               // when the turn began
   Level level = kLevelFirst;   // what may be written to the log and the files; see StateMachine
   bool recovering = false;     // what is committed is replayed from the disk

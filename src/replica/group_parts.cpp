@@ -13,10 +13,10 @@ GroupParts::GroupParts(io::Env env, obs::LogSource logger, const GroupOptions& o
       leadership(*this),
       checkpointer(*this),
       proposals(*this, checkpointer),
-      expiry(*this, proposals),
+      expiry(*this, proposals, checkpointer),
       compactor(*this, checkpointer, snapshots, source),
       snapshots(*this, {machine, checkpointer, compactor, repair, peers}),
-      timekeeper(*this, peers) {
+      timekeeper(*this, checkpointer, peers) {
   context.fail = [this](const std::string& what) { fail(what); };
   context.report_damage = [this](std::string_view what) { report_damage(what); };
   context.leave_damaged = [this](const std::string& what) { leave_damaged(what); };

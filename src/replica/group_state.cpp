@@ -15,6 +15,10 @@ GroupState::GroupState(GroupContext given, ReplicatedLog::Owner& owner)
       segments(ring, context.logger,
                {.group = context.options.id,
                 .directory = context.options.data_directory,
+                .append_time =
+                    [this](WallMs stamp_ms, WallMs entry_ms) {
+                      return context.suspect_stamps.append_time(stamp_ms, entry_ms, context.level);
+                    },
                 .written = [](Partition& partition) { partition.catch_up_with_log_start(); },
                 .failed = [this](const std::string& cause) { context.fail(cause); }}),
       memories(context, partitions, tails),

@@ -1,10 +1,12 @@
 #include "timekeeper.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <utility>
 
 #include "esc/base/byte_codec.h"
 #include "group_state.h"
+#include "log/checkpointer.h"
 #include "members/peers.h"
 #include "snapshot/snapshot_messages.h"
 
@@ -22,7 +24,11 @@ std::uint32_t Timekeeper::do_work(Nanos now) {
   next_look_ = now + kLookEvery;
   GroupContext& context = group_.context;
   const WallMs wall_ms = context.env.clock.wall_ms();
+  const bool alone = context.options.peers.empty();
+  if (alone) protect_records(wall_ms, now);
   context.clock.read(wall_ms, now, group_.log.core().configuration().voters, context.options.node);
+  const bool plausible = context.clock.ahead_ms() == 0 && wall_ms >= GroupClock::kEarliestMs;
+  settled_ = !alone || plausible || now - not_behind_at_ >= GroupClock::kBelievedAfter;
   report(context.clock.ahead_ms());
   context.owner.on_clocks(context.options.id, context.clock.heard());
   const WallMs distance = wall_ms - now / kMillisecond;
@@ -33,6 +39,24 @@ std::uint32_t Timekeeper::do_work(Nanos now) {
     for (const peer::PeerAddress& peer : context.options.peers) to_tell_.push_back(peer.node);
   }
   return tell(wall_ms);
+}
+
+// A single node stamps records by its own clock, and so do producers on its machine. If that clock is behind,
+// or is then set forward, these records are younger than their timestamps.
+void Timekeeper::protect_records(WallMs wall_ms, Nanos now) {
+  GroupContext& context = group_.context;
+  const WallMs log_ms = context.clock.time(now);
+  const WallMs uptime_ms = context.env.clock.since_boot() / kMillisecond;  // a suspend is real age
+  const std::optional<WallMs> boot_ms = std::exchange(boot_ms_, wall_ms - uptime_ms);
+  const WallMs step_ms = boot_ms ? wall_ms - std::max(*boot_ms + uptime_ms, log_ms) : 0;
+  const bool stepped = step_ms > GroupClock::kStepMs;
+  const bool behind = wall_ms < std::max(log_ms - GroupClock::kStepMs, GroupClock::kEarliestMs);
+  if (!behind || !boot_ms) not_behind_at_ = now;
+  context.suspect_stamps.note(log_ms, behind || stepped);
+  if (!stepped) return;
+  for (Partition* const partition : group_.partitions.list()) {
+    if (partition->log().correct_append_times(step_ms, wall_ms)) checkpointer_.files_changed();
+  }
 }
 
 std::uint32_t Timekeeper::tell(WallMs wall_ms) {

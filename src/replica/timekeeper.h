@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "esc/base/bytes.h"
@@ -13,22 +14,28 @@
 namespace esc::replica {
 
 struct GroupState;
+class Checkpointer;
 class Peers;
 
 class Timekeeper {
  public:
-  Timekeeper(GroupState& group, const std::unique_ptr<Peers>& peers) : group_(group), peers_(peers) {}
+  Timekeeper(GroupState& group, Checkpointer& checkpointer, const std::unique_ptr<Peers>& peers)
+      : group_(group), checkpointer_(checkpointer), peers_(peers) {}
 
   std::uint32_t do_work(Nanos now);
   void on_link_up(NodeId peer) { to_tell_.push_back(peer); }
   // Another member's clock.
   void on_told(NodeId from, ByteView payload);
+  // Whether the group's time is good enough to start the age of records whose append time is unknown.
+  [[nodiscard]] bool time_is_settled() const { return settled_; }
 
  private:
+  void protect_records(WallMs wall_ms, Nanos now);
   std::uint32_t tell(WallMs wall_ms);
   void report(WallMs ahead_ms);
 
   GroupState& group_;
+  Checkpointer& checkpointer_;
   const std::unique_ptr<Peers>& peers_;  // null until the group is recovered, and in a group of one
   std::vector<NodeId> to_tell_;
   Nanos next_look_ = 0;
@@ -36,6 +43,9 @@ class Timekeeper {
   WallMs told_ = 0;     // as a distance from the monotonic clock
   bool began_ = false;  // the clock has been looked at since the start
   bool differs_ = false;
+  bool settled_ = false;
+  std::optional<WallMs> boot_ms_;  // when the machine booted, by the last reading of the clock
+  Nanos not_behind_at_ = 0;
 };
 
 }  // namespace esc::replica

@@ -287,7 +287,8 @@ void Appender::publish() {
     }
     const BatchHeader header = load_batch_header(batch.bytes.data());
     active->add(header);
-    if (header.max_timestamp < 0) active->untimed_ms = std::max(active->untimed_ms, batch.appended_ms);
+    active->appended_ms = std::max(active->appended_ms, batch.appended_ms);
+    active->appended_to = true;
     row.bytes += batch.bytes.size();
   }
   ESC_ASSERT(rolled == prepared_used_);

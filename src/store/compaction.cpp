@@ -351,17 +351,20 @@ void Compaction::swap() {
                 .bytes_after = 0,
                 .records_kept = cleaner_->records_kept(),
                 .records_removed = cleaner_->records_removed()};
-  WallMs untimed_ms = -1;
+  WallMs appended_ms = -1;
+  bool appended_to = false;
   for (const Segment* source : sources_) {
     op_.result.bytes_before += source->bytes;
-    untimed_ms = std::max(untimed_ms, source->untimed_ms);
+    appended_ms = std::max(appended_ms, source->appended_ms);
+    appended_to = appended_to || source->appended_to;
   }
   for (auto source = row.begin(); source != row.begin() + count; ++source)
     log_.remover.drop(std::move(*source));
   row.erase(row.begin(), row.begin() + count);
   for (auto& segment : outputs_) {
     segment->sealed = true;
-    segment->untimed_ms = untimed_ms;  // whichever of them has these records
+    segment->appended_ms = appended_ms;  // whichever of them has these records
+    segment->appended_to = appended_to;
     segment->index.seal();
     segment->write_back_bytes = segment->bytes;
     op_.result.bytes_after += segment->bytes;

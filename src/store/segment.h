@@ -46,7 +46,7 @@ struct Segment {
   std::uint64_t bytes = 0;
   WallMs max_timestamp = -1;
   WallMs first_timestamp = -1;  // see Extent
-  WallMs untimed_ms = -1;       // see PartitionState::Segment
+  WallMs appended_ms = -1;      // see PartitionState::Segment
   // Leader epochs are outside the batch CRC; a batch whose epoch is outside these is damaged.
   std::int32_t epoch_min = std::numeric_limits<std::int32_t>::max();
   std::int32_t epoch_max = std::numeric_limits<std::int32_t>::min();
@@ -58,6 +58,7 @@ struct Segment {
   std::uint64_t tail_end = 0;
   std::uint64_t allocated_bytes = 0;  // up to here the file has space for direct appends, or was refused it
   bool sealed = false;
+  bool appended_to = false;            // or given an append time, since the log was opened
   bool dirty = false;                  // written since the last sync began
   bool syncing = false;                // the running sync covers it
   bool tail_unknown = false;           // the file may be longer than what this life wrote; cut when sealed

@@ -27,7 +27,7 @@ void SegmentRow::snapshot(PartitionState& into) const {
   into.segments.reserve(segments.size());
   for (const auto& segment : segments) {
     into.segments.push_back({segment->base, segment->bytes, segment->generation(), segment->first_timestamp,
-                             segment->untimed_ms});
+                             segment->appended_ms});
   }
 }
 
@@ -38,7 +38,7 @@ Offset SegmentRow::retention_point(const RetentionRules& rules) const {
     const Segment& segment = *entry;
     const bool last = entry == segments.back();
     if (last && !rules.last_too) break;
-    WallMs newest = std::max(segment.max_timestamp, segment.untimed_ms);
+    WallMs newest = std::max(segment.max_timestamp, segment.appended_ms);
     if (last || segment.max_timestamp < 0) newest = std::max(newest, rules.since_ms);
     const bool too_old = rules.ms >= 0 && newest < rules.now_ms - rules.ms;
     const bool too_much = rules.bytes >= 0 && left - segment.bytes >= static_cast<std::uint64_t>(rules.bytes);
@@ -47,6 +47,20 @@ Offset SegmentRow::retention_point(const RetentionRules& rules) const {
     point = std::max(point, segment.next);
   }
   return point;
+}
+
+bool SegmentRow::correct_append_times(WallMs step_ms, WallMs now_ms) {
+  bool changed = false;
+  for (const auto& segment : segments) {
+    WallMs time = segment->appended_ms;
+    if (step_ms > 0 && segment->appended_to)
+      time = std::min(std::max(time, segment->max_timestamp), now_ms - step_ms) + step_ms;
+    time = std::min(time, now_ms);
+    if (time == segment->appended_ms) continue;
+    segment->appended_ms = time;
+    segment->appended_to = changed = true;  // `now_ms` may be wrong too
+  }
+  return changed;
 }
 
 }  // namespace esc::store

@@ -24,6 +24,7 @@ struct SegmentRow {
   [[nodiscard]] WallMs max_timestamp() const;
   void snapshot(PartitionState& into) const;
   [[nodiscard]] Offset retention_point(const RetentionRules& rules) const;
+  bool correct_append_times(WallMs step_ms, WallMs now_ms);
 };
 
 }  // namespace esc::store

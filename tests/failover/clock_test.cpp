@@ -22,6 +22,16 @@ class FailoverOfClocks : public ClusterTest {
     ASSERT_EQ(client().await(client().create_topic(leader(), kExpiring.topic, 1, configs)).outcome, kSuccess);
     produce_bytes(80 * kKiB, kExpiring);
   }
+  // A jump of the clock ages only the records of an earlier process.
+  void start_single_node_with_earlier_records() {
+    start_with_records(1, "CreateTime");
+    Host& node = leader();
+    node.terminate();
+    await_exit(node);
+    node.boot();
+    await_healthy();
+    client().disconnect(node.number());
+  }
   bool first_record_exists() {
     const Response response = client().await(client().fetch(leader(), kExpiring, 0));
     EXPECT_TRUE(response.outcome == kSuccess || response.outcome == "OFFSET_OUT_OF_RANGE")
@@ -57,7 +67,7 @@ TEST_F(FailoverOfClocks, the_clock_of_one_node_rejects_no_record) {
 }
 
 TEST_F(FailoverOfClocks, a_single_node_deletes_nothing_by_age_until_a_producer_confirms_the_time) {
-  start_with_records(1, "CreateTime");
+  start_single_node_with_earlier_records();
   leader().shift_wall(kMonthMs);
   cluster().run_for(40 * kSecond);
   EXPECT_EQ(client().await(client().produce(leader(), kExpiring)).outcome, kSuccess);
@@ -69,8 +79,18 @@ TEST_F(FailoverOfClocks, a_single_node_deletes_nothing_by_age_until_a_producer_c
   EXPECT_FALSE(first_record_exists());
 }
 
-TEST_F(FailoverOfClocks, a_single_node_believes_its_clock_after_an_hour) {
+TEST_F(FailoverOfClocks, a_single_node_keeps_what_it_wrote_before_its_clock_was_corrected) {
   start_with_records(1, "CreateTime");
+  leader().shift_wall(kMonthMs);
+  cluster().run_for(kSecond);
+  EXPECT_EQ(client().await(client().produce(leader(), kExpiring, 100, true_time() + kMonthMs)).outcome,
+            kSuccess);
+  cluster().run_for(5 * kSecond);
+  EXPECT_TRUE(first_record_exists());
+}
+
+TEST_F(FailoverOfClocks, a_single_node_believes_its_clock_after_an_hour) {
+  start_single_node_with_earlier_records();
   leader().shift_wall(kMonthMs);
   cluster().run_for(kSecond);
   // The node is paused for most of the hour, which saves the test 70,000 idle iterations.

@@ -1,4 +1,4 @@
-// What retention deletes, on three members, and by whose clock.
+// What retention deletes, on three members and on a single node, and by which clock.
 #include <gtest/gtest.h>
 
 #include "cluster_world.h"
@@ -8,8 +8,9 @@ namespace {
 
 constexpr WallMs kHour = 3'600'000;
 
-class RetentionOfThree : public ::testing::Test {
+class RetentionWorld : public ::testing::Test {
  protected:
+  explicit RetentionWorld(std::uint32_t nodes) : world(nodes, 7) {}
   void SetUp() override {
     for (const auto& node : world.nodes) node->options.retention_interval = 100 * kMillisecond;
     world.boot_all();
@@ -57,7 +58,52 @@ class RetentionOfThree : public ::testing::Test {
     });
   }
 
-  ClusterWorld world{3, 7};
+  ClusterWorld world;
+};
+
+struct RetentionOfThree : RetentionWorld {
+  RetentionOfThree() : RetentionWorld(3) {}
+};
+
+// Records are kept for seven days, and the producer runs on the node's machine.
+struct RetentionOfOne : RetentionWorld {
+  static constexpr WallMs kOneDay = 24 * kHour;
+
+  RetentionOfOne() : RetentionWorld(1) {}
+  void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(RetentionWorld::SetUp());
+    world.leader()->group->raise_level(kLevelMax);
+    ASSERT_TRUE(world.run_until([&] { return world.leader()->group->level() == kLevelMax; }));
+    limit({.ms = 7 * kOneDay, .bytes = -1});
+  }
+  void set_clock(WallMs by) {
+    world.nodes[0]->host_clock.wall_start_ms += by;
+    world.run_for(200 * kMillisecond);
+  }
+  void restart(WallMs clock_moves_by) {
+    world.nodes[0]->crash();
+    world.nodes[0]->host_clock.wall_start_ms += clock_moves_by;
+    world.boot(1);
+    ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
+    limit({.ms = 7 * kOneDay, .bytes = -1});
+  }
+  // Fills more than one segment, and waits for a checkpoint.
+  void produce() {
+    append_at(now(), 10);
+    world.run_for(5 * kSecond);
+  }
+  Offset start() { return world.leader()->group->find(kLogged)->log_start_offset(); }
+  // The first `records` stay although a producer confirms the clock, and go when they have really aged.
+  void expect_kept_for_a_period(std::int64_t records) {
+    produce();
+    EXPECT_EQ(start(), Offset(0));
+    restart(6 * kOneDay);
+    produce();
+    EXPECT_EQ(start(), Offset(0));
+    restart(2 * kOneDay);
+    produce();
+    EXPECT_GE(start(), Offset(records));
+  }
 };
 
 TEST_F(RetentionOfThree, empties_a_quiet_partition_on_every_member_and_it_goes_on_at_its_end) {
@@ -153,6 +199,60 @@ TEST_F(RetentionOfThree, a_blank_member_learns_a_log_that_starts_within_a_segmen
       [&] { return world.whole() && away.group->commit_index() == world.leader()->group->commit_index(); },
       60 * kSecond));
   EXPECT_TRUE(starts_everywhere_at(Offset(300)));
+}
+
+TEST_F(RetentionOfOne, keeps_records_when_the_clock_of_the_first_start_is_set_forward) {
+  produce();
+  set_clock(30 * kOneDay);
+  expect_kept_for_a_period(10);
+}
+
+TEST_F(RetentionOfOne, keeps_records_that_were_still_on_their_way_to_the_segment) {
+  append_at(now(), 10);
+  set_clock(30 * kOneDay);
+  expect_kept_for_a_period(10);
+}
+
+TEST_F(RetentionOfOne, keeps_records_of_a_start_with_a_clock_that_is_behind_the_log) {
+  restart(-30 * kOneDay);
+  produce();
+  set_clock(50 * kOneDay);
+  expect_kept_for_a_period(10);
+}
+
+TEST_F(RetentionOfOne, keeps_records_of_1970_when_the_clock_is_corrected_between_two_starts) {
+  const WallMs right = now();
+  restart(kHour - right);
+  produce();
+  restart(right + 20 * kOneDay);
+  expect_kept_for_a_period(10);
+}
+
+TEST_F(RetentionOfOne, keeps_records_of_1970_that_a_crash_left_in_the_write_ahead_log) {
+  const WallMs right = now();
+  restart(kHour - right);
+  append_at(now(), 10);
+  world.run_for(100 * kMillisecond);
+  restart(right + 20 * kOneDay);
+  expect_kept_for_a_period(10);
+}
+
+TEST_F(RetentionOfOne, deletes_records_of_an_earlier_start_when_the_clock_is_set_forward) {
+  produce();
+  restart(0);
+  set_clock(30 * kOneDay);
+  produce();
+  EXPECT_GT(start(), Offset(0));
+}
+
+TEST_F(RetentionOfOne, a_small_step_postpones_deletion_only_by_its_length) {
+  append_at(now() - 6 * kOneDay, 10);
+  world.run_for(5 * kSecond);
+  set_clock(60'000);
+  produce();
+  restart(kOneDay + kHour);
+  produce();
+  EXPECT_GT(start(), Offset(0));
 }
 
 }  // namespace

@@ -65,6 +65,7 @@ class SegmentWriterTest : public testing::Test {
                         {},
                         {.group = GroupId(0),
                          .directory = "/data",
+                         .append_time = [](WallMs, WallMs) { return WallMs{-1}; },
                          .written = [this](Partition& partition) { written_.push_back(partition.id()); },
                          .failed = [this](const std::string& cause) { failures_.push_back(cause); }}};
   Nanos now_ = kSecond;

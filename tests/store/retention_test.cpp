@@ -61,7 +61,7 @@ TEST_F(RetentionTest, records_without_a_time_are_as_old_as_their_log_entry_also_
     RetentionRules rules{.ms = 1000, .now_ms = 9'000'000};
     EXPECT_EQ(log_->retention_point(rules), Offset(0)) << "by the old rules they stay";
     rules.since_ms = 0;
-    rules.now_ms = old.segments[0].untimed_ms + 1001;
+    rules.now_ms = old.segments[0].appended_ms + 1001;
     EXPECT_EQ(log_->retention_point(rules), old.segments[1].base_offset);
     rules.now_ms -= 1;
     EXPECT_EQ(log_->retention_point(rules), Offset(0));

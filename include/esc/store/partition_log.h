@@ -96,7 +96,8 @@ struct BatchRef {
   Offset base_offset;
   Offset last_offset;
   WallMs max_timestamp = 0;
-  WallMs appended_ms = -1;  // as the log entry says: the age of a batch whose records have no time
+  // The batch's age counts from here if its records have no timestamps, or possibly wrong ones; else -1.
+  WallMs appended_ms = -1;
 };
 
 struct AppendOp {
@@ -172,7 +173,7 @@ struct PartitionState {
     std::uint64_t bytes = 0;
     std::uint32_t generation = 0;  // of the compaction that wrote it; 0: as it was appended
     WallMs first_timestamp = -1;   // the largest of its first batch; -1: none, or not known
-    WallMs untimed_ms = -1;  // when the newest batch without a time was appended; -1: none, or not known
+    WallMs appended_ms = -1;       // the greatest BatchRef::appended_ms; -1: none, or not known
     bool operator==(const Segment&) const = default;
   };
   std::vector<Segment> segments;  // ascending; the last one is active
@@ -281,6 +282,10 @@ class PartitionLog {
 
   // Pure: the log start offset after dropping what the rules let go.
   [[nodiscard]] virtual Offset retention_point(const RetentionRules& rules) const = 0;
+  // The clock was set forward by `step_ms` (or 0), and now shows `now_ms`. Segments that were appended to
+  // since the log was opened do not age by that step, and no append time remains after `now_ms`.
+  // True: a checkpoint has to save a change.
+  virtual bool correct_append_times(WallMs step_ms, WallMs now_ms) = 0;
   // Logically drops records below `offset`; whole segments below it become unreachable at once and are
   // removed from disk in the background after reads that use them ended and after release_removed() (the
   // checkpoint no longer names them).

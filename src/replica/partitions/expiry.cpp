@@ -1,6 +1,7 @@
 #include "expiry.h"
 
 #include "../group_state.h"
+#include "../log/checkpointer.h"
 #include "../proposals.h"
 
 namespace esc::replica {
@@ -11,7 +12,7 @@ constexpr std::size_t kPartitionsPerTurn = 16;
 
 }  // namespace
 
-std::uint32_t Expiry::do_work(Nanos now) {
+std::uint32_t Expiry::do_work(Nanos now, bool time_is_settled) {
   if (now < next_pass_) return 0;
   const GroupContext& context = group_.context;
   const WallMs now_ms = context.time();
@@ -27,7 +28,9 @@ std::uint32_t Expiry::do_work(Nanos now) {
       next_pass_ = now + context.options.retention_interval;
       return work;
     }
-    if (expire(*group_.partitions.list()[cursor_++], now_ms)) ++work;
+    Partition& partition = *group_.partitions.list()[cursor_++];
+    if (time_is_settled && partition.log().correct_append_times(0, now_ms)) checkpointer_.files_changed();
+    if (expire(partition, now_ms)) ++work;
   }
   return work + 1;
 }

@@ -14,6 +14,7 @@
 namespace esc::replica {
 
 struct GroupState;
+class Checkpointer;
 class Proposals;
 
 // At lower ones a partition's last segment stays, and so do records without a time.
@@ -21,9 +22,11 @@ inline constexpr Level kLevelOfQuietExpiry{2};
 
 class Expiry {
  public:
-  Expiry(GroupState& group, Proposals& proposals) : group_(group), proposals_(proposals) {}
+  Expiry(GroupState& group, Proposals& proposals, Checkpointer& checkpointer)
+      : group_(group), proposals_(proposals), checkpointer_(checkpointer) {}
 
-  std::uint32_t do_work(Nanos now);
+  // `time_is_settled`: see Timekeeper.
+  std::uint32_t do_work(Nanos now, bool time_is_settled);
   void log_start_committed(PartitionId id) { proposed_.erase(id); }
   void lose_leadership() { proposed_.clear(); }
 
@@ -34,6 +37,7 @@ class Expiry {
 
   GroupState& group_;
   Proposals& proposals_;
+  Checkpointer& checkpointer_;
   std::set<PartitionId> proposed_;  // their new beginning is not committed yet
   std::optional<WallMs> seen_in_future_ms_;
   Nanos next_pass_ = 0;

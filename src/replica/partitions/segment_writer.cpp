@@ -136,7 +136,7 @@ void SegmentWriter::take_batches(SegmentBacklog& backlog, Write& write) {
         .base_offset = record.base_offset,
         .last_offset = record.last_offset,
         .max_timestamp = record.max_timestamp,
-        .appended_ms = record.max_timestamp < 0 ? header_of(record).timestamp_ms : -1};
+        .appended_ms = options_.append_time(record.max_timestamp, header_of(record).timestamp_ms)};
     write.serials[write.count++] = backlog.first;
     write.bytes += record.body_bytes;
     backlog.first = behind(backlog, backlog.first);

@@ -25,6 +25,8 @@ class SegmentWriter {
   struct Options {
     GroupId group;
     std::string directory;  // named in log lines
+    // BatchRef::appended_ms, from the batch's greatest timestamp and the time of its log entry.
+    std::function<WallMs(WallMs, WallMs)> append_time;
     // The files of a partition have got further. Neither this nor `failed` may destroy the writer.
     std::function<void(Partition&)> written;
     std::function<void(const std::string& cause)> failed;

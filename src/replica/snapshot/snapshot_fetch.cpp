@@ -21,10 +21,10 @@ constexpr Nanos kTryAgainAfter = 5 * kMillisecond;
 constexpr Nanos kNoCheckpointYet = 200 * kMillisecond;
 
 // What the leader's checkpoint says of the segment with this offset.
-WallMs untimed_ms_at(const store::PartitionState& state, Offset offset) {
+WallMs appended_ms_at(const store::PartitionState& state, Offset offset) {
   const auto behind =
       std::ranges::upper_bound(state.segments, offset, {}, &store::PartitionState::Segment::base_offset);
-  return behind == state.segments.begin() ? -1 : std::prev(behind)->untimed_ms;
+  return behind == state.segments.begin() ? -1 : std::prev(behind)->appended_ms;
 }
 
 // The files say how far the partition goes.
@@ -254,7 +254,7 @@ void SnapshotFetch::append_some() {
                         .base_offset = next,
                         .last_offset = Offset(batch->last_offset()),
                         .max_timestamp = batch->max_timestamp(),
-                        .appended_ms = untimed_ms_at(record.state, next)});
+                        .appended_ms = appended_ms_at(record.state, next)});
     next = Offset(batch->last_offset()).next();
     records_used_ += batch->bytes().size();
   }

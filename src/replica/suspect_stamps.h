@@ -1,0 +1,44 @@
+// Finds the batches whose timestamps may come from a wrong clock of a single node. Retention must not take
+// such a batch for old. See docs/decisions/0038.
+//
+// Pure. Threading: the group's core.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "esc/base/level.h"
+#include "esc/base/units.h"
+
+namespace esc::replica {
+
+class SuspectStamps {
+ public:
+  explicit SuspectStamps(bool single_node) : replayed_through_(single_node ? INT64_MAX : -1) {}
+
+  // Called at each reading of the clock. `log_ms` is the time of the group's log.
+  void note(WallMs log_ms, bool clock_is_wrong) {
+    const WallMs until = log_ms + kMarginMs;
+    wrong_through_ = clock_is_wrong ? until : std::min(wrong_through_, until);
+    replayed_through_ = std::min(replayed_through_, log_ms);
+  }
+
+  // The time from which a batch ages; -1: from its greatest timestamp. The earlier process may have crashed
+  // before it saved its verdict, so a replayed batch is suspect if it is much older than its log entry.
+  [[nodiscard]] WallMs append_time(WallMs stamp_ms, WallMs entry_ms, Level level) const {
+    const bool replayed_old = entry_ms <= replayed_through_ && stamp_ms >= 0 && stamp_ms < entry_ms - kLateMs;
+    if (replayed_old || entry_ms <= wrong_through_) return level >= kLevelOfUnknownAge ? kUnknown : entry_ms;
+    return stamp_ms < 0 ? entry_ms : -1;
+  }
+
+ private:
+  static constexpr Level kLevelOfUnknownAge{4};
+  static constexpr WallMs kUnknown = INT64_MAX;  // Expiry replaces it as soon as the time is known
+  static constexpr WallMs kMarginMs = 1000;      // covers the time until the next reading
+  static constexpr WallMs kLateMs = 10'000;
+
+  WallMs replayed_through_;
+  WallMs wrong_through_ = -1;
+};
+
+}  // namespace esc::replica
