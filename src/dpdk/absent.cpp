@@ -17,8 +17,13 @@ Status may_open_ports(const std::string&) {
   return absent();
 }
 
-Result<io::Ports> open_ports(const io::PortsWanted&, const std::string&) {
+Result<io::Ports> open_ports(const io::PortsWanted&, const std::vector<std::uint32_t>&,
+                             std::vector<std::string>&) {
   return absent();
+}
+
+bool take_reset() {
+  return false;
 }
 
 }  // namespace esc::dpdk

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -28,6 +29,7 @@ namespace esc::dpdk {
 namespace {
 
 constexpr std::uint16_t kDescriptors = 512;
+constexpr std::uint16_t kQueuesOfSmallFunction = 16;
 constexpr std::uint32_t kBuffersOfQueue = 2048;  // both rings, and what is gathered
 
 // DPDK would write to the standard error, between the lines of the log. The first thing that it says is kept:
@@ -67,9 +69,22 @@ Status refused(const std::string& what, int error) {
                                      "): see BYPASS.md for what DPDK needs, and which cards it drives here");
 }
 
-// DPDK pins the thread that starts it, and is asked for no others.
-Status start_dpdk(const io::Card& card, const std::string& cpus) {
-  std::vector<std::string> words = {"escd", "--lcores=0@(" + cpus + ")", "--no-telemetry",
+std::atomic<bool>& reset_flag() {
+  static std::atomic<bool> flag{false};
+  return flag;
+}
+
+// DPDK gives its control threads the CPUs of the calling thread minus those of its lcores, and those of the
+// main lcore if none remain. The calling thread therefore moves to `cpus` first.
+Status start_dpdk(const io::Card& card, const std::vector<std::uint32_t>& cpus) {
+  cpu_set_t housekeeping;
+  CPU_ZERO(&housekeeping);
+  std::string list;
+  for (const std::uint32_t cpu : cpus) {
+    CPU_SET(cpu, &housekeeping);
+    list += (list.empty() ? "" : ",") + std::to_string(cpu);
+  }
+  std::vector<std::string> words = {"escd", "--lcores=0@(" + list + ")", "--no-telemetry",
                                     "--log-level=*:error", "--file-prefix=escd"};
   if (card.index == 0) {
     words.insert(words.end(), {"--in-memory", "--allow=" + card.name});
@@ -83,6 +98,7 @@ Status start_dpdk(const io::Card& card, const std::string& cpus) {
   cpu_set_t before;
   CPU_ZERO(&before);
   (void)::sched_getaffinity(0, sizeof before, &before);
+  (void)::sched_setaffinity(0, sizeof housekeeping, &housekeeping);
   for (const Constructor* construct = first_constructor; construct != constructors_end; ++construct)
     (*construct)();
   Complaints::all().begin();
@@ -141,13 +157,26 @@ Status may_open_ports(const std::string& device) {
   return {};
 }
 
-Status Device::open(const io::PortsWanted& wanted, const std::string& cpus) {
+bool take_reset() {
+  return reset_flag().exchange(false, std::memory_order_relaxed);
+}
+
+Status Device::open(const io::PortsWanted& wanted, const std::vector<std::uint32_t>& cpus,
+                    std::vector<std::string>& warnings) {
   if (Status status = start_dpdk(wanted.card, cpus); !status) return status;
   if (const int error = start(wanted.count); error != 0)
     return refused("DPDK cannot start " + wanted.card.name, -error);
   for (std::uint16_t queue = 1; queue < queues_; ++queue) {
-    if (!steer(wanted, queue)) queues_ = queue;
+    if (const Status steered = steer(wanted, queue); !steered) {
+      warnings.push_back(steered.error().message);
+      queues_ = queue;
+    }
   }
+  const auto on_reset = [](std::uint16_t, rte_eth_event_type, void*, void*) {
+    reset_flag().store(true, std::memory_order_relaxed);
+    return 0;
+  };
+  (void)rte_eth_dev_callback_register(kNumber, RTE_ETH_EVENT_INTR_RESET, on_reset, nullptr);
   return {};
 }
 
@@ -164,6 +193,11 @@ int Device::start(std::uint32_t queues) {
   if (pool_ == nullptr) return -rte_errno;
   const rte_eth_conf plain{};
   int error = rte_eth_dev_configure(kNumber, queues_, queues_, &plain);
+  // iavf reports 256 queues even if the physical function does not offer large virtual functions.
+  if (error != 0 && queues_ > kQueuesOfSmallFunction) {
+    queues_ = kQueuesOfSmallFunction;
+    error = rte_eth_dev_configure(kNumber, queues_, queues_, &plain);
+  }
   for (std::uint16_t queue = 0; queue < queues_ && error == 0; ++queue) {
     error = rte_eth_rx_queue_setup(kNumber, queue, kDescriptors, static_cast<unsigned>(node), nullptr, pool_);
     if (error == 0)
@@ -177,7 +211,7 @@ int Device::start(std::uint32_t queues) {
   return error;
 }
 
-bool Device::steer(const io::PortsWanted& wanted, std::uint16_t queue) {
+Status Device::steer(const io::PortsWanted& wanted, std::uint16_t queue) {
   rte_flow_attr incoming{};
   incoming.ingress = 1;
   rte_flow_item_udp port{};
@@ -193,7 +227,11 @@ bool Device::steer(const io::PortsWanted& wanted, std::uint16_t queue) {
   const std::array<rte_flow_action, 2> actions = {
       {{.type = RTE_FLOW_ACTION_TYPE_QUEUE, .conf = &to}, {.type = RTE_FLOW_ACTION_TYPE_END}}};
   rte_flow_error error{};
-  return rte_flow_create(kNumber, &incoming, pattern.data(), actions.data(), &error) != nullptr;
+  if (rte_flow_create(kNumber, &incoming, pattern.data(), actions.data(), &error) != nullptr) return {};
+  return fail(Errc::unsupported, wanted.card.name + " rejects the flow rule for queue " +
+                                     std::to_string(queue) + " (" +
+                                     (error.message != nullptr ? error.message : rte_strerror(rte_errno)) +
+                                     "). Virtual functions of Intel's 700 series have no flow rules.");
 }
 
 // The card must not write into the memory of a process that ends.

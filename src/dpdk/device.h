@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "esc/io/ports.h"
 
@@ -19,7 +20,8 @@ class Device {
   ~Device();
   Device(const Device&) = delete;
   Device& operator=(const Device&) = delete;
-  [[nodiscard]] Status open(const io::PortsWanted& wanted, const std::string& cpus);
+  [[nodiscard]] Status open(const io::PortsWanted& wanted, const std::vector<std::uint32_t>& cpus,
+                            std::vector<std::string>& warnings);
 
   // Queue i gets the datagrams of port `first_port + i`, and queue 0 all other packets.
   [[nodiscard]] std::uint16_t queues() const { return queues_; }
@@ -28,7 +30,7 @@ class Device {
 
  private:
   [[nodiscard]] int start(std::uint32_t queues);
-  [[nodiscard]] bool steer(const io::PortsWanted& wanted, std::uint16_t queue);
+  [[nodiscard]] Status steer(const io::PortsWanted& wanted, std::uint16_t queue);
 
   std::uint16_t queues_ = 0;
   rte_mempool* pool_ = nullptr;

@@ -83,9 +83,11 @@ class QueuePort final : public io::Port {
 
 }  // namespace
 
-Result<io::Ports> open_ports(const io::PortsWanted& wanted, const std::string& cpus) {
+Result<io::Ports> open_ports(const io::PortsWanted& wanted, const std::vector<std::uint32_t>& cpus,
+                             std::vector<std::string>& warnings) {
   const auto device = std::make_shared<Device>();
-  if (Status status = device->open(wanted, cpus); !status) return std::unexpected(std::move(status.error()));
+  if (Status status = device->open(wanted, cpus, warnings); !status)
+    return std::unexpected(std::move(status.error()));
   const std::uint32_t mtu = wanted.card.mtu == 0 ? Device::kMtu : std::min(wanted.card.mtu, Device::kMtu);
   io::Ports ports;
   for (std::uint16_t queue = 0; queue < device->queues(); ++queue) {

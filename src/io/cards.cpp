@@ -50,6 +50,8 @@ std::optional<Card> find_card(const std::string& name) {
   if (ask(SIOCGIFADDR)) card.ip = ip_of(&request.ifr_addr);
   if (ethtool_channels channels{.cmd = ETHTOOL_GCHANNELS}; ask_driver(channels))
     card.queues = std::max(1u, channels.rx_count + channels.combined_count);
+  if (ethtool_ringparam rings{.cmd = ETHTOOL_GRINGPARAM}; ask_driver(rings))
+    card.receive_ring = rings.rx_pending;
   if (ethtool_drvinfo info{.cmd = ETHTOOL_GDRVINFO}; ask_driver(info)) {
     card.driver = info.driver;
     if (const auto on_bus = find_pci_card(info.bus_info)) card.numa_node = on_bus->numa_node;

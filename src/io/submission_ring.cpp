@@ -129,6 +129,8 @@ void SubmissionRing::start() {
 }
 
 bool SubmissionRing::poll_cards(Nanos time) {
+  // Earlier kernels forget the queue of a multishot receive after 60 s, and the core would then sleep.
+  if (!kernel_is_at_least(6, 11)) return false;
   NapiSettings settings{.busy_poll_us = static_cast<std::uint32_t>(time / kMicrosecond)};
   return io_uring_register(static_cast<unsigned>(ring_.ring_fd), kRegisterNapi, &settings, 1) == 0;
 }

@@ -9,8 +9,10 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <bit>
 #include <cstring>
 
+#include "esc/base/units.h"
 #include "esc/io/ethernet.h"
 #include "esc/io/ports.h"
 #include "released_soon.h"
@@ -20,8 +22,7 @@ namespace esc::io {
 namespace {
 
 constexpr std::uint32_t kChunkBytes = 4096;
-constexpr std::uint32_t kChunks = 512;  // for each direction, and in each ring: none is ever full
-constexpr std::uint32_t kMtuMax = 3498;
+constexpr std::uint32_t kChunks = 512;  // for each direction; a ring has room for all chunks that use it
 constexpr std::uint32_t kReceivedAtOnce = 64;
 constexpr std::uint32_t kSentAtOnce = 32;  // by the kernel, when it copies
 
@@ -51,11 +52,12 @@ class Mapping {
 template <class Entry>
 class XdpRing {
  public:
-  [[nodiscard]] bool map(int fd, const xdp_ring_offset& offsets, std::uint64_t which) {
+  [[nodiscard]] bool map(int fd, const xdp_ring_offset& offsets, std::uint64_t which, std::uint32_t size) {
     offsets_ = offsets;
-    return mapping_.map(offsets.desc + kChunks * sizeof(Entry), fd, which);
+    mask_ = size - 1;
+    return mapping_.map(offsets.desc + size * sizeof(Entry), fd, which);
   }
-  void put(const Entry& entry) { entries()[position_++ % kChunks] = entry; }
+  void put(const Entry& entry) { entries()[position_++ & mask_] = entry; }
   void publish() { word(offsets_.producer).store(position_, std::memory_order_release); }
   [[nodiscard]] std::uint32_t not_taken() const {
     return position_ - word(offsets_.consumer).load(std::memory_order_acquire);
@@ -68,7 +70,7 @@ class XdpRing {
     return word(offsets_.producer).load(std::memory_order_acquire) - position_;
   }
   [[nodiscard]] Entry take() {
-    const Entry entry = entries()[position_++ % kChunks];
+    const Entry entry = entries()[position_++ & mask_];
     word(offsets_.consumer).store(position_, std::memory_order_release);
     return entry;
   }
@@ -82,6 +84,7 @@ class XdpRing {
   Mapping mapping_;
   xdp_ring_offset offsets_{};
   std::uint32_t position_ = 0;
+  std::uint32_t mask_ = 0;
 };
 
 class XdpPort final : public Port {
@@ -132,7 +135,7 @@ class XdpPort final : public Port {
   }
 
  private:
-  [[nodiscard]] bool share_memory();
+  [[nodiscard]] bool share_memory(std::uint32_t receive_chunks);
 
   std::shared_ptr<XdpProgram> program_;
   DatagramAddress address_;
@@ -147,38 +150,44 @@ class XdpPort final : public Port {
   bool unsent_ = false;
 };
 
-bool XdpPort::share_memory() {
-  constexpr std::size_t kBytes = std::size_t{2} * kChunks * kChunkBytes;
+bool XdpPort::share_memory(std::uint32_t receive_chunks) {
+  const std::size_t length = std::size_t{receive_chunks + kChunks} * kChunkBytes;
+  const std::uint32_t receive_ring = std::bit_ceil(receive_chunks);
   const int fd = socket_.get();
-  if (!memory_.map(kBytes, -1, 0)) return false;
+  if (!memory_.map(length, -1, 0)) return false;
   xdp_umem_reg memory;
   std::memset(&memory, 0, sizeof memory);  // newer kernels read what is padding here
   memory.addr = reinterpret_cast<std::uintptr_t>(memory_.at(0));
-  memory.len = kBytes;
+  memory.len = length;
   memory.chunk_size = kChunkBytes;
   if (::setsockopt(fd, SOL_XDP, XDP_UMEM_REG, &memory, sizeof memory) != 0) return false;
   for (const int ring : {XDP_UMEM_FILL_RING, XDP_UMEM_COMPLETION_RING, XDP_RX_RING, XDP_TX_RING}) {
-    if (::setsockopt(fd, SOL_XDP, ring, &kChunks, sizeof kChunks) != 0) return false;
+    const std::uint32_t size = ring == XDP_UMEM_FILL_RING || ring == XDP_RX_RING ? receive_ring : kChunks;
+    if (::setsockopt(fd, SOL_XDP, ring, &size, sizeof size) != 0) return false;
   }
   xdp_mmap_offsets offsets{};
   socklen_t bytes = sizeof offsets;
   return ::getsockopt(fd, SOL_XDP, XDP_MMAP_OFFSETS, &offsets, &bytes) == 0 &&
-         empty_.map(fd, offsets.fr, XDP_UMEM_PGOFF_FILL_RING) &&
-         done_.map(fd, offsets.cr, XDP_UMEM_PGOFF_COMPLETION_RING) &&
-         incoming_.map(fd, offsets.rx, XDP_PGOFF_RX_RING) && outgoing_.map(fd, offsets.tx, XDP_PGOFF_TX_RING);
+         empty_.map(fd, offsets.fr, XDP_UMEM_PGOFF_FILL_RING, receive_ring) &&
+         done_.map(fd, offsets.cr, XDP_UMEM_PGOFF_COMPLETION_RING, kChunks) &&
+         incoming_.map(fd, offsets.rx, XDP_PGOFF_RX_RING, receive_ring) &&
+         outgoing_.map(fd, offsets.tx, XDP_PGOFF_TX_RING, kChunks);
 }
 
 Status XdpPort::open(const PortsWanted& wanted, std::uint32_t queue) {
+  // With zero copy the card fills its whole receive ring with these chunks, also for other traffic.
+  const std::uint32_t receive_chunks = kChunks + (wanted.zero_copy ? wanted.card.receive_ring : 0);
   socket_ = Descriptor(::socket(AF_XDP, SOCK_RAW | SOCK_CLOEXEC, 0));
-  if (!socket_.valid() || !share_memory()) {
+  if (!socket_.valid() || !share_memory(receive_chunks)) {
     const std::string why = std::strerror(errno);
-    return fail(Errc::no_space, "AF_XDP gets no memory (" + why +
-                                    "): raise the limit of locked memory by 4 MiB for each core");
+    return fail(Errc::no_space,
+                "AF_XDP gets no memory (" + why + "): raise the limit of locked memory by " +
+                    std::to_string(std::uint64_t{receive_chunks + kChunks} * kChunkBytes / kMiB) +
+                    " MiB for each core");
   }
-  for (std::uint64_t chunk = 0; chunk < kChunks; ++chunk) {
-    empty_.put(chunk * kChunkBytes);
-    spare_.push_back((kChunks + chunk) * kChunkBytes);
-  }
+  for (std::uint64_t chunk = 0; chunk < receive_chunks; ++chunk) empty_.put(chunk * kChunkBytes);
+  for (std::uint64_t chunk = 0; chunk < kChunks; ++chunk)
+    spare_.push_back((receive_chunks + chunk) * kChunkBytes);
   empty_.publish();
   const sockaddr_xdp place{.sxdp_family = AF_XDP,
                            .sxdp_flags = static_cast<std::uint16_t>(
@@ -232,8 +241,8 @@ Result<Ports> open_xdp_ports(const PortsWanted& wanted) {
     const DatagramAddress address{.link = wanted.card.link,
                                   .ip = wanted.ip,
                                   .port = static_cast<std::uint16_t>(wanted.first_port + queue)};
-    auto port =
-        std::make_unique<XdpPort>(program, address, std::min(wanted.card.mtu, kMtuMax) - kIpAndUdpBytes);
+    auto port = std::make_unique<XdpPort>(program, address,
+                                          std::min(wanted.card.mtu, kXdpBufferMtu) - kIpAndUdpBytes);
     if (Status status = port->open(wanted, queue); !status) return std::unexpected(std::move(status.error()));
     ports.push_back(std::move(port));
   }

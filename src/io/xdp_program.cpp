@@ -14,6 +14,8 @@
 namespace esc::io {
 namespace {
 
+constexpr std::string_view kAllowBpf = "allow the system call bpf, as the drop-in in BYPASS.md does";
+
 int bpf(bpf_cmd command, bpf_attr& attributes) {
   return static_cast<int>(::syscall(SYS_bpf, command, &attributes, sizeof attributes));
 }
@@ -96,24 +98,29 @@ Status refused(const std::string& what, std::string_view fix) {
 }  // namespace
 
 Status XdpProgram::attach(const PortsWanted& wanted) {
-  constexpr std::string_view kAllow = "allow the system call bpf, as the drop-in in BYPASS.md does";
   bpf_attr map = no_attributes();
   map.map_type = BPF_MAP_TYPE_XSKMAP;
   map.key_size = map.value_size = sizeof(std::uint32_t);
   map.max_entries = wanted.count;
   sockets_ = Descriptor(bpf(BPF_MAP_CREATE, map));
-  if (!sockets_.valid()) return refused("the kernel makes no table of AF_XDP sockets", kAllow);
+  if (!sockets_.valid()) return refused("the kernel makes no table of AF_XDP sockets", kAllowBpf);
+  // The program reads only the headers, so it also works on packets that span several buffers.
+  if (wanted.card.mtu > kXdpBufferMtu && load_and_link(wanted, BPF_F_XDP_HAS_FRAGS)) return {};
+  return load_and_link(wanted, 0);
+}
 
+Status XdpProgram::load_and_link(const PortsWanted& wanted, std::uint32_t flags) {
   const std::vector<bpf_insn> code = assemble(wanted, sockets_.get());
   bpf_attr program = no_attributes();
   program.prog_type = BPF_PROG_TYPE_XDP;
+  program.prog_flags = flags;
   program.expected_attach_type = BPF_XDP;
   program.insns = reinterpret_cast<std::uintptr_t>(code.data());
   program.insn_cnt = static_cast<std::uint32_t>(code.size());
   program.license = reinterpret_cast<std::uintptr_t>("Apache-2.0");
   std::ranges::copy(std::string_view("escd_lane"), program.prog_name);
   program_ = Descriptor(bpf(BPF_PROG_LOAD, program));
-  if (!program_.valid()) return refused("the kernel does not take the lane's XDP program", kAllow);
+  if (!program_.valid()) return refused("the kernel does not take the lane's XDP program", kAllowBpf);
 
   bpf_attr link = no_attributes();
   link.link_create.prog_fd = static_cast<std::uint32_t>(program_.get());
@@ -121,9 +128,9 @@ Status XdpProgram::attach(const PortsWanted& wanted) {
   link.link_create.attach_type = BPF_XDP;
   link_ = Descriptor(when_released(EBUSY, [&] { return bpf(BPF_LINK_CREATE, link); }));
   if (link_.valid()) return {};
-  return refused(
-      wanted.card.name + " does not take the lane's XDP program",
-      "it must have no other one (ip link shows it), and most drivers want an MTU of 3498 at most");
+  return refused(wanted.card.name + " does not take the lane's XDP program",
+                 "it must have no other one (ip link shows it), mlx5 needs lro and rx-gro-hw off (ethtool "
+                 "--features), and older drivers need an MTU of 3046 at most");
 }
 
 Status XdpProgram::add(std::uint32_t queue, int socket) {

@@ -8,6 +8,9 @@
 
 namespace esc::io {
 
+// The largest MTU whose packets fill one buffer in all known drivers. That of `ice` is the lowest.
+inline constexpr std::uint32_t kXdpBufferMtu = 3046;
+
 // Attached as long as it lives. A datagram is taken when it is for port `first_port + q` and arrives on queue
 // q.
 class XdpProgram {
@@ -16,6 +19,8 @@ class XdpProgram {
   [[nodiscard]] Status add(std::uint32_t queue, int socket);
 
  private:
+  [[nodiscard]] Status load_and_link(const PortsWanted& wanted, std::uint32_t flags);
+
   Descriptor sockets_;  // by queue
   Descriptor program_;
   Descriptor link_;

@@ -37,7 +37,8 @@ struct Card {
   LinkAddress link{};
   std::uint32_t ip = 0;  // its first one; 0: none
   std::uint32_t mtu = 0;
-  std::uint32_t queues = 1;  // on which it receives
+  std::uint32_t queues = 1;        // on which it receives
+  std::uint32_t receive_ring = 0;  // descriptors of each queue; 0: the driver does not say
   std::optional<std::uint32_t> numa_node{};
 };
 [[nodiscard]] std::optional<Card> find_card(const std::string& name);

@@ -62,7 +62,7 @@ struct LoopOptions {
   // outstanding, because its completion may need this very CPU.
   bool spin_yield = false;
   // A wait polls the network cards of the loop's sockets for so long before it sleeps, where the kernel can
-  // (Linux 6.9); 10 ms at most. The disk's completions and wake-ups end it as they end a sleep.
+  // (Linux 6.11); 10 ms at most. The disk's completions and wake-ups end it as they end a sleep.
   Nanos poll_cards = 0;
   obs::Gauge* polls_card = nullptr;
   Port* port = nullptr;  // served in every turn; it outlives the loop

@@ -6,12 +6,14 @@ Times are noted and not judged: other tests share the processors. tests/peer/lan
 import contextlib
 import itertools
 import json
+import os
 import platform
 import random
 import re
 import socket
 import threading
 import time
+from pathlib import Path
 from typing import Any
 
 from harness.cases import Context, Skip, check, check_equal, eventually, test
@@ -231,10 +233,27 @@ def who_cannot_have_a_lane_says_why_and_stays_on_tcp(context: Context) -> None:
 
 
 @test()
+def xdp_works_with_jumbo_frames_and_dpdk_stays_on_the_housekeeping_cpus(context: Context) -> None:
+    cpu = min(os.sched_getaffinity(0))
+    cluster = LaneCluster(context, ["xdp", "xdp", "dpdk"], STEADY.replace("[tuning]\n", f"[tuning]\nhousekeeping_cpu_list = '{cpu}'\n"))
+    for number in (1, 2, 3):
+        run("ip", "link", "set", f"v{number}", "mtu", "9000")
+        cluster.network.inside(number, "ip", "link", "set", "eth0", "mtu", "9000")
+    cluster.start()
+    cluster.await_lanes()
+    cluster.create_topic("t", 3)
+    for size in (100, 2500, 8000):
+        cluster.produce("t", 0, [b"x" * size])
+    cluster.check_no_nonsense()
+    threads = [task for task in Path(f"/proc/{cluster[3].pid}/task").iterdir() if "intr" in (task / "comm").read_text()]
+    check_equal([os.sched_getaffinity(int(task.name)) for task in threads], [{cpu}], "CPUs of DPDK's interrupt thread")
+
+
+@test()
 def cores_that_spin_poll_the_card(context: Context) -> None:
     """A veth has a queue to poll when it merges what it receives."""
-    if tuple(map(int, platform.release().split(".")[:2])) < (6, 9):
-        raise Skip("io_uring polls cards from Linux 6.9 on")
+    if tuple(map(int, platform.release().split(".")[:2])) < (6, 11):
+        raise Skip("escd polls cards from Linux 6.11 on")
     cluster = LaneCluster(context, ["off"] * 3, STEADY)
     spinning = cluster[1].config.read_text().replace("pin = 'off'", "pin = 'prefer'\nidle = 'spin'")
     cluster[1].config.write_text(spinning)

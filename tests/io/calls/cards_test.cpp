@@ -20,8 +20,8 @@ struct CardsCalls : CallsTest {
 TEST_F(CardsCalls, an_interface_is_described_by_ioctls_on_one_socket) {
   EXPECT_TRUE(find_card("lo"));
   std::string expected = calls({{"socket", AF_INET, SOCK_DGRAM | SOCK_CLOEXEC}});
-  for (const int what :
-       {SIOCGIFINDEX, SIOCGIFFLAGS, SIOCGIFMTU, SIOCGIFHWADDR, SIOCGIFADDR, SIOCETHTOOL, SIOCETHTOOL})
+  for (const int what : {SIOCGIFINDEX, SIOCGIFFLAGS, SIOCGIFMTU, SIOCGIFHWADDR, SIOCGIFADDR, SIOCETHTOOL,
+                         SIOCETHTOOL, SIOCETHTOOL})
     expected += calls({{"ioctl", "socket", what}});
   EXPECT_EQ(seam.take(), expected + calls({{"close", "socket"}}));
 }
@@ -53,14 +53,17 @@ TEST_F(CardsCalls, the_queues_and_the_driver_come_from_ethtool_if_it_answers) {
       std::strcpy(static_cast<ethtool_drvinfo*>(answer)->driver, "ice");
     } else if (*static_cast<std::uint32_t*>(answer) == ETHTOOL_GCHANNELS) {
       *static_cast<ethtool_channels*>(answer) = {.rx_count = 2, .tx_count = 1, .combined_count = 4};
+    } else if (*static_cast<std::uint32_t*>(answer) == ETHTOOL_GRINGPARAM) {
+      static_cast<ethtool_ringparam*>(answer)->rx_pending = 2048;
     }
     return 0;
   };
-  seam.replace("ioctl", driver, request(SIOCETHTOOL, 2));
+  seam.replace("ioctl", driver, request(SIOCETHTOOL, 3));
   Card card = find_card("lo").value();
   EXPECT_EQ(card.driver + " " + std::to_string(card.queues), "ice 6");
+  EXPECT_EQ(card.receive_ring, 2048u);
   for (const int error : {EOPNOTSUPP, EPERM, ENODEV}) {
-    seam.fail("ioctl", error, request(SIOCETHTOOL, 2));
+    seam.fail("ioctl", error, request(SIOCETHTOOL, 3));
     card = find_card("lo").value();
     EXPECT_EQ(card.driver + " " + std::to_string(card.queues), " 1");
   }

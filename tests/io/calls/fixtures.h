@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <sys/utsname.h>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -88,6 +89,13 @@ inline LoopOptions small_loop() {
 }
 
 struct CallsTest : ::testing::Test {
+  void report_kernel(const char* release, int times = 1) {
+    const auto report = [release](const Call& call) {
+      std::strcpy(call.pointer<utsname>(0)->release, release);
+      return 0;
+    };
+    seam.replace("uname", report, {.times = times});
+  }
   Seam seam;  // The first member ends last, and so finds what the others leak.
   TemporaryDirectory temporary;
   const std::string directory = std::filesystem::canonical(temporary.path());

@@ -22,12 +22,6 @@ struct SubmissionRingCalls : LoopCallsTest {
       return result;
     });
   }
-  void report_kernel(const char* release) {
-    seam.replace("uname", [release](const Call& call) {
-      std::strcpy(call.pointer<utsname>(0)->release, release);
-      return 0;
-    });
-  }
   void expect_setup_failure(int error, Errc code, const std::string& advice) {
     seam.fail("io_uring_queue_init_params", error);
     expect_failure(UringLoop::create(small_loop()), code, error, advice);
@@ -109,7 +103,14 @@ TEST_F(SubmissionRingCalls, the_loop_works_without_each_optional_registration) {
   ::close(fd);
 }
 
+TEST_F(SubmissionRingCalls, network_cards_are_not_polled_before_linux_6_11) {
+  report_kernel("6.10.3", kAlways);
+  EXPECT_FALSE(UringLoop::kernel_polls_cards());
+  EXPECT_EQ(seam.count("io_uring_register"), 0);
+}
+
 TEST_F(SubmissionRingCalls, polling_network_cards_depends_on_the_answer_of_the_kernel) {
+  report_kernel("6.11.0", kAlways);
   seam.answer("io_uring_register", 0);
   EXPECT_TRUE(UringLoop::kernel_polls_cards());
   EXPECT_EQ(seam.take({"io_uring_register"}),

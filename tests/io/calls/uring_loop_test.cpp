@@ -78,6 +78,7 @@ TEST_F(UringLoopCalls, a_card_is_polled_only_while_a_socket_reports_its_queue) {
   seam.advance_clock(0);
   LoopOptions options = small_loop();
   options.poll_cards = kMillisecond;
+  report_kernel("6.11.0", kAlways);
   seam.answer("io_uring_register", 0);  // IORING_REGISTER_NAPI, which the kernel of this machine may lack
   restart_with_port(options);
   seam.fail("getsockopt", ENOPROTOOPT);

@@ -125,5 +125,19 @@ TEST_F(XdpPortCalls, the_check_names_missing_capabilities_and_then_tries_a_socke
   }
 }
 
+TEST_F(XdpPortCalls, zero_copy_gets_chunks_for_the_receive_ring_of_the_card_too) {
+  wanted.card.receive_ring = 2048;
+  wanted.zero_copy = true;
+  const Ports ports = open_xdp_ports(wanted).value();
+  EXPECT_EQ(seam.take({"setsockopt"}), calls({{"setsockopt", kSocket, SOL_XDP, XDP_UMEM_REG},
+                                              {"setsockopt", kSocket, SOL_XDP, XDP_UMEM_FILL_RING, 4096},
+                                              {"setsockopt", kSocket, SOL_XDP, XDP_UMEM_COMPLETION_RING, 512},
+                                              {"setsockopt", kSocket, SOL_XDP, XDP_RX_RING, 4096},
+                                              {"setsockopt", kSocket, SOL_XDP, XDP_TX_RING, 512}}));
+  std::uint32_t offered = 0;
+  ASSERT_EQ(::pread(ports[0]->descriptor(), &offered, 4, XDP_UMEM_PGOFF_FILL_RING + kRing.producer), 4);
+  EXPECT_EQ(offered, 2048u + 512u);
+}
+
 }  // namespace
 }  // namespace esc::io::test

@@ -49,5 +49,18 @@ TEST_F(XdpProgramCalls, the_link_of_a_killed_process_is_waited_for) {
   expect_failure(open_xdp_ports(wanted), Errc::unsupported, EBUSY, "no other one");
 }
 
+TEST_F(XdpProgramCalls, jumbo_frames_try_a_program_for_fragments_first_and_keep_datagrams_in_one_buffer) {
+  wanted.card.mtu = 9000;
+  std::vector<std::uint32_t> flags;
+  const auto record = [&](const Call& call) {
+    flags.push_back(call.pointer<bpf_attr>(2)->prog_flags);
+    return memory_file();
+  };
+  seam.replace("syscall", record, bpf_command(BPF_PROG_LOAD, 2));
+  seam.fail("syscall", EOPNOTSUPP, bpf_command(BPF_LINK_CREATE));
+  EXPECT_EQ(open_xdp_ports(wanted).value()[0]->room(), 3046u - 28u);
+  EXPECT_EQ(flags, (std::vector<std::uint32_t>{BPF_F_XDP_HAS_FRAGS, 0}));
+}
+
 }  // namespace
 }  // namespace esc::io::test
