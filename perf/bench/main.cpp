@@ -236,8 +236,8 @@ int run(int argc, char** argv) {
     return kExitUsage;
   }
   const auto access = client::use_command_config(o.mode == Mode::floors ? std::string() : o.command_config);
-  const std::string& remark = access ? *access : access.error().message;
-  if (!remark.empty()) std::fprintf(stderr, "esc-bench: %s\n", remark.c_str());
+  for (const std::string& remark : access ? *access : std::vector{access.error().message})
+    std::fprintf(stderr, "esc-bench: %s\n", remark.c_str());
   if (!access) return kExitFailed;
   ::signal(SIGPIPE, SIG_IGN);
   return o.mode == Mode::verify ? run_verify(o) : run_session(o);

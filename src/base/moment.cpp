@@ -96,6 +96,10 @@ std::optional<std::int64_t> parse_length(std::string_view text) {
   return parse_short_duration(text);
 }
 
+std::optional<std::int64_t> parse_amount(std::string_view text) {
+  return parse_short_size(text);
+}
+
 std::optional<std::int64_t> parse_moment(std::string_view text, std::int64_t now_ms) {
   if (const auto date = parse_date(text)) return date;
   const bool has_unit = !text.empty() && (text.back() < '0' || text.back() > '9');

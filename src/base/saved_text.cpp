@@ -1,7 +1,5 @@
 #include "esc/base/saved_text.h"
 
-#include <cstdint>
-
 namespace esc {
 namespace {
 
@@ -21,16 +19,6 @@ bool is_unmarked_utf16(std::string_view bytes, std::size_t high) {
   return ascii > bytes.size() / 4;
 }
 
-void append_saved_code_point(std::string& out, std::uint32_t code) {
-  if (code < 0x80) {
-    out += static_cast<char>(code);
-    return;
-  }
-  unsigned more = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  out += static_cast<char>((0xff80U >> more & 0xffU) | code >> (6 * more));
-  while (more-- > 0) out += static_cast<char>(0x80U | (code >> (6 * more) & 0x3fU));
-}
-
 std::expected<std::string, std::string> decode_utf16(std::string_view bytes, std::size_t high) {
   if (bytes.size() % 2 != 0)
     return std::unexpected("the text is UTF-16 with an odd number of bytes; save it as UTF-8");
@@ -44,7 +32,7 @@ std::expected<std::string, std::string> decode_utf16(std::string_view bytes, std
         return std::unexpected("the text is UTF-16 with an unpaired surrogate; save it as UTF-8");
       code = 0x10000 + ((code - 0xd800) << 10U) + (low - 0xdc00);
     }
-    append_saved_code_point(out, code);
+    append_code_point(out, code);
   }
   return out;
 }
@@ -61,6 +49,29 @@ std::expected<std::string, std::string> decode_saved_text(std::string_view bytes
   if (is_unmarked_utf16(bytes, 1)) return decode_utf16(bytes, 1);
   if (is_unmarked_utf16(bytes, 0)) return decode_utf16(bytes, 0);
   return std::string(bytes);
+}
+
+void append_code_point(std::string& out, std::uint32_t code) {
+  if (code < 0x80) {
+    out += static_cast<char>(code);
+    return;
+  }
+  unsigned more = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+  out += static_cast<char>((0xff80U >> more & 0xffU) | code >> (6 * more));
+  while (more-- > 0) out += static_cast<char>(0x80U | (code >> (6 * more) & 0x3fU));
+}
+
+std::string_view strip_blanks(std::string_view text) {
+  constexpr std::string_view kBlanks = " \t\f\r\n";
+  const std::size_t first = text.find_first_not_of(kBlanks);
+  if (first == std::string_view::npos) return {};
+  return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
+}
+
+std::string lower_case(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return lower;
 }
 
 }  // namespace esc

@@ -6,8 +6,10 @@
 #include <cctype>
 #include <cerrno>
 #include <fstream>
+#include <set>
 #include <utility>
 
+#include "esc/base/saved_text.h"
 #include "esc/base/text.h"
 #include "properties.h"
 
@@ -17,10 +19,72 @@ namespace {
 
 constexpr std::size_t kFileBytesMax = 1024 * 1024;
 
+// The settings of a file, and which of them were read.
+class Settings {
+ public:
+  explicit Settings(std::string_view text) : all_(parse_properties(text)) {}
+
+  // Null: the file does not have it.
+  const std::string* find(std::string_view key) {
+    const auto found = all_.find(key);
+    if (found == all_.end()) return nullptr;
+    used_.insert(found->first);
+    return &found->second;
+  }
+  [[nodiscard]] std::vector<std::string> unused() const {
+    std::vector<std::string> keys;
+    for (const auto& [key, value] : all_) {
+      if (!used_.contains(key)) keys.push_back(key);
+    }
+    return keys;
+  }
+
+ private:
+  Properties all_;
+  std::set<std::string_view> used_;
+};
+
 // Null: the file does not have it, or nothing stands there.
-const std::string* value_of(const Properties& properties, std::string_view key) {
-  const auto found = properties.find(key);
-  return found == properties.end() || found->second.empty() ? nullptr : &found->second;
+const std::string* value_of(Settings& properties, std::string_view key) {
+  const std::string* const value = properties.find(key);
+  return value == nullptr || value->empty() ? nullptr : value;
+}
+
+// Straight or curly.
+bool is_quoted(std::string_view value) {
+  const auto encloses = [&](std::string_view open, std::string_view close) {
+    return value.size() > open.size() && value.starts_with(open) && value.ends_with(close);
+  };
+  return encloses("\"", "\"") || encloses("'", "'") || encloses("\u201c", "\u201d") ||
+         encloses("\u2018", "\u2019");
+}
+
+// What to do about a value that is none of `choices`.
+std::string choose(std::string_view value, std::string_view choices) {
+  return is_quoted(value) ? ": remove the quotes, which are part of a value in this format"
+                          : ": write " + std::string(choices);
+}
+
+// A line that is no setting may be a password, so only names of settings are shown.
+void note_unused(const Settings& settings, std::vector<std::string>& notes) {
+  constexpr std::string_view kOfNames = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._";
+  std::string names;
+  std::size_t others = 0;
+  for (const std::string& key : settings.unused()) {
+    if (key == "bootstrap.servers" || key == "metadata.broker.list") {
+      notes.push_back(key + " is not used: name the addresses with --bootstrap");
+    } else if (key.contains('.') && key.find_first_not_of(kOfNames) == std::string::npos) {
+      names += (names.empty() ? "" : ", ") + key;
+    } else {
+      ++others;
+    }
+  }
+  if (!names.empty()) notes.push_back("these settings are not used: " + names);
+  if (others == 0) return;
+  notes.push_back(
+      std::to_string(others) +
+      " line(s) are not used, because they are no Kafka settings such as security.protocol=SSL; JAAS files "
+      "and environment files have another format");
 }
 
 std::string upper(std::string text) {
@@ -92,7 +156,7 @@ Status take_jaas(std::string_view text, Login& login) {
   return {};
 }
 
-Result<Login> login_of(const Properties& properties) {
+Result<Login> login_of(Settings& properties) {
   Login login;
   const std::string* mechanism = value_of(properties, "sasl.mechanism");
   if (mechanism == nullptr) mechanism = value_of(properties, "sasl.mechanisms");  // librdkafka's name
@@ -103,7 +167,7 @@ Result<Login> login_of(const Properties& properties) {
     login.hash = auth::Hash::sha_512;
   } else if (name != "PLAIN") {
     return refuse((name.empty() ? "sasl.mechanism is missing" : "sasl.mechanism is " + shown(name)) +
-                  ": write SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN");
+                  choose(name, "SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN"));
   }
   if (const std::string* jaas = value_of(properties, "sasl.jaas.config"); jaas != nullptr) {
     if (Status status = take_jaas(*jaas, login); !status) return std::unexpected(status.error());
@@ -142,14 +206,13 @@ std::string in_lines(std::string_view pem) {
   }
 }
 
-Status take_trust(const Properties& properties, Access& access) {
+Status take_trust(Settings& properties, Access& access) {
   const auto copy = [&](std::string_view key, std::string& to) {
     if (const std::string* value = value_of(properties, key); value != nullptr) to = *value;
     return !to.empty();
   };
-  const auto algorithm = properties.find("ssl.endpoint.identification.algorithm");
-  if (algorithm != properties.end()) {
-    const std::string name = upper(algorithm->second);
+  if (const std::string* const algorithm = properties.find("ssl.endpoint.identification.algorithm")) {
+    const std::string name = upper(*algorithm);
     if (!name.empty() && name != "NONE" && name != "HTTPS")
       return refuse("ssl.endpoint.identification.algorithm is " + shown(name) +
                     ": write https, or nothing to take a certificate for any host");
@@ -158,12 +221,13 @@ Status take_trust(const Properties& properties, Access& access) {
   if (copy("ssl.ca.location", access.ca_file)) return {};
   const std::string* const type = value_of(properties, "ssl.truststore.type");
   const bool is_pem = type != nullptr && upper(*type) == "PEM";
-  const bool has_store = value_of(properties, "ssl.truststore.location") != nullptr ||
-                         value_of(properties, "ssl.truststore.certificates") != nullptr;
+  const bool has_store = value_of(properties, "ssl.truststore.certificates") != nullptr ||
+                         value_of(properties, "ssl.truststore.location") != nullptr;
   if (has_store && !is_pem)
     return refuse(
-        "ssl.truststore.location is a store that only Java reads: write ssl.truststore.type=PEM and the "
-        "certificates of the CA in PEM, which keytool -exportcert -rfc prints");
+        "without ssl.truststore.type=PEM, ssl.truststore.location means a store that only Java reads: add "
+        "that "
+        "line; if the store is JKS or PKCS#12, keytool -exportcert -rfc prints its certificate in PEM");
   if (copy("ssl.truststore.certificates", access.certificates)) {
     access.certificates = in_lines(access.certificates);
     if (access.certificates.empty())
@@ -178,8 +242,10 @@ Status take_trust(const Properties& properties, Access& access) {
 
 }  // namespace
 
-Result<Access> parse_access(std::string_view text) {
-  const Properties properties = parse_properties(text);
+Result<Access> parse_access(std::string_view saved) {
+  const auto text = decode_saved_text(saved);
+  if (!text) return refuse(text.error());
+  Settings properties(*text);
   const std::string* const written = value_of(properties, "security.protocol");
   const std::string protocol = written == nullptr ? "PLAINTEXT" : upper(*written);
   const bool logs_in = protocol == "SASL_PLAINTEXT" || protocol == "SASL_SSL";
@@ -187,10 +253,9 @@ Result<Access> parse_access(std::string_view text) {
   access.tls = protocol == "SSL" || protocol == "SASL_SSL";
   if (!logs_in && !access.tls && protocol != "PLAINTEXT")
     return refuse("security.protocol is " + shown(protocol) +
-                  ": write PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
-  const bool has_login =
-      value_of(properties, "sasl.jaas.config") != nullptr || value_of(properties, "sasl.username") != nullptr;
-  if (written == nullptr && has_login)
+                  choose(protocol, "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
+  if (written == nullptr && (value_of(properties, "sasl.jaas.config") != nullptr ||
+                             value_of(properties, "sasl.username") != nullptr))
     return refuse("security.protocol is missing, so nobody would log in: write SASL_SSL or SASL_PLAINTEXT");
   if (access.tls) {
     if (Status status = take_trust(properties, access); !status) return std::unexpected(status.error());
@@ -198,8 +263,11 @@ Result<Access> parse_access(std::string_view text) {
   if (logs_in) {
     auto login = login_of(properties);
     if (!login) return std::unexpected(login.error());
+    if (is_quoted(login->user) || is_quoted(login->password))
+      access.notes.emplace_back("the quotes around the user or the password are sent as part of it");
     access.login = std::move(*login);
   }
+  note_unused(properties, access.notes);
   return access;
 }
 
@@ -226,13 +294,22 @@ Access& program_access() {
   return access;
 }
 
-Result<std::string> use_command_config(const std::string& path) {
+std::vector<std::string> warnings_of(const AccessFile& file, const std::string& path) {
+  std::vector<std::string> warnings;
+  warnings.reserve(file.access.notes.size() + 1);
+  for (const std::string& note : file.access.notes) warnings.push_back(shown(path) + ": " + note);
+  if (file.is_exposed)
+    warnings.push_back("others can read the password in " + shown(path) + ": chmod 600 keeps it from them");
+  return warnings;
+}
+
+Result<std::vector<std::string>> use_command_config(const std::string& path) {
   if (path.empty()) return {};
   auto file = read_access(path);
   if (!file) return std::unexpected(std::move(file.error()));
+  std::vector<std::string> warnings = warnings_of(*file, path);
   program_access() = std::move(file->access);
-  if (!file->is_exposed) return {};
-  return "others can read the password in " + shown(path) + ": chmod 600 keeps it from them";
+  return warnings;
 }
 
 }  // namespace esc::client

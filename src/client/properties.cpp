@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "esc/base/saved_text.h"
+
 namespace esc::client {
 
 namespace {
@@ -15,12 +17,6 @@ constexpr std::array<std::string_view, 3> kPlainKeys = {"sasl.username", "sasl.p
 
 std::string_view without_blanks_before(std::string_view text) {
   return text.substr(std::min(text.find_first_not_of(kBlanks), text.size()));
-}
-
-std::string trimmed(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(" \t\f\r\n");
-  if (first == std::string_view::npos) return {};
-  return std::string(text.substr(first, text.find_last_not_of(" \t\f\r\n") - first + 1));
 }
 
 // Without its end, and without the blanks that it begins with.
@@ -37,26 +33,6 @@ bool goes_on(std::string_view line) {
   const std::size_t last = line.find_last_not_of('\\');
   const std::size_t backslashes = last == std::string_view::npos ? line.size() : line.size() - last - 1;
   return backslashes % 2 == 1;
-}
-
-void append_utf8(std::string& out, std::uint32_t character) {
-  const auto add = [&](std::uint32_t byte) { out.push_back(static_cast<char>(byte)); };
-  const auto follow = [&](int shift) { add(0x80 | ((character >> shift) & 0x3f)); };
-  if (character < 0x80) {
-    add(character);
-  } else if (character < 0x800) {
-    add(0xc0 | (character >> 6));
-    follow(0);
-  } else if (character < 0x10000) {
-    add(0xe0 | (character >> 12));
-    follow(6);
-    follow(0);
-  } else {
-    add(0xf0 | (character >> 18));
-    follow(12);
-    follow(6);
-    follow(0);
-  }
 }
 
 // The number behind \u. Otherwise -1, and nothing is taken.
@@ -95,7 +71,7 @@ void take_escape(std::string& out, std::string_view& text) {
       text = rest;
     }
   }
-  append_utf8(out, character);
+  append_code_point(out, character);
 }
 
 // Up to one of `ends`, which stays.
@@ -126,13 +102,12 @@ std::string take_key(std::string_view& line) {
 
 Properties parse_properties(std::string_view text) {
   Properties properties;
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // a byte order mark, which editors leave
   while (!text.empty()) {
     std::string line(take_line(text));
     if (line.empty() || line.front() == '#' || line.front() == '!') continue;
     std::string_view rest = line;
     if (std::string key = take_key(rest); std::ranges::find(kPlainKeys, key) != kPlainKeys.end()) {
-      properties.insert_or_assign(std::move(key), trimmed(rest));
+      properties.insert_or_assign(std::move(key), std::string(strip_blanks(rest)));
       continue;
     }
     while (goes_on(line)) {
@@ -142,7 +117,7 @@ Properties parse_properties(std::string_view text) {
     }
     rest = line;
     std::string key = take_key(rest);
-    properties.insert_or_assign(std::move(key), trimmed(take_unescaped(rest, "")));
+    properties.insert_or_assign(std::move(key), std::string(strip_blanks(take_unescaped(rest, ""))));
   }
   return properties;
 }

@@ -147,5 +147,37 @@ TEST(Access, is_exposed_when_others_can_read_the_password) {
   EXPECT_EQ(missing.error().code, Errc::not_found);
 }
 
+TEST(Access, is_the_same_in_utf16) {
+  std::string saved = "\xff\xfe";
+  for (const char c : std::string_view("security.protocol=SSL\r\n")) saved += {c, '\0'};
+  EXPECT_TRUE(read(saved).tls);
+  EXPECT_TRUE(read(saved).notes.empty());
+}
+
+TEST(Access, reports_every_setting_that_it_does_not_use) {
+  using Notes = std::vector<std::string>;
+  EXPECT_EQ(
+      read("bootstrap.servers=a:1\nsecurity.protocol=SSL\nssl.keystore.location=k\nsasl.password=x\n").notes,
+      (Notes{"bootstrap.servers is not used: name the addresses with --bootstrap",
+             "these settings are not used: sasl.password, ssl.keystore.location"}));
+  EXPECT_EQ(read("ssl.ca.location=ca.pem\n").notes, Notes{"these settings are not used: ssl.ca.location"});
+  for (const char* other :
+       {"KafkaClient {\n password=\"hunter2\";\n};\n", "export SECURITY_PROTOCOL=SSL\n", "hunter2\n"}) {
+    const Notes notes = read(other).notes;
+    ASSERT_EQ(notes.size(), 1u) << other;
+    EXPECT_TRUE(notes[0].contains("another format") && !notes[0].contains("hunter2")) << notes[0];
+  }
+}
+
+TEST(Access, names_quotes_that_become_part_of_a_value) {
+  EXPECT_TRUE(refuses_with("security.protocol=\"SSL\"", "remove the quotes"));
+  const std::string login =
+      "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\n" + std::string(kScram);
+  EXPECT_TRUE(read(login + "username=\"a\" password=\"b\";").notes.empty());
+  const Access curly = read(login + "username=\"a\" password=\u201cb\u201d;");
+  ASSERT_EQ(curly.notes.size(), 1u);
+  EXPECT_TRUE(curly.notes[0].contains("quotes"));
+}
+
 }  // namespace
 }  // namespace esc::client

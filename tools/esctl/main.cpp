@@ -140,7 +140,7 @@ void add_topic_alter(CLI::App& parent, const Options& options, Command& chosen) 
   app->add_option("-p,--partitions", topic->partitions,
                   "So many partitions from now on: more than there are. Keys may go to others then")
       ->check(CLI::Range(1, 1'000'000));
-  app->add_option("-s,--set", topic->set, "A setting, KEY=VALUE; may be repeated")
+  app->add_option("-s,-c,--set,--config", topic->set, "A setting, KEY=VALUE; may be repeated")
       ->type_name("KEY=VALUE")
       ->check(check_config)
       ->allow_extra_args(false);
@@ -342,7 +342,7 @@ void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
 void add_node_add(CLI::App& parent, const Options& options, Command& chosen) {
   auto* app = parent.add_subcommand("add", "Add a node, and wait until it counts in every group.");
   auto node = std::make_shared<NodeAddOptions>();
-  app->add_option("--id", node->id, "Its number, node.id in its configuration")
+  app->add_option("--id", node->id, "Its node.id, from 1: the Raft log uses 0 for no node")
       ->required()
       ->check(CLI::Range(1, 2147483647));
   app->add_option("--peer", node->peer, "Where the other nodes reach it")
@@ -387,7 +387,7 @@ void add_node(CLI::App& root, const Options& options, Command& chosen) {
   });
 }
 
-void add_config(CLI::App& root, const Options& options, Command& chosen) {
+void add_config(CLI::App& root, Options& options, Command& chosen) {
   auto* app =
       root.add_subcommand("config", "Settings of nodes that change while they run: show, set, remove.");
   app->require_subcommand(1);
@@ -411,6 +411,7 @@ void add_config(CLI::App& root, const Options& options, Command& chosen) {
       ->type_name("KEY=VALUE")
       ->check(check_config);
   add_node_option(set, wanted->node);
+  add_socket(*set, options);
   set->footer(
       "\nA setting that is fixed while a node runs is refused, with its key in the configuration file."
       "\n\nEXAMPLES\n  esctl config set log.retention.ms=7d\n  esctl config set log.level=debug --node 2");
@@ -422,6 +423,7 @@ void add_config(CLI::App& root, const Options& options, Command& chosen) {
   auto removed = std::make_shared<ConfigChangeOptions>();
   remove->add_option("KEY", removed->settings, "Settings")->required();
   add_node_option(remove, removed->node);
+  add_socket(*remove, options);
   remove->callback([&options, &chosen, removed] {
     chosen = [&options, removed] { return plain(config_remove(options, *removed)); };
   });
@@ -686,7 +688,8 @@ int run(int argc, char** argv) {
   const bool may_need_login =
       !app.got_subcommand("wal") && !app.got_subcommand("dev") && !app.got_subcommand("drill");
   const auto ready = client::use_command_config(may_need_login ? command_config : std::string());
-  if (ready && !ready->empty()) fmt::print(stderr, "esctl: {}\n", *ready);
+  for (const std::string& warning : ready.value_or(std::vector<std::string>()))
+    fmt::print(stderr, "esctl: {}\n", warning);
   const Result<ExitCode> status = ready ? chosen() : std::unexpected(ready.error());
   if (status) return finish_output(*status);
   fmt::print(stderr, "esctl: {}\n", status.error().message);

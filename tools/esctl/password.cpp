@@ -14,6 +14,7 @@
 #include <iostream>
 
 #include "esc/base/random_bytes.h"
+#include "esc/base/saved_text.h"
 #include "esc/base/text.h"
 
 namespace esc::esctl {
@@ -77,17 +78,34 @@ Result<std::string> ask(std::string_view question) {
 }
 
 Result<std::string> read_from(std::istream& input) {
-  std::string text(kPasswordBytesMax + 3, '\0');  // and the end of a line
+  std::string text(4 * kPasswordBytesMax, '\0');  // room for UTF-16 and blank lines
   input.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<std::size_t>(input.gcount()));
-  return password_in(text);
+  if (input.peek() != std::istream::traits_type::eof())
+    return fail(Errc::invalid_argument, fmt::format("a password has at most {} bytes", kPasswordBytesMax));
+  auto password = password_in(text);
+  if (password && strip_blanks(*password) != *password)
+    fmt::print(stderr, "esctl: the password begins or ends with a space, which is part of it\n");
+  if (password && text.starts_with("\xef\xbb\xbf"))
+    fmt::print(stderr, "esctl: the input begins with a byte order mark, which is not part of the password\n");
+  return password;
 }
 
 }  // namespace
 
-Result<std::string> password_in(std::string_view text) {
-  if (text.ends_with('\n')) text.remove_suffix(1);
-  if (text.ends_with('\r')) text.remove_suffix(1);
+Result<std::string> password_in(std::string_view saved) {
+  const auto decoded = decode_saved_text(saved);
+  if (!decoded) return fail(Errc::invalid_argument, decoded.error());
+  std::string_view text;
+  for (std::string_view rest = *decoded; !rest.empty();) {
+    const std::string_view line = rest.substr(0, rest.find_first_of("\r\n"));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    if (strip_blanks(text).empty() && !line.empty()) {
+      text = line;
+    } else if (!strip_blanks(line).empty()) {
+      return fail(Errc::invalid_argument, "a password is one line, and the input has several");
+    }
+  }
   if (text.empty()) return fail(Errc::invalid_argument, "the password is empty");
   if (text.size() > kPasswordBytesMax)
     return fail(Errc::invalid_argument, fmt::format("a password has at most {} bytes", kPasswordBytesMax));

@@ -9,8 +9,8 @@
 
 namespace esc::esctl {
 
-// What a file holds: the end of its last line is no part of it. Refused: what clients could not log in with.
-[[nodiscard]] Result<std::string> password_in(std::string_view text);
+// The one line of a file that is not blank, with its spaces. Rejects what clients could not send.
+[[nodiscard]] Result<std::string> password_in(std::string_view saved);
 // Of a user with this name. From the file; without one asked for twice at a terminal, or else all of standard
 // input.
 [[nodiscard]] Result<std::string> read_password(const std::string& file, std::string_view user);

@@ -211,6 +211,8 @@ Result<Taken> ask_kafka(const Options& options, const UserImportOptions& from) {
   if (!from.command_config.empty()) {
     auto file = client::read_access(from.command_config);
     if (!file) return std::unexpected(file.error());
+    for (const std::string& warning : client::warnings_of(*file, from.command_config))
+      fmt::print(stderr, "esctl: {}\n", warning);
     access = std::move(file->access);
   }
   const AccessForNow for_kafka(std::move(access));

@@ -10,6 +10,8 @@ namespace esc {
 
 // A length of time in milliseconds: "2h", "90s", "5m", "7 days"; a bare number counts milliseconds.
 [[nodiscard]] std::optional<std::int64_t> parse_length(std::string_view text);
+// In bytes: "64MiB", "1GB", "64M" (a power of two).
+[[nodiscard]] std::optional<std::int64_t> parse_amount(std::string_view text);
 
 // In milliseconds since 1970: "2026-03-01", "2026-03-01 14:30", "2026-03-01T14:30:05Z" (without Z: this
 // machine's time zone), or a length of time before `now_ms`: "2h". Unset when it is none of these.

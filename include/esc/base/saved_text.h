@@ -1,6 +1,7 @@
 // Decodes text files as editors and shells save them.
 #pragma once
 
+#include <cstdint>
 #include <expected>
 #include <string>
 #include <string_view>
@@ -10,5 +11,12 @@ namespace esc {
 // Strips a byte order mark and converts UTF-16 to UTF-8. Other bytes are returned unchanged. UTF-16 without a
 // mark is recognized by the zero bytes of its ASCII characters. The error names the cause.
 [[nodiscard]] std::expected<std::string, std::string> decode_saved_text(std::string_view bytes);
+
+// Without the spaces, tabs and line ends at both ends.
+[[nodiscard]] std::string_view strip_blanks(std::string_view text);
+// Changes only ASCII letters.
+[[nodiscard]] std::string lower_case(std::string_view text);
+// Appends a Unicode character in UTF-8.
+void append_code_point(std::string& out, std::uint32_t code);
 
 }  // namespace esc

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "esc/auth/credential.h"
 #include "esc/base/result.h"
@@ -23,21 +24,24 @@ struct Access {
   std::string certificates{};  // PEM; both empty: those that the machine trusts
   bool checks_host = true;     // the certificate has to name the host that was dialled
   std::optional<Login> login{};
+  std::vector<std::string> notes{};  // on settings of the file that are unused or probably wrong
 };
 
 // An error names the key, and what is understood there.
-[[nodiscard]] Result<Access> parse_access(std::string_view properties);
+[[nodiscard]] Result<Access> parse_access(std::string_view saved);
 
 struct AccessFile {
   Access access;
   bool is_exposed = false;  // it holds a password, and others than its owner may read it
 };
 [[nodiscard]] Result<AccessFile> read_access(const std::string& path);
+// What the user has to know about the file, one line each.
+[[nodiscard]] std::vector<std::string> warnings_of(const AccessFile& file, const std::string& path);
 
 // How all connections of a program get in that has one --command-config for them: as a Speaker names it.
 // Nobody changes it while there is a connection.
 [[nodiscard]] Access& program_access();
-// Takes it from the file; an empty path names none. Returns what the person has to know, empty: nothing.
-[[nodiscard]] Result<std::string> use_command_config(const std::string& path);
+// Takes it from the file; an empty path names none. Returns its warnings_of().
+[[nodiscard]] Result<std::vector<std::string>> use_command_config(const std::string& path);
 
 }  // namespace esc::client
