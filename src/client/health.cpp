@@ -334,10 +334,11 @@ class Judge {
       if (node.status == nullptr) continue;
       for (const Status::Limit& limit : node.status->limits) {
         std::string text = "the limit " + shown(limit.name) +
-                           (limit.rejecting               ? " has rejected requests ("
-                            : limit.used >= limit.maximum ? " is reached ("
-                                                          : " is nearly reached (") +
-                           std::to_string(limit.used) + " of " + std::to_string(limit.maximum) + ")";
+                           (limit.rejecting               ? " has rejected requests"
+                            : limit.used >= limit.maximum ? " is reached"
+                                                          : " is nearly reached");
+        if (limit.maximum > 0)
+          text += " (" + std::to_string(limit.used) + " of " + std::to_string(limit.maximum) + ")";
         if (!limit.largest.empty()) text += ", and the largest user is " + shown(limit.largest);
         if (!limit.rejected.empty()) text += "; the last rejection was for " + shown(limit.rejected);
         if (Numbers& ids = reporters[text]; !among(ids, node.id)) ids.push_back(node.id);

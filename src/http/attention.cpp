@@ -10,6 +10,7 @@
 
 #include "esc/base/moment.h"
 #include "esc/base/text.h"
+#include "esc/client/growth.h"
 #include "esc/client/health.h"
 #include "sorting.h"
 #include "transactions.h"
@@ -21,7 +22,6 @@ namespace {
 constexpr std::int64_t kUnreadMsMax = 300'000;  // consumers that are restarted are back by then
 constexpr std::int64_t kLateMsMin = 60'000;     // nobody minds less
 constexpr std::size_t kLooksMin = 6;
-constexpr double kMinutesOfDay = 1440;
 constexpr std::size_t kCurveMinutesMin = 60;  // a burst tells nothing about a week
 constexpr double kDaysWarned = 7;
 constexpr double kDaysBad = 1;
@@ -82,6 +82,24 @@ std::optional<NeedsYou> judge_unread(NeedsYou need) {
   return need;
 }
 
+// The estimate for topics, with used bytes in the place of offsets. `curve` has minutes and free bytes.
+double growth_per_day(const std::vector<std::pair<double, double>>& curve, double total_bytes) {
+  const auto point = [&](const std::pair<double, double>& each) {
+    return client::GrowthEstimate::Found{.offset = std::llround(total_bytes - each.second),
+                                         .time_ms = std::llround(each.first * 60'000)};
+  };
+  const client::GrowthEstimate::Found now = point(curve.back());
+  client::GrowthEstimate::Partition disk{.first = point(curve.front()).offset, .end = now.offset};
+  for (std::size_t i = 0; i < disk.at_age.size(); ++i) {
+    const std::int64_t since_ms = now.time_ms - client::GrowthEstimate::kAgesMs[i];
+    disk.at_age[i] = point(
+        *std::ranges::find_if(curve, [&](const auto& each) { return point(each).time_ms >= since_ms; }));
+  }
+  client::GrowthEstimate estimate(now.time_ms);
+  estimate.add(disk);
+  return estimate.bytes_per_day(disk.end - disk.first);
+}
+
 std::string when_full(double days) {
   return days < 2 ? fmt::format("{:.0f} hours", std::max(days * 24, 1.0)) : fmt::format("{:.0f} days", days);
 }
@@ -122,9 +140,8 @@ std::optional<NeedsYou> judge_disk(const DiskCurve& disk) {
   }
   if (known.empty()) return std::nullopt;
   const auto [last_minute, free] = known.back();
-  const auto [first_minute, free_before] = known.front();
-  const double minutes = last_minute - first_minute;
-  const double a_day = minutes < kCurveMinutesMin ? 0 : (free_before - free) / minutes * kMinutesOfDay;
+  const double a_day =
+      last_minute - known.front().first < kCurveMinutesMin ? 0 : growth_per_day(known, disk.total_bytes);
   const double days = a_day > 0 ? free / a_day : INFINITY;
   const bool is_nearly_full = free < disk.total_bytes * kFreeShareBad;
   if (days >= kDaysWarned && !is_nearly_full) return std::nullopt;

@@ -6,6 +6,7 @@
 #include <iterator>
 
 #include "esc/base/quantity.h"
+#include "esc/base/saved_text.h"
 
 namespace esc::http {
 
@@ -17,6 +18,11 @@ Outcome<JsonView> Call::object() const {
 }
 
 Trouble no_json(std::string_view text, LinePlace begins) {
+  if (decode_saved_text(text) != text) {
+    return {.status = 400,
+            .code = 400,
+            .message = "the body has a byte order mark or is in UTF-16; JSON has to be plain UTF-8"};
+  }
   const JsonFault fault = fault_in(text);
   return {.status = 400,
           .code = 400,

@@ -97,6 +97,7 @@ class Consumers {
   [[nodiscard]] bool has(const std::string& group, const std::string& name) const {
     return places_.contains({group, name});
   }
+  [[nodiscard]] std::size_t count() const { return places_.size(); }
   void remove(const std::string& group, const std::string& name) { places_.erase({group, name}); }
 
  private:

@@ -26,7 +26,10 @@ Outcome<std::shared_ptr<Services>> ServicesByUser::of(const std::string& user) {
   auto found = kept_.find(user);
   if (found == kept_.end()) {
     forget_idle();
-    if (kept_.size() >= kUsersMax) return refuse(503, 50301, "too many users ask at the same time");
+    if (kept_.size() >= kUsersMax) {
+      house_.options.usage->reject(obs::HttpUsage::Limit::users, "user " + user);
+      return refuse(503, 50301, "too many users ask at the same time");
+    }
     const std::string acts_for = user.empty() ? std::string(auth::kNobody) : user;
     found = kept_.emplace(user, Kept{std::make_shared<Services>(house_, acts_for), {}}).first;
   }
@@ -40,6 +43,24 @@ void ServicesByUser::forget_idle() {
   std::erase_if(kept_, [&](const auto& entry) {
     return entry.second.services.use_count() == 1 && entry.second.asked + idle_max < Clock::now();
   });
+}
+
+Task<void> ServicesByUser::measure() {
+  using Limit = obs::HttpUsage::Limit;
+  obs::HttpUsage& usage = *house_.options.usage;
+  while (true) {
+    co_await house_.nodes.pause(kSecond);
+    forget_idle();
+    usage.measure(Limit::users, kept_.size(), kUsersMax);
+    usage.measure(Limit::streams, house_.streams, Services::kStreamsMax);
+    const Services* largest = nullptr;
+    for (const auto& entry : kept_) {
+      const Services& each = *entry.second.services;
+      if (largest == nullptr || each.consumers.count() > largest->consumers.count()) largest = &each;
+    }
+    usage.measure(Limit::consumers, largest == nullptr ? 0 : largest->consumers.count(), Consumers::kCountMax,
+                  largest == nullptr ? std::string() : largest->subject);
+  }
 }
 
 }  // namespace esc::http

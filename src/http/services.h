@@ -48,6 +48,7 @@ class Services {
   // The house outlives it. `user` may be nobody.
   Services(House& everybody, const std::string& user)
       : house(everybody),
+        subject("user " + user),
         options(house.options),
         kafka(house.nodes.context(), options.kafka_address, house.node_users, user),
         producers(kafka),
@@ -58,6 +59,7 @@ class Services {
         state(kafka, options) {}
 
   House& house;
+  const std::string subject;  // names the user in reports about limits
   const SiteOptions& options;
   Kafka kafka;
   Producers producers;
@@ -75,7 +77,7 @@ class ServicesByUser {
  public:
   static constexpr std::size_t kUsersMax = 256;
 
-  explicit ServicesByUser(House& house) : house_(house) {}
+  explicit ServicesByUser(House& house) : house_(house) { measuring_.run(measure()); }
 
   // Empty: who need not log in. Trouble: there are too many others.
   [[nodiscard]] Outcome<std::shared_ptr<Services>> of(const std::string& user);
@@ -87,9 +89,11 @@ class ServicesByUser {
     Clock::time_point asked;
   };
   void forget_idle();
+  Task<void> measure();
 
   House& house_;
   std::map<std::string, Kept> kept_;
+  Tasks measuring_;
 };
 
 }  // namespace esc::http

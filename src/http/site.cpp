@@ -7,6 +7,7 @@
 #include <exception>
 #include <utility>
 
+#include "esc/base/text.h"
 #include "esc/ops/pages.h"
 #include "guard.h"
 #include "proxy.h"
@@ -31,6 +32,25 @@ ops::HttpAnswer refusal(const Trouble& trouble, const ops::HttpRequest& request)
                           !request.field("Origin").empty();
   if (trouble.status == kNotLoggedIn && !is_browser)
     answer.fields.push_back({"WWW-Authenticate", R"(Basic realm="EventStreamCore", charset="UTF-8")"});
+  return answer;
+}
+
+// RFC 9110, 15.5.16: a client that gets this response can repeat the request without compression.
+std::optional<ops::HttpAnswer> reject_compressed(const ops::HttpRequest& head) {
+  const std::string_view coding = head.field("Content-Encoding");
+  // Some clients put a character set into this header, and send a plain body.
+  constexpr std::array kCompressions = {"gzip", "x-gzip",   "deflate", "br",
+                                        "zstd", "compress", "snappy",  "lz4"};
+  const auto is_used = [&](std::string_view name) {
+    return is_same_word(coding.substr(0, coding.find(',')), name);
+  };
+  if (head.method == "GET" || std::ranges::none_of(kCompressions, is_used)) return std::nullopt;
+  ops::HttpAnswer answer = trouble_answer(
+      {.status = 415,
+       .code = 415,
+       .message =
+           fmt::format("Content-Encoding: {} is not supported; send the body uncompressed", shown(coding))});
+  answer.fields.push_back({"Accept-Encoding", "identity"});
   return answer;
 }
 
@@ -65,6 +85,7 @@ class Site final : public ops::HttpSite {
     const Effect effect = found.route == nullptr ? Effect::reads : found.route->effect;
     if (const auto trouble = objection(options_.access, head, effect)) return trouble_answer(*trouble);
     if (const auto trouble = house_->gate.objection(head, effect)) return refusal(*trouble, head);
+    if (auto answer = reject_compressed(head)) return answer;
     if (found.route != nullptr) return other_cluster(found);
     return trouble_answer({.status = 405, .code = 405, .message = head.method + " is not for this path"});
   }

@@ -176,6 +176,8 @@ Task<Answer> v2_create_consumer(Call& call) {
   if (elsewhere)
     co_return refuse(409, 40902, "there is a consumer " + name + " in this group already, on another node");
   const auto place = call.services.consumers.add(name, std::move(options));
+  if (!place && call.services.consumers.count() >= Consumers::kCountMax)
+    call.services.options.usage->reject(obs::HttpUsage::Limit::consumers, call.services.subject);
   if (!place) co_return std::unexpected(place.error());
   const std::string uri =
       call.base + "/consumers/" + percent_encoded(call.parts[0]) + "/instances/" + percent_encoded(name);

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "esc/io/listen.h"
+#include "esc/obs/http_usage.h"
 #include "esc/ops/http_site.h"
 #include "esc/ops/timer.h"
 #include "http_session.h"
@@ -41,7 +42,8 @@ class HttpServer::Impl {
         shared_{.limits = options_.limits,
                 .pages = std::move(pages),
                 .site = site_.get(),
-                .credentials = options_.credentials} {}
+                .credentials = options_.credentials,
+                .usage = options_.usage} {}
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
   ~Impl() {
@@ -97,6 +99,10 @@ class HttpServer::Impl {
     const int fd = socket.native_handle();
     (void)::fcntl(fd, F_SETFD, FD_CLOEXEC);
     if (shared_.connections >= options_.limits.connections_max) {
+      if (ErrorCode gone; options_.usage != nullptr) {
+        options_.usage->reject(obs::HttpUsage::Limit::connections,
+                               "host " + socket.remote_endpoint(gone).address().to_string());
+      }
       if (options_.credentials != nullptr) return;  // would take it for nonsense
       // Fits into the empty send buffer of a new connection, or is lost: nobody waits for it.
       (void)::send(fd, kTooManyConnections.data(), kTooManyConnections.size(), MSG_DONTWAIT | MSG_NOSIGNAL);

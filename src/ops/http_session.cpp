@@ -16,6 +16,7 @@
 #include <string_view>
 #include <utility>
 
+#include "esc/obs/http_usage.h"
 #include "esc/tls/credentials.h"
 #include "web_socket.h"
 
@@ -92,13 +93,18 @@ std::string_view HttpRequest::field(std::string_view name) const {
   return found == fields.end() ? std::string_view() : found->value;
 }
 
+void HttpShared::set_connections(std::uint32_t count) {
+  connections = count;
+  if (usage != nullptr) usage->measure(obs::HttpUsage::Limit::connections, count, limits.connections_max);
+}
+
 HttpSession::HttpSession(HttpShared& shared, tcp::socket socket)
     : shared_(shared), stream_(std::move(socket)), buffer_(std::size_t{2} * shared.limits.header_bytes_max) {
-  ++shared_.connections;
+  shared_.set_connections(shared_.connections + 1);
 }
 
 HttpSession::~HttpSession() {
-  --shared_.connections;
+  shared_.set_connections(shared_.connections - 1);
   if (endless_ && !gone_) stream_.say_end();
 }
 

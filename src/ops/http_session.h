@@ -30,7 +30,10 @@ struct HttpShared {
   std::vector<HttpPage> pages;
   HttpSite* site = nullptr;                       // null: there are only pages
   const tls::Credentials* credentials = nullptr;  // null: no TLS
+  obs::HttpUsage* usage = nullptr;
   std::uint32_t connections = 0;
+
+  void set_connections(std::uint32_t count);
 };
 
 // Lives as long as one of its handlers does, or who answers it.

@@ -93,7 +93,7 @@ std::expected<Index, Errc> Proposals::enter(const txn::Writer& writer, const Pro
                              group_.participant.has_written(writer, batch.key.partition);
   if (in_the_middle && !group_.memories.producers().knows(batch.key))
     return std::unexpected(Errc::out_of_order);
-  if (!group_.participant.has_room_for_ids(ids.ids.size())) return std::unexpected(Errc::no_space);
+  if (!group_.participant.admits_ids(writer, ids.ids.size())) return std::unexpected(Errc::no_space);
   return group_.participant.enter(writer);
 }
 

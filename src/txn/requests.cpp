@@ -18,7 +18,10 @@ ErrorCode refusal_of(const Record& known, Owner owner) {
 }  // namespace
 
 void Coordinator::request(Request request) {
-  if (!serve(request)) held_.push_back({std::move(request), now_ + kPatience});
+  if (serve(request)) return;
+  if (state_.bytes() > bytes_limit() && find(request.id) == nullptr)
+    rejections_ = {.count = rejections_.count + 1, .last_id = request.id};
+  held_.push_back({std::move(request), now_ + kPatience});
 }
 
 bool Coordinator::serve(const Request& request) {
@@ -39,7 +42,7 @@ bool Coordinator::init(const Request& request, const Record* known) {
   if (request.timeout_ms <= 0 || request.timeout_ms > options_.timeout_max_ms)
     return answer(request, ErrorCode::invalid_transaction_timeout);
   if (known != nullptr && request.owner.producer >= 0) return renew(request, *known);
-  if (known == nullptr && state_.bytes() > 2 * options_.state_bytes_max) return false;
+  if (known == nullptr && state_.bytes() > bytes_limit()) return false;
   const bool waits = options_.plant != Plant::init_before_done;
   if (known != nullptr && !known->open() && is_ending(*known) && waits) return false;
   Record next = known != nullptr ? *known : Record();

@@ -174,6 +174,12 @@ TEST(Attention, a_disk_that_fills_up_says_when_it_is_full) {
   EXPECT_FALSE(judge_disk(disk_with(240e9, -2e9))) << "retention frees more than comes";
 }
 
+TEST(Attention, a_burst_counts_once_in_the_forecast_of_a_disk) {
+  DiskCurve disk{.node = 1, .total_bytes = 1e12, .free_bytes = std::vector<double>(70, 800e9)};
+  std::fill_n(disk.free_bytes.begin(), 60, 850e9);
+  EXPECT_FALSE(judge_disk(disk));
+}
+
 TEST(Attention, a_disk_that_is_nearly_full_is_bad_even_if_nothing_comes) {
   EXPECT_EQ(judge_disk(disk_with(20e9, 0))->level, Level::bad);
   DiskCurve young{.node = 1, .total_bytes = 1e12, .free_bytes = {kUnknownSpace, 500e9, 400e9}};

@@ -297,6 +297,18 @@ TEST_F(Coordinating, idle_ids_go_by_age_and_by_size_but_no_open_one) {
   EXPECT_EQ(state(), "Ongoing");
 }
 
+TEST_F(Coordinating, a_new_id_that_waits_for_room_counts_as_a_rejection) {
+  options.state_bytes_max = 1;
+  elect();
+  (void)join(call(init()).owner);
+  EXPECT_EQ(coordinator->take_rejections().count, 0U);
+  (void)ask(init({}, "second"));
+  tick(kMillisecond);
+  const Coordinator::Rejections rejections = coordinator->take_rejections();
+  EXPECT_EQ(rejections.count, 1U);
+  EXPECT_EQ(rejections.last_id, "second");
+}
+
 TEST(TransactionalIds, bytes_that_make_no_sense_change_nothing) {
   State state;
   const std::vector<std::byte> command = encode_command({.id = "id", .owner = {1, 0}}, 3);

@@ -24,8 +24,21 @@ enum class Limit : std::uint8_t {
   consumer_group_bytes,
   transactional_id_bytes,
   connections,
+  open_transactions,  // this and the next two in the order of replica::Participant::Uses
+  transaction_event_ids,
+  aborted_transactions,
+  users,
+  acls,
+  quotas,
+  settings,
+  message_bytes,
+  request_bytes,
+  http_connections,  // this and the next three in the order of obs::HttpUsage::Limit
+  http_streams,
+  http_users,
+  http_consumers,
 };
-inline constexpr std::size_t kLimitCount = 7;
+inline constexpr std::size_t kLimitCount = 20;
 
 struct LimitUse {
   std::string_view name;  // the label in the metrics

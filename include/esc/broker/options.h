@@ -16,6 +16,10 @@
 #include "esc/replica/node_record.h"
 #include "esc/txn/options.h"
 
+namespace esc::obs {
+class HttpUsage;
+}
+
 namespace esc::broker {
 
 class TokenJudge;
@@ -102,7 +106,8 @@ struct BrokerOptions {
   std::uint32_t connection_bytes_max = 8 * 1024 * 1024;
   Nanos connection_idle = 600 * kSecond;  // then a client that waits for nothing is closed; negative: never
   std::uint64_t fetch_session_bytes = 16 * kMiB;
-  std::uint64_t connections_max = 0;  // of this core, which its event loop enforces; 0: unknown
+  std::uint64_t connections_max = 0;     // of this core, which its event loop enforces; 0: unknown
+  obs::HttpUsage* http_usage = nullptr;  // null: this core does not report the limits of HTTP
   std::uint32_t topics_max = 10'000;
   std::uint32_t partitions_max = 100'000;
   std::uint64_t request_pool_bytes = 16 * kMiB;

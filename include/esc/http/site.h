@@ -12,6 +12,7 @@
 
 #include "esc/base/units.h"
 #include "esc/base/wall_clock.h"
+#include "esc/obs/http_usage.h"
 #include "esc/obs/metrics.h"
 #include "esc/ops/history.h"
 #include "esc/ops/http_site.h"
@@ -44,6 +45,7 @@ struct SiteOptions {
   // By which events get their time that come without one; any thread. Unless given: this machine's clock.
   std::function<WallMs()> time = wall_ms;
   const obs::Registry* metrics = nullptr;  // outlives the site
+  std::shared_ptr<obs::HttpUsage> usage = std::make_shared<obs::HttpUsage>();
   // What the site measures all the time goes there; null: it measures nothing.
   std::shared_ptr<ops::History> history{};
   Nanos consumer_idle = 300 * kSecond;  // then it is given up

@@ -25,6 +25,10 @@ namespace esc::tls {
 class Credentials;
 }
 
+namespace esc::obs {
+class HttpUsage;
+}
+
 namespace esc::ops {
 
 struct HttpField {
@@ -61,6 +65,7 @@ struct HttpOptions {
   const tls::Credentials* credentials = nullptr;  // outlive the server; null: no TLS
   HttpLimits limits{};
   std::function<void()> prepare_thread;  // runs first on the server's thread; may be empty
+  obs::HttpUsage* usage = nullptr;       // outlives the server; may be null
 };
 
 class HttpSite;

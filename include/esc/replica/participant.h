@@ -5,6 +5,7 @@
 // Threading: the group's core.
 #pragma once
 
+#include <array>
 #include <expected>
 #include <optional>
 #include <vector>
@@ -31,6 +32,18 @@ class Participant {
   virtual void receive(const txn::Message& message) = 0;
   // For coordinators. Also writes the markers that have found no room so far.
   [[nodiscard]] virtual std::vector<txn::Message> take_messages(Nanos now) = 0;
+
+  struct Use {
+    std::uint64_t used = 0;
+    std::uint64_t maximum = 0;  // 0: there is no limit
+    std::uint64_t rejections = 0;
+    std::int64_t rejected = -1;  // the producer id of the last one
+  };
+  using Uses = std::array<Use, 3>;  // open transactions, their event ids, aborted transactions
+  // Resets the rejections.
+  [[nodiscard]] virtual Uses take_uses() = 0;
+  // The producer id whose open transaction has the most event ids, and among equals the oldest; -1: none.
+  [[nodiscard]] virtual std::int64_t largest_open() const = 0;
 };
 
 }  // namespace esc::replica

@@ -105,6 +105,14 @@ class Coordinator {
   // For how long the oldest one has been open.
   [[nodiscard]] std::int64_t oldest_open_ms() const;
   [[nodiscard]] const Stats& stats() const { return stats_; }
+  // Above options().state_bytes_max idle ids expire early. New ids wait only above this size.
+  [[nodiscard]] std::uint64_t bytes_limit() const { return 2 * options_.state_bytes_max; }
+  struct Rejections {
+    std::uint64_t count = 0;
+    std::string last_id;
+  };
+  // The new ids that met bytes_limit() since the last call.
+  [[nodiscard]] Rejections take_rejections() { return std::exchange(rejections_, {}); }
 
  private:
   // What may be said when a command is committed.
@@ -175,6 +183,7 @@ class Coordinator {
   std::function<std::optional<std::int64_t>()> take_id_;
   State state_;
   Stats stats_;
+  Rejections rejections_;
   Nanos now_ = 0;
   WallMs wall_ms_ = 0;
 

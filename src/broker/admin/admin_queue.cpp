@@ -118,13 +118,14 @@ bool AdminQueue::holds_everywhere(const AdminCall& call, Index known) const {
 
 // Proposes the orders of a call one by one, each against the state that the one before has led to.
 bool AdminQueue::propose(AdminCall& call) {
+  if (call.validate_only && master_.applied() >= call.last_index) validate(call);
   while (master_.applied() >= call.last_index) {
     call.committed = std::max(call.committed, call.expected);
     if (call.cursor == call.orders.size()) return stands(call);
     CatalogOrder& order = call.orders[call.cursor];
     std::optional<replica::CatalogCommand> command;
-    if (!order.settled) command = judge(context_, master_, order);
-    if (command && !call.validate_only) {
+    if (!order.settled) command = judge(context_, master_, order, false);
+    if (command) {
       const auto index =
           context_.group(GroupId(0))
               ->append_command(logfmt::EntryKind::metadata, PartitionId(0), replica::encode(*command));
@@ -140,6 +141,19 @@ bool AdminQueue::propose(AdminCall& call) {
     ++call.cursor;
   }
   return false;
+}
+
+// As in the real call, each order meets the effects of the earlier ones. A copy of the catalog receives them.
+void AdminQueue::validate(AdminCall& call) {
+  std::optional<replica::Catalog> copy;
+  while (call.cursor < call.orders.size()) {
+    CatalogOrder& order = call.orders[call.cursor++];
+    if (order.settled) continue;
+    const auto command = judge(context_, copy ? *copy : master_, order, true);
+    if (!command || call.cursor == call.orders.size()) continue;
+    if (!copy) copy = master_;
+    copy->apply(copy->applied().next(), replica::encode(*command));
+  }
 }
 
 // Refusals, and changes that change nothing, are judged by the catalog as this node has it. A leader that was

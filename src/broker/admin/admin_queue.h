@@ -43,6 +43,7 @@ class AdminQueue {
 
  private:
   [[nodiscard]] bool propose(AdminCall& call);
+  void validate(AdminCall& call);
   [[nodiscard]] bool stands(AdminCall& call);
   [[nodiscard]] bool settle_last(AdminCall& call, Nanos now);
   [[nodiscard]] bool hand_over(AdminCall& call);

@@ -106,8 +106,9 @@ bool NodeAdmin::carry_out(NodeOrder& order, const replica::Catalog& master) {
 std::string NodeAdmin::refuse_add(const replica::NodeList& nodes, const replica::NodeRecord& added) {
   if (nodes.find(added.node) != nullptr)
     return name_of(added.node) +
-           " is there already, with other addresses. Where a node lives its own file says: change it there, "
-           "and restart the node; for another node give another id";
+           " is there already, with other addresses or another rack. To move it, change cluster.nodes in its "
+           "own file "
+           "and restart it; for another node give another id";
   if (nodes.nodes.size() >= raft::kVotersMax)
     return "there are " + std::to_string(nodes.nodes.size()) + " nodes, which is the most a cluster can have";
   if (!usable_address(added.host, added.port) || !usable_address(added.peer_host, added.peer_port))

@@ -15,13 +15,9 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::size_t kSettingsOwnersMax = 10'000;
 // Topics of tools, such as __esctl_canary, work at the limits too.
 constexpr std::size_t kInternalTopics = 20;
 constexpr std::size_t kInternalPartitions = 1000;
-constexpr std::size_t kUsersMax = 10'000;
-constexpr std::size_t kRulesMax = 50'000;
-constexpr std::size_t kQuotasMax = 10'000;
 // Each takes disk and memory on every node.
 constexpr std::uint32_t kGroupsMax = 64;
 
@@ -47,19 +43,22 @@ std::vector<replica::PartitionAssignment> assign(const CoreContext& context, con
   return assignments;
 }
 
+using RejectByLimit = std::function<void(Limit, const std::string& subject)>;
+
 // Of so many more partitions of a topic; empty: there is room.
-std::string over_limits(CoreContext& context, const replica::Catalog& master, const std::string& name,
-                        std::size_t topics, std::size_t partitions) {
+std::string over_limits(const CoreContext& context, const replica::Catalog& master,
+                        const RejectByLimit& reject, const std::string& name, std::size_t topics,
+                        std::size_t partitions) {
   const bool internal = name.starts_with("__");
   const std::size_t topics_max = context.options().topics_max + (internal ? kInternalTopics : 0);
   const std::size_t partitions_max = context.options().partitions_max + (internal ? kInternalPartitions : 0);
   if (master.topics().size() + topics > topics_max) {
-    context.limits().reject(Limit::topics, "topic " + name);
+    reject(Limit::topics, "topic " + name);
     return "this would be more topics than tuning.limits.topics_max, " +
            std::to_string(context.options().topics_max) + ": delete some, or raise it";
   }
   if (master.partition_count() + partitions > partitions_max) {
-    context.limits().reject(Limit::partitions, "topic " + name);
+    reject(Limit::partitions, "topic " + name);
     return "this would be more partitions than tuning.limits.partitions_max, " +
            std::to_string(context.options().partitions_max) + "; there are " +
            std::to_string(master.partition_count()) + ": delete some, or raise it";
@@ -121,6 +120,7 @@ struct Judge {
   CoreContext& context;
   const replica::Catalog& master;
   OrderOutcome& outcome;  // gets what the order left open
+  const RejectByLimit& reject;
 
   Judged operator()(const CreateTopic& order) const;
   Judged operator()(const DeleteTopic& order) const;
@@ -166,7 +166,8 @@ Judged Judge::operator()(const CreateTopic& order) const {
                    "this cluster has " + std::to_string(nodes) + (nodes == 1 ? " node" : " nodes") +
                        ": the replication factor is " + std::to_string(nodes));
   }
-  if (std::string over = over_limits(context, master, order.topic, 1, static_cast<std::size_t>(count));
+  if (std::string over =
+          over_limits(context, master, reject, order.topic, 1, static_cast<std::size_t>(count));
       !over.empty())
     return refused(wire::ErrorCode::policy_violation, std::move(over));
   std::vector<ConfigChange> settings;
@@ -206,7 +207,8 @@ Judged Judge::operator()(const AddPartitions& order) const {
                        " partitions; the new total must be larger (partitions cannot be taken away)");
   }
   const std::int32_t added = order.total - existing;
-  if (std::string over = over_limits(context, master, order.topic, 0, static_cast<std::size_t>(added));
+  if (std::string over =
+          over_limits(context, master, reject, order.topic, 0, static_cast<std::size_t>(added));
       !over.empty())
     return refused(wire::ErrorCode::policy_violation, std::move(over));
   return replica::AddPartitions{topic->id, assign(context, master, topic->partitions, added)};
@@ -255,6 +257,7 @@ Judged Judge::operator()(const ConfigureOwner& order) const {
                      });
   if (!known) return refused(wire::ErrorCode::invalid_request, "there is no node " + shown(owner.name));
   if (before.empty() && master.settings().size() >= kSettingsOwnersMax) {
+    reject(Limit::settings, (of_group ? "consumer group " : "node ") + owner.name);
     return refused(
         wire::ErrorCode::policy_violation,
         "settings are kept of " + std::to_string(kSettingsOwnersMax) + " groups and nodes at most");
@@ -349,6 +352,7 @@ Judged Judge::operator()(const ChangeUser& order) const {
     if (std::string problem = auth::user_name_problem(order.name); !problem.empty())
       return refused(wire::ErrorCode::unacceptable_credential, std::move(problem));
     if (master.users().size() >= kUsersMax) {
+      reject(Limit::users, "user " + order.name);
       return refused(wire::ErrorCode::policy_violation,
                      "there are " + std::to_string(kUsersMax) + " users, and never more: delete some");
     }
@@ -399,6 +403,7 @@ Judged Judge::operator()(const ChangeRules& order) const {
   if (command.removed.empty() && command.added.empty()) return {};
   if (!command.added.empty() &&
       master.rule_count() - command.removed.size() + command.added.size() > kRulesMax) {
+    reject(Limit::acls, "principal " + command.added.front().principal);
     return refused(wire::ErrorCode::policy_violation,
                    "there are " + std::to_string(kRulesMax) +
                        " rules at most: delete some, or let one with a prefix do for many");
@@ -426,6 +431,7 @@ Judged Judge::operator()(const ChangeQuota& order) const {
   replica::QuotaValues wanted(values.begin(), values.end());
   if (wanted == before) return {};
   if (before.empty() && master.quotas().size() >= kQuotasMax) {
+    reject(Limit::quotas, "a new quota");
     return refused(wire::ErrorCode::policy_violation,
                    "there are quotas for " + std::to_string(kQuotasMax) +
                        " entities at most: remove some, or let the default do for many");
@@ -458,8 +464,11 @@ bool in_catalog(const replica::Catalog& master, const RemoveUser& order, const O
 }  // namespace
 
 std::optional<replica::CatalogCommand> judge(CoreContext& context, const replica::Catalog& master,
-                                             CatalogOrder& order) {
-  auto judged = std::visit(Judge{context, master, order.outcome}, order.asked);
+                                             CatalogOrder& order, bool validate_only) {
+  const RejectByLimit reject = [&](Limit limit, const std::string& subject) {
+    if (!validate_only) context.limits().reject(limit, subject);
+  };
+  auto judged = std::visit(Judge{context, master, order.outcome, reject}, order.asked);
   if (judged) return *std::move(judged);
   order.refuse(judged.error().code, std::move(judged.error().message));
   return {};

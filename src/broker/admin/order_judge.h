@@ -11,11 +11,16 @@
 
 namespace esc::broker {
 
+inline constexpr std::size_t kSettingsOwnersMax = 10'000;
+inline constexpr std::size_t kUsersMax = 10'000;
+inline constexpr std::size_t kRulesMax = 50'000;
+inline constexpr std::size_t kQuotasMax = 10'000;
+
 // Nothing: the order's outcome says why there is no command, or nothing has to change. With a command the
 // outcome has what the order left open.
 [[nodiscard]] std::optional<replica::CatalogCommand> judge(CoreContext& context,
                                                            const replica::Catalog& master,
-                                                           CatalogOrder& order);
+                                                           CatalogOrder& order, bool validate_only);
 
 // Whether the catalog is as an order wanted it that was proposed once. False also for changes that may be
 // made twice.

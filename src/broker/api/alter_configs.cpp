@@ -107,7 +107,7 @@ void Draft::add(Operation operation, std::string_view key, wire::NullableString 
   if (is_about_access(key) && !may_change_access) {
     order.refuse(wire::ErrorCode::cluster_authorization_failed,
                  "only an administrator may change " + std::string(key) +
-                     ": log in as one, or use the node's own socket on its machine, admin.sock in data_dir");
+                     ": log in as one, or run esctl config set with --socket DATA_DIR/admin.sock on a node");
   }
   const bool with_value = value && operation != Operation::remove;
   wanted.changes.push_back(

@@ -4,7 +4,9 @@
 #include <string>
 #include <utility>
 
+#include "../admin/order_judge.h"
 #include "../groups/coordinators.h"
+#include "../requests/clients.h"
 #include "../transactions/transactions.h"
 #include "esc/io/disk_report.h"
 
@@ -16,6 +18,10 @@ std::string largest_entry(std::string_view kind, const auto& entries, auto size)
   const auto found =
       std::ranges::max_element(entries, {}, [&](const auto& entry) { return size(entry.second); });
   return found == entries.end() ? std::string() : std::string(kind) + " " + found->first;
+}
+
+Limit limit_after(Limit first, std::size_t steps) {
+  return static_cast<Limit>(std::to_underlying(first) + steps);
 }
 
 std::size_t stored_members(const coord::StoredGroup& group) {
@@ -36,18 +42,19 @@ void LimitSurvey::do_work(Nanos now) {
   CoreContext& context = broker_.context();
   bool disk_full = false;
   for (GroupId id(0); id < GroupId(context.options().groups); ++id) {
-    const replica::Group* const group = context.group(id);
+    replica::Group* const group = context.group(id);
     if (group == nullptr) continue;
     disk_full = disk_full || group->disk_full();
     // Only the leader enforces the limits of a Raft group.
-    if (!group->leading() || id >= GroupId(context.options().first_groups())) continue;
+    if (!group->leading()) continue;
+    measure_transactions(group->participant());
+    if (id >= GroupId(context.options().first_groups())) continue;
     if (id == GroupId(0)) measure_catalog();
     measure_consumer_groups(id);
     measure_transactional_ids(id);
   }
-  context.limits().measure(Limit::connections,
-                           static_cast<std::uint64_t>(context.metrics().connections.value()),
-                           context.options().connections_max);
+  measure_connections();
+  if (context.options().http_usage != nullptr) measure_http();
   context.limits().publish(now);
   if (disk_full) log_exhausted_inodes();
 }
@@ -61,6 +68,12 @@ void LimitSurvey::measure_catalog() {
                              return largest_entry("topic", catalog.topics(),
                                                   [](const auto& topic) { return topic.partitions.size(); });
                            });
+  context.limits().measure(Limit::users, catalog.users().size(), kUsersMax);
+  context.limits().measure(Limit::acls, catalog.rule_count(), kRulesMax, [&] {
+    return largest_entry("principal", catalog.rules(), [](const auto& rules) { return rules.size(); });
+  });
+  context.limits().measure(Limit::quotas, catalog.quotas().size(), kQuotasMax);
+  context.limits().measure(Limit::settings, catalog.settings().size(), kSettingsOwnersMax);
 }
 
 void LimitSurvey::measure_consumer_groups(GroupId id) {
@@ -83,11 +96,54 @@ void LimitSurvey::measure_consumer_groups(GroupId id) {
   }
 }
 
-// Above state_bytes_max idle ids expire early. New ids wait only at twice that size.
 void LimitSurvey::measure_transactional_ids(GroupId id) {
-  const txn::Coordinator& coordinator = broker_.transactions().of(id);
-  broker_.context().limits().measure(Limit::transactional_id_bytes, coordinator.state().bytes(),
-                                     2 * coordinator.options().state_bytes_max);
+  Limits& limits = broker_.context().limits();
+  txn::Coordinator& coordinator = broker_.transactions().of(id);
+  const txn::State& state = coordinator.state();
+  // All ids have about the same size. The newest one points to the client that creates them.
+  limits.measure(
+      Limit::transactional_id_bytes, state.bytes(), coordinator.bytes_limit(), [&]() -> std::string {
+        return state.by_use().empty()
+                   ? std::string()
+                   : "probably the client of transactional id " + state.by_use().rbegin()->second.record.id;
+      });
+  if (const auto rejected = coordinator.take_rejections(); rejected.count > 0)
+    limits.reject(Limit::transactional_id_bytes, "transactional id " + rejected.last_id, rejected.count);
+}
+
+void LimitSurvey::measure_transactions(replica::Participant& participant) {
+  Limits& limits = broker_.context().limits();
+  const replica::Participant::Uses uses = participant.take_uses();
+  for (std::size_t i = 0; i < uses.size(); ++i) {
+    const Limit limit = limit_after(Limit::open_transactions, i);
+    limits.measure(limit, uses[i].used, uses[i].maximum, [&] {
+      return limit == Limit::aborted_transactions
+                 ? std::string()
+                 : "producer id " + std::to_string(participant.largest_open());
+    });
+    if (uses[i].rejections > 0)
+      limits.reject(limit, "producer id " + std::to_string(uses[i].rejected), uses[i].rejections);
+  }
+}
+
+void LimitSurvey::measure_connections() {
+  CoreContext& context = broker_.context();
+  context.limits().measure(Limit::connections, broker_.clients().count(), context.options().connections_max,
+                           [&] {
+                             return largest_entry("host", broker_.clients().count_by_host(),
+                                                  [](std::size_t count) { return count; });
+                           });
+}
+
+void LimitSurvey::measure_http() {
+  CoreContext& context = broker_.context();
+  if (auto taken = context.options().http_usage->take()) http_ = std::move(*taken);
+  for (std::size_t i = 0; i < http_.size(); ++i) {
+    obs::HttpUsage::Use& use = http_[i];
+    const Limit limit = limit_after(Limit::http_connections, i);
+    context.limits().measure(limit, use.used, use.maximum, [&] { return use.largest; });
+    if (use.rejections > 0) context.limits().reject(limit, use.rejected, std::exchange(use.rejections, 0));
+  }
 }
 
 // The kernel reports ENOSPC for both blocks and inodes, so the line `disk_full` cannot name the cause.

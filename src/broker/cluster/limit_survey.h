@@ -4,6 +4,7 @@
 #pragma once
 
 #include "esc/broker/broker.h"
+#include "esc/obs/http_usage.h"
 
 namespace esc::broker {
 
@@ -16,10 +17,14 @@ class LimitSurvey {
   void measure_catalog();
   void measure_consumer_groups(GroupId id);
   void measure_transactional_ids(GroupId id);
+  void measure_transactions(replica::Participant& participant);
+  void measure_connections();
+  void measure_http();
   void log_exhausted_inodes();
 
   Broker& broker_;
   Nanos next_ = 0;
+  obs::HttpUsage::Uses http_;
   obs::LogLimiter inodes_limiter_{.burst = 1, .interval = 600 * kSecond};
 };
 

@@ -5,13 +5,28 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::array<std::string_view, kLimitCount> kLimitNames = {"topics",
-                                                                   "partitions",
-                                                                   "consumer_groups",
-                                                                   "consumer_group_members",
-                                                                   "consumer_group_bytes",
-                                                                   "transactional_id_bytes",
-                                                                   "connections"};
+constexpr std::array<std::string_view, kLimitCount> kLimitNames = {
+    "topics",
+    "partitions",
+    "consumer_groups",
+    "consumer_group_members",
+    "consumer_group_bytes",
+    "transactional_id_bytes",
+    "connections",
+    "open_transactions",
+    "transaction_event_ids",
+    "aborted_transactions",
+    "users",
+    "acls",
+    "quotas",
+    "settings",
+    "message_bytes",
+    "request_bytes",
+    "http_connections",
+    "http_streams",
+    "http_users",
+    "http_consumers",
+};
 constexpr Nanos kRejectionShownFor = 300 * kSecond;
 
 bool is_near_limit(const LimitUse& use) {

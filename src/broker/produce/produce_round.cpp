@@ -161,8 +161,26 @@ bool ProduceRound::settle(Broker& broker) {
   return any_error;
 }
 
+namespace {
+
+void report_large_batches(CoreContext& context, std::span<const wire::ProduceResponse::Topic> topics) {
+  for (const wire::ProduceResponse::Topic& topic : topics) {
+    const auto count = std::ranges::count(topic.partition_responses, wire::ErrorCode::message_too_large,
+                                          &wire::ProduceResponse::Partition::error_code);
+    if (count == 0) continue;
+    const replica::Topic* const by_id =
+        context.cluster().catalog().find(replica::TopicId(topic.topic_id.bytes));
+    context.limits().reject(Limit::message_bytes,
+                            "topic " + (by_id != nullptr ? by_id->name : std::string(topic.name)),
+                            static_cast<std::uint64_t>(count));
+  }
+}
+
+}  // namespace
+
 void answer_produce(Broker& broker, Request& request, const ProduceTerms& terms,
                     std::span<const wire::ProduceResponse::Topic> topics, bool any_error) {
+  if (any_error) report_large_batches(broker.context(), topics);
   broker.context().metrics().produce_latency.record(
       static_cast<std::uint64_t>(broker.context().env().clock.now() - request.started));
   if (terms.acks == 0) {

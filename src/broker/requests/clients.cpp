@@ -42,6 +42,12 @@ void Clients::adopt(io::AcceptedSocket socket) {
   connection.end_after(wait);
 }
 
+std::map<std::string, std::size_t> Clients::count_by_host() {
+  std::map<std::string, std::size_t> counts;
+  connections_.for_each([&](const Connection& connection) { ++counts[connection.client().host]; });
+  return counts;
+}
+
 void Clients::forget(Connection& connection) {
   connection.ListNode<Connection>::unlink();
   free_.push_back(&connection);

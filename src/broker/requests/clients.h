@@ -4,7 +4,9 @@
 // Threading: one core. Memory: that of a connection is used again by the next one.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "esc/base/intrusive_list.h"
@@ -22,6 +24,7 @@ class Clients {
   void adopt(io::AcceptedSocket socket);
   void forget(Connection& connection);  // by the connection, when it is closed and quiet
   [[nodiscard]] std::size_t count() const { return open_; }
+  [[nodiscard]] std::map<std::string, std::size_t> count_by_host();
   void close_all();
   // Ends the wait of requests that are parked.
   void hurry();

@@ -263,6 +263,7 @@ void Connection::refuse_frame(const wire::DecodeError& error) {
                                 {"protocol_errors_total", context_.metrics().protocol_errors.value()}});
     return close();
   }
+  context_.limits().reject(Limit::request_bytes, "client " + client_.address);
   context_.log().log_limited(context_.client_limiter(), obs::Level::warn, "client_closed",
                              {{"reason", error.reason},
                               {"client", client_.address},

@@ -41,7 +41,7 @@ class Transactions {
   // What a node says for an id of this Raft group: none where it is coordinated.
   [[nodiscard]] wire::ErrorCode check(GroupId group);
   // On every member; only a leader's knows more than the committed log.
-  [[nodiscard]] const txn::Coordinator& of(GroupId group) { return machine(group).coordinator; }
+  [[nodiscard]] txn::Coordinator& of(GroupId group) { return machine(group).coordinator; }
 
   // To whoever leads its group, from any core.
   void send(txn::Message message);

@@ -60,13 +60,43 @@ std::expected<Index, Errc> LeaderShares::enter(const txn::Writer& writer) {
   if (holds_up(writer)) return std::unexpected(Errc::timeout);
   const std::int64_t producer = writer.owner.producer;
   if (shares_.contains(producer)) return std::unexpected(Errc::stale_epoch);
-  if (shares_.size() >= kOpenMax ||
-      (context_.level < kLevelOfStateRecords && committed_.aborted() >= kAbortedMaxOfLevel3))
+  const bool aborted_fit =
+      context_.level >= kLevelOfStateRecords || committed_.aborted() < kAbortedMaxOfLevel3;
+  if (!admits(kOpen, shares_.size() < kOpenMax, writer) || !admits(kAborted, aborted_fit, writer))
     return std::unexpected(Errc::no_space);
   const std::uint64_t after = ends_[txn::coordinator_of(producer)];
   const auto index = append({.begins = true, .writer = writer, .number = after});
   if (index) ask_at(shares_[producer] = Live{{writer, after, *index}}, 0);
   return index;
+}
+
+bool LeaderShares::admits(Limited limit, bool fits, const txn::Writer& writer) {
+  if (fits) return true;
+  ++uses_[limit].rejections;
+  uses_[limit].rejected = writer.owner.producer;
+  return false;
+}
+
+bool LeaderShares::admits_ids(const txn::Writer& writer, std::size_t ids) {
+  return admits(kEventIds, event_ids_ + ids <= kEventIdsMax, writer);
+}
+
+Participant::Uses LeaderShares::take_uses() {
+  Uses uses = std::exchange(uses_, {});
+  uses[kOpen].used = shares_.size();
+  uses[kOpen].maximum = kOpenMax;
+  uses[kEventIds].used = event_ids_;
+  uses[kEventIds].maximum = kEventIdsMax;
+  uses[kAborted].used = committed_.aborted();
+  uses[kAborted].maximum = context_.level < kLevelOfStateRecords ? kAbortedMaxOfLevel3 : 0;
+  return uses;
+}
+
+std::int64_t LeaderShares::largest_open() const {
+  const auto found = std::ranges::max_element(shares_, {}, [](const auto& entry) {
+    return std::pair(entry.second.event_ids, ~entry.second.begun.value());
+  });
+  return found == shares_.end() ? -1 : found->first;
 }
 
 bool LeaderShares::has_written(const txn::Writer& writer, PartitionId partition) const {

@@ -33,11 +33,14 @@ class LeaderShares final : public Participant {
   [[nodiscard]] std::optional<wire::ErrorCode> standing(std::int64_t producer, Index share) const override;
   void receive(const txn::Message& message) override;
   [[nodiscard]] std::vector<txn::Message> take_messages(Nanos now) override;
+  [[nodiscard]] Uses take_uses() override;
+  [[nodiscard]] std::int64_t largest_open() const override;
 
   // The entry with which the writer's open share began; 0: it has none.
   [[nodiscard]] Index share_of(const txn::Writer& writer) const;
   [[nodiscard]] bool has_written(const txn::Writer& writer, PartitionId partition) const;
-  [[nodiscard]] bool has_room_for_ids(std::size_t ids) const { return event_ids_ + ids <= kEventIdsMax; }
+  // False counts as a rejection.
+  [[nodiscard]] bool admits_ids(const txn::Writer& writer, std::size_t ids);
   // A batch was appended, after enter().
   void wrote(const txn::Writer& writer, Partition& partition, std::span<const dedup::Id> ids);
   void committed(const ShareEntry& entry);
@@ -55,6 +58,9 @@ class LeaderShares final : public Participant {
     Nanos ask_at = 0;
   };
 
+  enum Limited : std::uint8_t { kOpen, kEventIds, kAborted };  // index of Uses
+
+  [[nodiscard]] bool admits(Limited limit, bool fits, const txn::Writer& writer);
   [[nodiscard]] Errc refusal() const;
   [[nodiscard]] std::expected<Index, Errc> append(const ShareEntry& entry);
   [[nodiscard]] const Live* find_open(std::int64_t producer) const;
@@ -77,6 +83,7 @@ class LeaderShares final : public Participant {
   std::vector<txn::Message> messages_;
   std::uint64_t questions_ = 0;
   std::size_t event_ids_ = 0;
+  Uses uses_{};  // only the rejections
 };
 
 }  // namespace esc::replica
