@@ -67,7 +67,8 @@ def run_profiles(runner: Runner) -> Outcome:
     """Every built-in profile must be accepted by the program that carries it."""
     outcome = Outcome()
     for profile in sorted((ROOT / "tuning").glob("*.toml")):
-        outcome += one(runner.command("build/release/escd", "--data", "build/check/none", "--profile", profile.stem, "--check-config"),
+        outcome += one(runner.command("build/release/escd", "--data", "build/check/none", "--profile", profile.stem,
+                                      "--kafka", "127.0.0.1:0", "--check-config"),
                        f"failed: escd --profile {profile.stem} --check-config")
     return outcome
 

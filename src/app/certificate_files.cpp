@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "esc/base/bytes.h"
+#include "esc/base/saved_text.h"
 
 namespace esc::app {
 namespace {
@@ -29,7 +30,9 @@ Result<CertificateFiles::Pair> CertificateFiles::load() {
     if (path->empty()) continue;  // only the CAs of clients may be missing
     const auto bytes = io::read_whole_file(files_, *path, kPemBytesMax);
     if (!bytes) return fail(bytes.error().code, std::string(key) + ": " + bytes.error().message);
-    *text = as_text(*bytes);
+    auto decoded = decode_saved_text(as_text(*bytes));
+    if (!decoded) return fail(Errc::invalid_argument, std::string(key) + ": " + decoded.error());
+    *text = std::move(*decoded);
   }
   return pair;
 }

@@ -73,7 +73,7 @@ void declare(CLI::App& app, Parsed& parsed) {
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   auto* plan = app.add_flag("--print-plan", parsed.print_plan, "Show which CPU would run what, and exit");
-  auto* check = app.add_flag("--check-config", parsed.check_config, "Check the configuration and exit");
+  auto* check = app.add_flag("--check-config", parsed.check_config, "Make the checks of a start and exit");
   auto* print =
       app.add_flag("--print-config", parsed.print_config, "Print the configuration in effect and exit");
   plan->excludes(check)->excludes(print);

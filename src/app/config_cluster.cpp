@@ -8,6 +8,7 @@
 #include <limits>
 
 #include "config_value.h"
+#include "esc/base/saved_text.h"
 #include "own_address.h"
 
 namespace esc::app {
@@ -17,10 +18,6 @@ constexpr std::size_t kNodesMax = 7;  // raft::kVotersMax: more voters cost late
 constexpr std::size_t kSecretBytesMin = 16;
 constexpr std::size_t kClusterIdMax = 64;
 
-bool is_name(const std::string& host) {
-  return host.find_first_not_of("0123456789.") != std::string::npos && host.find(':') == std::string::npos;
-}
-
 Result<ClusterNode> parse_node(std::string_view text) {
   const std::size_t equals = text.find('=');
   const std::size_t slash = text.find('/');
@@ -28,6 +25,7 @@ Result<ClusterNode> parse_node(std::string_view text) {
     return fail(Errc::invalid_argument, fmt::format("\"{}\" is not ID=PEER/KAFKA", text));
   }
   const auto id = parse_integer(text.substr(0, equals));
+  if (id == 0) return fail(Errc::invalid_argument, fmt::format("id = 0: {}", kWhyNoNodeZero));
   if (!id || *id < 1 || *id > std::numeric_limits<std::int32_t>::max()) {
     return fail(Errc::invalid_argument,
                 fmt::format("id = {} is no node number (1 to 2147483647)", text.substr(0, equals)));
@@ -143,11 +141,11 @@ void check_client_address(const Config& config, Problems& problems) {
                     "or, when a proxy forwards the one to the other, say so with kafka.advertise = \"{}\"",
                     to_string(listen), to_string(own->kafka), own->id.value(), to_string(own->kafka)));
   }
-  if (listen == own->peer) {
+  if (listen == peer_listen_address(config)) {
     problems.push_back(
-        fmt::format("kafka.listen = \"{}\" is the peer address of this node in cluster.nodes: give each "
+        fmt::format("kafka.listen = \"{}\" is the peer address of this node in {}: give each "
                     "a port of its own",
-                    to_string(listen)));
+                    to_string(listen), config.peer.listen ? "peer.listen" : "cluster.nodes"));
   }
 }
 
@@ -162,6 +160,18 @@ void check_secret(const ClusterConfig& cluster, Problems& problems) {
         fmt::format("cluster.secret has {} characters: at least {}; for example: openssl rand -hex 32",
                     cluster.secret.size(), kSecretBytesMin));
   }
+}
+
+// A secret keeps its bytes: the other nodes may have the same file. `key` names it.
+void warn_of_hidden_bytes(std::string_view key, const std::string& secret,
+                          std::vector<std::string>& warnings) {
+  std::string_view what;
+  if (strip_blanks(secret) != secret) what = "white space at its start or end";
+  if (decode_saved_text(secret) != secret) what = "a byte order mark or the zero bytes of UTF-16";
+  if (what.empty()) return;
+  warnings.push_back(
+      fmt::format("{} has {}, and these bytes are part of the secret: every node needs exactly the same ones",
+                  key, what));
 }
 
 void check_id(const Config& config, Problems& problems) {
@@ -201,6 +211,11 @@ const ClusterNode* ClusterConfig::find(NodeId node) const {
   return found == nodes.end() ? nullptr : &*found;
 }
 
+std::optional<HostPort> peer_listen_address(const Config& config) {
+  const ClusterNode* const own = config.cluster.find(config.node.id);
+  return own == nullptr ? std::nullopt : std::optional(config.peer.listen.value_or(own->peer));
+}
+
 void check_cluster(const Config& config, Problems& problems) {
   check_id(config, problems);
   check_secret(config.cluster, problems);
@@ -216,6 +231,9 @@ std::vector<std::string> config_warnings(const Config& config) {
         "kafka.listeners");
   const ClusterConfig& cluster = config.cluster;
   if (!cluster.configured()) return warnings;
+  warn_of_hidden_bytes(cluster.secret_file.empty() ? "cluster.secret" : "cluster.secret_file", cluster.secret,
+                       warnings);
+  warn_of_hidden_bytes("cluster.previous_secret_file", cluster.previous_secret, warnings);
   const std::size_t nodes = cluster.nodes.size();
   if (nodes == 1) {
     warnings.push_back("cluster.nodes lists one node: it survives no failure");

@@ -49,9 +49,9 @@ struct ConfigKey {
 // What the key takes, as a phrase: "an integer from 1 to 64".
 [[nodiscard]] std::string accepted_values(const ConfigKey& key);
 
-// Sets one key. `lenient`: everything arrives as text, as it does from the command line, so "2" is a number.
+// Sets one key. Numbers and booleans may also be text, and names of choices may have capitals.
 // The message of a failure is the part after "key = value: ".
-[[nodiscard]] Status set_key(Config& config, const ConfigKey& key, const RawValue& value, bool lenient);
+[[nodiscard]] Status set_key(Config& config, const ConfigKey& key, const RawValue& value);
 
 // The current value as TOML.
 [[nodiscard]] std::string print_key(const Config& config, const ConfigKey& key);

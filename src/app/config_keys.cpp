@@ -9,6 +9,8 @@
 #include "config_key.h"
 #include "config_listeners.h"
 #include "esc/base/assert.h"
+#include "esc/base/moment.h"
+#include "esc/base/saved_text.h"
 #include "esc/wal/log.h"
 
 namespace esc::app {
@@ -128,6 +130,27 @@ ConfigKey advertise_key() {
     if (!address) return std::unexpected(address.error());
     if (address->port == 0) return fail(Errc::invalid_argument, "clients cannot connect to port 0");
     config.kafka.advertise = *address;
+    return {};
+  };
+  return key;
+}
+
+ConfigKey peer_listen_key() {
+  ConfigKey key{.path = "peer.listen",
+                .kind = KeyKind::address,
+                .meaning =
+                    "Address on which this node accepts the other nodes, if NAT or a proxy forwards its peer "
+                    "address in cluster.nodes to it; empty: that peer address."};
+  key.get_text = [](const Config& config) {
+    return config.peer.listen ? to_string(*config.peer.listen) : std::string();
+  };
+  key.set_text = [](Config& config, std::string_view value) -> Status {
+    config.peer.listen.reset();
+    if (value.empty()) return {};
+    auto address = parse_host_port(value);
+    if (!address) return std::unexpected(address.error());
+    if (address->port == 0) return fail(Errc::invalid_argument, "the other nodes cannot connect to port 0");
+    config.peer.listen = *address;
     return {};
   };
   return key;
@@ -284,6 +307,7 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(listeners_key());
   add_tls_keys(keys);
   add_login_keys(keys);
+  keys.push_back(peer_listen_key());
   keys.push_back(
       choice(ESC_KEY(peer.tls), kPolicyChoices,
              "Encryption between the nodes of a cluster, by its secret. prefer: where the other node can; "
@@ -396,7 +420,7 @@ void add_net_keys(std::vector<ConfigKey>& keys) {
              "auto: large sends to near nodes straight from memory, until the kernel says that it copies."));
   keys.push_back(
       choice(ESC_KEY(tuning.net.busy_poll), kOffOrAuto,
-             "auto: data cores that spin (tuning.idle) poll the network card, too, from Linux 6.9 on."));
+             "auto: data cores that spin (tuning.idle) poll the network card, too, from Linux 6.11 on."));
   keys.push_back(
       choice(ESC_KEY(tuning.net.lane), kLanePorts,
              "Small messages to other nodes overtake TCP as datagrams: by the kernel's UDP, or past "
@@ -513,29 +537,29 @@ std::string join(std::span<const std::string_view> words) {
 }
 
 // A number, a size or a duration from what the operator wrote; unset when it is none.
-std::optional<std::int64_t> number_of(const ConfigKey& key, const RawValue& value, bool lenient) {
+std::optional<std::int64_t> number_of(const ConfigKey& key, const RawValue& value) {
   if (value.type == RawValue::Type::integer) return value.integer;
   if (value.type != RawValue::Type::text) return std::nullopt;
-  if (key.may_be_unlimited && (value.text == "unlimited" || (lenient && value.text == "-1"))) return -1;
-  if (key.kind == KeyKind::size) return parse_size(value.text);
-  if (key.kind == KeyKind::duration) return parse_duration(value.text, key.unit_ns);
-  if (!lenient) return std::nullopt;
-  std::string digits = value.text;
-  std::erase(digits, '_');  // 1_000, as in the file
-  return parse_integer(digits);
+  std::string text = lower_case(strip_blanks(value.text));
+  if (key.may_be_unlimited && (text == "unlimited" || text == "-1")) return -1;
+  if (key.kind == KeyKind::size) return parse_amount(text);
+  if (key.kind == KeyKind::duration) {
+    if (const auto exact = parse_duration(text, key.unit_ns)) return exact;
+    const auto in_words = parse_length(text);  // "7 days"
+    return in_words ? parse_duration(std::to_string(*in_words) + "ms", key.unit_ns) : std::nullopt;
+  }
+  std::erase(text, '_');  // 1_000, as in TOML
+  return parse_integer(text);
 }
 
-std::optional<std::int64_t> index_of(const ConfigKey& key, const RawValue& value, bool lenient) {
-  if (key.kind == KeyKind::boolean) {
-    if (value.type == RawValue::Type::boolean) return value.boolean ? 1 : 0;
-    if (lenient && value.text == "true") return 1;
-    if (lenient && value.text == "false") return 0;
-    return std::nullopt;
-  }
+std::optional<std::int64_t> index_of(const ConfigKey& key, const RawValue& value) {
+  constexpr std::array<std::string_view, 2> kBooleans = {"false", "true"};
+  if (key.kind == KeyKind::boolean && value.type == RawValue::Type::boolean) return value.boolean ? 1 : 0;
   if (value.type != RawValue::Type::text) return std::nullopt;
-  const auto at = std::ranges::find(key.choices, std::string_view(value.text));
-  if (at == key.choices.end()) return std::nullopt;
-  return at - key.choices.begin();
+  const std::span<const std::string_view> words = key.kind == KeyKind::boolean ? kBooleans : key.choices;
+  const auto at = std::ranges::find(words, lower_case(strip_blanks(value.text)));
+  if (at == words.end()) return std::nullopt;
+  return at - words.begin();
 }
 
 Status not_accepted(const ConfigKey& key, std::string_view why) {
@@ -577,13 +601,14 @@ std::string accepted_values(const ConfigKey& key) {
   ESC_UNREACHABLE("key kind");
 }
 
-Status set_key(Config& config, const ConfigKey& key, const RawValue& value, bool lenient) {
+Status set_key(Config& config, const ConfigKey& key, const RawValue& value) {
   switch (key.kind) {
     case KeyKind::count:
     case KeyKind::size:
     case KeyKind::duration: {
-      const auto number = number_of(key, value, lenient);
+      const auto number = number_of(key, value);
       if (!number) return not_accepted(key, "not understood");
+      if (key.path == "node.id" && *number == 0) return not_accepted(key, kWhyNoNodeZero);
       const bool unlimited = key.may_be_unlimited && *number == -1;
       if (!unlimited && (*number < key.low || *number > key.high)) return not_accepted(key, "out of range");
       key.set_number(config, *number);
@@ -591,7 +616,7 @@ Status set_key(Config& config, const ConfigKey& key, const RawValue& value, bool
     }
     case KeyKind::boolean:
     case KeyKind::choice: {
-      const auto index = index_of(key, value, lenient);
+      const auto index = index_of(key, value);
       if (!index) return not_accepted(key, "not understood");
       key.set_number(config, *index);
       return {};
@@ -606,7 +631,7 @@ Status set_key(Config& config, const ConfigKey& key, const RawValue& value, bool
         return not_accepted(key, "too long");
       }
       if (value.text.find('\0') != std::string::npos) return not_accepted(key, "holds a zero byte");
-      auto status = key.set_text(config, value.text);
+      auto status = key.set_text(config, key.kind == KeyKind::text ? value.text : strip_blanks(value.text));
       if (!status) return not_accepted(key, status.error().message);
       return {};
     }
@@ -647,7 +672,11 @@ std::string_view shown(const ConfigKey& key, std::string_view printed) {
 std::string unknown_key_message(std::string_view path) {
   std::vector<std::string_view> names;
   for (const ConfigKey& key : config_keys()) names.push_back(key.path);
-  const std::string near = did_you_mean(path, names);
+  if (path == "kafka.rights")
+    return "unknown key; the cluster stores this setting: esctl config set kafka.rights=on";
+  const std::string near = did_you_mean(lower_case(path), names);
+  if (path != lower_case(path))
+    return fmt::format("unknown key; keys and sections are in lower case: {}", lower_case(path));
   if (!near.empty()) return fmt::format("unknown key; did you mean {}?", near);
   return "unknown key; escd --print-config lists every key";
 }

@@ -11,6 +11,7 @@
 #include "config_key.h"
 #include "esc/app/config.h"
 #include "esc/base/assert.h"
+#include "esc/base/saved_text.h"
 
 namespace esc::app {
 namespace {
@@ -94,7 +95,7 @@ Status apply_override(Config& config, const Override& setting) {
                 fmt::format("{}: {}: {}", setting.origin, setting.key, unknown_key_message(setting.key)));
   }
   RawValue value{.type = RawValue::Type::text, .text = setting.value, .printed = toml_quoted(setting.value)};
-  if (auto status = set_key(config, *key, value, true); !status) {
+  if (auto status = set_key(config, *key, value); !status) {
     return fail(Errc::invalid_argument, fmt::format("{} ({}) = {}: {}", setting.origin, key->path,
                                                     shown(*key, value.printed), status.error().message));
   }
@@ -148,6 +149,7 @@ Result<Config> load_config(const ConfigSources& sources) {
     if (setting.key == "profile") profile = setting.value;
   }
   if (sources.profile) profile = *sources.profile;
+  if (!is_path(profile)) profile = lower_case(strip_blanks(profile));
   if (auto status = apply_profile(config, profile); !status) return std::unexpected(status.error());
   if (sources.config_file) {
     if (auto status = apply_config_text(config, file_text, *sources.config_file); !status) {

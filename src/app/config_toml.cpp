@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "config_key.h"
+#include "esc/base/saved_text.h"
 
 namespace esc::app {
 namespace {
@@ -64,13 +65,14 @@ std::optional<std::string> nodes_in_one_line(const toml::array& nodes, std::stri
       if (name.str() != "id" && name.str() != "peer" && name.str() != "kafka")
         return refuse(fmt::format("unknown key {}", name.str()));
     }
-    const auto* id = entry->get_as<std::int64_t>("id");
-    if (id == nullptr) return refuse("id is missing or not an integer");
+    auto id = (*entry)["id"].value_exact<std::int64_t>();
+    if (const auto* quoted = entry->get_as<std::string>("id")) id = parse_integer(quoted->get());
+    if (!id) return refuse("id is missing or not an integer");
     const auto* peer = entry->get_as<std::string>("peer");
     if (peer == nullptr) return refuse("peer is missing or not a text in quotes");
     const auto* kafka = entry->get_as<std::string>("kafka");
     if (kafka == nullptr) return refuse("kafka is missing or not a text in quotes");
-    text += fmt::format("{}{}={}/{}", text.empty() ? "" : ",", id->get(), peer->get(), kafka->get());
+    text += fmt::format("{}{}={}/{}", text.empty() ? "" : ",", *id, peer->get(), kafka->get());
   }
   return text;
 }
@@ -96,7 +98,7 @@ std::optional<std::string> listeners_in_one_line(const toml::array& listeners, s
       if (is_word && node.is_boolean()) {
         if (node.as_boolean()->get()) text += "/" + std::string(key.str());
       } else if (key.str() == "certificates" && node.is_string()) {
-        text += "/certificates=" + node.as_string()->get();
+        text += "/certificates=" + lower_case(node.as_string()->get());
       } else if (key.str() == "advertise" && node.is_string()) {
         text += "/" + node.as_string()->get();
       } else if (key.str() == "advertise" && node.is_table()) {
@@ -200,7 +202,7 @@ class Reader {
       value.type = RawValue::Type::text;
       value.text = std::move(*text);
     }
-    if (auto status = set_key(config_, *key, value, false); !status) {
+    if (auto status = set_key(config_, *key, value); !status) {
       problem(node, fmt::format("{} = {}: {}", path, shown(*key, value.printed), status.error().message));
     }
   }
@@ -222,13 +224,15 @@ Status apply_config_text(Config& config, std::string_view toml_text, std::string
     return fail(Errc::too_large, fmt::format("{}: {} bytes is too long for a configuration (at most {})",
                                              origin, toml_text.size(), kConfigBytesMax));
   }
+  const auto text = decode_saved_text(toml_text);
+  if (!text) return fail(Errc::invalid_argument, fmt::format("{}: {}", origin, text.error()));
   toml::table table;
   try {
-    table = toml::parse(toml_text);
+    table = toml::parse(*text);
   } catch (const toml::parse_error& error) {
     const auto line = error.source().begin.line;
     return fail(Errc::invalid_argument, fmt::format("{}:{}: not valid TOML: {}{}", origin, line,
-                                                    error.description(), hint(line_of(toml_text, line))));
+                                                    error.description(), hint(line_of(*text, line))));
   }
   // A refused text leaves the configuration as it was.
   Config changed = config;

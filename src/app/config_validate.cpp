@@ -46,6 +46,9 @@ void check_node(const Config& config, Problems& problems) {
                                    to_string(*admin)));
   }
   if (config.cluster.configured()) check_cluster(config, problems);
+  if (config.peer.listen && !config.cluster.configured())
+    problems.emplace_back(
+        "peer.listen is set, but a single node has no peers: add [cluster], or remove the key");
   check_listeners(config, problems);
   if (config.node.cluster_id.size() > 64) {
     problems.push_back("node.cluster_id is longer than 64 characters");

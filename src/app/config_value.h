@@ -22,4 +22,7 @@ struct RawValue {
 // Quoted with TOML's escapes.
 [[nodiscard]] std::string toml_quoted(std::string_view text);
 
+inline constexpr std::string_view kWhyNoNodeZero =
+    "0 means \"no node\" in the Raft log and between nodes, so add 1 to ids that start at 0";
+
 }  // namespace esc::app

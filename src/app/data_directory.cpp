@@ -10,12 +10,12 @@
 #include <cstring>
 #include <filesystem>
 #include <system_error>
+#include <thread>
 
 #include "esc/base/crc32c.h"
 #include "esc/base/random_bytes.h"
 #include "esc/io/posix_files.h"
 #include "esc/replica/group_directory.h"
-#include "identity_file.h"
 
 namespace esc::app {
 namespace {
@@ -38,6 +38,7 @@ std::uint64_t number_of(std::string_view cluster_id) {
 // How many groups have data here, in use or put aside: they are numbered from 0. 0: this directory is new.
 Result<std::uint32_t> groups_present(io::Files& files, const std::string& directory) {
   const auto entries = files.list(directory);
+  if (!entries && entries.error().code == Errc::not_found) return 0;
   if (!entries) return std::unexpected(entries.error());
   std::uint32_t groups = 0;
   for (const io::DirectoryEntry& entry : *entries) {
@@ -162,6 +163,15 @@ Status check_groups(const Config& config, const IdentityFile& file, std::uint32_
                                     " groups beside it: correct the line, or put the file back from a copy");
 }
 
+// is_in_use() of another process holds the lock for an instant.
+bool take_lock(int file) {
+  for (int attempt = 0; attempt < 10; ++attempt) {
+    if (::flock(file, LOCK_EX | LOCK_NB) == 0) return true;
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  return false;
+}
+
 }  // namespace
 
 std::string own_socket(const Config& config) {
@@ -195,18 +205,36 @@ Result<DataDirectory> DataDirectory::open(const Config& config, std::uint32_t gr
                                        "user, or give all of the directory to this one (chown -R)"
                                      : ""));
   }
-  if (::flock(directory.lock_, LOCK_EX | LOCK_NB) != 0) {
+  if (!take_lock(directory.lock_)) {
     return fail(
         Errc::busy,
         "data directory " + config.data_dir +
             " is in use by another escd (its lock file is held); stop that one or choose another --data");
   }
-  if (Status status = directory.identify(config, groups_default); !status)
-    return std::unexpected(std::move(status.error()));
+  const auto changed = directory.identify(config, groups_default);
+  if (!changed) return std::unexpected(changed.error());
+  if (const std::optional<IdentityFile>& file = *changed) {
+    if (Status status = write_identity(files, config.data_dir, *file); !status)
+      return std::unexpected(std::move(status.error()));
+  }
   return directory;
 }
 
-Status DataDirectory::identify(const Config& config, std::uint32_t groups_default) {
+Status DataDirectory::check(const Config& config) {
+  const auto identified = DataDirectory().identify(config, kClusterGroupsDefault);
+  return identified ? Status() : std::unexpected(identified.error());
+}
+
+bool DataDirectory::is_in_use(const Config& config) {
+  const int file = ::open((config.data_dir + "/lock").c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) return false;
+  const bool locked = ::flock(file, LOCK_SH | LOCK_NB) != 0;
+  ::close(file);
+  return locked;
+}
+
+Result<std::optional<IdentityFile>> DataDirectory::identify(const Config& config,
+                                                            std::uint32_t groups_default) {
   io::PosixFiles files;
   const auto present = groups_present(files, config.data_dir);
   if (!present) return std::unexpected(present.error());
@@ -234,13 +262,15 @@ Status DataDirectory::identify(const Config& config, std::uint32_t groups_defaul
                .groups = file.groups,
                .later_groups = file.later_groups,
                .began_alone = file.began_alone};
-  if (Status status = check_identity(config, file, identity_); !status) return status;
-  if (Status status = check_groups(config, file, *present); !status) return status;
-  if (Status status = check_directories(files, config, file.groups); !status) return status;
+  if (Status status = check_identity(config, file, identity_); !status)
+    return std::unexpected(status.error());
+  if (Status status = check_groups(config, file, *present); !status) return std::unexpected(status.error());
+  if (Status status = check_directories(files, config, file.groups); !status)
+    return std::unexpected(status.error());
   const bool clustered = config.cluster.configured();
-  if (!is_new && file.sealed && file.clustered == clustered) return {};
+  if (!is_new && file.sealed && file.clustered == clustered) return std::nullopt;
   file.clustered = clustered;
-  return write_identity(files, config.data_dir, file);
+  return file;
 }
 
 Status DataDirectory::set_groups(const Config& config, std::uint32_t groups, std::uint32_t later_groups) {

@@ -1,10 +1,12 @@
 // The data directory's own identity: locked by one process, stamped with whose data these are.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "esc/app/config.h"
 #include "esc/base/result.h"
+#include "identity_file.h"
 
 namespace esc::app {
 
@@ -24,6 +26,10 @@ class DataDirectory {
   // Creates what is missing, takes the lock, reads or writes `node.toml`. `groups_default` is used
   // for a new directory when the configuration leaves the number open.
   [[nodiscard]] static Result<DataDirectory> open(const Config& config, std::uint32_t groups_default);
+  // Makes the checks of open(), but takes no lock and changes nothing.
+  [[nodiscard]] static Status check(const Config& config);
+  // Whether a node holds the lock.
+  [[nodiscard]] static bool is_in_use(const Config& config);
   DataDirectory(DataDirectory&& other) noexcept;
   DataDirectory& operator=(DataDirectory&&) = delete;
   ~DataDirectory();
@@ -41,7 +47,9 @@ class DataDirectory {
 
  private:
   DataDirectory() = default;
-  [[nodiscard]] Status identify(const Config& config, std::uint32_t groups_default);
+  // Returns node.toml if it has to be written.
+  [[nodiscard]] Result<std::optional<IdentityFile>> identify(const Config& config,
+                                                             std::uint32_t groups_default);
 
   std::string path_;
   int lock_ = -1;

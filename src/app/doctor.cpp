@@ -10,8 +10,7 @@
 #include "esc/base/text.h"
 #include "esc/io/own_addresses.h"
 #include "lane.h"
-#include "listening.h"
-#include "requirements.h"
+#include "preflight.h"
 
 namespace esc::app {
 namespace {
@@ -73,9 +72,6 @@ void judge_names(const Config& config, std::vector<Finding>& findings) {
     finding.fix = "correct the names, or make them known";
   }
   findings.push_back(std::move(finding));
-  if (const Status own = check_own_machine(config); !own)
-    findings.push_back(
-        {.grade = Grade::failure, .subject = "node.id", .event = "", .says = own.error().message});
 }
 
 // The words of `text` behind `first`, in lines that fit.
@@ -125,8 +121,8 @@ std::string document(const std::vector<Finding>& findings) {
 
 int examine(const Config& config, const topo::Topology& topology, const Result<topo::Plan>& plan, bool json) {
   const std::size_t cores = plan ? plan->cores.size() : 1;
-  std::vector<Finding> findings =
-      judge_machine(config, cores, read_machine(config, topology.memory_bytes_max));
+  std::vector<Finding> findings = check_start(config, topology, cores);
+  check_access_of_owner(config, findings);
   findings.push_back(judge_cpus(plan));
   if (plan) judge_lane(config, *plan, findings);
   judge_names(config, findings);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "esc/base/bytes.h"
+#include "esc/base/saved_text.h"
 #include "esc/base/wall_clock.h"
 #include "esc/ops/https_get.h"
 
@@ -38,12 +39,15 @@ IssuerKeys::~IssuerKeys() {
   thread_.join();
 }
 
-Status IssuerKeys::start(std::function<void()> prepare) {
-  if (!config_.jwks_file.empty()) {
-    if (Status status = read(); !status) return status;
-  } else if (const auto kept = load(kept_path_); kept && kept->starts_with(kept_head())) {
+Status IssuerKeys::open() {
+  if (!config_.jwks_file.empty()) return read();
+  if (const auto kept = load(kept_path_); kept && kept->starts_with(kept_head()))
     (void)use(kept->substr(kept_head().size())).has_value();  // else the issuer has them
-  }
+  return {};
+}
+
+Status IssuerKeys::start(std::function<void()> prepare) {
+  if (Status status = open(); !status) return status;
   thread_ = std::thread([this, prepare = std::move(prepare)] {
     prepare();
     run();
@@ -75,7 +79,9 @@ Result<std::string> IssuerKeys::load(const std::string& path) {
 
 Status IssuerKeys::use(const std::string& jwks) {
   if (jwks == used_) return {};
-  Result<auth::TokenKeys> keys = auth::parse_token_keys(jwks);
+  const auto text = decode_saved_text(jwks);
+  if (!text) return fail(Errc::invalid_argument, text.error());
+  Result<auth::TokenKeys> keys = auth::parse_token_keys(*text);
   if (!keys) return std::unexpected(std::move(keys.error()));
   used_ = jwks;
   log_.info("issuer_keys_changed", {{"issuer", std::string_view(config_.issuer)}, {"keys", keys->size()}});

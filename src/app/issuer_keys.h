@@ -30,8 +30,9 @@ class IssuerKeys final : public broker::TokenJudge {
   IssuerKeys(const IssuerKeys&) = delete;
   IssuerKeys& operator=(const IssuerKeys&) = delete;
 
-  // Refused: the file of the configuration cannot be used. An issuer that is away is no reason. `prepare`
-  // runs first, on the thread.
+  // Reads the local keys, and changes no file. Fails if oauth.jwks_file cannot be used.
+  [[nodiscard]] Status open();
+  // Calls open(), and starts the thread, on which `prepare` runs first. An unreachable issuer is no error.
   [[nodiscard]] Status start(std::function<void()> prepare);
 
   [[nodiscard]] Result<auth::Token> judge(std::string_view token, WallMs time) override;

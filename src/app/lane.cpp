@@ -7,6 +7,7 @@
 #include "esc/base/text.h"
 #include "esc/dpdk/ports.h"
 #include "esc/io/uring_loop.h"
+#include "own_address.h"
 #include "requirements.h"
 
 namespace esc::app {
@@ -59,7 +60,8 @@ Result<io::PortsWanted> find_ports(const Config& config) {
     if (const auto on_bus = io::find_pci_card(net.lane_device))
       return io::PortsWanted{.card = *on_bus, .ip = io::find_ipv4(net.lane_address).value_or(0)};
   }
-  auto wanted = find_interface(net, own->peer.host);
+  const bool binds_one = config.peer.listen && !is_any_address(config.peer.listen->host);
+  auto wanted = find_interface(net, binds_one ? config.peer.listen->host : own->peer.host);
   if (!wanted) return wanted;
   const io::Card& card = wanted->card;
   if (!card.is_up) return no_lane("{0} is down: ip link set {0} up", card.name);
@@ -73,11 +75,13 @@ Result<io::PortsWanted> find_ports(const Config& config) {
   return wanted;
 }
 
-Result<io::Ports> open_ports(const LanePlan& plan, const topo::Plan& placement) {
+Result<io::Ports> open_ports(const LanePlan& plan, const topo::Plan& placement,
+                             std::vector<std::string>& warnings) {
   switch (plan.port) {
     case LanePort::udp: return io::open_udp_ports(plan.ports);
     case LanePort::xdp: return io::open_xdp_ports(plan.ports);
-    case LanePort::dpdk: return dpdk::open_ports(plan.ports, placement.housekeeping_cpus.to_string());
+    case LanePort::dpdk:
+      return dpdk::open_ports(plan.ports, placement.housekeeping_cpus.to_vector(), warnings);
     case LanePort::off: break;
   }
   return fail(Errc::unsupported, plan.why_not);
@@ -110,7 +114,7 @@ std::string_view why_no_polling(const Config& config, const topo::Plan& placemen
   if (!config.tuning.net.busy_poll) return "tuning.net.busy_poll is off";
   if (!may_poll_cards(config, placement)) return "only cores that spin do (tuning.idle)";
   if (lane.port == LanePort::dpdk) return "the cores poll the queues of DPDK instead";
-  return io::UringLoop::kernel_polls_cards() ? "" : "the kernel cannot: Linux 6.9 or newer can";
+  return io::UringLoop::kernel_polls_cards() ? "" : "the kernel cannot: Linux 6.11 or newer can";
 }
 
 std::string network_lines(const LanePlan& lane, const topo::Plan& placement, std::string_view no_polling) {
@@ -195,15 +199,16 @@ LanePlan plan_lane_on(const io::PortsWanted& found, const NetTuning& net, const 
 io::Ports open_lane(const Config& config, const topo::Plan& placement, obs::LogSource& log) {
   if (config.tuning.net.lane == LanePort::off) return {};
   LanePlan plan = plan_lane(config, placement);
-  Result<io::Ports> ports = open_ports(plan, placement);
+  std::vector<std::string> warnings;
+  Result<io::Ports> ports = open_ports(plan, placement, warnings);
   if (!ports) {
     const auto [cause, fix] = cause_and_fix(ports.error().message);
     log.warn("no_lane", {{"lane", to_string(config.tuning.net.lane)}, {"cause", cause}, {"fix", fix}});
     return {};
   }
   plan.ports.count = static_cast<std::uint32_t>(ports->size());
-  plan.warnings = warnings_of(plan, placement);
-  for (const std::string& warning : plan.warnings) log.warn("placement", {{"warning", warning}});
+  std::ranges::move(warnings_of(plan, placement), std::back_inserter(warnings));
+  for (const std::string& warning : warnings) log.warn("placement", {{"warning", warning}});
   log.info("lane_ready", {{"lane", to_string(plan.port)},
                           {"device", plan.ports.card.name},
                           {"address", io::ipv4_text(plan.ports.ip)},

@@ -11,14 +11,25 @@
 #include "esc/topo/placement.h"
 #include "forced_start.h"
 #include "lane.h"
-#include "machine_facts.h"
-#include "requirements.h"
+#include "preflight.h"
 
 namespace {
 
 void print(std::FILE* to, const std::string& text) {
   std::fputs(text.c_str(), to);
   if (!text.empty() && text.back() != '\n') std::fputc('\n', to);
+}
+
+// Prints what would prevent it.
+bool start_would_succeed(const esc::app::Config& config, const esc::topo::Topology& topology,
+                         const esc::topo::Plan& plan) {
+  std::vector<esc::app::Finding> findings = esc::app::check_start(config, topology, plan.cores.size());
+  esc::app::check_access_of_owner(config, findings);
+  std::erase_if(findings, [](const auto& finding) { return finding.grade != esc::app::Grade::failure; });
+  for (const esc::app::Finding& finding : findings)
+    print(stderr,
+          "escd: a start would fail: " + finding.says + (finding.fix.empty() ? "" : "; ") + finding.fix);
+  return findings.empty();
 }
 
 int run(int argc, char** argv) {
@@ -33,12 +44,6 @@ int run(int argc, char** argv) {
   if (!config) {
     print(stderr, "escd: " + config.error().message);
     return 2;
-  }
-  if (command->action == app::Action::check_config) {
-    for (const std::string& warning : app::config_warnings(*config))
-      print(stderr, "escd: warning: " + warning);
-    print(stdout, "escd: the configuration is valid");
-    return 0;
   }
   if (command->action == app::Action::print_config) {
     const auto changed = app::ask_changed_settings(*config);
@@ -67,10 +72,16 @@ int run(int argc, char** argv) {
     const std::string network = app::format_network_plan(*config, *plan, command->json);
     print(stdout, command->json ? topo::format_plan_json(*topology, *plan, network)
                                 : topo::format_plan(*topology, *plan) + network);
+    return start_would_succeed(*config, *topology, *plan) ? 0 : 2;
+  }
+  if (command->action == app::Action::check_config) {
+    for (const std::string& warning : app::config_warnings(*config))
+      print(stderr, "escd: warning: " + warning);
+    if (!start_would_succeed(*config, *topology, *plan)) return 2;
+    print(stdout, "escd: the configuration is valid");
     return 0;
   }
-  const auto facts = app::read_machine(*config, topology->memory_bytes_max);
-  return app::run_node(*config, *plan, app::judge_machine(*config, plan->cores.size(), facts));
+  return app::run_node(*config, *topology, *plan);
 }
 
 }  // namespace

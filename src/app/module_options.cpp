@@ -244,13 +244,12 @@ shard::ShardOptions shard_options(const Config& config, const NodeIdentity& iden
   options.cluster_secret = config.cluster.secret;
   options.previous_cluster_secret = config.cluster.previous_secret;
   options.peer_tls = config.peer.tls;
+  if (const auto listen = peer_listen_address(config)) {
+    options.peer_listen_host = listening_host(listen->host);
+    options.peer_listen_port = listen->port;
+  }
   for (const ClusterNode& node : config.cluster.nodes) {
-    if (node.id == config.node.id) {
-      options.peer_listen_host = listening_host(node.peer.host);
-      options.peer_listen_port = node.peer.port;
-    } else {
-      options.peers.push_back({node.id, node.peer.host, node.peer.port});
-    }
+    if (node.id != config.node.id) options.peers.push_back({node.id, node.peer.host, node.peer.port});
   }
   options.takes_group_count = config.groups == 0 && !identity.began_alone;
   options.group = group_options(config, identity);

@@ -7,6 +7,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstring>
 #include <fstream>
@@ -15,8 +16,9 @@
 #include <vector>
 
 #include "esc/base/wall_clock.h"
+#include "esc/dpdk/ports.h"
 #include "node_parts.h"
-#include "requirements.h"
+#include "preflight.h"
 #include "service_manager.h"
 #include "thread_memory.h"
 
@@ -24,6 +26,8 @@ namespace esc::app {
 namespace {
 
 constexpr int kHousekeepingMs = 50;
+constexpr int kResolveEveryMs = 1000;
+constexpr Nanos kNamePatience = 300 * kSecond;  // a usual time to live of DNS records
 
 // The same program with the same arguments in this process: service managers notice nothing, and nothing is
 // left of what the shards had in memory or on its way to the disk. Returns only with why it failed.
@@ -44,9 +48,10 @@ class Node {
  public:
   Node(const Config& config, const topo::Plan& plan) : parts_(config, plan, STDERR_FILENO) {}
 
-  int run(std::span<const Finding> findings);
+  int run(const topo::Topology& topology);
 
  private:
+  [[nodiscard]] std::vector<Finding> check_and_wait_for_names(const topo::Topology& topology);
   [[nodiscard]] bool tell_findings(std::span<const Finding> findings);
   void start_cores();
   void supervise();
@@ -170,6 +175,9 @@ void Node::supervise() {
     if ((waits[0].revents & POLLIN) != 0) on_signal();
     if ((waits[1].revents & POLLIN) != 0) on_progress();
     watch_cores();
+    if (dpdk::take_reset())
+      log_.error("lane_reset", {{"cause", "the network card was reset, so replication uses TCP"},
+                                {"fix", "restart the node to use the lane again"}});
     if (parts_.certificate) parts_.certificate->watch(steady_now(), wall_ms());
   }
 }
@@ -221,7 +229,11 @@ bool Node::tell_findings(std::span<const Finding> findings) {
   for (const Finding& finding : findings) {
     if (finding.grade == Grade::failure) {
       possible = false;
-      log_.error("cannot_start", {{"cause", finding.subject + ": " + finding.says}, {"fix", finding.fix}});
+      if (finding.fix.empty()) {
+        log_.error("cannot_start", {{"cause", finding.says}});
+      } else {
+        log_.error("cannot_start", {{"cause", finding.subject + ": " + finding.says}, {"fix", finding.fix}});
+      }
     } else if (finding.grade == Grade::risk) {
       log_.warn(finding.event, {{"cause", finding.says}, {"fix", finding.fix}});
     } else if (finding.grade == Grade::advice) {
@@ -231,7 +243,25 @@ bool Node::tell_findings(std::span<const Finding> findings) {
   return possible;
 }
 
-int Node::run(std::span<const Finding> findings) {
+// A new container or virtual machine often starts before its DNS record points to it.
+std::vector<Finding> Node::check_and_wait_for_names(const topo::Topology& topology) {
+  const Nanos deadline = steady_now() + kNamePatience;
+  for (bool logged = false;; logged = true) {
+    std::vector<Finding> findings = check_start(parts_.config, topology, parts_.plan.cores.size());
+    const auto late = std::ranges::find(findings, kWaitsForName, &Finding::event);
+    if (late == findings.end() || std::ranges::count(findings, Grade::failure, &Finding::grade) > 1 ||
+        steady_now() >= deadline || control_.stop.load(std::memory_order_relaxed))
+      return findings;
+    if (!logged) {
+      log_.warn("waiting_for_own_name",
+                {{"cause", late->says}, {"seconds", kNamePatience / kSecond}, {"fix", late->fix}});
+      manager_.notify("STATUS=Waiting for DNS: " + late->says);
+    }
+    if (pollfd signal{signal_fd_, POLLIN, 0}; ::poll(&signal, 1, kResolveEveryMs) > 0) on_signal();
+  }
+}
+
+int Node::run(const topo::Topology& topology) {
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
@@ -243,6 +273,8 @@ int Node::run(std::span<const Finding> findings) {
   signal_fd_ = ::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
   control_.main_wake_fd = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 
+  const std::vector<Finding> findings = check_and_wait_for_names(topology);
+  if (gives_up_start()) return finish();
   if (!tell_findings(findings)) return 1;
   if (Status status = parts_.open(); !status) {
     log_.error("cannot_start", {{"cause", status.error().message}});
@@ -255,8 +287,8 @@ int Node::run(std::span<const Finding> findings) {
 
 }  // namespace
 
-int run_node(const Config& config, const topo::Plan& plan, std::span<const Finding> findings) {
-  return Node(config, plan).run(findings);
+int run_node(const Config& config, const topo::Topology& topology, const topo::Plan& plan) {
+  return Node(config, plan).run(topology);
 }
 
 }  // namespace esc::app

@@ -11,7 +11,6 @@
 #include "esc/base/wall_clock.h"
 #include "esc/http/site.h"
 #include "lane.h"
-#include "listening.h"
 #include "logins.h"
 #include "module_options.h"
 #include "own_address.h"
@@ -87,7 +86,8 @@ Status NodeParts::start_admin(const NodeIdentity& identity) {
       .port = address.port,
       .credentials = config.admin.tls ? &certificate->credentials() : nullptr,
       .limits = {.connections_max = kHttpConnectionsMax},
-      .prepare_thread = [this] { prepare_housekeeping_thread("esc-admin", plan.housekeeping_cpus); }};
+      .prepare_thread = [this] { prepare_housekeeping_thread("esc-admin", plan.housekeeping_cpus); },
+      .usage = http_usage.get()};
   const auto pages = ops::node_pages(registry,
                                      {.version = ESC_VERSION,
                                       .commit = build_commit(),
@@ -104,6 +104,7 @@ Status NodeParts::start_admin(const NodeIdentity& identity) {
   of_site.secret = secret;
   of_site.time = [this] { return control.time(wall_ms(), steady_now()); };
   of_site.metrics = &registry;
+  of_site.usage = http_usage;
   of_site.history = open_history();
   const auto site = http::make_site(std::move(of_site));
   auto server = ops::HttpServer::start(options, pages, site);
@@ -144,6 +145,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     shard::ShardOptions options = shard_options(config, identity, plan, core);
     options.group.lane.port = of_loop.port;
     options.broker.connections_max = of_loop.connections_max;
+    if (core == 0) options.broker.http_usage = http_usage.get();
     options.broker.node_users = users;
     if (issuer_keys) options.broker.tokens = &*issuer_keys;
     if (certificate) options.credentials = &certificate->credentials();
@@ -214,14 +216,12 @@ Status NodeParts::read_certificate(const NodeIdentity& identity) {
 }
 
 Status NodeParts::open() {
-  if (Status status = check_own_machine(config); !status) return status;
   const auto cores = static_cast<std::uint32_t>(plan.cores.size());
   auto opened = DataDirectory::open(config, config.cluster.configured() ? kClusterGroupsDefault : cores);
   if (!opened) return std::unexpected(std::move(opened.error()));
   const NodeIdentity& identity = directory.emplace(std::move(*opened)).identity();
   if (directory->is_new()) tell_new_data();
   control.rights_hold.store(directory->rights_held(), std::memory_order_relaxed);
-  if (Status status = check_ports(config); !status) return status;
   log_warnings();
   tell_open_addresses(identity);
   if (Status status = read_certificate(identity); !status) return status;

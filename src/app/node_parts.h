@@ -19,6 +19,7 @@
 #include "esc/io/ports.h"
 #include "esc/io/posix_files.h"
 #include "esc/io/uring_loop.h"
+#include "esc/obs/http_usage.h"
 #include "esc/obs/log.h"
 #include "esc/obs/metrics.h"
 #include "esc/ops/history.h"
@@ -55,6 +56,7 @@ struct NodeParts {
   const std::string secret;  // of the node's own services
   std::optional<DataDirectory> directory;
   obs::Registry registry;
+  const std::shared_ptr<obs::HttpUsage> http_usage = std::make_shared<obs::HttpUsage>();
   shard::NodeControl control;
   io::PosixFiles files;
   io::LoopWaker waker;

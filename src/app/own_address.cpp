@@ -32,6 +32,10 @@ bool is_any_address(std::string_view host) {
   return host == "0.0.0.0" || host == "::" || host == "*";
 }
 
+bool is_name(std::string_view host) {
+  return host.find_first_not_of("0123456789.") != std::string_view::npos && !host.contains(':');
+}
+
 std::string own_address() {
   ifaddrs* first = nullptr;
   if (::getifaddrs(&first) != 0) return "127.0.0.1";

@@ -9,6 +9,9 @@ namespace esc::app {
 // "0.0.0.0", "::" or "*": an address to listen on, and none to connect to.
 [[nodiscard]] bool is_any_address(std::string_view host);
 
+// False for an IPv4 or IPv6 address.
+[[nodiscard]] bool is_name(std::string_view host);
+
 // IPv4, of the interface with the default route, else of another one that is up; without any "127.0.0.1".
 [[nodiscard]] std::string own_address();
 

@@ -106,6 +106,13 @@ int http_status(TestNode& node, const std::string& path) {
   return ops::test::Client(node.sandbox().port(4)).get(path).status;  // with "Host: node"
 }
 
+Observed observe_peer_listener(TestNode& node) {
+  const std::uint16_t port = node.sandbox().port(3);
+  (void)node.group();
+  return node.shard().options().peer_listen_port == port &&
+         node.run_until([port] { return io::test::Peer(port).connected(); });
+}
+
 Observed observe_nodes(TestNode& node) {
   const std::uint16_t port = node.sandbox().port(5);
   const peer::PeerAddress other = node.group().options().peers.at(0);
@@ -283,6 +290,7 @@ Checks cluster_checks() {
        observe_nodes,
        in_cluster()},
       {"cluster.join", "true", 0, ESC_OBSERVE(node.group().options().members.voters.size()), in_cluster()},
+      {"peer.listen", "127.0.0.1:{port3}", true, observe_peer_listener, in_cluster()},
       {"peer.tls", "require", tls::LinkPolicy::require,
        ESC_OBSERVE(node.shard().peer_transport().security().policy), in_cluster()},
   };

@@ -132,6 +132,52 @@ level = "debug"
   EXPECT_EQ(config.log.level, LogLevel::debug);
 }
 
+TEST(ConfigText, values_as_people_type_them_equal_the_clean_ones) {
+  const auto applied = [](const std::string& toml) {
+    Config config;
+    const Status status = apply_config_text(config, toml, "escd.toml");
+    return status ? format_config(config) : status.error().message;
+  };
+  for (const auto& [typed, clean] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"topics.retention_ms = '14 Days'", "topics.retention_ms = '14d'"},
+           {"topics.retention_ms = 'Unlimited'", "topics.retention_ms = -1"},
+           {"tuning.batch.delay_us = '1 second'", "tuning.batch.delay_us = 1_000_000"},
+           {"topics.segment_bytes = '128M '", "topics.segment_bytes = '128MiB'"},
+           {"topics.default_partitions = '1200'", "topics.default_partitions = 1200"},
+           {"topics.auto_create = 'FALSE'", "topics.auto_create = false"},
+           {"log.level = 'DEBUG'", "log.level = 'debug'"},
+           {"kafka.listen = ' a:1 '", "kafka.listen = 'a:1'"},
+           {"cluster.nodes = [{id = '1', peer = 'a:1', kafka = 'a:2'}]", "cluster.nodes = '1=a:1/a:2'"}}) {
+    EXPECT_EQ(applied(typed), applied(clean)) << typed;
+    EXPECT_NE(applied(typed), applied("")) << typed;
+  }
+  std::string utf16 = "\xff\xfe";
+  for (const char c : std::string_view("groups = 7\r\n")) utf16 += {c, '\0'};
+  EXPECT_EQ(applied(utf16), applied("groups = 7"));
+  EXPECT_EQ(load_config(with({{"profile", "THROUGHPUT", "--set"}})).value().profile, "throughput");
+}
+
+TEST(ConfigText, a_rejection_says_why_a_likely_form_is_not_possible) {
+  EXPECT_TRUE(contains(refusal_of_text("node.id = 0"), "0 means \"no node\""));
+  EXPECT_TRUE(contains(refusal_of_text("cluster.nodes = '0=a:1/a:2'"), "0 means \"no node\""));
+  EXPECT_TRUE(contains(refusal_of_text("DATA_DIR = '/x'"), "lower case: data_dir"));
+  EXPECT_TRUE(contains(refusal_of_text("[Kafka]\nlogin = true"), "lower case: kafka"));
+  EXPECT_TRUE(contains(refusal_of_text("kafka.rights = 'on'"), "esctl config set kafka.rights=on"));
+}
+
+TEST_F(ConfigFile, a_secret_keeps_hidden_bytes_and_gets_a_warning) {
+  const std::string clean = "0123456789abcdef";
+  for (const std::string& secret : {clean, clean + " ", "\xef\xbb\xbf" + clean}) {
+    const Config config =
+        load_config(with({{"cluster.id", "c", "--set"},
+                          {"cluster.nodes", "1=a:1/a:2,2=b:1/b:2,3=c:1/c:2", "--set"},
+                          {"cluster.secret_file", write("secret", secret + "\r\n\n"), "--set"}}))
+            .value();
+    EXPECT_EQ(config.cluster.secret, secret);
+    EXPECT_EQ(config_warnings(config).size(), secret == clean ? 0u : 1u);
+  }
+}
+
 TEST(ConfigText, unknown_keys_name_file_line_key_and_a_suggestion) {
   const std::string message = refusal_of_text("[tuning]\ncores = 2\ncroes = 3\n");
   EXPECT_TRUE(contains(message, "escd.toml:3: tuning.croes: unknown key; did you mean tuning.cores?"))
@@ -381,7 +427,7 @@ TEST(ConfigCluster, ids_and_addresses_are_unique_and_usable) {
   EXPECT_TRUE(contains(refusal("1=a:1/a:1,2=b:1/b:2"), "peer of node 1 and kafka of node 1 are both"));
   EXPECT_TRUE(contains(refusal("1=a:0/a:2"), "it cannot be chosen at start"));
   EXPECT_TRUE(contains(refusal("1=0.0.0.0:1/a:2"), "nobody can connect to that"));
-  EXPECT_TRUE(contains(refusal("0=a:1/a:2"), "id = 0 is no node number"));
+  EXPECT_TRUE(contains(refusal("-1=a:1/a:2"), "id = -1 is no node number"));
   EXPECT_TRUE(contains(refusal("1=a:1"), "is not ID=PEER/KAFKA; accepted: tables such as"));
   EXPECT_TRUE(contains(refusal("1=a/b:2"), "node 1: peer = \"a\""));
   EXPECT_TRUE(
@@ -394,7 +440,7 @@ TEST(ConfigCluster, broken_tables_name_line_and_entry) {
                        "escd.toml:2: cluster.nodes: entry 1: kafka is missing"));
   EXPECT_TRUE(contains(refusal_of_text("[cluster]\nnodes = [{ id = 1, peer = \"a:1\", kafak = \"b:1\" }]\n"),
                        "entry 1: unknown key kafak"));
-  EXPECT_TRUE(contains(refusal_of_text("[[cluster.nodes]]\nid = \"1\"\n"),
+  EXPECT_TRUE(contains(refusal_of_text("[[cluster.nodes]]\nid = \"one\"\n"),
                        "entry 1: id is missing or not an integer"));
   EXPECT_TRUE(contains(refusal_of_text("[cluster]\nnodes = [5]\n"), "entry 1: not a table"));
 }

@@ -98,7 +98,7 @@ def check_configuration(machine: Machine) -> None:
     alone, cluster = machine.run("cat", CONFIGURATION).split("# A cluster:")
     cluster = "# " + cluster
     for text in (alone + cluster, uncommented(alone) + cluster, alone + uncommented(cluster)):
-        machine.run("escd", "--config", "/dev/stdin", "--check-config", text=text)
+        machine.run("escd", "--config", "/dev/stdin", "--print-config", text=text)
 
 
 def check_unit(machine: Machine) -> None:

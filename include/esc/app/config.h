@@ -124,6 +124,7 @@ struct AuditConfig {
 
 // [peer]: links between the nodes of a cluster.
 struct PeerConfig {
+  std::optional<HostPort> listen;  // unset: the address that cluster.nodes advertises for this node
   tls::LinkPolicy tls = tls::LinkPolicy::off;
 };
 
@@ -302,6 +303,8 @@ struct Config {
 };
 
 [[nodiscard]] topo::PlacementRequest placement_request(const Config& config);
+// Where this node accepts the other nodes; unset for a single node.
+[[nodiscard]] std::optional<HostPort> peer_listen_address(const Config& config);
 
 // One setting from outside the file: `origin` is how the operator wrote it ("--cores").
 struct Override {

@@ -1,14 +1,16 @@
 """What an operator meets: host names, copied files, wrong clients, signals, a machine that is not fit, changes that are healthy."""
 
+import contextlib
 import json
 import os
 import signal
 import socket
+import threading
 from typing import Any
 
-from harness.cases import Context, check, check_equal, eventually, test
+from harness.cases import Context, Skip, check, check_equal, eventually, test
 from harness.cluster import Cluster
-from harness.server import run_to_end
+from harness.server import free_ports, run_to_end
 
 from .nodes import add, esctl
 
@@ -90,7 +92,7 @@ def clients_of_other_protocols_are_named(context: Context) -> None:
 @test()
 def the_doctor_tells_a_fit_machine_from_one_that_is_not(context: Context) -> None:
     data = str(context.dir / "data")
-    code, out, errors = run_to_end(context.escd, "doctor", "--data", data, "--output", "json")
+    code, out, errors = run_to_end(context.escd, "doctor", "--data", data, "--kafka", "127.0.0.1:0", "--output", "json")
     findings = {finding["subject"]: finding for finding in json.loads(out)}
     check(code in (0, 10), f"{code}: {out}{errors}")
     check_equal(code == 10, any(f["grade"] == "risk" for f in findings.values()), "exit code and findings")
@@ -145,3 +147,51 @@ def an_operator_chooses_who_leads(context: Context) -> None:
     esctl(context, cluster, "topic", "lead", "t", "--node", "9", code=3)
     esctl(context, cluster, "cluster", "balance")
     cluster.stop_all()
+
+
+@test()
+def a_node_behind_nat_listens_on_another_address_than_it_advertises(context: Context) -> None:
+    cluster = Cluster(context)
+    node, inner = cluster[3], free_ports(1)[0]
+    node.config.write_text(f"{node.config.read_text()}[peer]\nlisten = '127.0.0.1:{inner}'\n")
+    outer = socket.create_server(("127.0.0.1", node.peer_port))
+    context.defer(outer.close)
+
+    def copy(source: socket.socket, target: socket.socket) -> None:
+        with contextlib.suppress(OSError), target:
+            while data := source.recv(65536):
+                target.sendall(data)
+
+    def forward() -> None:
+        while outer.fileno() >= 0:
+            with contextlib.suppress(OSError):
+                ends = outer.accept()[0], socket.create_connection(("127.0.0.1", inner))
+                for pair in (ends, ends[::-1]):
+                    threading.Thread(target=copy, args=pair, daemon=True).start()
+
+    threading.Thread(target=forward, daemon=True).start()
+    cluster.start()
+    cluster.create_topic("t", 1)
+    cluster[1].kill()
+    cluster.produce("t", 0, [b"needs the node behind NAT"])
+
+
+@test()
+def a_node_waits_until_its_own_name_resolves(context: Context) -> None:
+    if os.geteuid() != 0:
+        raise Skip("needs root")
+    hosts, switch = context.dir / "hosts", context.dir / "nsswitch.conf"
+    hosts.write_text("")
+    switch.write_text("hosts: files\n")
+    mounts = f'mount --bind "{hosts}" /etc/hosts && mount --bind "{switch}" /etc/nsswitch.conf && exec "$@"'
+    cluster = Cluster(context, nodes=1, prefixes={1: ["unshare", "--mount", "--propagation=private", "sh", "-c", mounts, "sh"]})
+    node = cluster[1]
+    node.config.write_text(node.config.read_text().replace('peer = "127.0.0.1', 'peer = "late.test'))
+    code, _, errors = run_to_end(*node.command("--check-config"))
+    check(code == 2 and "cannot resolve" in errors, f"{code} {errors}")
+    check(node.spawn().wait_log("waiting_for_own_name.*cannot resolve"), node.log())
+    check_equal(node.stop(), 0, "exit code while it waits")
+    hosts.write_text("192.0.2.7 late.test\n")
+    check(node.spawn().wait_log("waiting_for_own_name.*another machine"), node.log())
+    hosts.write_text("127.0.0.1 late.test\n")
+    node.wait_ready()

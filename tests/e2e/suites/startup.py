@@ -181,17 +181,17 @@ def an_unusable_data_directory_is_named(context):
 
 @test()
 def the_plan_is_printed_without_starting(context):
-    code, out, errors = run_to_end(context.escd, "--data", str(context.dir / "data"), "--print-plan")
+    code, out, errors = run_to_end(context.escd, "--data", str(context.dir / "data"), "--kafka", "127.0.0.1:0", "--print-plan")
     check_equal(code, 0, f"exit code ({errors})")
     check("cpu" in out.lower(), f"no plan: {out}")
     check(not (context.dir / "data" / "kafka.port").exists(), "it started")
     code, out, errors = run_to_end(context.escd, "--data", str(context.dir / "data"), "--print-plan", "--cores", "2",
-                                   "--output", "json")
+                                   "--kafka", "127.0.0.1:0", "--output", "json")
     check_equal(code, 0, f"exit code ({errors})")
     json.loads(out)
     for profile in ("laptop", "ci", "throughput", "latency"):
         code, out, errors = run_to_end(context.escd, "--data", str(context.dir / "data"), "--print-plan", "--profile",
-                                       profile)
+                                       profile, "--kafka", "127.0.0.1:0")
         check_equal(code, 0, f"--profile {profile} ({errors})")
 
 

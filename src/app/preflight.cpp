@@ -1,0 +1,121 @@
+#include "preflight.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <grp.h>
+#include <pwd.h>
+#include <sys/fsuid.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <tuple>
+
+#include "certificate_files.h"
+#include "data_directory.h"
+#include "esc/io/posix_files.h"
+#include "issuer_keys.h"
+#include "listening.h"
+
+namespace esc::app {
+namespace {
+
+bool add_failure(std::vector<Finding>& findings, std::string_view subject, const Status& status) {
+  if (status) return false;
+  findings.push_back({.grade = Grade::failure,
+                      .subject = std::string(subject),
+                      .event = "",
+                      .says = status.error().message});
+  return true;
+}
+
+// The same readers as in the start, with a log and a metric that go nowhere.
+void check_files(const Config& config, std::vector<Finding>& findings) {
+  io::PosixFiles files;
+  obs::Logger logger({.level = obs::Level::error});
+  obs::Gauge unused;
+  if (config.kafka.has_tls() || config.admin.tls)
+    add_failure(findings, "TLS", CertificateFiles(config.tls, files, logger.source("main"), unused).read());
+  if (config.oauth.configured())
+    add_failure(findings, "OAuth", IssuerKeys(config, files, logger.source("main"), unused).open());
+}
+
+void check_addresses(const Config& config, bool has_data, std::vector<Finding>& findings) {
+  if (add_failure(findings, "own name", check_own_names(config, has_data))) {
+    findings.back().event = kWaitsForName;
+    findings.back().fix =
+        "correct the name or its DNS record; behind NAT, set kafka.listen and peer.listen to 0.0.0.0:PORT";
+  } else if (!add_failure(findings, "node.id", check_own_machine(config)) && !config.data_dir.empty()) {
+    add_failure(findings, "ports", check_ports(config, DataDirectory::is_in_use(config)));
+  }
+}
+
+// While it lives, file access is that of another user. Requires root.
+class FileIdentity {
+ public:
+  explicit FileIdentity(const passwd& user)
+      : groups_(static_cast<std::size_t>(std::max(::getgroups(0, nullptr), 0))) {
+    std::ignore = ::getgroups(static_cast<int>(groups_.size()), groups_.data());
+    std::ignore = ::initgroups(user.pw_name, user.pw_gid);
+    ::setfsgid(user.pw_gid);
+    ::setfsuid(user.pw_uid);
+  }
+  ~FileIdentity() {
+    ::setfsuid(::geteuid());
+    ::setfsgid(::getegid());
+    std::ignore = ::setgroups(groups_.size(), groups_.data());
+  }
+  FileIdentity(const FileIdentity&) = delete;
+  FileIdentity& operator=(const FileIdentity&) = delete;
+
+ private:
+  std::vector<gid_t> groups_;
+};
+
+}  // namespace
+
+std::vector<Finding> check_start(const Config& config, const topo::Topology& topology, std::size_t cores) {
+  std::vector<Finding> findings =
+      judge_machine(config, cores, read_machine(config, topology.memory_bytes_max));
+  const bool has_directories =
+      !config.data_dir.empty() && std::ranges::none_of(findings, [](const Finding& each) {
+        return each.grade == Grade::failure && each.subject.ends_with("_dir");
+      });
+  bool has_data = false;
+  if (has_directories && !add_failure(findings, "data_dir", DataDirectory::check(config)))
+    has_data = ::access(identity_path(config.data_dir).c_str(), F_OK) == 0;
+  check_addresses(config, has_data, findings);
+  check_files(config, findings);
+  return findings;
+}
+
+void check_access_of_owner(const Config& config, std::vector<Finding>& findings) {
+  struct stat directory{};
+  if (::geteuid() != 0 || ::stat(config.data_dir.c_str(), &directory) != 0 || directory.st_uid == 0) return;
+  const passwd* const owner = ::getpwuid(directory.st_uid);
+  if (owner == nullptr) return;
+  const std::string user = owner->pw_name;
+  const FileIdentity identity(*owner);
+  const bool uses_tls = config.kafka.has_tls() || config.admin.tls;
+  const std::array needs = {
+      std::tuple("wal_dir", config.wal_dir, W_OK),
+      std::tuple("cluster.secret_file", config.cluster.secret_file, R_OK),
+      std::tuple("cluster.previous_secret_file", config.cluster.previous_secret_file, R_OK),
+      std::tuple("tls.certificate_file", uses_tls ? config.tls.certificate_file : "", R_OK),
+      std::tuple("tls.key_file", uses_tls ? config.tls.key_file : "", R_OK),
+      std::tuple("tls.client_ca_file", uses_tls ? config.tls.client_ca_file : "", R_OK),
+      std::tuple("oauth.jwks_file", config.oauth.jwks_file, R_OK)};
+  for (const auto& [key, path, mode] : needs) {
+    if (::faccessat(AT_FDCWD, path.c_str(), mode, AT_EACCESS) == 0 || errno != EACCES) continue;
+    findings.push_back({.grade = Grade::failure,
+                        .subject = "file access",
+                        .event = "",
+                        .says = fmt::format("the user {} owns data_dir, but cannot {} {} ({})", user,
+                                            mode == W_OK ? "write" : "read", path, key),
+                        .fix = "give that user access with chown or chmod, also to the directories above"});
+  }
+}
+
+}  // namespace esc::app
