@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "administrator.h"
 #include "cluster_client.h"
 #include "commands.h"
 #include "esc/base/quantity.h"
@@ -140,7 +141,7 @@ void print_settings(const Options& options, bool all, const std::vector<ShownSet
 }
 
 Status change(const Options& options, std::int32_t node, const std::vector<Change::Config>& configs) {
-  auto client = connect_controller(options.addresses(), options.deadline());
+  auto client = connect_as_administrator(options);
   if (!client) return std::unexpected(client.error());
   const std::string name = node < 0 ? "" : std::to_string(node);
   const Change resource{.resource_type = kNodes, .resource_name = name, .configs = configs};

@@ -21,7 +21,7 @@ using wire::ErrorCode;
 constexpr std::int16_t kNamesTopics = 9;
 
 Status commit_targets(const Options& options, const GroupResetOptions& reset,
-                      const std::vector<FoundPlace>& targets, Deadline deadline) {
+                      const std::vector<FoundPlace>& targets, Deadline deadline, ErrorCode expected) {
   std::vector<wire::OffsetCommitRequest::Partition> partitions;
   for (const FoundPlace& target : targets)
     partitions.push_back({.partition_index = target.partition, .committed_offset = target.offset});
@@ -41,8 +41,16 @@ Status commit_targets(const Options& options, const GroupResetOptions& reset,
         return ErrorCode::none;
       });
   if (!code) return std::unexpected(code.error());
-  if (*code == ErrorCode::none) return {};
+  if (*code == expected) return {};
   return std::unexpected(group_error(fmt::format("cannot reset group {}", reset.group), *code));
+}
+
+// The server authorizes a commit before it looks for the partition, so a commit for partition -1 tests the
+// ACLs.
+Status check_commit(const Options& options, const GroupResetOptions& reset, Deadline deadline) {
+  FoundPlace nowhere{};
+  nowhere.partition = -1;
+  return commit_targets(options, reset, {nowhere}, deadline, ErrorCode::unknown_topic_or_partition);
 }
 
 }  // namespace
@@ -61,9 +69,13 @@ Status group_reset(const Options& options, const GroupResetOptions& reset) {
   }
   const auto targets = find_places(options.addresses(), {reset.topic, reset.partitions, reset.to}, deadline);
   if (!targets) return std::unexpected(targets.error());
-  if (reset.execute) {
-    if (Status status = commit_targets(options, reset, *targets, deadline); !status) return status;
-  }
+  if (lag && lag->message.group_state != "Empty" && lag->message.group_state != "Dead")
+    return std::unexpected(
+        group_error(fmt::format("cannot reset group {}", reset.group), ErrorCode::non_empty_group));
+  if (Status status = reset.execute ? commit_targets(options, reset, *targets, deadline, ErrorCode::none)
+                                    : check_commit(options, reset, deadline);
+      !status)
+    return status;
   Json list = Json::array();
   Table table({{"TOPIC"},
                {"PARTITION", Table::Align::right},

@@ -38,8 +38,10 @@ std::string unknown_command(const CLI::App& parent, const std::string& path, con
   std::vector<std::string> names;
   for (const CLI::App* command : parent.get_subcommands([](const CLI::App*) { return true; }))
     names.push_back(command->get_name());
-  return fmt::format("there is no command '{} {}': {}", path, word,
-                     suggest(word, names, fmt::format("there are {}", fmt::join(names, ", "))));
+  const std::string all = fmt::format("there are {}", fmt::join(names, ", "));
+  // The nearest names are `lead` and `set`, and a user who wants to read must not be led to a change.
+  const bool reads = word == "read" || word == "get";
+  return fmt::format("there is no command '{} {}': {}", path, word, reads ? all : suggest(word, names, all));
 }
 
 std::string unknown_option(const CLI::App* command, const std::string& path, const std::string& name) {

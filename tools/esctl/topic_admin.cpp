@@ -143,6 +143,9 @@ Status topic_create(const Options& options, const TopicCreateOptions& asked) {
     return std::unexpected(server_error(fmt::format("cannot create topic {}", topic.name), answer.error_code,
                                         answer.error_message.value_or("")));
   }
+  if (!existed && topic.replication_factor > 0 && answer.replication_factor > topic.replication_factor)
+    fmt::print(stderr, "esctl: the replication factor is {}, because every node stores every partition\n",
+               answer.replication_factor);
   print_created(options, topic, existed ? -1 : answer.num_partitions, existed);
   return {};
 }
@@ -151,6 +154,11 @@ Status topic_alter(const Options& options, const TopicAlterOptions& topic) {
   const bool changes_settings = !topic.set.empty() || !topic.removed.empty();
   if (!changes_settings && topic.partitions == 0)
     return fail(Errc::invalid_argument, "nothing to change: give --partitions, --set or --default");
+  if (topic.partitions > 0 && changes_settings) {  // partitions cannot be removed if a setting then fails
+    TopicAlterOptions trial = topic;
+    trial.validate_only = true;
+    if (Status status = alter_settings(options, trial); !status) return status;
+  }
   if (topic.partitions > 0) {
     if (Status status = add_partitions(options, topic); !status) return status;
   }

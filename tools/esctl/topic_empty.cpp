@@ -71,8 +71,10 @@ Status topic_empty(const Options& options, const TopicEmptyOptions& topic) {
     const FoundPlace& place = (*places)[i];
     const std::int64_t first = (*firsts)[i].offset;
     const std::int64_t gone = std::max<std::int64_t>(place.offset - first, 0);
-    if (topic.execute && gone > 0) {
-      if (Status status = delete_records(options, topic.name, place, deadline); !status) return status;
+    // The preview deletes up to the first offset. That changes nothing, but passes the server's checks.
+    if (gone > 0) {
+      const FoundPlace& until = topic.execute ? place : (*firsts)[i];
+      if (Status status = delete_records(options, topic.name, until, deadline); !status) return status;
     }
     records += gone;
     table.add({std::to_string(place.partition), std::to_string(first), std::to_string(first + gone),
