@@ -73,9 +73,9 @@ def install_jars(pom: Path, directory: Path, *options: str) -> None:
 
 
 def install_java(directory: Path, version: str) -> None:
-    """Client.java and Transact.java are for older clients, too."""
+    """Client.java, TimeOut.java and Transact.java are for older clients, too."""
     install_jars(E2E / "java" / "pom.xml", directory, *([f"-Dkafka.version={version}"] if version else []))
-    programs = [E2E / "java" / name for name in ("Client.java", "Transact.java")] if version else (E2E / "java").glob("*.java")
+    programs = [E2E / "java" / name for name in ("Client.java", "TimeOut.java", "Transact.java")] if version else (E2E / "java").glob("*.java")
     run("javac", "-cp", f"{directory}/*", "-d", directory, *programs)
 
 

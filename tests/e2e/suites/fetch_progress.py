@@ -5,11 +5,13 @@ from itertools import pairwise
 from harness import records as rec
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import Cluster
+from harness.programs import go_program
 from harness.server import run_to_end
 from harness.transactions import Reader, Transactor, visible
 from harness.web import Web, web_port
 from suites.compaction import COMPACTED
 from suites.console import ADMIN
+from suites.current_clients import debian
 from suites.transaction_clients import ALL, CLIENTS, TUNING
 from suites.transaction_tools import on_page
 
@@ -74,3 +76,16 @@ def stock_clients_read_a_compacted_topic_with_aborted_transactions(context: Cont
         if code != 0 or sorted(out.splitlines()) != sorted(expected):
             wrong.append(f"{name} ended with {code} and read {[line[:12] for line in out.splitlines()]}: {errors[-500:]}")
     check(not wrong, "\n".join(wrong))
+
+
+@test(timeout=600, long_only=True)
+def clients_without_transactions_reach_the_last_record(context: Context) -> None:
+    cluster = start(context)
+    values = fill(cluster, "orders")
+    Reader(cluster).await_stable("orders", 0)
+    programs = {"kcat": ["kcat", "-C", "-e", "-q", "-t", "orders", "-p", "0", "-o", "beginning", "-b"],
+                "python3-kafka": debian("kafka", "read_until.py")(), "kafka-go": [*go_program("kafka-go"), "read"]}
+    for name, program in programs.items():
+        code, out, errors = run_to_end(*program, cluster.bootstrap, *([] if name == "kcat" else ["orders", "after"]), timeout=120)
+        check_equal(code, 0, f"{name}: {errors[-500:]}")
+        check([line for line in out.splitlines() if line in values] == values, f"{name} read {[line[:12] for line in out.splitlines()]}")

@@ -8,9 +8,11 @@ what is committed, and prints `partition value` for each record until it has `la
 import os
 import subprocess
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 from harness.cases import Context, check, check_equal, test
 from harness.cluster import STEADY, Cluster
+from harness.kafka import real_kafka
 from harness.programs import OLDER_JAVA, ROOT, go_program, install, java_program, node_program, python_program
 from harness.server import run_to_end
 from harness.transactions import Reader, Transactor
@@ -65,6 +67,36 @@ def stock_clients_commit_abort_and_read_what_is_committed(context: Context) -> N
         except AssertionError as error:
             wrong.append(str(error))
     check(not wrong, "\n".join(wrong))
+
+
+@test(timeout=900, long_only=True)
+def stock_clients_report_a_timeout_as_they_do_with_a_real_kafka(context: Context) -> None:
+    """A program takes the given steps with one producer, and prints the result of each. `wait` lets the transaction time out."""
+    programs = {"java": java_program("TimeOut"), "older-java": java_program("TimeOut", OLDER_JAVA),
+                "python3-confluent-kafka": [*debian("confluent_kafka", "time_out.py")(), "confluent-kafka"],
+                **{name: [*python_program("time_out.py"), name] for name in ("confluent-kafka", "kafka-python", "aiokafka")}}
+    settings: dict[str, object] = {"transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1,
+                                   "transaction.state.log.num.partitions": 1, "transaction.abort.timed.out.transaction.cleanup.interval.ms": 200}
+
+    def results(address: str, client: str, step: str) -> str:
+        steps = ["begin", "send", "wait", step, "abort", "begin", "send", "commit"]
+        return ", ".join(run_to_end(*programs[client], address, f"{client}-{step}", *steps, timeout=180)[1].splitlines())
+
+    with real_kafka(context.dir, 1, settings) as ports, ThreadPoolExecutor(2) as pool:
+        addresses, different = (f"127.0.0.1:{ports[0]}", context.start().bootstrap), []
+        for address in addresses:
+            check_equal(run_to_end(context.esctl, "--bootstrap", address, "topic", "create", "t")[0], 0, f"a topic at {address}")
+            run_to_end(*programs["confluent-kafka"], address, "warm-up", "begin", "send", "commit")
+        for client in programs:
+            for step in ("send", "commit", "abort"):
+                kafka, escd = pool.map(results, addresses, [client] * 2, [step] * 2)
+                check(kafka.startswith("begin ok, send ok, wait ok"), f"{client}: {kafka}")
+                context.note(f"{client}: {escd}")
+                if client == "java" and step == "commit":  # KAFKA-20785 changes this after 4.4
+                    kafka = kafka.replace("InvalidTxnState", "ProducerFenced")
+                if kafka != escd:
+                    different.append(f"{client}: Kafka: {kafka}\n{client}: escd:  {escd}")
+    check(not different, "\n".join(different))
 
 
 @test(timeout=600, long_only=True)

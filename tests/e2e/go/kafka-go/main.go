@@ -2,11 +2,13 @@
 //
 //	client tour BOOTSTRAP NAME MANY PROTOCOL...               what package tour says
 //	client login BOOTSTRAP TOPIC CA MECHANISM USER PASSWORD   what package login says
+//	client read BOOTSTRAP TOPIC LAST                          prints the values of partition 0 up to LAST
 package main
 
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 
 	"github.com/segmentio/kafka-go"
@@ -162,7 +164,23 @@ func (c *client) DeleteTopic(topic string) error {
 	return answer.Errors[topic]
 }
 
+func readUntil(bootstrap, topic, last string) {
+	reader := kafka.NewReader(kafka.ReaderConfig{Brokers: []string{bootstrap}, Topic: topic, IsolationLevel: kafka.ReadCommitted})
+	for value := ""; value != last; {
+		message, err := reader.ReadMessage(always)
+		if err != nil {
+			panic(err)
+		}
+		value = string(message.Value)
+		fmt.Println(value)
+	}
+}
+
 func main() {
+	if os.Args[1] == "read" {
+		readUntil(os.Args[2], os.Args[3], os.Args[4])
+		return
+	}
 	if os.Args[1] == "login" {
 		login.Run(os.Args[2:], enter)
 		return
