@@ -147,11 +147,11 @@ Status take_jaas(std::string_view text, Login& login) {
     if (key.empty() || !take_sign(text, '='))
       return refuse("sasl.jaas.config cannot be read to its end, a semicolon: write " +
                     std::string(kExample));
-    std::string value = take_word(text);
+    const std::string value = take_word(text);
     if (key == "tokenauth" && value == "true")
       return refuse("sasl.jaas.config asks for a login by delegation token: write a user and a password");
-    if (key == "username") login.user = std::move(value);
-    if (key == "password") login.password = std::move(value);
+    if (key == "username") login.user = value;
+    if (key == "password") login.password = value;
   }
   return {};
 }

@@ -77,6 +77,9 @@ Task<Answer> api_reset_group(Call& call) {
     const auto committed = co_await commit_offsets(call.kafka, call.parts[0], *targets, administrator);
     if (!committed) co_return std::unexpected(committed.error());
     call.services.changes.note();
+  } else {
+    const auto possible = co_await check_reset(call.kafka, call.parts[0], topic);
+    if (!possible) co_return std::unexpected(possible.error());
   }
   Json list = Json::array();
   for (const auto& [spot, offset] : *targets) {

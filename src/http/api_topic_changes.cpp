@@ -77,8 +77,9 @@ Task<Answer> api_empty_topic(Call& call) {
   Json list = Json::array();
   for (const auto& [spot, to] : *targets) {
     const std::int64_t first = firsts->at(spot);
-    if (execute && to > first) {
-      const auto deleted = co_await delete_before(call.kafka, spot, to);
+    // The preview deletes up to the first offset. That changes nothing, but passes the broker's checks.
+    if (to > first) {
+      const auto deleted = co_await delete_before(call.kafka, spot, execute ? to : first);
       if (!deleted) co_return std::unexpected(deleted.error());
     }
     events += std::max<std::int64_t>(to - first, 0);

@@ -210,8 +210,13 @@ Task<Outcome<Offsets>> committed_offsets(Kafka& kafka, const std::string& group)
   co_return std::move(offsets);
 }
 
-Task<Outcome<void>> commit_offsets(Kafka& kafka, const std::string& group, const Offsets& offsets,
-                                   const Committer& who) {
+namespace {
+
+constexpr std::string_view kGroupHasMembers = "it has members: stop them, or wait until their sessions end";
+
+// A partition with the result `expected` is no error.
+Task<Outcome<void>> send_commit(Kafka& kafka, const std::string& group, const Offsets& offsets,
+                                const Committer& who, ErrorCode expected) {
   std::map<std::string, std::vector<wire::OffsetCommitRequest::Partition>> by_topic;
   for (const auto& [spot, offset] : offsets)
     by_topic[spot.topic].push_back({.partition_index = spot.partition, .committed_offset = offset});
@@ -223,10 +228,10 @@ Task<Outcome<void>> commit_offsets(Kafka& kafka, const std::string& group, const
   request.member_id = who.member;
   request.generation_id_or_member_epoch = who.epoch;
   request.topics = topics;
-  const auto code_of = [](const wire::OffsetCommitResponse& response) {
+  const auto code_of = [expected](const wire::OffsetCommitResponse& response) {
     for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
-        if (partition.error_code != ErrorCode::none) return partition.error_code;
+        if (partition.error_code != expected) return partition.error_code;
       }
     }
     return ErrorCode::none;
@@ -237,9 +242,32 @@ Task<Outcome<void>> commit_offsets(Kafka& kafka, const std::string& group, const
   const ErrorCode code = code_of(reply->message);
   if (code == ErrorCode::none) co_return Outcome<void>();
   const bool busy = code == ErrorCode::unknown_member_id || code == ErrorCode::non_empty_group;
-  co_return std::unexpected(trouble_of(
-      busy && who.member.empty() ? ErrorCode::non_empty_group : code, "group " + group,
-      busy && who.member.empty() ? "it has members: stop them, or wait until their sessions end" : ""));
+  co_return std::unexpected(trouble_of(busy && who.member.empty() ? ErrorCode::non_empty_group : code,
+                                       "group " + group,
+                                       busy && who.member.empty() ? std::string(kGroupHasMembers) : ""));
+}
+
+}  // namespace
+
+Task<Outcome<void>> commit_offsets(Kafka& kafka, const std::string& group, const Offsets& offsets,
+                                   const Committer& who) {
+  return send_commit(kafka, group, offsets, who, ErrorCode::none);
+}
+
+// The broker authorizes a commit before it looks for the partition, so a commit for partition -1 tests the
+// ACLs.
+Task<Outcome<void>> check_reset(Kafka& kafka, const std::string& group, const std::string& topic) {
+  Offsets nowhere;
+  nowhere[Spot{topic, -1}] = 0;
+  const Committer administrator;
+  const auto allowed =
+      co_await send_commit(kafka, group, nowhere, administrator, ErrorCode::unknown_topic_or_partition);
+  if (!allowed) co_return allowed;
+  const auto lag = co_await lag_of(kafka, group);
+  if (!lag && lag.error().status != 404) co_return std::unexpected(lag.error());
+  if (!lag || lag->message.group_state == "Empty") co_return Outcome<void>();
+  co_return std::unexpected(
+      trouble_of(ErrorCode::non_empty_group, "group " + group, std::string(kGroupHasMembers)));
 }
 
 }  // namespace esc::http

@@ -60,5 +60,8 @@ struct Committer {
 };
 [[nodiscard]] Task<Outcome<void>> commit_offsets(Kafka& kafka, const std::string& group,
                                                  const Offsets& offsets, const Committer& who);
+// Fails where the commit of an administrator for this topic would. Changes nothing.
+[[nodiscard]] Task<Outcome<void>> check_reset(Kafka& kafka, const std::string& group,
+                                              const std::string& topic);
 
 }  // namespace esc::http

@@ -22,7 +22,8 @@ std::span<const wire::ProduceResponse::RecordError> blame(Request& request, cons
   const std::span<const std::int32_t> bad =
       item.bad_records.empty() ? std::span(&item.bad_record, 1) : item.bad_records;
   const auto errors = request.memory.allocate<wire::ProduceResponse::RecordError>(bad.size());
-  for (std::size_t i = 0; i < errors.size(); ++i) errors[i] = {bad[i], std::string_view(item.reason)};
+  const std::string_view reason = item.reason == nullptr ? "" : item.reason;
+  for (std::size_t i = 0; i < errors.size(); ++i) errors[i] = {bad[i], reason};
   return errors;
 }
 

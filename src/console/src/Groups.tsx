@@ -117,8 +117,8 @@ function ResetOffsets({ group, state, done }: Options) {
   const topic = chosen || (group.topics[0] ?? '')
   const [place, setPlace] = useState('earliest')
   const to = placeOf(place)
-  const { reset, trouble = '' } = usePreview(group, topic, to)
   const busy = group.members.length > 0
+  const { reset, trouble = '' } = usePreview(group, topic, busy ? undefined : to)
   return (
     <Form
       title={`Where shall ${group.group} go on (resume)?`}

@@ -82,8 +82,9 @@ def root_checks_the_files_for_the_owner_of_the_data(context: Context) -> None:
 
 
 @test()
-def dry_runs_of_esctl_fail_where_the_change_would(context: Context) -> None:
-    server = context.start("--set", "tuning.consumer_groups.initial_rebalance_delay_ms=0")
+def dry_runs_of_esctl_and_the_console_fail_where_the_change_would(context: Context) -> None:
+    server = context.start("--admin", "127.0.0.1:0", "--set", "tuning.consumer_groups.initial_rebalance_delay_ms=0")
+    web = Web(admin_port(server))
     run = functools.partial(esctl, context, server)
     run("topic", "create", "t", "--config", "cleanup.policy=compact")
     run("topic", "send", "t", "--key", "k", "--value", "v")
@@ -92,7 +93,11 @@ def dry_runs_of_esctl_fail_where_the_change_would(context: Context) -> None:
     for execute in ([], ["--execute"]):
         check("compacted" in run("topic", "empty", "t", *execute, code=1), "the cause is named")
         check("has members" in run("group", "reset", "g", "--topic", "t", "--to", "earliest", *execute, code=1), "the cause is named")
+        for target, body, cause in (("topics/t/empty", {}, "compacted"), ("groups/g/reset", {"topic": "t", "to": "earliest"}, "has members")):
+            answer = web.ask("POST", f"/api/{target}", body | {"execute": bool(execute)})
+            check(answer.status >= 400 and cause in answer.json["message"], f"{target}: {answer}")
     member.stop()
+    web.post("/api/groups/new/reset", {"topic": "t", "to": "earliest"})
     run("group", "reset", "new", "--topic", "t", "--to", "earliest", "--create")
     check("new" not in run("group", "list"), "a dry run has created the group")
     run("topic", "alter", "t", "--partitions", "2", "--config", "no.such.setting=1", code=1)
