@@ -509,13 +509,15 @@ void add_user(CLI::App& root, Options& options, Command& chosen) {
   app->get_subcommand("create")->add_flag("--administrator", created->administrator, "May change users");
   const auto changed = with_password("password", "Give a user another password.", &user_password);
   app->get_subcommand("password")
-      ->add_option_function<std::string>(
+      ->add_option(
           "--keep-old",
-          [changed](const std::string& time) {
+          [changed](const CLI::results_t& given) {
+            const std::string& time = given.back();
             const auto length = parse_length(time);
             if (!length || *length <= 0)
               throw CLI::ValidationError("--keep-old", time + " is no time, such as 2h");
             changed->former_ms = *length;
+            return true;
           },
           "So long the password before counts as well, and the user's programs go on: 2h, 7d, at most 30d")
       ->type_name("TIME");
@@ -633,10 +635,11 @@ void add_general(CLI::App& app, Options& options, std::string& command_config) {
       ->transform(CLI::Validator(&in_seconds, ""))
       ->check(CLI::Range(0.001, 3600.0))
       ->capture_default_str();
-  app.add_option_function<std::string>(
+  app.add_option(
          "-o,--output",
-         [&options](const std::string& format) {
-           options.output = format == "json" ? Output::json : Output::table;
+         [&options](const CLI::results_t& given) {
+           options.output = given.back() == "json" ? Output::json : Output::table;
+           return true;
          },
          "How results are printed: table (for people) or json (for programs)")
       ->transform(CLI::IsMember({"table", "json"}, CLI::ignore_case).description(""))
