@@ -51,7 +51,8 @@ def with_aiokafka(bootstrap: str, name: str) -> Steps:
 
 if __name__ == "__main__":
     library, address, transactional_id, *names = sys.argv[1:]
-    steps = {"confluent-kafka": with_confluent_kafka, "kafka-python": with_kafka_python, "aiokafka": with_aiokafka}[library](address, transactional_id)
+    libraries = {"confluent-kafka": with_confluent_kafka, "kafka-python": with_kafka_python, "aiokafka": with_aiokafka}
+    steps = libraries[library](address, transactional_id)
     steps["wait"] = lambda: time.sleep(3 * TIMEOUT_MS / 1000)
     for step in names:
         try:
