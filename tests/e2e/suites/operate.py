@@ -146,7 +146,7 @@ class Operator:
             self.servers.start(number).put(self.package, ".")
         identity = self.servers.up[1].machine.run("cat", "/var/lib/escd/node.toml")
         self.own_words["CLUSTER-ID"] = identity.split('cluster_id = "')[1].split('"')[0]
-        self.follow(CLUSTER, steps=3)
+        self.follow(CLUSTER, steps=3, unknown="sudo escd doctor")
 
     # What he has reached.
 
