@@ -14,6 +14,7 @@ namespace {
 constexpr std::size_t kScramBytesMax = 4096;  // of a message
 // What clients that bind nothing begin with. Some repeat it in the end even when they have sent an identity.
 constexpr std::string_view kUsualHeader = "n,,";
+constexpr std::string_view kClientHostExtension = "clienthost=";
 
 std::unexpected<Error> no_scram(std::string_view what) {
   return fail(Errc::corruption, "the message is not of SCRAM: " + std::string(what));
@@ -113,7 +114,10 @@ Result<ScramServer::Asker> ScramServer::begin(std::string_view client_first) {
   if (!nonce || !is_nonce(*nonce)) return no_scram("the nonce cannot be read");
   client_nonce_ = *nonce;
   while (!rest.empty()) {
-    if (take_part(rest) == "tokenauth=true")
+    const std::string_view extension = take_part(rest);
+    if (extension.starts_with(kClientHostExtension))
+      asker.client_host = extension.substr(kClientHostExtension.size());
+    if (extension == "tokenauth=true")
       return fail(Errc::unsupported, "delegation tokens do not exist here: log in with a user and password");
   }
   return asker;
@@ -173,15 +177,18 @@ Credential unknown_user(Hash hash, std::string_view key, std::string_view name, 
 }
 
 ScramClient::ScramClient(Hash hash, std::string user, std::string password, std::string nonce,
-                         std::string acts_for)
+                         std::string acts_for, std::string_view client_host)
     : hash_(hash),
       user_(std::move(user)),
       password_(std::move(password)),
       nonce_(std::move(nonce)),
-      acts_for_(std::move(acts_for)) {}
+      acts_for_(std::move(acts_for)),
+      client_host_(client_host) {}
 
 std::string ScramClient::first() {
   first_bare_ = "n=" + written_name(user_) + ",r=" + nonce_;
+  if (!client_host_.empty())
+    first_bare_.append(",").append(kClientHostExtension).append(written_name(client_host_));
   return header_for(acts_for_) + first_bare_;
 }
 

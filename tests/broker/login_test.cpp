@@ -73,7 +73,7 @@ struct LoggingIn : ::testing::Test {
     return answer;
   }
   ErrorCode log_in(std::string_view mechanism, std::string_view name, std::string_view password = kPassword,
-                   std::string_view acts_for = {}) {
+                   std::string_view acts_for = {}, std::string_view client_host = {}) {
     if (const ErrorCode code = choose(mechanism).error_code; code != ErrorCode::none) return code;
     if (mechanism == "PLAIN") {
       std::string message(acts_for);
@@ -81,7 +81,7 @@ struct LoggingIn : ::testing::Test {
       return send(message).error_code;
     }
     auth::ScramClient client(mechanism == "SCRAM-SHA-512" ? Hash::sha_512 : Hash::sha_256, std::string(name),
-                             std::string(password), "nonce", std::string(acts_for));
+                             std::string(password), "nonce", std::string(acts_for), client_host);
     const std::string first = client.first();
     const auto challenge = send(first);
     if (challenge.error_code != ErrorCode::none) return challenge.error_code;
@@ -338,6 +338,36 @@ TEST_F(LoggingIn, a_node_that_acts_for_nobody_has_no_more_rights_than_strangers)
   EXPECT_EQ(count_topics(), 1u);
   dial(kPrivate);
   EXPECT_EQ(log_in("SCRAM-SHA-256", "ann", kPassword, auth::kNobody), ErrorCode::sasl_authentication_failed);
+}
+
+TEST_F(LoggingIn, only_a_node_can_name_the_host_of_its_client) {
+  dial(kPublic);
+  const ClientIdentity direct = client();
+  EXPECT_EQ(log_in("SCRAM-SHA-256", "ann", kPassword, "", "198.51.100.7"), ErrorCode::none);
+  EXPECT_EQ(client().host, direct.host);
+  EXPECT_EQ(client().address, direct.address);
+
+  dial(kPublic);
+  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, "wrong", "ann", "198.51.100.7"),
+            ErrorCode::sasl_authentication_failed);
+  EXPECT_EQ(client().host, "192.0.2.2");
+  dial(kPublic);
+  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, "ann", "example.com"),
+            ErrorCode::sasl_authentication_failed);
+
+  dial(kPublic);
+  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, "ann", "2001:DB8:0::7"), ErrorCode::none);
+  EXPECT_EQ(client().host, auth::canonical_host("2001:db8::7"));
+  EXPECT_EQ(client().address, "[" + client().host + "]:0");
+}
+
+TEST_F(LoggingIn, a_node_can_check_a_password_under_the_host_of_its_client) {
+  dial(kPublic);
+  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, auth::kNobody, "198.51.100.7"), ErrorCode::none);
+  EXPECT_EQ(log_in("SCRAM-SHA-512", "ann"), ErrorCode::none);
+  EXPECT_EQ(client().principal, "User:ann");
+  EXPECT_EQ(client().host, "198.51.100.7");
+  EXPECT_EQ(client().address, "198.51.100.7:0");
 }
 
 TEST_F(LoggingIn, administrators_are_those_of_the_catalog_and_of_the_socket) {

@@ -34,7 +34,8 @@ class ScramServer {
   explicit ScramServer(Planted<Plant> plant) : plant_(plant) {}
   struct Asker {
     std::string user{};
-    std::string acts_for{};  // the authorization identity; empty: for itself
+    std::string acts_for{};     // the authorization identity; empty: for itself
+    std::string client_host{};  // see ScramClient; not validated
   };
   // Refused with Errc::corruption: no SCRAM. With Errc::unsupported: tokens, channel binding, other
   // extensions that the client insists on.
@@ -66,8 +67,10 @@ class ScramServer {
 
 class ScramClient {
  public:
-  ScramClient(Hash hash, std::string user, std::string password, std::string nonce,
-              std::string acts_for = {});
+  // `client_host` is the IP address of the HTTP client for which a node connects. It is sent as an extension,
+  // which the proof covers. Brokers honour it only for the node user (node_access.h).
+  ScramClient(Hash hash, std::string user, std::string password, std::string nonce, std::string acts_for = {},
+              std::string_view client_host = {});
   [[nodiscard]] std::string first();
   // Slow: derives the keys.
   [[nodiscard]] Result<std::string> answer(std::string_view challenge);
@@ -80,6 +83,7 @@ class ScramClient {
   std::string password_;
   std::string nonce_;
   std::string acts_for_;
+  std::string client_host_;
   std::string first_bare_;
   std::string server_signature_;
 };

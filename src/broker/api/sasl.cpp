@@ -67,8 +67,7 @@ void handle_sasl_handshake(Broker& broker, Request& request) {
   response.mechanisms = mechanisms_of(broker.context().options(), request.connection->listener());
   login.challenge.reset();
   login.chosen = choose(broker, request, asked->mechanism);
-  // Who has come by a certificate may still log in as somebody else.
-  const bool again = login.done && login.done->known_by != KnownBy::certificate;
+  const bool again = login.done && !login.done->is_provisional();
   if (request.header.version == 0 || (login.chosen && again && login.chosen != login.done->mechanism)) {
     login.chosen.reset();
     response.error_code = wire::ErrorCode::illegal_sasl_state;
@@ -138,7 +137,7 @@ void authenticate_scram(Broker& broker, Request& request, std::string_view messa
   auth::ScramServer scram(planted ? auth::Plant::nonce_by_suffix : auth::Plant::none);
   const auto asker = scram.begin(message);
   if (!asker) return refuse(broker, request, "", asker.error().message);
-  auto claim = broker.logins().examine(*login.chosen, asker->user, asker->acts_for);
+  auto claim = broker.logins().examine(*login.chosen, asker->user, asker->acts_for, asker->client_host);
   if (!claim) return broker.late_catalog().hold(request);
   const std::string challenge =
       scram.challenge(claim->credential, broker.logins().new_nonce(), claim->former);
@@ -281,7 +280,7 @@ void admit(Broker& broker, Request& request, Claim claim, std::string_view last_
   const bool is_node = claim.known_by == KnownBy::node;
   if (!broker.logins().holds(claim) || (!is_node && !broker.context().knows_rights()))
     return leave_unanswered(broker, request, "the user has changed meanwhile, or may have");
-  if (before != nullptr && before->known_by != KnownBy::certificate &&
+  if (before != nullptr && !before->is_provisional() &&
       (before->name != claim.name || before->user.name != claim.user.name))
     return refuse(broker, request, claim.name, "another user has logged in on this connection");
   CoreContext& context = broker.context();

@@ -501,6 +501,10 @@ void Connection::admit(Claim claim) {
   client_.principal = "User:" + claim.user.name;
   // Whoever may open the socket has that right, but whom a node acts for need not.
   client_.administrator = claim.user.administrator || (by_socket && claim.user.name == claim.name);
+  if (const std::string& host = claim.client_host; !host.empty()) {
+    client_.host = host;
+    client_.address = host.contains(':') ? "[" + host + "]:0" : host + ":0";  // the port is not known
+  }
   login_ = {.ends_at = claim.ends_at, .done = std::make_unique<const Claim>(std::move(claim))};
   quotas.reset();
 }

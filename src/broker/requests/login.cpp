@@ -4,6 +4,7 @@
 
 #include "esc/auth/certificate_name.h"
 #include "esc/auth/node_access.h"
+#include "esc/auth/rule.h"
 #include "esc/base/text.h"
 
 namespace esc::broker {
@@ -65,14 +66,18 @@ std::span<const std::string_view> mechanisms_of(const BrokerOptions& options, Li
   return std::span(kMechanismNames).first(count);
 }
 
+bool Claim::is_provisional() const {
+  return known_by == KnownBy::certificate || (known_by == KnownBy::node && user.name == auth::kNobody);
+}
+
 Logins::Logins(CoreContext& context)
     : context_(context),
       strangers_key_(key_for_strangers(context.options(), context.env().prng)),
       nonce_key_(keyed_hash(strangers_key_, random_key(context.env().prng, kNoncesStream))),
       principals_(*auth::PrincipalRules::parse(context.options().principal_rules)) {}
 
-std::optional<Claim> Logins::examine(Mechanism mechanism, std::string_view name,
-                                     std::string_view acts_for) const {
+std::optional<Claim> Logins::examine(Mechanism mechanism, std::string_view name, std::string_view acts_for,
+                                     std::string_view client_host) const {
   const replica::Catalog& catalog = context_.cluster().catalog();
   const replica::User* const node = find_node_user(name);
   const bool for_nobody = node != nullptr && acts_for == auth::kNobody;
@@ -99,6 +104,11 @@ std::optional<Claim> Logins::examine(Mechanism mechanism, std::string_view name,
     claim.user.name = auth::kNobody;
   } else {
     claim.user = *user;
+  }
+  if (node != nullptr && !client_host.empty()) {
+    claim.client_host = auth::canonical_host(client_host).value_or("");
+    if (claim.client_host.empty())
+      claim.objection = "the client host that the node sent is not an IP address";
   }
   if (credential != nullptr) claim.former = find_former(*asker, credential->hash, context_.router().time());
   claim.credential =

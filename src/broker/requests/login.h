@@ -48,6 +48,11 @@ struct Claim {
   replica::User user{};          // who the client is then: that one, or for whom a node acts
   KnownBy known_by{};            // user: `user` is in the catalog, exactly so
   Nanos ends_at = 0;             // with the token; 0: never
+  std::string client_host{};     // the HTTP client for which a node connects; empty: none
+
+  // True if the connection may go on to authenticate as any user, by any mechanism. That holds after a
+  // certificate, and for a node that has named an HTTP client in order to check that client's password.
+  [[nodiscard]] bool is_provisional() const;
 };
 
 struct Login {
@@ -83,7 +88,8 @@ class Logins {
 
   // `acts_for` may be empty. Nothing: the catalog has to tell, and is not current.
   [[nodiscard]] std::optional<Claim> examine(Mechanism mechanism, std::string_view name,
-                                             std::string_view acts_for) const;
+                                             std::string_view acts_for,
+                                             std::string_view client_host = {}) const;
   // The bearer of a good token, which is as good as a password.
   [[nodiscard]] Claim examine_bearer(const auth::Token& token) const;
   // Who shows a certificate with this subject (io::Net::peer_subject). The message says why he is refused.
