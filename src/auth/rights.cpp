@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <vector>
 
 namespace esc::auth {
 namespace {
@@ -23,20 +24,56 @@ std::uint32_t allowed_by(Operation operation) {
 
 }  // namespace
 
+void Rights::for_each_match(std::string_view principal, std::string_view host, ResourceType type,
+                            auto visit) const {
+  const auto visit_entry = [&visit](const auto& map, const auto& key) {
+    if (const auto found = map.find(key); found != map.end()) visit(found->second);
+  };
+  for (const std::string_view name : {principal, kEverybody}) {
+    const auto found = principals_.find(name);
+    if (found == principals_.end()) continue;
+    const Hosts& hosts = found->second;
+    for (const std::string_view exact : {host, kWildcard}) visit_entry(hosts.exact, std::tuple(type, exact));
+    if (hosts.ranges.empty()) continue;
+    const auto address = IpRange::of_address(host);
+    if (!address) continue;
+    for (const std::uint8_t bits : hosts.prefix_bits)
+      if (bits <= address->prefix_bits)
+        visit_entry(hosts.ranges, std::tuple(type, address->widened_to(bits)));
+  }
+}
+
 std::uint32_t Rights::operations(std::string_view principal, std::string_view host, ResourceType type,
                                  std::string_view name) const {
-  const Marks marks = sum(find(principal, host, type), name, false);
-  return marks.allowed & ~marks.denied & operations_of(type);
+  return all_operations(principal, host, type, name) & operations_of(type);
+}
+
+std::uint32_t Rights::all_operations(std::string_view principal, std::string_view host, ResourceType type,
+                                     std::string_view name) const {
+  Marks marks;
+  for_each_match(principal, host, type, [&](const Names& names) {
+    marks.add(names.of_prefix(name));
+    marks.add(names.of_literal(name));
+  });
+  return marks.allowed & ~marks.denied;
 }
 
 bool Rights::any_resource(std::string_view principal, std::string_view host, ResourceType type,
                           Operation operation) const {
   const std::uint32_t wanted = bit(operation) & operations_of(type);
-  const Found found = find(principal, host, type);
-  if ((sum(found, "", true).denied & wanted) != 0) return false;
+  std::vector<const Names*> found;
+  for_each_match(principal, host, type, [&found](const Names& names) { found.push_back(&names); });
+  // With `prefixed`, the result is about all resources whose names begin with `name`.
+  const auto is_denied = [&](std::string_view name, bool prefixed) {
+    return std::ranges::any_of(found, [&](const Names* names) {
+      return (names->of_prefix(name).denied & wanted) != 0 ||
+             (!prefixed && (names->of_literal(name).denied & wanted) != 0);
+    });
+  };
+  if (is_denied("", true)) return false;
   const auto is_allowed = [&](const auto& named, bool prefixed) {
     const auto& [name, marks] = named;
-    return (marks.allowed & wanted) != 0 && (sum(found, name, prefixed).denied & wanted) == 0;
+    return (marks.allowed & wanted) != 0 && !is_denied(name, prefixed);
   };
   return std::ranges::any_of(found, [&](const Names* names) {
     return (names->allowed & wanted) != 0 &&
@@ -50,54 +87,37 @@ bool Rights::any_resource(std::string_view principal, std::string_view host, Res
 void Rights::set(std::string_view principal, const std::set<Rule>& rules) {
   if (const auto known = principals_.find(principal); known != principals_.end()) principals_.erase(known);
   if (rules.empty()) return;
-  ByTypeAndHost& rights = principals_[std::string(principal)];
-  for (const Rule& rule : rules) add(rights, rule);
-  complete(rights);
+  Hosts& hosts = principals_[std::string(principal)];
+  for (const Rule& rule : rules) {
+    if (const auto range = IpRange::parse(rule.host)) {
+      hosts.ranges[{rule.type, *range}].add(rule);
+      hosts.prefix_bits.insert(range->prefix_bits);
+    } else {
+      hosts.exact[{rule.type, rule.host}].add(rule);
+    }
+  }
+  for (auto& [key, names] : hosts.exact) names.complete();
+  for (auto& [key, names] : hosts.ranges) names.complete();
 }
 
-void Rights::add(ByTypeAndHost& rights, const Rule& rule) {
+void Rights::Names::add(const Rule& rule) {
   const Marks marks = rule.permission == Permission::allow ? Marks{.allowed = allowed_by(rule.operation)}
                                                            : Marks{.denied = denied_by(rule.operation)};
-  Names& names = rights[{rule.type, rule.host}];
-  names.allowed |= marks.allowed;
+  allowed |= marks.allowed;
   if (rule.pattern == PatternType::prefixed) {
-    names.prefixes[rule.resource].add(marks);
+    prefixes[rule.resource].add(marks);
   } else if (rule.resource == kWildcard) {
-    names.prefixes[""].add(marks);
+    prefixes[""].add(marks);
   } else {
-    names.literals[rule.resource].add(marks);
+    literals[rule.resource].add(marks);
   }
 }
 
-void Rights::complete(ByTypeAndHost& rights) {
-  for (auto& [type_and_host, names] : rights) {
-    // In their order, the shorter ones that cover a prefix come before it.
-    for (auto& [prefix, marks] : names.prefixes) {
-      if (!prefix.empty()) marks.add(names.of_prefix(std::string_view(prefix).substr(0, prefix.size() - 1)));
-    }
+void Rights::Names::complete() {
+  // The shorter prefixes that cover a prefix sort before it.
+  for (auto& [prefix, marks] : prefixes) {
+    if (!prefix.empty()) marks.add(of_prefix(std::string_view(prefix).substr(0, prefix.size() - 1)));
   }
-}
-
-Rights::Found Rights::find(std::string_view principal, std::string_view host, ResourceType type) const {
-  Found found;
-  for (const std::string_view who : {principal, kEverybody}) {
-    const auto of_principal = principals_.find(who);
-    if (of_principal == principals_.end()) continue;
-    for (const std::string_view where : {host, kWildcard}) {
-      const auto names = of_principal->second.find(std::tuple(type, where));
-      if (names != of_principal->second.end()) found.push_back(&names->second);
-    }
-  }
-  return found;
-}
-
-Rights::Marks Rights::sum(const Found& found, std::string_view name, bool prefixed) {
-  Marks marks;
-  for (const Names* const names : found) {
-    marks.add(names->of_prefix(name));
-    if (!prefixed) marks.add(names->of_literal(name));
-  }
-  return marks;
 }
 
 Rights::Marks Rights::Names::of_literal(std::string_view name) const {

@@ -2,18 +2,21 @@
 
 #include <arpa/inet.h>
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
+#include "esc/auth/ip_range.h"
 #include "esc/base/text.h"
 
 namespace esc::auth {
 namespace {
 
 constexpr std::size_t kShownBytesMax = 100;
-// Of an IPv6 address in text, with room for the name of an interface.
-constexpr std::size_t kAddressBytesMax = 128;
+constexpr std::size_t kHostBytesMax = 255;
+
+std::string_view name_at(const auto& names, std::int8_t number) {
+  return names[number > 0 && number < std::ssize(names) ? static_cast<std::size_t>(number) : 0];
+}
 
 std::unexpected<Error> refuse(std::string message) {
   return fail(Errc::invalid_argument, std::move(message));
@@ -24,8 +27,8 @@ std::string shortly(std::string_view text) {
 }
 
 Status check_resource(const Rule& rule) {
-  if (operations_of(rule.type) == 0)
-    return refuse("a rule is for a topic, a group, the cluster or a transactional id");
+  if (rule.type < ResourceType::topic || rule.type > ResourceType::user)
+    return refuse("an ACL needs a resource type, such as Topic, Group, Cluster or TransactionalId");
   if (rule.pattern != PatternType::literal && rule.pattern != PatternType::prefixed)
     return refuse("the name in a rule is literal or prefixed");
   if (rule.resource.empty()) return refuse("a rule needs the name of its resource, or *");
@@ -38,18 +41,20 @@ Status check_resource(const Rule& rule) {
 }
 
 Status check_principal(std::string_view principal) {
-  if (!principal.starts_with(kPrincipalPrefix) || principal.size() == kPrincipalPrefix.size())
-    return refuse("a rule is for User:NAME or User:*, not for " + shortly(principal));
+  if (!principal.contains(':'))
+    return refuse("the principal of an ACL has the form User:NAME, not " + shortly(principal));
   if (principal.size() > kPrincipalBytesMax)
     return refuse("the name of a user has " + std::to_string(kNameBytesMax) + " bytes at most");
   return {};
 }
 
 Status check_host(std::string_view host) {
-  if (host == kWildcard) return {};
-  const auto canonical = canonical_host(host);
-  if (!canonical) return refuse("the host in a rule is an IP address or *, not " + shortly(host));
-  if (*canonical != host)
+  if (host.empty() || host.size() > kHostBytesMax)
+    return refuse("the host of an ACL has 1 to " + std::to_string(kHostBytesMax) +
+                  " bytes; * means all hosts");
+  if (host.contains('/') && !IpRange::parse(host))
+    return refuse(shortly(host) + " is not a CIDR range such as 10.0.0.0/8 or 2001:db8::/32");
+  if (const auto canonical = canonical_host(host); canonical && *canonical != host)
     return refuse("the host " + shortly(host) + " is written " + *canonical + " in rules");
   return {};
 }
@@ -70,11 +75,52 @@ Status check(const Rule& rule) {
   if (Status status = check_resource(rule); !status) return status;
   if (Status status = check_principal(rule.principal); !status) return status;
   if (Status status = check_host(rule.host); !status) return status;
-  if (rule.operation != Operation::all && (operations_of(rule.type) & bit(rule.operation)) == 0)
-    return refuse("the operation of a rule is one that its type of resource knows, or all");
+  if (rule.operation < Operation::all || rule.operation > Operation::two_phase_commit)
+    return refuse("an ACL needs an operation, such as Read, Write or All");
   if (rule.permission != Permission::allow && rule.permission != Permission::deny)
     return refuse("a rule allows or denies");
   return {};
+}
+
+Status check_effective(const Rule& rule) {
+  if (Status status = check(rule); !status) return status;
+  if (!rule.principal.starts_with(kPrincipalPrefix) || rule.principal == kPrincipalPrefix)
+    return refuse("an ACL applies to User:NAME or User:*, not to " + shortly(rule.principal));
+  if (rule.host != kWildcard && !has_host_range(rule) && !canonical_host(rule.host))
+    return refuse("the host of an ACL is an IP address, a CIDR range or *, not " + shortly(rule.host));
+  if (is_cluster_delete(rule)) return {};
+  const std::uint32_t known = operations_of(rule.type);
+  if (known == 0 || ((known | bit(Operation::all)) & bit(rule.operation)) == 0) {
+    return refuse("no request needs " + std::string(name_of(rule.operation)) + " on a resource of type " +
+                  std::string(name_of(rule.type)));
+  }
+  return {};
+}
+
+std::string_view name_of(Operation operation) {
+  static constexpr std::array kNames = {"Unknown",
+                                        "Any",
+                                        "All",
+                                        "Read",
+                                        "Write",
+                                        "Create",
+                                        "Delete",
+                                        "Alter",
+                                        "Describe",
+                                        "ClusterAction",
+                                        "DescribeConfigs",
+                                        "AlterConfigs",
+                                        "IdempotentWrite",
+                                        "CreateTokens",
+                                        "DescribeTokens",
+                                        "TwoPhaseCommit"};
+  return name_at(kNames, std::to_underlying(operation));
+}
+
+std::string_view name_of(ResourceType type) {
+  static constexpr std::array kNames = {
+      "Unknown", "Any", "Topic", "Group", "Cluster", "TransactionalId", "DelegationToken", "User"};
+  return name_at(kNames, std::to_underlying(type));
 }
 
 bool matches(const RuleFilter& filter, const Rule& rule) {
@@ -97,22 +143,18 @@ std::uint32_t operations_of(ResourceType type) {
       return bit(create) | bit(alter) | bit(describe) | bit(cluster_action) | bit(describe_configs) |
              bit(alter_configs) | bit(idempotent_write);
     case ResourceType::transactional_id: return bit(write) | bit(describe);
+    case ResourceType::delegation_token:
+    case ResourceType::user:
     case ResourceType::any: break;
   }
   return 0;
 }
 
 std::optional<std::string> canonical_host(std::string_view address) {
-  if (address.size() > kAddressBytesMax || address.contains('\0')) return std::nullopt;
-  const std::string text(address.substr(0, address.find('%')));
-  std::array<unsigned char, 16> bytes{};
+  const auto parsed = IpRange::of_address(address);
   std::array<char, INET6_ADDRSTRLEN> room{};
-  if (::inet_pton(AF_INET, text.c_str(), bytes.data()) == 1 && text.size() == address.size()) return text;
-  if (::inet_pton(AF_INET6, text.c_str(), bytes.data()) != 1) return std::nullopt;
-  constexpr std::array<unsigned char, 12> kMapped = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
-  const bool mapped = std::equal(kMapped.begin(), kMapped.end(), bytes.begin());
-  const void* const start = mapped ? bytes.data() + kMapped.size() : bytes.data();
-  if (::inet_ntop(mapped ? AF_INET : AF_INET6, start, room.data(), room.size()) == nullptr)
+  if (!parsed || ::inet_ntop(parsed->is_v6 ? AF_INET6 : AF_INET, parsed->bytes.data(), room.data(),
+                             room.size()) == nullptr)
     return std::nullopt;
   return room.data();
 }

@@ -27,6 +27,19 @@ inline constexpr std::array kOperations = {
     Operation::alter_configs,  Operation::idempotent_write,
 };
 
+// Each range lists the hosts of some_question() that it contains.
+inline constexpr std::array<std::array<std::string_view, 3>, 9> kRanges = {{
+    {"0.0.0.0/0", "10.0.0.1", "10.0.0.2"},
+    {"10.9.9.9/8", "10.0.0.1", "10.0.0.2"},
+    {"10.0.0.0/31", "10.0.0.1"},
+    {"10.0.0.3/31", "10.0.0.2"},
+    {"10.0.0.2/32", "10.0.0.2"},
+    {"10.128.0.0/9"},
+    {"::/0", "::1"},
+    {"0:0:0:0:0:0:0:0/127", "::1"},
+    {"a00::/8"},
+}};
+
 struct Question {
   std::string principal;
   std::string host;
@@ -75,7 +88,10 @@ class NaiveRights {
   [[nodiscard]] static bool is_about(const Rule& rule, const Question& asked) {
     return rule.type == asked.type && names(rule, asked.name) &&
            (rule.principal == "User:*" || rule.principal == asked.principal) &&
-           (rule.host == "*" || rule.host == asked.host);
+           (rule.host == "*" || rule.host == asked.host ||
+            std::ranges::any_of(kRanges, [&](const auto& range) {
+              return range[0] == rule.host && (range[1] == asked.host || range[2] == asked.host);
+            }));
   }
 
   [[nodiscard]] static bool covers(const Rule& rule, Operation operation) {
@@ -122,6 +138,7 @@ Rule some_rule(auto& pick) {
     rule.resource = "*";
   rule.principal = pick(3) == 0 ? "User:*" : about.principal;
   rule.host = pick(3) == 0 ? about.host : "*";
+  if (pick(4) == 0) rule.host = kRanges[pick(kRanges.size())][0];
   rule.operation = kOperations[pick(kOperations.size())];
   if ((operations_of(rule.type) & bit(rule.operation)) == 0) rule.operation = Operation::all;
   rule.permission = pick(3) == 0 ? Permission::deny : Permission::allow;

@@ -24,7 +24,7 @@ const Rule kRule = {.type = ResourceType::topic,
 std::string refusal(const std::function<void(Rule&)>& change) {
   Rule rule = kRule;
   change(rule);
-  const Status status = check(rule);
+  const Status status = check_effective(rule);
   return status ? "" : status.error().message;
 }
 
@@ -47,7 +47,36 @@ TEST(Rule, is_refused_when_it_could_never_count) {
   EXPECT_NE(refusal([](Rule& rule) { rule.principal = "User:" + std::string(kNameBytesMax + 1, 'a'); }), "");
   EXPECT_NE(refusal([](Rule& rule) { rule.host = ""; }), "");
   EXPECT_NE(refusal([](Rule& rule) { rule.host = "client.example"; }), "");
-  EXPECT_NE(refusal([](Rule& rule) { rule.host = "10.0.0.0/8"; }), "");
+}
+
+TEST(Rule, its_host_may_be_a_cidr_range) {
+  for (const char* host :
+       {"10.0.0.0/8", "10.1.2.3/8", "0.0.0.0/0", "10.0.0.1/32", "2001:DB8::/32", "::1/128"})
+    EXPECT_EQ(refusal([host](Rule& rule) { rule.host = host; }), "") << host;
+  for (const char* host : {"10.0.0.0/33", "10.0.0.0/", "/8", "10.0.0.0/-1", "10.0.0.0/8/8", "10.0.0.0/264",
+                           "10.0/8", "::/129", "::ffff:10.0.0.0/8", "example.com/8", "fe80::%eth0/64"})
+    EXPECT_TRUE(refusal([host](Rule& rule) { rule.host = host; }).contains("not a CIDR range")) << host;
+}
+
+TEST(Rule, can_be_stored_without_having_an_effect) {
+  std::vector<Rule> rules(5, kRule);
+  rules[0].operation = Operation::two_phase_commit;
+  rules[1].type = ResourceType::user;
+  rules[2].principal = "Group:staff";
+  rules[3].host = "client.example";
+  rules[4].operation = Operation::idempotent_write;
+  for (const Rule& rule : rules) {
+    EXPECT_TRUE(check(rule));
+    EXPECT_FALSE(check_effective(rule));
+  }
+}
+
+TEST(Rule, has_the_names_of_kafka) {
+  EXPECT_EQ(name_of(Operation::remove), "Delete");
+  EXPECT_EQ(name_of(Operation::two_phase_commit), "TwoPhaseCommit");
+  EXPECT_EQ(name_of(ResourceType::transactional_id), "TransactionalId");
+  EXPECT_EQ(name_of(static_cast<Operation>(16)), "Unknown");
+  EXPECT_EQ(name_of(static_cast<ResourceType>(-1)), "Unknown");
 }
 
 TEST(Rule, says_how_its_host_is_written) {

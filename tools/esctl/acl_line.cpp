@@ -48,7 +48,7 @@ void add_rule_command(CLI::App& parent, const Options& options, Command& chosen,
       ->required()
       ->delimiter(',');
   add_resources(*app, *words);
-  app->add_option("--host", words->host, "Only from this IP address");
+  app->add_option("--host", words->host, "Only from this IP address or CIDR range");
   app->footer(command.footer + fmt::format(fmt::runtime(kAclExamples), command.name));
   app->callback([&options, &chosen, words, command] {
     chosen = [&options, words, command]() -> Result<ExitCode> {

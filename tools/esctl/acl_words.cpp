@@ -45,6 +45,9 @@ constexpr std::array kOperationWords = {
     OperationWord{"alter-configs", bit(Operation::alter_configs)},
     OperationWord{"cluster-action", bit(Operation::cluster_action)},
     OperationWord{"idempotent-write", bit(Operation::idempotent_write)},
+    OperationWord{"create-tokens", bit(Operation::create_tokens)},
+    OperationWord{"describe-tokens", bit(Operation::describe_tokens)},
+    OperationWord{"two-phase-commit", bit(Operation::two_phase_commit)},
     OperationWord{"all", bit(Operation::all)},
     OperationWord{"consume", bit(Operation::read), kTopics | kGroups, kTopics | kGroups},
     OperationWord{"produce", bit(Operation::write) | bit(Operation::create), kTopics | kTransactions,
@@ -165,7 +168,7 @@ Result<std::set<auth::Rule>> rules_in(const AclWords& words, auth::Permission pe
                       .host = auth::canonical_host(words.host).value_or(words.host),
                       .operation = static_cast<Operation>(std::countr_zero(left)),
                       .permission = permission};
-      if (Status status = auth::check(rule); !status) return std::unexpected(status.error());
+      if (Status status = auth::check_effective(rule); !status) return std::unexpected(status.error());
       rules.insert(std::move(rule));
     }
   }
@@ -186,6 +189,8 @@ std::string type_text(ResourceType type) {
     case ResourceType::group: return "group";
     case ResourceType::cluster: return "cluster";
     case ResourceType::transactional_id: return "transactional id";
+    case ResourceType::delegation_token: return "delegation token";
+    case ResourceType::user: return "user";
     case ResourceType::any: break;
   }
   return fmt::format("type {}", std::to_underlying(type));

@@ -15,8 +15,8 @@
 #include <tuple>
 #include <unordered_map>
 
+#include "esc/auth/ip_range.h"
 #include "esc/auth/rule.h"
-#include "esc/base/fixed_vector.h"
 
 namespace esc::auth {
 
@@ -33,6 +33,11 @@ class Rights {
   // canonical_host() writes it.
   [[nodiscard]] std::uint32_t operations(std::string_view principal, std::string_view host, ResourceType type,
                                          std::string_view name) const;
+  // Also covers operations that are not among operations_of(type), such as Delete on the cluster.
+  [[nodiscard]] bool allows(std::string_view principal, std::string_view host, ResourceType type,
+                            std::string_view name, Operation operation) const {
+    return (all_operations(principal, host, type, name) & bit(operation)) != 0;
+  }
   // There may be a resource of the type, now or later, to which the operation is allowed. Takes milliseconds
   // where thousands of allowed names are denied again, otherwise microseconds.
   [[nodiscard]] bool any_resource(std::string_view principal, std::string_view host, ResourceType type,
@@ -62,21 +67,25 @@ class Rights {
     std::map<std::string, Marks, std::less<>> prefixes;
     std::uint32_t allowed = 0;  // for any name
 
+    void add(const Rule& rule);
+    // Call this after the last add().
+    void complete();
     [[nodiscard]] Marks of_prefix(std::string_view name) const;
     [[nodiscard]] Marks of_literal(std::string_view name) const;
   };
-  using ByTypeAndHost = std::map<std::tuple<ResourceType, std::string>, Names, std::less<>>;
-  static void add(ByTypeAndHost& rights, const Rule& rule);
-  // When all rules of a principal have been added.
-  static void complete(ByTypeAndHost& rights);
-  // Of the principal and of everybody, for the host and for all hosts.
-  using Found = FixedVector<const Names*, 4>;
+  // The ACLs of one principal.
+  struct Hosts {
+    std::map<std::tuple<ResourceType, std::string>, Names, std::less<>> exact;  // includes the host *
+    std::map<std::tuple<ResourceType, IpRange>, Names> ranges;
+    std::set<std::uint8_t> prefix_bits;  // a lookup tries each prefix length that `ranges` uses
+  };
 
-  [[nodiscard]] Found find(std::string_view principal, std::string_view host, ResourceType type) const;
-  // For the resource of this name, or, if `prefixed`, for all whose names begin so.
-  [[nodiscard]] static Marks sum(const Found& found, std::string_view name, bool prefixed);
+  [[nodiscard]] std::uint32_t all_operations(std::string_view principal, std::string_view host,
+                                             ResourceType type, std::string_view name) const;
+  // Calls `visit` with all Names that apply to the principal at this host.
+  void for_each_match(std::string_view principal, std::string_view host, ResourceType type, auto visit) const;
 
-  ByText<ByTypeAndHost> principals_;
+  ByText<Hosts> principals_;
 };
 
 }  // namespace esc::auth

@@ -15,7 +15,15 @@
 
 namespace esc::auth {
 
-enum class ResourceType : std::int8_t { any = 1, topic = 2, group = 3, cluster = 4, transactional_id = 5 };
+enum class ResourceType : std::int8_t {
+  any = 1,
+  topic = 2,
+  group = 3,
+  cluster = 4,
+  transactional_id = 5,
+  delegation_token = 6,
+  user = 7,
+};
 // `any` and `match` are for filters only.
 enum class PatternType : std::int8_t { any = 1, match = 2, literal = 3, prefixed = 4 };
 enum class Operation : std::int8_t {
@@ -31,8 +39,15 @@ enum class Operation : std::int8_t {
   describe_configs = 10,
   alter_configs = 11,
   idempotent_write = 12,
+  create_tokens = 13,
+  describe_tokens = 14,
+  two_phase_commit = 15,
 };
 enum class Permission : std::int8_t { any = 1, deny = 2, allow = 3 };
+
+// Kafka's names, such as "Read" and "Topic". A number that Kafka does not define is "Unknown".
+[[nodiscard]] std::string_view name_of(Operation operation);
+[[nodiscard]] std::string_view name_of(ResourceType type);
 
 // The only resource of its type.
 inline constexpr std::string_view kClusterName = "kafka-cluster";
@@ -48,7 +63,7 @@ struct Rule {
   PatternType pattern{};
   std::string resource;
   std::string principal;  // User:NAME, or User:*
-  std::string host;       // as canonical_host() writes it, or *
+  std::string host;       // an address as canonical_host() writes it, a CIDR range as it was given, or *
   Operation operation{};
   Permission permission{};
   auto operator<=>(const Rule&) const = default;
@@ -58,8 +73,18 @@ struct Rule {
   }
 };
 
-// Whether a rule may be created. The message is for who wants to.
+// Checks that the ACL can be stored. As in Kafka, a stored ACL need not apply to any request.
 [[nodiscard]] Status check(const Rule& rule);
+// Checks in addition that its principal and host can match a client, and that its operation fits its
+// resource.
+[[nodiscard]] Status check_effective(const Rule& rule);
+[[nodiscard]] inline bool has_host_range(const Rule& rule) {
+  return rule.host.contains('/');
+}
+// Delete on the cluster covers every topic, although Kafka does not list it among the cluster's operations.
+[[nodiscard]] inline bool is_cluster_delete(const Rule& rule) {
+  return rule.type == ResourceType::cluster && rule.operation == Operation::remove;
+}
 
 // What is left out, or is `any`, fits every rule.
 struct RuleFilter {

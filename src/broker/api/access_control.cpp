@@ -17,6 +17,8 @@ namespace {
 using wire::ErrorCode;
 
 constexpr Level kLevelOfRules{3};
+// An older node would ignore a DENY for a CIDR range, and it rejects ACLs that have no effect.
+constexpr Level kLevelOfAllAcls{4};
 // With the longest names these still fit into what nodes pass on.
 constexpr std::size_t kRulesOfOrder = 300;
 // For one request, before others have to wait for it.
@@ -38,6 +40,9 @@ constexpr Obstacle kOnlyObserved{ErrorCode::cluster_authorization_failed,
                                  "only administrators change rules until kafka.rights is on"};
 constexpr Obstacle kUnknownFilter{ErrorCode::invalid_request,
                                   "the filter has numbers that Kafka does not know"};
+constexpr std::string_view kAclTooEarly =
+    "an ACL with a CIDR range, or for Delete on the cluster, needs feature level 4: upgrade all nodes, then "
+    "run esctl cluster upgrade --finalize";
 
 // What keeps the client from rules at all.
 Obstacle obstacle(const CoreContext& context, const Request& request) {
@@ -234,6 +239,7 @@ void handle_create_acls(Broker& broker, Request& request) {
     return broker.desk().protocol_error(request, "no memory for the response");
   auto call = std::make_unique<AdminCall>(request, &answer_creations);
   const Obstacle refusal = obstacle_to_changes(broker.context(), request);
+  const bool takes_all = broker.context().cluster().level() >= kLevelOfAllAcls;
   for (std::size_t i = 0; i < count; ++i) {
     orders[i] = kNotAsked;
     if (refusal.code != ErrorCode::none) {
@@ -241,8 +247,12 @@ void handle_create_acls(Broker& broker, Request& request) {
       continue;
     }
     auth::Rule rule = rule_of(asked->creations[i]);
-    if (const Status status = auth::check(rule); !status) {
+    if (const Status status = takes_all ? auth::check(rule) : auth::check_effective(rule); !status) {
       results[i] = {ErrorCode::invalid_request, request.memory.keep(status.error().message)};
+      continue;
+    }
+    if (!takes_all && (auth::has_host_range(rule) || auth::is_cluster_delete(rule))) {
+      results[i] = {ErrorCode::unsupported_version, kAclTooEarly};
       continue;
     }
     const bool full = call->orders.empty() ||

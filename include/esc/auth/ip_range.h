@@ -1,0 +1,30 @@
+// A range of IP addresses, as the host of an ACL names it in CIDR notation.
+//
+// Pure. Threading: none of its own.
+#pragma once
+
+#include <array>
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace esc::auth {
+
+struct IpRange {
+  bool is_v6 = false;
+  std::uint8_t prefix_bits = 0;
+  std::array<std::uint8_t, 16> bytes{};  // the bits after the prefix are 0; IPv4 uses the first four bytes
+
+  // The range of a single address. An IPv4-mapped IPv6 address counts as IPv4, and a zone is ignored.
+  [[nodiscard]] static std::optional<IpRange> of_address(std::string_view address);
+  // Parses ADDRESS/BITS. As in Kafka, the address may have bits after the prefix, and must not be
+  // IPv4-mapped.
+  [[nodiscard]] static std::optional<IpRange> parse(std::string_view cidr);
+
+  // The enclosing range with a prefix of `bits`, which must not exceed prefix_bits.
+  [[nodiscard]] IpRange widened_to(std::uint8_t bits) const;
+  auto operator<=>(const IpRange&) const = default;
+};
+
+}  // namespace esc::auth
