@@ -136,7 +136,7 @@ Result<Rules> rules_of(Client& client) {
   return rules;
 }
 
-Status make_rules(Client& client, const Rules& rules) {
+Status make_rules(Client& client, std::span<const auth::Rule> rules) {
   std::vector<wire::CreateAclsRequest::Creation> creations;
   for (const auth::Rule& rule : rules)
     creations.push_back({.resource_type = std::to_underlying(rule.type),
@@ -159,7 +159,7 @@ Status make_rules(Client& client, const Rules& rules) {
 Status acl_add(const Options& options, const Rules& rules) {
   auto client = connect_as_administrator(options);
   if (!client) return std::unexpected(client.error());
-  if (Status status = make_rules(*client, rules); !status) return status;
+  if (Status status = make_rules(*client, std::vector(rules.begin(), rules.end())); !status) return status;
   print_rules(options, {"added", "Added:\n"}, rules);
   return {};
 }

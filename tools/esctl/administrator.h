@@ -1,6 +1,7 @@
 // The way to a node for commands that need an administrator.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -16,9 +17,11 @@ namespace esc::esctl {
 // The first one, say, with this password. Errc::already_exists: there is a user of that name.
 [[nodiscard]] Status create_administrator(const Options& options, const std::string& name,
                                           std::string_view password);
+// With an empty password the user gets no credentials.
+[[nodiscard]] Status create_user(Client& client, const std::string& name, std::string_view password);
 
 // All rules that the server has, which may be Kafka's own.
 [[nodiscard]] Result<std::set<auth::Rule>> rules_of(Client& client);
-[[nodiscard]] Status make_rules(Client& client, const std::set<auth::Rule>& rules);
+[[nodiscard]] Status make_rules(Client& client, std::span<const auth::Rule> rules);
 
 }  // namespace esc::esctl

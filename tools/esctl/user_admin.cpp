@@ -10,7 +10,6 @@
 #include "esc/auth/credential.h"
 #include "esc/base/random_bytes.h"
 #include "esc/wire/api/alter_user.h"
-#include "esc/wire/api/describe_user_scram_credentials.h"
 #include "esc/wire/api/describe_users.h"
 #include "json.h"
 #include "outcome.h"
@@ -158,6 +157,12 @@ Status create_administrator(const Options& options, const std::string& name, std
   return change_with_password(options, request, password, "create");
 }
 
+Status create_user(Client& client, const std::string& name, std::string_view password) {
+  const UserChange request{.name = name, .action = UserChange::kCreate};
+  return password.empty() ? change(client, request, "create")
+                          : change_with_password(client, request, password, "create");
+}
+
 Status user_create(const Options& options, const UserPasswordOptions& user) {
   const auto password = wanted_password(user);
   if (!password) return std::unexpected(password.error());
@@ -194,107 +199,6 @@ Status user_delete(const Options& options, const std::string& name) {
   if (Status status = change(options, request, "delete"); !status) return status;
   print_done(options, name, "deleted");
   return {};
-}
-
-// --- from Kafka -------------------------------------------------------------------------------------------
-
-namespace {
-
-struct Taken {
-  std::vector<std::string> users;  // who log in by SCRAM
-  std::set<auth::Rule> rules;
-  std::vector<std::string> left_out;  // rules that mean nothing here, and why
-};
-
-Result<Taken> ask_kafka(const Options& options, const UserImportOptions& from) {
-  client::Access access;
-  if (!from.command_config.empty()) {
-    auto file = client::read_access(from.command_config);
-    if (!file) return std::unexpected(file.error());
-    for (const std::string& warning : client::warnings_of(*file, from.command_config))
-      fmt::print(stderr, "esctl: {}\n", warning);
-    access = std::move(file->access);
-  }
-  const AccessForNow for_kafka(std::move(access));
-  auto kafka = cluster_at(client::addresses_in(from.bootstrap)).any(options.deadline());
-  if (!kafka) return std::unexpected(kafka.error());
-  Taken taken;
-  const auto users = kafka->call<wire::DescribeUserScramCredentialsResponse>(
-      wire::DescribeUserScramCredentialsRequest{.users = std::nullopt});
-  if (!users) return std::unexpected(users.error());
-  if (users->message.error_code != wire::ErrorCode::none)
-    return std::unexpected(server_error("cannot list Kafka's users", users->message.error_code,
-                                        users->message.error_message.value_or("")));
-  for (const auto& user : users->message.results) taken.users.emplace_back(user.user);
-  const auto rules = rules_of(*kafka);
-  if (!rules) return std::unexpected(rules.error());
-  for (const auth::Rule& rule : *rules) {
-    if (const Status status = auth::check(rule); status) {
-      taken.rules.insert(rule);
-    } else {
-      taken.left_out.push_back(
-          fmt::format("{}, {}: {}", shown(rule.principal), shown(rule.resource), status.error().message));
-    }
-  }
-  return taken;
-}
-
-struct Imported {
-  std::string user;
-  std::string password;  // empty: none was made
-  bool is_new = true;
-};
-
-void print_imported(const Options& options, const std::vector<Imported>& users, const Taken& taken) {
-  if (options.output == Output::json) {
-    Json list = Json::array();
-    for (const Imported& each : users) {
-      Json user = Json::object();
-      user.set("user", each.user).set("created", each.is_new);
-      list.push(user.set("password", each.password.empty() ? Json() : Json(each.password)));
-    }
-    Json left_out = Json::array();
-    for (const std::string& each : taken.left_out) left_out.push(each);
-    Json json = Json::object();
-    json.set("users", std::move(list)).set("rules", taken.rules.size());
-    fmt::print("{}\n", json.set("left_out", std::move(left_out)).text());
-    return;
-  }
-  Table table({{"USER"}, {"PASSWORD"}});
-  for (const Imported& each : users) {
-    table.add({each.user, !each.is_new            ? "as it was: there is such a user"
-                          : each.password.empty() ? "none yet: esctl user password"
-                                                  : each.password});
-  }
-  fmt::print("{}{} rules taken over.\n", table.empty() ? "" : table.text(), taken.rules.size());
-  for (const std::string& each : taken.left_out) fmt::print("Left out: {}\n", each);
-}
-
-}  // namespace
-
-Status user_import(const Options& options, const UserImportOptions& from) {
-  const auto taken = ask_kafka(options, from);
-  if (!taken) return std::unexpected(taken.error());
-  auto client = connect_as_administrator(options);
-  if (!client) return std::unexpected(client.error());
-  if (!taken->rules.empty()) {
-    if (Status status = make_rules(*client, taken->rules); !status) return status;
-  }
-  std::vector<Imported> users;
-  Status status;
-  for (const std::string& name : taken->users) {
-    Imported user{.user = name, .password = from.generate ? make_password() : std::string()};
-    const UserChange request{.name = name, .action = UserChange::kCreate};
-    status = from.generate ? change_with_password(*client, request, user.password, "create")
-                           : change(*client, request, "create");
-    user.is_new = status.has_value();
-    if (!status && status.error().code != Errc::already_exists) break;
-    if (!status) user.password.clear();
-    status = Status();
-    users.push_back(std::move(user));
-  }
-  print_imported(options, users, *taken);  // also before a failure: passwords are told once
-  return status;
 }
 
 }  // namespace esc::esctl

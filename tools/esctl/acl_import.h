@@ -1,0 +1,28 @@
+// Selects the ACLs that an import copies, so that no client gets more access here than at the source. Pure.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "esc/auth/rule.h"
+#include "esc/base/result.h"
+
+namespace esc::esctl {
+
+// How the source cluster compares the host of an ACL with the address of a client.
+enum class HostMatching {
+  text,             // Kafka before 4.4 compares the host with the address as Java prints it
+  text_and_ranges,  // Kafka 4.4 also matches CIDR ranges
+  native,           // the source is another escd cluster
+};
+
+struct AclImport {
+  std::set<auth::Rule> rules;
+  std::vector<std::string> left_out;  // each line names an ACL and the reason
+};
+
+// Fails if a DENY that may apply at the source cannot be enforced here.
+[[nodiscard]] Result<AclImport> plan_acl_import(const std::set<auth::Rule>& source, HostMatching matching);
+
+}  // namespace esc::esctl

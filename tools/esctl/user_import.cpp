@@ -1,0 +1,259 @@
+// user import: copies the ACLs, quotas and users of a Kafka cluster.
+//
+// Restrictions are created first: DENY ACLs, then quotas, then ALLOW ACLs, then users. An import that fails
+// halfway therefore grants nothing that the source forbids, and the same command completes it.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "acl_import.h"
+#include "administrator.h"
+#include "commands.h"
+#include "esc/wire/api/alter_client_quotas.h"
+#include "esc/wire/api/describe_client_quotas.h"
+#include "esc/wire/api/describe_configs.h"
+#include "esc/wire/api/describe_user_scram_credentials.h"
+#include "json.h"
+#include "outcome.h"
+#include "password.h"
+#include "table.h"
+
+namespace esc::esctl {
+namespace {
+
+constexpr std::size_t kAclsPerRequest = 300;
+constexpr std::int16_t kMetadataVersionWithRanges = 32;  // Kafka 4.4-IV1
+
+// Maps each entity type to its name. An entry without a name is the default.
+using QuotaOwner = std::map<std::string, std::optional<std::string>>;
+using QuotaTable = std::map<QuotaOwner, std::map<std::string, double>>;
+
+struct ImportSource {
+  std::vector<std::string> users;  // those with SCRAM credentials
+  AclImport acls;
+  Result<QuotaTable> quotas;
+};
+
+struct ImportedUser {
+  std::string name;
+  std::string password;  // empty if none was generated
+  bool is_new = true;
+};
+
+struct ImportReport {
+  std::vector<ImportedUser> users;
+  std::size_t acls = 0;
+  std::size_t quotas = 0;
+  std::vector<std::string> left_out;
+};
+
+// Kafka with KRaft finalizes metadata.version, escd only other features, and Kafka with ZooKeeper none.
+Result<HostMatching> host_matching_of(Client& source) {
+  const auto reply = source.call<wire::ApiVersionsResponse>(
+      wire::ApiVersionsRequest{.client_software_name = "esctl", .client_software_version = "1"});
+  if (!reply) return std::unexpected(reply.error());
+  for (const auto& feature : reply->message.finalized_features) {
+    if (feature.name != "metadata.version") continue;
+    return feature.max_version_level >= kMetadataVersionWithRanges ? HostMatching::text_and_ranges
+                                                                   : HostMatching::text;
+  }
+  return reply->message.finalized_features.empty() ? HostMatching::text : HostMatching::native;
+}
+
+Result<QuotaTable> all_quotas(Client& client) {
+  const auto reply = client.call<wire::DescribeClientQuotasResponse>(wire::DescribeClientQuotasRequest{});
+  if (!reply) return std::unexpected(reply.error());
+  const auto& response = reply->message;
+  if (response.error_code != wire::ErrorCode::none)
+    return std::unexpected(server_error("cannot list quotas, which needs DescribeConfigs on the cluster",
+                                        response.error_code, response.error_message.value_or("")));
+  QuotaTable quotas;
+  if (!response.entries) return quotas;
+  for (const auto& entry : *response.entries) {
+    QuotaOwner owner;
+    for (const auto& part : entry.entity) owner.emplace(part.entity_type, part.entity_name);
+    for (const auto& [key, value] : entry.values) quotas[owner].emplace(key, value);
+  }
+  return quotas;
+}
+
+Result<ImportSource> read_source(const Options& options, const UserImportOptions& from) {
+  client::Access access;
+  if (!from.command_config.empty()) {
+    auto file = client::read_access(from.command_config);
+    if (!file) return std::unexpected(file.error());
+    for (const std::string& warning : client::warnings_of(*file, from.command_config))
+      fmt::print(stderr, "esctl: {}\n", warning);
+    access = std::move(file->access);
+  }
+  const AccessForNow for_kafka(std::move(access));
+  auto kafka = cluster_at(client::addresses_in(from.bootstrap)).any(options.deadline());
+  if (!kafka) return std::unexpected(kafka.error());
+  const auto users = kafka->call<wire::DescribeUserScramCredentialsResponse>(
+      wire::DescribeUserScramCredentialsRequest{.users = std::nullopt});
+  if (!users) return std::unexpected(users.error());
+  if (users->message.error_code != wire::ErrorCode::none)
+    return std::unexpected(server_error("cannot list Kafka's users", users->message.error_code,
+                                        users->message.error_message.value_or("")));
+  ImportSource source;
+  for (const auto& user : users->message.results) source.users.emplace_back(user.user);
+  const auto matching = host_matching_of(*kafka);
+  if (!matching) return std::unexpected(matching.error());
+  const auto rules = rules_of(*kafka);
+  if (!rules) return std::unexpected(rules.error());
+  auto acls = plan_acl_import(*rules, *matching);
+  if (!acls) return std::unexpected(acls.error());
+  source.acls = *std::move(acls);
+  source.quotas = all_quotas(*kafka);
+  return source;
+}
+
+struct Importer {
+  const Options& options;
+  Client& connection;
+  ImportReport report{};
+
+  // Each request gets the whole timeout, because an import may need thousands.
+  Client& target() {
+    connection.set_deadline(options.deadline());
+    return connection;
+  }
+  Status add_acls(const std::set<auth::Rule>& rules, auth::Permission permission);
+  Status add_quotas(const Result<QuotaTable>& quotas);
+  Status add_quota(const QuotaOwner& owner, const std::string& key, double value);
+  Status add_users(const std::vector<std::string>& names, bool generate);
+  void leave_out(const QuotaOwner& owner, const std::string& key, std::string_view reason);
+  void warn_unless_enforced();
+};
+
+Status Importer::add_acls(const std::set<auth::Rule>& rules, auth::Permission permission) {
+  std::vector<auth::Rule> selected;
+  for (const auth::Rule& rule : rules)
+    if (rule.permission == permission) selected.push_back(rule);
+  for (std::size_t at = 0; at < selected.size(); at += kAclsPerRequest) {
+    const auto batch = std::span(selected).subspan(at, std::min(kAclsPerRequest, selected.size() - at));
+    if (Status status = make_rules(target(), batch); !status) return status;
+    report.acls += batch.size();
+  }
+  return {};
+}
+
+Status Importer::add_quotas(const Result<QuotaTable>& quotas) {
+  if (!quotas) report.left_out.push_back("all quotas: " + quotas.error().message);
+  if (!quotas || quotas->empty()) return {};
+  auto existing = all_quotas(target());
+  if (!existing) return std::unexpected(existing.error());
+  for (const auto& [owner, values] : *quotas) {
+    const auto& here = (*existing)[owner];
+    for (const auto& [key, value] : values) {
+      if (const auto found = here.find(key); found != here.end() && found->second < value) {
+        leave_out(owner, key, "this cluster already has a lower value");
+      } else if (Status status = add_quota(owner, key, value); !status) {
+        return status;
+      }
+    }
+  }
+  return {};
+}
+
+Status Importer::add_quota(const QuotaOwner& owner, const std::string& key, double value) {
+  using Request = wire::AlterClientQuotasRequest;
+  std::vector<Request::Entity> entity;
+  for (const auto& [type, name] : owner) entity.push_back({.entity_type = type, .entity_name = name});
+  const Request::Op op{.key = key, .value = value};
+  const Request::Entry entry{.entity = entity, .ops = {&op, 1}};
+  const auto reply = target().call<wire::AlterClientQuotasResponse>(Request{.entries = {&entry, 1}});
+  if (!reply) return std::unexpected(reply.error());
+  for (const auto& result : reply->message.entries) {
+    const std::string_view message = result.error_message.value_or("");
+    if (result.error_code == wire::ErrorCode::none)
+      ++report.quotas;
+    else if (result.error_code == wire::ErrorCode::invalid_request)
+      leave_out(owner, key, message);
+    else
+      return std::unexpected(server_error("cannot import a quota", result.error_code, message));
+  }
+  return {};
+}
+
+void Importer::leave_out(const QuotaOwner& owner, const std::string& key, std::string_view reason) {
+  std::string quota = "quota " + key + " for";
+  for (const auto& [type, name] : owner) quota += fmt::format(" {} {}", type, name.value_or("<default>"));
+  report.left_out.push_back(fmt::format("{}: {}", shown(quota), reason));
+}
+
+Status Importer::add_users(const std::vector<std::string>& names, bool generate) {
+  for (const std::string& name : names) {
+    const std::string password = generate ? make_password() : std::string();
+    Status status = create_user(target(), name, password);
+    if (!status && status.error().code != Errc::already_exists) return status;
+    report.users.push_back({.name = name, .password = status ? password : "", .is_new = status.has_value()});
+  }
+  return {};
+}
+
+void Importer::warn_unless_enforced() {
+  constexpr std::int8_t kBrokerResource = 4;
+  const wire::DescribeConfigsRequest::Resource all_nodes{.resource_type = kBrokerResource,
+                                                         .configuration_keys = std::nullopt};
+  const auto reply = target().call<wire::DescribeConfigsResponse>(
+      wire::DescribeConfigsRequest{.resources = {&all_nodes, 1}});
+  if (!reply) return;
+  for (const auto& result : reply->message.results) {
+    if (result.error_code != wire::ErrorCode::none) return;
+    for (const auto& config : result.configs)
+      if (config.name == "kafka.rights" && config.value == "on") return;
+  }
+  fmt::print(stderr,
+             "esctl: this cluster does not enforce ACLs yet. Before clients connect, run: esctl config set "
+             "kafka.rights=on\n");
+}
+
+void print_import(const Options& options, const ImportReport& report) {
+  if (options.output == Output::json) {
+    Json users = Json::array();
+    for (const ImportedUser& each : report.users) {
+      Json user = Json::object();
+      user.set("user", each.name).set("created", each.is_new);
+      users.push(user.set("password", each.password.empty() ? Json() : Json(each.password)));
+    }
+    Json left_out = Json::array();
+    for (const std::string& each : report.left_out) left_out.push(each);
+    Json json = Json::object();
+    json.set("users", std::move(users)).set("rules", report.acls).set("quotas", report.quotas);
+    fmt::print("{}\n", json.set("left_out", std::move(left_out)).text());
+    return;
+  }
+  Table table({{"USER"}, {"PASSWORD"}});
+  for (const ImportedUser& each : report.users) {
+    table.add({each.name, !each.is_new            ? "unchanged: the user already exists"
+                          : each.password.empty() ? "none yet: esctl user password"
+                                                  : each.password});
+  }
+  fmt::print("{}{} rules taken over.\n{} quotas taken over.\n", table.empty() ? "" : table.text(),
+             report.acls, report.quotas);
+  for (const std::string& each : report.left_out) fmt::print("Left out: {}\n", each);
+}
+
+}  // namespace
+
+Status user_import(const Options& options, const UserImportOptions& from) {
+  const auto source = read_source(options, from);
+  if (!source) return std::unexpected(source.error());
+  auto client = connect_as_administrator(options);
+  if (!client) return std::unexpected(client.error());
+  Importer importer{options, *client};
+  importer.report.left_out = source->acls.left_out;
+  Status status = importer.add_acls(source->acls.rules, auth::Permission::deny);
+  if (status) status = importer.add_quotas(source->quotas);
+  if (status) status = importer.add_acls(source->acls.rules, auth::Permission::allow);
+  if (!status) return status;
+  status = importer.add_users(source->users, from.generate);
+  print_import(options, importer.report);  // also after a failure, because passwords are shown only once
+  if (status && importer.report.acls > 0) importer.warn_unless_enforced();
+  return status;
+}
+
+}  // namespace esc::esctl
