@@ -12,7 +12,7 @@ module_sources = files(
   'transactions/transaction_post.cpp', 'transactions/transactions.cpp',
   'admin/admin_queue.cpp', 'admin/admin_relay.cpp', 'admin/controller.cpp', 'admin/metadata_receiver.cpp',
   'admin/audit_topic.cpp', 'admin/canaries.cpp', 'admin/node_admin.cpp', 'admin/node_homes.cpp', 'admin/order_audit.cpp', 'admin/order_codec.cpp',
-  'admin/order_judge.cpp', 'admin/reconciler.cpp', 'admin/rights_watch.cpp', 'admin/upgrade.cpp',
+  'admin/order_judge.cpp', 'admin/reconciler.cpp', 'admin/rights_watch.cpp', 'admin/upgrade.cpp', 'admin/user_change.cpp',
   'broker.cpp', 'lifecycle.cpp', 'listener.cpp',
   'api/access_control.cpp', 'api/alter_configs.cpp', 'api/alter_nodes.cpp', 'api/client_quotas.cpp', 'api/consumer_group_admin.cpp',
   'api/consumer_group_heartbeat.cpp', 'api/consumer_group_lag.cpp', 'api/consumer_group_members.cpp',

@@ -9,11 +9,13 @@ namespace {
 
 // Version 1 knows no nodes; it is still written as long as there are none. So is version 2 as long as nobody
 // has chosen who leads, or changed the number of groups or settings of nodes and groups, and version 3 as
-// long as there are neither users nor rules nor quotas.
+// long as there are neither users nor rules nor quotas. Version 5 adds the origins of credentials, and
+// logouts.
 constexpr std::uint32_t kStateVersion = 1;
 constexpr std::uint32_t kStateVersionWithNodes = 2;
 constexpr std::uint32_t kStateVersionOfLevel2 = 3;
 constexpr std::uint32_t kStateVersionOfLevel3 = 4;
+constexpr std::uint32_t kStateVersionOfLevel4 = 5;
 
 std::string principal_of(std::string_view user) {
   return std::string(auth::kPrincipalPrefix) + std::string(user);
@@ -102,6 +104,7 @@ CatalogChange Catalog::carry_out(SetUser command) {
 
 CatalogChange Catalog::carry_out(const DeleteUser& command) {
   if (users_.erase(command.name) == 0) return {};
+  logouts_.erase(command.name);
   return {.users = true, .principals = {principal_of(command.name)}};
 }
 
@@ -131,6 +134,16 @@ CatalogChange Catalog::carry_out(SetQuota command) {
   return {.quotas = true};
 }
 
+CatalogChange Catalog::carry_out(SetUserWithOrigin command) {
+  return carry_out(SetUser{std::move(command.user)});
+}
+
+CatalogChange Catalog::carry_out(SetLogouts command) {
+  if (users_.contains(command.user))
+    logouts_.insert_or_assign(std::move(command.user), std::move(command.logouts));
+  return {};
+}
+
 void Catalog::add(Topic topic) {
   for (const PartitionAssignment& assignment : topic.partitions) note(assignment);
   partition_count_ += topic.partitions.size();
@@ -146,11 +159,15 @@ void Catalog::note(const PartitionAssignment& assignment) {
 
 void Catalog::save(std::vector<std::byte>& out) const {
   ByteWriter writer(out);
+  const bool of_level_4 = !logouts_.empty() || std::ranges::any_of(users_, [](const auto& named) {
+    return named.second.origin != CredentialOrigin::unrecorded;
+  });
   const bool of_level_3 = !users_.empty() || !rules_.empty() || !quotas_.empty();
   const bool of_level_2 =
       !leader_orders_.empty() || !settings_.empty() || groups_ != GroupCount() || of_level_3;
   const bool with_nodes = !nodes_.nodes.empty() || of_level_2;
-  writer.number(of_level_3   ? kStateVersionOfLevel3
+  writer.number(of_level_4   ? kStateVersionOfLevel4
+                : of_level_3 ? kStateVersionOfLevel3
                 : of_level_2 ? kStateVersionOfLevel2
                 : with_nodes ? kStateVersionWithNodes
                              : kStateVersion);
@@ -170,14 +187,17 @@ void Catalog::save(std::vector<std::byte>& out) const {
   for (const auto& [principal, rules] : rules_)
     for (const auth::Rule& rule : rules) write_fields(writer, rule);
   write_fields(writer, quotas_);
+  if (!of_level_4) return;
+  for (const auto& [name, user] : users_) write_fields(writer, user.origin);
+  write_fields(writer, logouts_);
 }
 
 Status Catalog::load(ByteView state) {
   ByteReader reader(state);
   const auto version = reader.number<std::uint32_t>();
-  if (version < kStateVersion || version > kStateVersionOfLevel3) {
+  if (version < kStateVersion || version > kStateVersionOfLevel4) {
     return fail(Errc::unsupported, "the metadata in the checkpoint has version " + std::to_string(version) +
-                                       ", this build reads versions 1 to 4: use the build that wrote it");
+                                       ", this build reads versions 1 to 5: use the build that wrote it");
   }
   topics_.clear();
   names_.clear();
@@ -193,6 +213,7 @@ Status Catalog::load(ByteView state) {
   settings_.clear();
   groups_ = {};
   users_.clear();
+  logouts_.clear();
   rules_.clear();
   rule_count_ = 0;
   quotas_.clear();
@@ -209,6 +230,10 @@ Status Catalog::load(ByteView state) {
     for (auto& each : read_fields<std::vector<std::pair<QuotaEntity, QuotaValues>>>(reader))
       quotas_.insert(std::move(each));
   }
+  if (version >= kStateVersionOfLevel4) {
+    for (auto& [name, user] : users_) user.origin = read_fields<CredentialOrigin>(reader);
+    for (auto& each : read_fields<std::vector<SetLogouts>>(reader)) carry_out(std::move(each));
+  }
   if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint does not decode");
   return {};
 }
@@ -222,6 +247,12 @@ const Settings& Catalog::settings_of(const SettingsOwner& owner) const {
 const User* Catalog::find_user(std::string_view name) const {
   const auto found = users_.find(name);
   return found == users_.end() ? nullptr : &found->second;
+}
+
+const Logouts& Catalog::logouts_of(std::string_view user) const {
+  static const Logouts kNone;
+  const auto found = logouts_.find(user);
+  return found == logouts_.end() ? kNone : found->second;
 }
 
 const std::set<auth::Rule>& Catalog::rules_of(std::string_view principal) const {

@@ -96,6 +96,18 @@ TEST(Audit, has_each_change_with_who_wanted_it_and_what_became_of_it) {
   EXPECT_EQ(written.count("act=create_topic result=TOPIC_ALREADY_EXISTS"), 1u) << text;
 }
 
+TEST(Audit, names_the_operation_and_resource_type_of_an_acl) {
+  Written written;
+  BrokerOptions options;
+  options.audit = true;
+  World world(1, options, 8 * kMiB, written.logger.source("core0"));
+  const auth::Rule acl{auth::ResourceType::topic, auth::PatternType::literal, "t", "User:ann", "*",
+                       auth::Operation::read,     auth::Permission::allow};
+  const std::array orders = {CatalogOrder{.asked = ChangeRules{.added = {acl}}}};
+  note_orders(world.broker->context(), {.principal = "User:root"}, orders);
+  EXPECT_EQ(written.count("allow User:ann at * operation Read resource Topic"), 1u) << written.text();
+}
+
 TEST(Audit, says_for_whom_quotas_have_changed) {
   Written written;
   BrokerOptions options;

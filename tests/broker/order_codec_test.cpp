@@ -11,7 +11,7 @@ namespace {
 using Operation = ConfigChange::Operation;
 
 // Of the orders since level 3.
-constexpr std::size_t kOwnLayouts = 4;
+constexpr std::size_t kOwnLayouts = 5;
 
 // The layout that released nodes read and write: docs/formats/peer.md.
 struct Layout {
@@ -128,6 +128,11 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
   of_quota.text("k");
   of_quota.number(std::uint64_t{0x3ff0'0000'0000'0000});  // 1.0
   of_quota.number(std::uint8_t{1});
+  std::vector<std::byte> logout;
+  ByteWriter of_logout(logout);
+  of_logout.number(std::uint8_t{12});
+  of_logout.text("u");
+  of_logout.number(std::int64_t{7});
   const std::vector<std::pair<CatalogOrder::Asked, std::vector<std::byte>>> orders = {
       {ChangeUser{.name = "u",
                   .existing = ChangeUser::Existing::refused,
@@ -144,7 +149,8 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
       {ChangeRules{.added = {rule}}, rules},
       {ChangeQuota{.entity = {.named = replica::QuotaEntity::kUser, .user = "u"},
                    .changes = {{.key = "k", .value = 1, .removed = true}}},
-       quota}};
+       quota},
+      {EndSession{.user = "u", .session = 7}, logout}};
   ASSERT_EQ(orders.size(), kOwnLayouts);
   for (const auto& [asked, bytes] : orders) {
     std::vector<std::byte> sent;
@@ -171,7 +177,7 @@ TEST(OrderCodec, an_order_of_a_later_release_or_a_broken_one_is_none) {
   };
   ASSERT_TRUE(decodes(known.bytes()));
   Layout later = known;
-  later.kind = 12;
+  later.kind = 13;
   EXPECT_FALSE(decodes(later.bytes()));
   Layout other_change = known;
   other_change.changes[0].operation = static_cast<Operation>(4);

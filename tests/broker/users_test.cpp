@@ -1,4 +1,5 @@
 // Who may log in, as administrators change it and everybody sees it. Nobody logs in here.
+#include "../../src/broker/admin/user_change.h"
 #include "esc/auth/credential.h"
 #include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/alter_user_scram_credentials.h"
@@ -169,6 +170,78 @@ TEST_F(Users, may_keep_the_password_before_for_a_while) {
             ErrorCode::none)
       << said;
   EXPECT_TRUE(find("alice")->former.empty()) << "the new one alone counts";
+}
+
+TEST_F(Users, lose_all_credentials_of_a_password_when_one_is_replaced) {
+  const Password old_256("old");
+  const Password old_512("old", Hash::sha_512);
+  const std::array both = {old_256.upsertion(), old_512.upsertion()};
+  for (const std::string_view name : {"replaced", "deleted first", "kept old"}) {
+    ASSERT_EQ(create(name, both), ErrorCode::none) << said;
+    if (name == "deleted first") alter_credentials({{.name = name, .mechanism = 2}}, {});
+    if (name == "kept old") {
+      const Password next_256("next");
+      const Password next_512("next", Hash::sha_512);
+      const std::array next = {next_256.upsertion(), next_512.upsertion()};
+      alter({.name = name, .action = AlterUserRequest::kChange, .upsertions = next, .former_ms = 60'000});
+      ASSERT_EQ(find(name)->former.size(), 2u);
+    }
+    alter_credentials({}, {Password("new", Hash::sha_512).of(name)});
+    ASSERT_EQ(find(name)->credentials.size(), 1u) << name;
+    EXPECT_TRUE(auth::is_password_of(find(name)->credentials[0], "new")) << name;
+    EXPECT_TRUE(find(name)->former.empty()) << name;
+  }
+}
+
+TEST_F(Users, keep_credentials_that_were_set_separately) {
+  const Password old_256("old");
+  const Password old_512("old", Hash::sha_512);
+  ASSERT_EQ(create("alice", std::array{old_256.upsertion(), old_512.upsertion()}), ErrorCode::none) << said;
+  alter_credentials({}, {Password("first", Hash::sha_512).of("alice")});
+  alter_credentials({}, {Password("second").of("alice")});
+  alter_credentials({}, {Password("third", Hash::sha_512).of("alice")});
+  ASSERT_EQ(find("alice")->credentials.size(), 2u);
+  EXPECT_TRUE(auth::is_password_of(find("alice")->credentials[0], "second"));
+  EXPECT_TRUE(auth::is_password_of(find("alice")->credentials[1], "third"));
+}
+
+TEST(UserChange, recognizes_the_credentials_of_an_older_esctl_by_their_salts) {
+  const auto credentials_left = [](std::size_t salt_bytes, replica::CredentialOrigin origin) {
+    replica::User user{.origin = origin};
+    for (const Hash hash : {Hash::sha_256, Hash::sha_512})
+      user.credentials.push_back({hash, auth::kIterationsMin, std::string(salt_bytes, 's'), "old", "old"});
+    const ChangeUser change{.credentials = {{Hash::sha_512, auth::kIterationsMin, "salt", "new", "new"}}};
+    user = changed_user(user, change);
+    EXPECT_EQ(changed_user(user, change), user);
+    return user.credentials.size();
+  };
+  EXPECT_EQ(credentials_left(auth::kSaltBytes, replica::CredentialOrigin::unrecorded), 1u);
+  EXPECT_EQ(credentials_left(25, replica::CredentialOrigin::unrecorded), 2u);
+  EXPECT_EQ(credentials_left(auth::kSaltBytes, replica::CredentialOrigin::separate), 2u);
+}
+
+TEST_F(Users, log_out_one_session_and_above_the_limit_all) {
+  ASSERT_EQ(create("alice"), ErrorCode::none) << said;
+  const auto log_out = [&](WallMs session) {
+    EXPECT_EQ(alter({.name = "alice", .action = AlterUserRequest::kLogOut, .session = session}),
+              ErrorCode::none);
+    const std::array<std::string_view, 1> names = {"alice"};
+    const auto user = world
+                          .call<wire::DescribeUsersResponse>(
+                              wire::DescribeUsersRequest{.users = wire::Array<std::string_view>(names)}, 0)
+                          .users[0];
+    return std::pair(std::string(as_text(user.mark)),
+                     std::vector(user.ended_sessions.begin(), user.ended_sessions.end()));
+  };
+  constexpr WallMs kDay = 86'400'000;
+  const std::string mark = log_out(world.time() - kDay).first;
+  WallMs session = world.time() + kDay;
+  EXPECT_EQ(log_out(session), std::pair(mark, std::vector{session})) << "the expired session is dropped";
+  EXPECT_EQ(log_out(session).second.size(), 1u);
+  for (std::size_t i = 1; i < kLogoutsMax; ++i) ASSERT_EQ(log_out(++session).first, mark);
+  const auto above = log_out(++session);
+  EXPECT_NE(above.first, mark);
+  EXPECT_TRUE(above.second.empty());
 }
 
 TEST_F(Users, that_exist_are_not_created_and_others_not_changed) {

@@ -291,6 +291,30 @@ TEST(Catalog, rules_change_together_and_come_back_from_a_checkpoint) {
   EXPECT_EQ(state.size(), without.size()) << "as it was without rules";
 }
 
+TEST(Catalog, credential_origins_and_logouts_survive_a_checkpoint) {
+  Catalog catalog;
+  const Logouts logouts{.generation = 1, .sessions = {5, 6}};
+  std::vector<std::byte> state;
+  catalog.apply(Index(1), encode(SetUser{{.name = "alice"}}));
+  catalog.save(state);
+  EXPECT_EQ(state[0], std::byte{4}) << "older releases read this version";
+  catalog.apply(Index(2),
+                encode(SetUserWithOrigin{{.name = "bob", .origin = CredentialOrigin::one_password}}));
+  catalog.apply(Index(3), encode(SetLogouts{"alice", logouts}));
+  state.clear();
+  catalog.save(state);
+  EXPECT_EQ(state[0], std::byte{5});
+  Catalog loaded;
+  ASSERT_TRUE(loaded.load(state).has_value());
+  EXPECT_EQ(loaded.users(), catalog.users());
+  EXPECT_EQ(loaded.find_user("bob")->origin, CredentialOrigin::one_password);
+  EXPECT_EQ(loaded.logouts_of("alice"), logouts);
+  for (std::size_t bytes = 0; bytes < state.size(); ++bytes)
+    EXPECT_FALSE(Catalog().load(ByteView(state).first(bytes)).has_value()) << bytes;
+  loaded.apply(Index(4), encode(DeleteUser{"alice"}));
+  EXPECT_EQ(loaded.logouts_of("alice"), Logouts());
+}
+
 TEST(Catalog, quotas_come_and_go_and_come_back_from_a_checkpoint) {
   Catalog catalog;
   std::vector<std::byte> without;
@@ -391,7 +415,10 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
       {ChangeRules{.removed = {rule("User:u", "t")}, .added = {}},
        CatalogBytes()(1, 11)(4, 1)(1, 2)(1, 3)("t")("User:u")("*")(1, 3)(1, 3)(4, 0)},
       {SetQuota{{.named = QuotaEntity::kUser | QuotaEntity::kClient, .user = "u"}, {{"k", 1.0}}},
-       CatalogBytes()(1, 12)(1, 3)("u")("")("")(4, 1)("k")(8, 0x3ff0'0000'0000'0000)}};
+       CatalogBytes()(1, 12)(1, 3)("u")("")("")(4, 1)("k")(8, 0x3ff0'0000'0000'0000)},
+      {SetUserWithOrigin{{.name = "u", .origin = CredentialOrigin::separate}},
+       CatalogBytes()(1, 13)("u")(1, 0)(1, 0)(4, 0)(4, 0)(1, 2)},
+      {SetLogouts{"u", {.generation = 3, .sessions = {7}}}, CatalogBytes()(1, 14)("u")(4, 3)(4, 1)(8, 7)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   for (const auto& [command, bytes] : commands) {
     EXPECT_EQ(encode(command), bytes.out) << command.index();

@@ -40,6 +40,8 @@ inline constexpr std::array kLevelNews = {
     LevelNews{Level(4),
               "checkpoints write only the producer state and aborted transactions that have changed"},
     LevelNews{Level(4), "a node forwards an OffsetFetch request to the coordinator of the consumer group"},
+    LevelNews{Level(4), "the host of an ACL can be a CIDR range, and every ACL that Kafka accepts is stored"},
+    LevelNews{Level(4), "logging out of the console ends the session on all nodes"},
 };
 
 }  // namespace esc

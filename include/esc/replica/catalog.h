@@ -56,6 +56,7 @@ class Catalog {
   [[nodiscard]] const std::map<std::string, User, std::less<>>& users() const { return users_; }
   // Null: there is none.
   [[nodiscard]] const User* find_user(std::string_view name) const;
+  [[nodiscard]] const Logouts& logouts_of(std::string_view user) const;
   // What users may do; by principal, so that what counts for one of them is soon found.
   using Rules = std::map<std::string, std::set<auth::Rule>, std::less<>>;
   [[nodiscard]] const Rules& rules() const { return rules_; }
@@ -83,6 +84,8 @@ class Catalog {
   CatalogChange carry_out(const DeleteUser& command);
   CatalogChange carry_out(ChangeRules command);
   CatalogChange carry_out(SetQuota command);
+  CatalogChange carry_out(SetUserWithOrigin command);
+  CatalogChange carry_out(SetLogouts command);
   // Null: it has been deleted.
   [[nodiscard]] Topic* known(const TopicId& id);
   void add(Topic topic);
@@ -95,6 +98,7 @@ class Catalog {
   std::vector<LeaderOrder> leader_orders_;
   GroupCount groups_;
   std::map<std::string, User, std::less<>> users_;
+  std::map<std::string, Logouts, std::less<>> logouts_;
   Rules rules_;
   std::size_t rule_count_ = 0;
   Quotas quotas_;

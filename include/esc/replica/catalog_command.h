@@ -64,17 +64,33 @@ struct GroupCount {
   static void describe(auto& fields, auto& self) { fields(self.groups, self.later); }
 };
 
+// How the credentials of a user were set.
+enum class CredentialOrigin : std::uint8_t {
+  unrecorded = 0,    // they were stored below feature level 4
+  one_password = 1,  // esctl derived all of them from one password
+  separate = 2,
+};
+
 // Who may log in. A user without credentials exists, and cannot.
 struct User {
   std::string name{};
   bool administrator = false;  // may change users
   bool locked = false;
-  std::vector<auth::Credential> credentials{};   // one for each mechanism at most
-  std::vector<auth::FormerCredential> former{};  // likewise
+  std::vector<auth::Credential> credentials{};             // one for each mechanism at most
+  std::vector<auth::FormerCredential> former{};            // likewise
+  CredentialOrigin origin = CredentialOrigin::unrecorded;  // not part of the layout of level 3 below
   bool operator==(const User&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.name, self.administrator, self.locked, self.credentials, self.former);
   }
+};
+
+// The console sessions that one user has ended by logging out.
+struct Logouts {
+  std::uint32_t generation = 0;    // an increase ends all sessions of the user
+  std::vector<WallMs> sessions{};  // a session is identified by its expiry time
+  bool operator==(const Logouts&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.generation, self.sessions); }
 };
 
 // Whom a quota is for: a user, a client id, both, or an address. What is named with an empty name stands for
@@ -171,10 +187,23 @@ struct SetQuota {
   static void describe(auto& fields, auto& self) { fields(self.entity, self.values); }
 };
 
+// Replaces SetUser from level 4 on.
+struct SetUserWithOrigin {
+  User user;
+  static void describe(auto& fields, auto& self) { fields(self.user, self.user.origin); }
+};
+
+// Replaces all logouts of the user. Since level 4.
+struct SetLogouts {
+  std::string user;
+  Logouts logouts;
+  static void describe(auto& fields, auto& self) { fields(self.user, self.logouts); }
+};
+
 // The first byte of a command is its place here, from 1 on: new ones come last.
 using CatalogCommand =
     std::variant<CreateTopic, DeleteTopic, AddPartitions, SetOverrides, SetNodes, SetLeaderOrder, SetSettings,
-                 SetGroupCount, SetUser, DeleteUser, ChangeRules, SetQuota>;
+                 SetGroupCount, SetUser, DeleteUser, ChangeRules, SetQuota, SetUserWithOrigin, SetLogouts>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Nothing: a command of a later release.

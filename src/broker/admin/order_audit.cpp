@@ -38,12 +38,10 @@ std::string audit_text(const ChangeUser& order) {
   return text;
 }
 
-// With Kafka's numbers, as in the catalog.
 std::string audit_text(const auth::Rule& rule) {
   const bool allows = rule.permission == auth::Permission::allow;
   return std::string(allows ? "allow " : "deny ") + rule.principal + " at " + rule.host + " operation " +
-         std::to_string(std::to_underlying(rule.operation)) + " resource " +
-         std::to_string(std::to_underlying(rule.type)) +
+         std::string(auth::name_of(rule.operation)) + " resource " + std::string(auth::name_of(rule.type)) +
          (rule.pattern == auth::PatternType::prefixed ? " prefixed" : "");
 }
 
@@ -89,7 +87,8 @@ class OrderNotes {
       : context_(context), client_(client), outcome_(outcome) {}
 
   void operator()(const CreateTopic& order) const {
-    note("create_topic", order.topic, "partitions " + std::to_string(order.partitions));
+    const std::int32_t count = order.partitions == -1 ? outcome_.partitions : order.partitions;
+    note("create_topic", order.topic, "partitions " + (count == -1 ? "default" : std::to_string(count)));
   }
   void operator()(const DeleteTopic& order) const {
     note("delete_topic", order.topic.empty() ? outcome_.topic : order.topic);
@@ -119,6 +118,7 @@ class OrderNotes {
   void operator()(const ChangeQuota& order) const {
     note("change_quota", audit_text(order.entity), audit_text(order.changes));
   }
+  void operator()(const EndSession& order) const { note("logout", order.user); }
 
  private:
   void note(std::string_view act, std::string_view name, std::string_view detail = {}) const {

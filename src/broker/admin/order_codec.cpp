@@ -25,7 +25,9 @@ enum class OrderKind : std::uint8_t {
   change_user = 8,
   remove_user = 9,
   change_rules = 10,
-  change_quota = 11
+  change_quota = 11,
+  // Since level 4.
+  end_session = 12
 };
 
 // What travels of the others: they have one layout, in which each has its own use for the fields.
@@ -115,6 +117,11 @@ void write(ByteWriter& writer, const ChangeQuota& order) {
   write_fields(writer, order);
 }
 
+void write(ByteWriter& writer, const EndSession& order) {
+  write_fields(writer, OrderKind::end_session);
+  write_fields(writer, order);
+}
+
 std::vector<NodeId> nodes_of(const TopicOverrides& settings) {
   std::vector<NodeId> nodes;
   for (const auto& [place, node] : settings)
@@ -149,7 +156,8 @@ std::optional<CatalogOrder::Asked> order_of(OrderRecord record) {
     case OrderKind::change_user:
     case OrderKind::remove_user:
     case OrderKind::change_rules:
-    case OrderKind::change_quota: break;  // see decode_order()
+    case OrderKind::change_quota:
+    case OrderKind::end_session: break;  // see decode_order()
   }
   return std::nullopt;  // of a later release
 }
@@ -177,6 +185,7 @@ std::optional<CatalogOrder> decode_order(ByteReader& reader) {
   if (kind == OrderKind::remove_user) return read_own_layout<RemoveUser>(reader);
   if (kind == OrderKind::change_rules) return read_own_layout<ChangeRules>(reader);
   if (kind == OrderKind::change_quota) return read_own_layout<ChangeQuota>(reader);
+  if (kind == OrderKind::end_session) return read_own_layout<EndSession>(reader);
   auto record = read_fields<OrderRecord>(reader);
   record.kind = kind;
   if (reader.failed() || !std::ranges::all_of(record.changes, is_known)) return std::nullopt;

@@ -11,6 +11,7 @@
 #include "../settings/quota_keys.h"
 #include "../settings/topic_keys.h"
 #include "esc/base/text.h"
+#include "user_change.h"
 
 namespace esc::broker {
 namespace {
@@ -133,6 +134,7 @@ struct Judge {
   Judged operator()(const RemoveUser& order) const;
   Judged operator()(const ChangeRules& order) const;
   Judged operator()(const ChangeQuota& order) const;
+  Judged operator()(const EndSession& order) const;
 };
 
 replica::TopicId new_topic_id(Prng& prng) {
@@ -320,30 +322,6 @@ std::unexpected<Objection> no_such_user(const std::string& name) {
   return refused(wire::ErrorCode::resource_not_found, "there is no user " + shown(name));
 }
 
-replica::User changed(replica::User user, const ChangeUser& order) {
-  if (order.administrator != Wish::as_it_is) user.administrator = order.administrator == Wish::yes;
-  if (order.locked != Wish::as_it_is) user.locked = order.locked == Wish::yes;
-  const auto drop = [&user](auth::Hash hash) {
-    std::erase_if(user.credentials, [hash](const auth::Credential& each) { return each.hash == hash; });
-    std::erase_if(user.former, [hash](const auto& each) { return each.credential.hash == hash; });
-  };
-  std::ranges::for_each(order.removed, drop);
-  for (const auth::Credential& credential : order.credentials) {
-    const auto before = std::ranges::find(user.credentials, credential.hash, &auth::Credential::hash);
-    const bool is_there = before != user.credentials.end();
-    if (is_there && *before == credential) continue;  // the order has been carried out
-    std::optional<auth::FormerCredential> former;
-    if (is_there && order.former_until != 0)
-      former.emplace(auth::FormerCredential{.credential = *before, .ends_ms = order.former_until});
-    drop(credential.hash);
-    user.credentials.push_back(credential);
-    if (former) user.former.push_back(std::move(*former));
-  }
-  std::ranges::sort(user.former, {}, [](const auto& each) { return each.credential.hash; });
-  std::ranges::sort(user.credentials, {}, &auth::Credential::hash);
-  return user;
-}
-
 Judged Judge::operator()(const ChangeUser& order) const {
   using Existing = ChangeUser::Existing;
   const replica::User* const found = master.find_user(order.name);
@@ -375,9 +353,17 @@ Judged Judge::operator()(const ChangeUser& order) const {
       return refused(wire::ErrorCode::unacceptable_credential,
                      "two passwords count at a time only with the same salt and iterations");
   }
-  replica::User user = changed(before, order);
+  replica::User user = changed_user(before, order);
   if (found != nullptr && user == before) return {};
-  return replica::SetUser{std::move(user)};
+  if (context.cluster().level() < kLevelOfCredentialOrigins) return replica::SetUser{std::move(user)};
+  user.origin = origin_after(before, order);
+  return replica::SetUserWithOrigin{std::move(user)};
+}
+
+Judged Judge::operator()(const EndSession& order) const {
+  if (master.find_user(order.user) == nullptr) return {};
+  return replica::SetLogouts{
+      order.user, with_logout(master.logouts_of(order.user), order.session, context.router().time())};
 }
 
 Judged Judge::operator()(const RemoveUser& order) const {
@@ -454,7 +440,7 @@ bool in_catalog(const replica::Catalog& master, const AddPartitions& order, cons
 
 bool in_catalog(const replica::Catalog& master, const ChangeUser& order, const OrderOutcome&) {
   const replica::User* const user = master.find_user(order.name);
-  return user != nullptr && *user == changed(*user, order);
+  return user != nullptr && *user == changed_user(*user, order);
 }
 
 bool in_catalog(const replica::Catalog& master, const RemoveUser& order, const OrderOutcome&) {

@@ -132,6 +132,15 @@ struct ChangeQuota {
   static void describe(auto& fields, auto& self) { fields(self.entity, self.changes); }
 };
 
+// A user logs out of the console. Since level 4.
+struct EndSession {
+  static constexpr bool kRepeatable = true;
+  std::string user{};
+  WallMs session = 0;  // its expiry time
+  bool operator==(const EndSession&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.user, self.session); }
+};
+
 // What has become of an order.
 struct OrderOutcome {
   wire::ErrorCode code = wire::ErrorCode::none;
@@ -146,8 +155,9 @@ struct OrderOutcome {
 };
 
 struct CatalogOrder {
-  using Asked = std::variant<CreateTopic, DeleteTopic, AddPartitions, ConfigureTopic, ConfigureOwner,
-                             ChooseLeader, RaiseGroupCount, ChangeUser, RemoveUser, ChangeRules, ChangeQuota>;
+  using Asked =
+      std::variant<CreateTopic, DeleteTopic, AddPartitions, ConfigureTopic, ConfigureOwner, ChooseLeader,
+                   RaiseGroupCount, ChangeUser, RemoveUser, ChangeRules, ChangeQuota, EndSession>;
   Asked asked{};
   OrderOutcome outcome{};
   bool settled = false;  // the outcome stands: not to be asked of another node again

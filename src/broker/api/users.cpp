@@ -7,6 +7,7 @@
 
 #include "../admin/admin_call.h"
 #include "../admin/order_audit.h"
+#include "../admin/user_change.h"
 #include "../handlers.h"
 #include "../requests/connection.h"
 #include "../requests/respond.h"
@@ -150,7 +151,11 @@ void handle_alter_user(Broker& broker, Request& request) {
   CatalogOrder& order = call->orders.emplace_back(RemoveUser{.name = std::string(asked->name)});
   const bool has_passwords = asked->action == Asked::kCreate || !asked->upsertions.empty();
   order.outcome = obstacle_to_users(broker.context(), request, has_passwords);
-  if (asked->action != Asked::kDelete) {
+  if (asked->action == Asked::kLogOut) {
+    order.asked = EndSession{.user = std::string(asked->name), .session = asked->session};
+    if (!is_refused(order) && broker.context().cluster().level() < kLevelOfLogouts)
+      order.refuse(ErrorCode::unsupported_version, "ending a session on all nodes needs feature level 4");
+  } else if (asked->action != Asked::kDelete) {
     const bool creates = asked->action == Asked::kCreate;
     order.asked =
         ChangeUser{.name = std::string(asked->name),
@@ -160,7 +165,7 @@ void handle_alter_user(Broker& broker, Request& request) {
     const auto is_wish = [](std::int8_t value) { return value >= -1 && value <= 1; };
     const bool known = creates || asked->action == Asked::kChange;
     if (!is_refused(order) && (!known || !is_wish(asked->administrator) || !is_wish(asked->locked)))
-      order.refuse(ErrorCode::invalid_request, "action is 1 to 3, administrator and locked are -1 to 1");
+      order.refuse(ErrorCode::invalid_request, "action is 1 to 4, administrator and locked are -1 to 1");
     if (!is_refused(order) && (asked->former_ms < 0 || asked->former_ms > kFormerMsMax))
       order.refuse(ErrorCode::invalid_request, "a password that was replaced counts for 30 days at most");
     if (!is_refused(order) && asked->former_ms > 0)
@@ -212,7 +217,11 @@ void handle_describe_users(Broker& broker, Request& request) {
     for (const std::string_view name : *asked->users) {
       if (const replica::User* const user = catalog.find_user(name)) {
         tell(*user);
-        users.back().mark = as_bytes(marks.emplace_back(broker.logins().mark_of(*user)));
+        const replica::Logouts& logouts = catalog.logouts_of(name);
+        std::string& mark = marks.emplace_back(broker.logins().mark_of(*user));
+        if (logouts.generation != 0) mark += std::to_string(logouts.generation) + '\n';
+        users.back().mark = as_bytes(mark);
+        if (request.client().administrator) users.back().ended_sessions = logouts.sessions;
       } else {
         users.push_back({.error_code = ErrorCode::resource_not_found, .name = name});
       }

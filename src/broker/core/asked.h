@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "esc/broker/cluster_view.h"
+#include "esc/broker/options.h"
 #include "esc/replica/group.h"
 #include "esc/wire/error_code.h"
 #include "esc/wire/types.h"

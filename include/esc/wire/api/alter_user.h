@@ -15,6 +15,7 @@ struct AlterUserRequest {
   static constexpr std::int8_t kCreate = 1;  // refused where the user exists
   static constexpr std::int8_t kChange = 2;  // refused where there is none
   static constexpr std::int8_t kDelete = 3;  // as well; what follows the action is ignored
+  static constexpr std::int8_t kLogOut = 4;  // ends `session`, and ignores the other fields
   static constexpr std::int8_t kAsItIs = -1;
 
   // The password as its client has salted it, like Kafka's AlterUserScramCredentials.
@@ -40,6 +41,7 @@ struct AlterUserRequest {
   Array<std::int8_t> deletions{};  // mechanisms
   // So long the passwords that are replaced count as well. The new ones need their salt and iterations.
   std::int64_t former_ms = 0;
+  std::int64_t session = 0;  // a console session is identified by its expiry time
 
   static void describe(auto& field, auto& self) {
     field("name", self.name);
@@ -50,6 +52,7 @@ struct AlterUserRequest {
     field("deletions", self.deletions);
     field("former_ms", self.former_ms);
   }
+  static void describe_tagged(auto& field, auto& self) { field(0, "session", self.session, {.since = 0}); }
 };
 
 struct AlterUserResponse {

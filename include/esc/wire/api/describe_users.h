@@ -42,6 +42,7 @@ struct DescribeUsersResponse {
     // Another one after each change of the passwords, and the same on all nodes; only of users who were
     // named.
     Bytes mark{};
+    Array<std::int64_t> ended_sessions{};  // see AlterUser; only for users that an administrator has named
 
     static void describe(auto& field, auto& self) {
       field("error_code", self.error_code);
@@ -50,6 +51,9 @@ struct DescribeUsersResponse {
       field("locked", self.locked);
       field("credentials", self.credentials);
       field("mark", self.mark);
+    }
+    static void describe_tagged(auto& field, auto& self) {
+      field(0, "ended_sessions", self.ended_sessions, {.since = 0});
     }
   };
 

@@ -1,0 +1,70 @@
+#include "user_change.h"
+
+#include <algorithm>
+#include <optional>
+
+namespace esc::broker {
+namespace {
+
+// A logout is kept this much longer than its session, for nodes whose clocks are behind.
+constexpr WallMs kLogoutMarginMs = 3'600'000;
+
+// Below feature level 4 only the salts show that esctl made the credentials. Java and librdkafka use longer
+// ones.
+bool has_one_password(const replica::User& user) {
+  if (user.origin != replica::CredentialOrigin::unrecorded)
+    return user.origin == replica::CredentialOrigin::one_password;
+  return user.credentials.size() > 1 &&
+         std::ranges::all_of(user.credentials, [](const auth::Credential& each) {
+           return each.salt.size() == auth::kSaltBytes && each.iterations == auth::kIterationsMin;
+         });
+}
+
+}  // namespace
+
+replica::User changed_user(replica::User user, const ChangeUser& order) {
+  if (order.administrator != Wish::as_it_is) user.administrator = order.administrator == Wish::yes;
+  if (order.locked != Wish::as_it_is) user.locked = order.locked == Wish::yes;
+  const auto drop = [&user](auth::Hash hash) {
+    std::erase_if(user.credentials, [hash](const auth::Credential& each) { return each.hash == hash; });
+    std::erase_if(user.former, [hash](const auto& each) { return each.credential.hash == hash; });
+  };
+  // The server never sees the new password, so it cannot derive the other mechanisms' credentials again.
+  if (order.credentials.size() == 1 && has_one_password(user)) {
+    const auth::Credential& fresh = order.credentials.front();
+    if (std::ranges::find(user.credentials, fresh) == user.credentials.end())
+      drop(fresh.hash == auth::Hash::sha_256 ? auth::Hash::sha_512 : auth::Hash::sha_256);
+  }
+  std::ranges::for_each(order.removed, drop);
+  for (const auth::Credential& credential : order.credentials) {
+    const auto before = std::ranges::find(user.credentials, credential.hash, &auth::Credential::hash);
+    const bool is_there = before != user.credentials.end();
+    if (is_there && *before == credential) continue;  // the order has been carried out
+    std::optional<auth::FormerCredential> former;
+    if (is_there && order.former_until != 0)
+      former.emplace(auth::FormerCredential{.credential = *before, .ends_ms = order.former_until});
+    drop(credential.hash);
+    user.credentials.push_back(credential);
+    if (former) user.former.push_back(std::move(*former));
+  }
+  std::ranges::sort(user.former, {}, [](const auto& each) { return each.credential.hash; });
+  std::ranges::sort(user.credentials, {}, &auth::Credential::hash);
+  return user;
+}
+
+// Kafka's API sets one credential of a user per request, so several at once come from esctl.
+replica::CredentialOrigin origin_after(const replica::User& before, const ChangeUser& order) {
+  const bool one_password =
+      order.credentials.empty() ? has_one_password(before) : order.credentials.size() > 1;
+  return one_password ? replica::CredentialOrigin::one_password : replica::CredentialOrigin::separate;
+}
+
+replica::Logouts with_logout(replica::Logouts logouts, WallMs session, WallMs now) {
+  std::erase_if(logouts.sessions,
+                [&](WallMs each) { return each == session || each < now - kLogoutMarginMs; });
+  if (logouts.sessions.size() >= kLogoutsMax) return {.generation = logouts.generation + 1};
+  logouts.sessions.push_back(session);
+  return logouts;
+}
+
+}  // namespace esc::broker
