@@ -24,17 +24,20 @@ bool is_address(std::string_view host) {
 // A proxy may give the node another name than the browser knows. Then the browser's own word counts, which no
 // page can forge; without TLS it has none, and the proxy's counts: a page that wrote it would first have to
 // ask with OPTIONS, which is refused.
-bool own_origin(const Access& access, const ops::HttpRequest& request) {
+bool own_origin(const Access& access, const ops::HttpRequest& request, bool tls) {
   std::string_view origin = request.field("Origin");
   const std::string_view site = request.field("Sec-Fetch-Site");
   if (origin.empty()) {
     const bool link = request.method == "GET" && request.field("Sec-Fetch-Mode") == "navigate";
     return link || site.empty() || site == "same-origin" || site == "none";
   }
-  const std::size_t scheme = origin.find("://");
-  if (scheme == std::string_view::npos) return false;  // "null": a page that hides where it is from
-  origin.remove_prefix(scheme + 3);
-  if (origin.empty()) return false;  // "file://"
+  if (site == "cross-site" || site == "same-site") return false;
+  // The scheme is part of the origin (RFC 6454, 5). An https origin on a plaintext port is a proxy that
+  // terminates TLS, which need not send X-Forwarded-Proto.
+  const bool plaintext = origin.starts_with("http://") && address_of(request, tls).starts_with("http://");
+  if (!plaintext && !origin.starts_with("https://")) return false;
+  origin.remove_prefix(origin.find("://") + 3);
+  if (origin.empty()) return false;
   if (is_same_word(origin, request.field("Host"))) return true;
   const bool forwarded = is_same_word(origin, first_of(request.field("X-Forwarded-Host")));
   return (site == "same-origin" || forwarded) && goes_by(access, host_in(origin));
@@ -66,7 +69,8 @@ bool goes_by(const Access& access, std::string_view host) {
          std::ranges::any_of(access.host_names, is_host);
 }
 
-std::optional<Trouble> objection(const Access& access, const ops::HttpRequest& request, Effect effect) {
+std::optional<Trouble> objection(const Access& access, const ops::HttpRequest& request, Effect effect,
+                                 bool tls) {
   if (effect == Effect::watches) return std::nullopt;
   const std::string_view host = host_in(request.field("Host"));
   if (!host.empty() && !goes_by(access, host)) {
@@ -75,10 +79,10 @@ std::optional<Trouble> objection(const Access& access, const ops::HttpRequest& r
                     "http.host_names",
                     host));
   }
-  if (!own_origin(access, request)) {
+  if (!own_origin(access, request, tls)) {
     return forbidden(
         "pages of other origins may not ask this node. Behind a proxy it has to pass on the Host that the "
-        "browser sent, or X-Forwarded-Host, and the name has to be in http.host_names");
+        "browser sent, or X-Forwarded-Host, and X-Forwarded-Proto; the name has to be in http.host_names");
   }
   if (!access.read) {
     return forbidden(

@@ -10,9 +10,9 @@
 
 namespace esc::http {
 
-// Trouble when the request shall not be answered.
+// Trouble when the request shall not be answered. `tls` is true if the port uses TLS.
 [[nodiscard]] std::optional<Trouble> objection(const Access& access, const ops::HttpRequest& request,
-                                               Effect effect);
+                                               Effect effect, bool tls = false);
 
 // "node" of "node:9644", "::1" of "[::1]:9644".
 [[nodiscard]] std::string_view host_in(std::string_view authority);

@@ -60,6 +60,24 @@ TEST(Guard, pages_of_other_origins_may_not) {
       Effect::changes));
 }
 
+TEST(Guard, the_scheme_is_part_of_the_origin) {
+  const auto accepts = [](bool tls, const std::string& scheme, const ops::HttpField& more = {}) {
+    return !objection({.read = true}, request({{"Host", kOwn}, {"Origin", scheme + "://" + kOwn}, more}),
+                      Effect::reads, tls);
+  };
+  EXPECT_TRUE(accepts(true, "https"));
+  EXPECT_FALSE(accepts(true, "http"));
+  EXPECT_FALSE(accepts(false, "ftp"));
+  EXPECT_TRUE(accepts(false, "https")) << "a proxy terminates TLS";
+  EXPECT_TRUE(accepts(false, "https", {"X-Forwarded-Proto", "https"}));
+  EXPECT_FALSE(accepts(false, "http", {"X-Forwarded-Proto", "https"}));
+  EXPECT_TRUE(accepts(true, "http", {"X-Forwarded-Proto", "http"})) << "a proxy adds TLS";
+  for (const char* site : {"cross-site", "same-site"}) {
+    EXPECT_FALSE(accepts(false, "http", {"Sec-Fetch-Site", site}));
+    EXPECT_FALSE(accepts(true, "https", {"Sec-Fetch-Site", site}));
+  }
+}
+
 TEST(Guard, a_name_that_the_node_does_not_go_by_is_refused) {
   for (const char* host :
        {"127.0.0.1", "[::1]:9644", "10.1.2.3:80", "localhost:1234", "LOCALHOST", "node1.example:9644"})
