@@ -9,11 +9,11 @@
 namespace esc::http {
 
 // By Kafka's numbers.
-inline constexpr std::array<std::string_view, 6> kTypeWords = {"UNKNOWN", "ANY",     "TOPIC",
-                                                               "GROUP",   "CLUSTER", "TRANSACTIONAL_ID"};
+inline constexpr std::array<std::string_view, 8> kTypeWords = {
+    "UNKNOWN", "ANY", "TOPIC", "GROUP", "CLUSTER", "TRANSACTIONAL_ID", "DELEGATION_TOKEN", "USER"};
 inline constexpr std::array<std::string_view, 5> kPatternWords = {"UNKNOWN", "ANY", "MATCH", "LITERAL",
                                                                   "PREFIXED"};
-inline constexpr std::array<std::string_view, 13> kOperationWords = {"UNKNOWN",
+inline constexpr std::array<std::string_view, 16> kOperationWords = {"UNKNOWN",
                                                                      "ANY",
                                                                      "ALL",
                                                                      "READ",
@@ -25,7 +25,10 @@ inline constexpr std::array<std::string_view, 13> kOperationWords = {"UNKNOWN",
                                                                      "CLUSTER_ACTION",
                                                                      "DESCRIBE_CONFIGS",
                                                                      "ALTER_CONFIGS",
-                                                                     "IDEMPOTENT_WRITE"};
+                                                                     "IDEMPOTENT_WRITE",
+                                                                     "CREATE_TOKENS",
+                                                                     "DESCRIBE_TOKENS",
+                                                                     "TWO_PHASE_COMMIT"};
 inline constexpr std::array<std::string_view, 4> kPermissionWords = {"UNKNOWN", "ANY", "DENY", "ALLOW"};
 
 [[nodiscard]] inline std::string_view word_for(std::span<const std::string_view> words, std::int8_t number) {

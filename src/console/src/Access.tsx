@@ -96,7 +96,7 @@ interface Line extends Omit<Rule, 'operation'> {
 }
 
 const OPTIONS: Record<string, string> = { TOPIC: '--topic', GROUP: '--group', TRANSACTIONAL_ID: '--transactional-id' }
-const KINDS: Record<string, string> = { TOPIC: 'topic', GROUP: 'group', TRANSACTIONAL_ID: 'transactional id', CLUSTER: 'the cluster' }
+const KINDS: Record<string, string> = { TOPIC: 'topic', GROUP: 'group', TRANSACTIONAL_ID: 'transactional id', CLUSTER: 'the cluster', DELEGATION_TOKEN: 'delegation token', USER: 'user' }
 
 function keyOf({ principal, resource_type, resource_name, pattern_type, host, permission }: Omit<Rule, 'operation'>): string {
   return JSON.stringify([principal, resource_type, resource_name, pattern_type, host, permission])
@@ -128,15 +128,22 @@ function resourceOf(line: Named): string {
   return line.resource_type === 'CLUSTER' ? kind : `${kind} ${nameOf(line)}`
 }
 
+// The result is empty if esctl has no option for the ACL's resource type or principal type.
+export function removeCommand(line: Line, kafka: string): string {
+  const option = OPTIONS[line.resource_type]
+  if (!line.principal.startsWith('User:') || (!option && line.resource_type !== 'CLUSTER')) return ''
+  const place = option ? [option, nameOf(line)] : ['--cluster']
+  const from = line.host === '*' ? [] : ['--host', line.host]
+  return esctl(kafka, 'acl', 'remove', userOf(line), line.operations.map(wordOf).join(','), ...place, ...from)
+}
+
 function RemoveRule({ line, state, done }: { line: Line; state: ClusterState; done: () => void }) {
   const { resource_type, resource_name, pattern_type, principal, host, permission } = line
-  const option = OPTIONS[resource_type]
-  const place = option ? [option, nameOf(line)] : ['--cluster']
-  const from = host === '*' ? [] : ['--host', host]
+  const command = removeCommand(line, state.kafka)
   return (
     <Form
       title={`Take it back from ${userOf(line)}`}
-      command={esctl(state.kafka, 'acl', 'remove', userOf(line), line.operations.map(wordOf).join(','), ...place, ...from)}
+      command={command}
       act={async () => {
         for (const operation of line.operations) {
           const rule = query({ resource_type, resource_name, pattern_type, principal, host, operation, permission })
@@ -148,7 +155,7 @@ function RemoveRule({ line, state, done }: { line: Line; state: ClusterState; do
       <p>
         {line.operations.map(wordOf).join(', ')}: {resourceOf(line)}
       </p>
-      <p className="quiet">The command also takes back a rule that says the opposite, if there is one.</p>
+      {command && <p className="quiet">The command also takes back a rule that says the opposite, if there is one.</p>}
     </Form>
   )
 }

@@ -319,7 +319,7 @@ export function Form(props: { title: string; command: string; ready?: boolean; w
         <h2 id={heading}>{title}</h2>
         {children}
         {(wrong || trouble) && <Trouble text={wrong || trouble} />}
-        {!wrong && <Command line={command} />}
+        {!wrong && command && <Command line={command} />}
         <div className="buttons">
           <button type="button" onClick={() => dialog.current?.close()}>
             Cancel

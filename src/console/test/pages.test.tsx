@@ -6,6 +6,7 @@ import { renderToStaticMarkup } from 'react-dom/server.edge'
 
 import './browser'
 
+import { removeCommand } from '../src/Access'
 import type { ClusterState, EventRecord, History } from '../src/api'
 import { Chart } from '../src/Chart'
 import { EventLine } from '../src/events/EventLine'
@@ -42,6 +43,13 @@ test('an event in a line has its place, size and headers, and its fields as colu
   shows(line({}), 'no value', 'a tombstone')
   shows(line({ transaction: 'aborted' }), '>aborted<', 'never get it')
   shows(line({ transaction: 'unknown' }), '>undecided<', 'href="#/topics/orders/transactions"')
+})
+
+test('an ACL that esctl cannot name gets no command that would remove another one', () => {
+  const acl = { resource_type: 'TRANSACTIONAL_ID', resource_name: 't', pattern_type: 'LITERAL', principal: 'User:ann', host: '10.0.0.0/8', permission: 'ALLOW', operations: ['TWO_PHASE_COMMIT'] }
+  equal(removeCommand(acl, cluster.kafka).includes('acl remove ann two-phase-commit --transactional-id t --host 10.0.0.0/8'), true)
+  equal(removeCommand({ ...acl, resource_type: 'USER' }, cluster.kafka), '')
+  equal(removeCommand({ ...acl, principal: 'Group:ann' }, cluster.kafka), '')
 })
 
 test('a curve has gaps where nothing is known, and tells what happened', () => {
