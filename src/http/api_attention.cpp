@@ -1,13 +1,10 @@
 // What needs somebody, for the first screen.
 #include <algorithm>
-#include <map>
-#include <set>
 #include <utility>
 
 #include "attention.h"
 #include "esc/base/wall_clock.h"
 #include "esc/client/health.h"
-#include "groups.h"
 #include "handlers.h"
 #include "services.h"
 #include "sorting.h"
@@ -21,7 +18,6 @@ namespace {
 constexpr std::size_t kNeedsMax = 100;
 constexpr std::size_t kLateTopicsTold = 10;  // of a group
 constexpr std::size_t kUnreadTold = 20;      // partitions of a topic
-constexpr std::size_t kTopicsAsked = 1'000;  // at once, whether a user may see them
 constexpr std::int64_t kCurveMinutes = 360;
 constexpr std::int64_t kFollowerMinutes = 10;
 
@@ -80,56 +76,9 @@ Task<void> add_cluster(Call& call, std::vector<NeedsYou>& needs) {
   }
 }
 
-using Groups = std::map<std::string, GroupFacts>;
-
-// Those of these topics that the user may see.
-Task<Outcome<std::set<std::string>>> visible_topics(Kafka& kafka, const std::set<std::string>& topics) {
-  std::set<std::string> visible;
-  auto next = topics.begin();
-  while (next != topics.end()) {
-    std::vector<std::string> asked;
-    while (next != topics.end() && asked.size() < kTopicsAsked) asked.push_back(*next++);
-    const auto metadata = co_await kafka.metadata(&asked);
-    if (!metadata) co_return std::unexpected(metadata.error());
-    for (const auto& topic : metadata->message.topics) {
-      const bool is_there = topic.error_code == wire::ErrorCode::none ||
-                            topic.error_code == wire::ErrorCode::leader_not_available;
-      if (is_there && topic.name) visible.emplace(*topic.name);
-    }
-  }
-  co_return std::move(visible);
-}
-
-// Leaves the groups that the user may see, with the topics that he may see. False: nobody can say which these
-// are, as some groups have no coordinator, say.
-Task<bool> leave_visible(Call& call, Groups& groups) {
-  const auto listed = co_await list_groups(call.kafka, call.services.house.nodes);
-  if (!listed) co_return false;
-  std::set<std::string> seen_groups;
-  for (const ListedGroup& group : *listed) seen_groups.insert(group.id);
-  std::erase_if(groups, [&](const auto& entry) { return !seen_groups.contains(entry.first); });
-  std::set<std::string> late;
-  for (const auto& [name, group] : groups) {
-    for (const auto& [topic, lag] : group.topics) {
-      if (lag.lag_events > 0) late.insert(topic);
-    }
-  }
-  const auto seen_topics = co_await visible_topics(call.kafka, late);
-  if (!seen_topics) co_return false;
-  for (auto& [name, group] : groups) group.leave_topics(*seen_topics);
-  co_return true;
-}
-
 Task<void> add_groups(Call& call, std::vector<NeedsYou>& needs) {
-  Groups groups;
-  for (const auto& [name, group] : call.services.house.survey.groups()) {
-    if (judge_group(name, group, wall_ms())) groups.emplace(name, group);
-  }
-  if (groups.empty()) co_return;
-  if (call.services.options.needs_login()) {
-    const bool is_known = co_await leave_visible(call, groups);
-    if (!is_known) co_return;
-  }
+  const auto permissions = co_await permissions_of(call.services);
+  const auto groups = call.services.house.survey.groups(*permissions);
   for (const auto& [name, group] : groups) add_need(needs, judge_group(name, group, wall_ms()));
 }
 

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "attention.h"
+#include "esc/base/text.h"
 #include "esc/base/wall_clock.h"
 #include "groups.h"
 #include "handlers.h"
@@ -19,11 +20,10 @@ using Lag = wire::GroupLagResponse::Partition;
 constexpr std::size_t kTopicsNamed = 10;
 
 // Of one topic, or of all without a name. Returns what is to be said of the group.
-std::optional<NeedsYou> add_lag(Json& json, const Survey& survey, const wire::GroupLagResponse& lag,
-                                const std::string& group, const DescribedGroup* described,
-                                const std::string& topic = {}) {
-  const GroupFacts* const known = survey.group(group);
-  GroupFacts now = known == nullptr ? GroupFacts() : *known;  // its looks tell whether the lag grows
+std::optional<NeedsYou> add_lag(Json& json, const std::optional<GroupFacts>& known,
+                                const wire::GroupLagResponse& lag, const std::string& group,
+                                const DescribedGroup* described, const std::string& topic = {}) {
+  GroupFacts now = known.value_or(GroupFacts());  // its looks tell whether the lag grows
   now.state = lag.group_state;
   now.take_lag(lag, described);
   const bool is_one = now.topics.contains(topic);
@@ -70,10 +70,11 @@ void add_partitions(Json& json, const wire::GroupLagResponse& lag, const Describ
   json["partitions"] = std::move(list);
 }
 
-double sort_key_of(const Survey& survey, const ListedGroup& group, std::string_view by) {
-  const GroupFacts* const known = survey.group(group.id);
-  if (known == nullptr) return -1;
-  return static_cast<double>(by == "lag_events" ? known->lag_events : known->lag_ms);
+double sort_key_of(const std::map<std::string, GroupFacts>& measured, const ListedGroup& group,
+                   std::string_view by) {
+  const auto known = measured.find(group.id);
+  if (known == measured.end()) return -1;
+  return static_cast<double>(by == "lag_events" ? known->second.lag_events : known->second.lag_ms);
 }
 
 Task<Answer> groups_page(Call& call) {
@@ -84,29 +85,40 @@ Task<Answer> groups_page(Call& call) {
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   const auto groups = co_await list_groups(call.kafka, call.services.house.nodes);
   if (!groups) co_return std::unexpected(groups.error());
+  const auto permissions = co_await permissions_of(call.services);
+  // Describe on the cluster lists all consumer groups, but does not allow describing them.
+  const auto is_hidden = [&](const ListedGroup& group) {
+    return !permissions->describes(auth::ResourceType::group, told(group.id));
+  };
   const Survey& survey = call.services.house.survey;
   std::vector<ListedGroup> all = *groups;
   // A group that nobody has measured yet may read the topic, too.
   if (!topic.empty()) {
     std::erase_if(all, [&](const ListedGroup& group) {
-      const GroupFacts* const known = survey.group(group.id);
-      return known != nullptr && !known->topics.contains(topic);
+      const auto known = survey.group(group.id, *permissions);
+      return is_hidden(group) || (known && !known->topics.contains(topic));
     });
   }
   if (order.by == "name" && order.falls) std::ranges::reverse(all);
   if (order.by == "state") order.sort(all, &ListedGroup::state);
-  if (order.by.starts_with("lag"))
-    order.sort(all, [&](const ListedGroup& group) { return sort_key_of(survey, group, order.by); });
+  if (order.by.starts_with("lag")) {
+    const auto measured = survey.groups(*permissions);
+    order.sort(all, [&](const ListedGroup& group) { return sort_key_of(measured, group, order.by); });
+  }
   Json list = Json::array();
   for (const ListedGroup* group : page.of(all, &ListedGroup::id)) {
     Json json = {{"group", group->id}, {"state", group->state}, {"coordinator", group->coordinator}};
-    const GroupFacts* const known = survey.group(group->id);
-    json["members"] = or_null(known == nullptr ? -1 : known->members);
+    const auto known = survey.group(group->id, *permissions);
+    json["members"] = or_null(known ? known->members : -1);
+    if (is_hidden(*group)) {
+      list.push_back(std::move(json));
+      continue;
+    }
     const auto lag = co_await lag_of(call.kafka, group->id);
     if (lag) {
       const auto reads = [&](const Lag& one) { return one.topic == topic; };
       if (!topic.empty() && std::ranges::none_of(lag->message.partitions, reads)) continue;
-      (void)add_lag(json, survey, lag->message, group->id, nullptr, topic);
+      (void)add_lag(json, known, lag->message, group->id, nullptr, topic);
       json["topics"] = topics_of(lag->message);
     }
     list.push_back(std::move(json));
@@ -124,7 +136,9 @@ Task<Answer> group_page(Call& call) {
   const auto group = co_await describe_group(call.kafka, call.parts[0]);
   if (!group) co_return std::unexpected(group.error());
   Json json = {{"group", call.parts[0]}, {"state", group->state}, {"assignor", group->assignor}};
-  const auto need = add_lag(json, call.services.house.survey, lag->message, call.parts[0], &*group);
+  const auto permissions = co_await permissions_of(call.services);
+  const auto known = call.services.house.survey.group(call.parts[0], *permissions);
+  const auto need = add_lag(json, known, lag->message, call.parts[0], &*group);
   json["sentence"] = need ? need->sentence : "";
   json["members"] = Json::array();
   for (const GroupMember& member : group->members) {

@@ -93,6 +93,22 @@ Json series_json(const History& history, const HistoryRange& range, std::span<co
   return json;
 }
 
+// Sets the points of a series to null that begin at or before `until`.
+void hide_points(Json& points, const HistoryRange& range, WallMs until = INT64_MAX) {
+  std::int64_t minute = range.begin;
+  for (Json& point : points) {
+    if (minute * History::kMinuteMs <= until) point = nullptr;
+    minute += range.step;
+  }
+}
+
+// The recorded lag of a consumer group is the sum over all topics that it had at the time.
+WallMs lag_hidden_until(const Survey& survey, const std::string& group, const Permissions& permissions) {
+  if (permissions.describes_all(auth::ResourceType::topic)) return 0;
+  const auto facts = survey.group(group, permissions);
+  return facts ? facts->same_topics_since.value_or(INT64_MAX) : INT64_MAX;
+}
+
 Json mark_json(const History::Mark& mark) {
   Json json = {{"at", mark.at}};
   std::string text;
@@ -156,7 +172,7 @@ Task<void> catch_up(Call& call) {
   ops::HttpRequest request = call.request;
   request.method = "GET";
   request.target = Survey::kOfAllMinutes;
-  auto answer = co_await call.services.others.ask(request, call.services.house.gate.pass_for(call.visitor));
+  auto answer = co_await call.services.others.ask(request, call);
   if (!answer) co_return;
   answer->take();
   if (answer->answer.status == 200) survey.take_over(answer->answer.body);
@@ -174,7 +190,9 @@ Task<Answer> history_page(Call& call) {
   if (survey.history() == nullptr) co_return refuse(404, 40403, "this node keeps no history");
   const auto watches = co_await need_to_see(call, group, topic);
   if (!watches) co_return std::unexpected(watches.error());
-  if (*watches) co_await catch_up(call);
+  const auto permissions = co_await permissions_of(call.services);
+  // The other node filters its response for this user, and the history must get all series.
+  if (*watches && permissions->sees_total_lag()) co_await catch_up(call);
   const History& history = *survey.history();
   const HistoryRange range = HistoryRange::of(hours, points);
   Json json = {{"begin", range.begin * History::kMinuteMs},
@@ -184,12 +202,18 @@ Task<Answer> history_page(Call& call) {
   if (!group.empty()) {
     const auto full = [&](std::string_view name) { return Survey::of_group(group, name); };
     json["series"] = series_json(history, range, kOfGroup, full);
+    for (Json& series : json["series"])
+      hide_points(series, range, lag_hidden_until(survey, group, *permissions));
   } else if (!topic.empty()) {
     const auto full = [&](std::string_view name) { return Survey::of_topic(topic, name); };
     json["series"] = series_json(history, range, kOfTopic, full);
+    if (!permissions->sees_size_of(topic)) hide_points(json["series"]["bytes"], range);
   } else {
     const auto full = [](std::string_view name) { return name; };
     json["series"] = series_json(history, range, kOfCluster, full);
+    if (!permissions->sees_total_lag()) {
+      for (const HistorySeries& lag : kOfGroup) hide_points(json["series"][std::string(lag.name)], range);
+    }
     json["nodes"] = nodes_json(history, range, survey.nodes());
   }
   co_return json_answer(json);

@@ -1,7 +1,6 @@
-// Who has logged in, the login of a browser and its end; and /metrics, where that needs a login.
+// Who has logged in, the login of a browser and its end.
 #include "handlers.h"
 #include "services.h"
-#include "watching.h"
 
 namespace esc::http {
 
@@ -44,13 +43,6 @@ Task<Answer> api_log_out(Call& call) {
   ops::HttpAnswer answer = no_content();
   answer.fields.push_back(call.services.house.gate.log_out(call.request));
   co_return std::move(answer);
-}
-
-// It names topics and groups.
-Task<Answer> metrics_page(Call& call) {
-  const auto allowed = co_await need_to_watch(call);
-  if (!allowed) co_return std::unexpected(allowed.error());
-  co_return call.services.options.metrics_page();
 }
 
 }  // namespace esc::http

@@ -1,7 +1,9 @@
-// The cluster as it is now, once or every second.
+// The cluster as it is now, once or every second; and /metrics, where that needs authentication.
 #include "handlers.h"
+#include "metrics_filter.h"
 #include "services.h"
 #include "stream.h"
+#include "watching.h"
 
 namespace esc::http {
 
@@ -39,6 +41,15 @@ Task<Outcome<void>> stream_state(Call& call, ops::HttpExchange& exchange) {
     co_await call.kafka.pause(kPause);
   }
   co_return Outcome<void>();
+}
+
+Task<Answer> metrics_page(Call& call) {
+  const auto allowed = co_await need_to_watch(call);
+  if (!allowed) co_return std::unexpected(allowed.error());
+  const auto permissions = co_await permissions_of(call.services);
+  ops::HttpAnswer page = call.services.options.metrics_page();
+  page.body = visible_metrics(page.body, *permissions);
+  co_return std::move(page);
 }
 
 }  // namespace esc::http

@@ -43,30 +43,26 @@ Json numbers(wire::Array<std::int32_t> nodes) {
 }
 
 // What the survey knows of a topic; null where it does not know.
-void add_facts(Json& json, const TopicFacts* facts) {
+void add_facts(Json& json, const TopicFigures& topic) {
   const auto known = [](double value) {
     return value < 0 ? Json(nullptr) : Json(std::round(value * 10) / 10);
   };
-  const TopicFacts none;
-  const TopicFacts& topic = facts == nullptr ? none : *facts;
   json["bytes"] = or_null(topic.bytes);
   json["events_per_second"] = known(topic.events_per_second);
-  json["bytes_per_day"] = or_null(static_cast<std::int64_t>(topic.bytes_per_day()));
+  json["bytes_per_day"] = or_null(static_cast<std::int64_t>(topic.bytes_per_day));
 }
 
-Json partition_bytes(const TopicFacts* facts, std::int32_t partition) {
-  if (facts == nullptr) return nullptr;
-  const auto found = facts->partition_bytes.find(partition);
-  return found == facts->partition_bytes.end() ? Json(nullptr) : Json(found->second);
+Json partition_bytes(const TopicFigures& topic, std::int32_t partition) {
+  if (topic.partition_bytes == nullptr) return nullptr;
+  const auto found = topic.partition_bytes->find(partition);
+  return found == topic.partition_bytes->end() ? Json(nullptr) : Json(found->second);
 }
 
-double sort_key(const Survey& survey, const TopicRow& row, std::string_view by) {
+double sort_key(const TopicFigures& topic, const TopicRow& row, std::string_view by) {
   if (by == "partitions") return row.partitions;
-  const TopicFacts* const topic = survey.topic(row.name);
-  if (topic == nullptr) return -1;
-  if (by == "events") return static_cast<double>(topic->events);
-  if (by == "bytes") return static_cast<double>(topic->bytes);
-  return by == "events_per_second" ? topic->events_per_second : topic->bytes_per_day();
+  if (by == "events") return static_cast<double>(topic.events);
+  if (by == "bytes") return static_cast<double>(topic.bytes);
+  return by == "events_per_second" ? topic.events_per_second : topic.bytes_per_day;
 }
 
 // `end` grows with every event: the difference of two looks is the rate.
@@ -79,18 +75,19 @@ Task<Answer> topics_page(Call& call) {
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   const auto topics = co_await call.services.catalog.topics(kListAgeMax);
   if (!topics) co_return std::unexpected(topics.error());
+  const auto permissions = co_await permissions_of(call.services);
   const Survey& survey = call.services.house.survey;
   std::vector<TopicRow> all = (*topics)->rows;
   if (filled) {
-    std::erase_if(all, [&](const TopicRow& row) {
-      const TopicFacts* const topic = survey.topic(row.name);
-      return topic != nullptr && topic->events == 0;
-    });
+    std::erase_if(all, [&](const TopicRow& row) { return survey.topic(row.name, *permissions).events == 0; });
   }
   if (order.by == "name") {
     if (order.falls) std::ranges::reverse(all);
   } else {
-    order.sort(all, [&](const TopicRow& row) { return sort_key(survey, row, order.by); });
+    std::map<std::string, double> keys;
+    for (const TopicRow& row : all)
+      keys[row.name] = sort_key(survey.topic(row.name, *permissions), row, order.by);
+    order.sort(all, [&](const TopicRow& row) { return keys.at(row.name); });
   }
   const auto rows = page.of(all, &TopicRow::name);
   std::vector<std::string> names;
@@ -107,7 +104,7 @@ Task<Answer> topics_page(Call& call) {
                  {"replicas", row->replicas}, {"without_leader", row->without_leader},
                  {"behind", row->behind},     {"events", total.events},
                  {"end", total.end}};
-    add_facts(json, survey.topic(row->name));
+    add_facts(json, survey.topic(row->name, *permissions));
     list.push_back(std::move(json));
   }
   Json json = {{"at", wall_ms()},
@@ -155,7 +152,8 @@ Task<Answer> topic_page(Call& call) {
   const auto sizes = co_await sizes_of(call.kafka, names);
   if (!sizes) co_return std::unexpected(sizes.error());
   const auto& partitions = metadata->message.topics[0].partitions;
-  const TopicFacts* const facts = call.services.house.survey.topic(call.parts[0]);
+  const auto permissions = co_await permissions_of(call.services);
+  const TopicFigures facts = call.services.house.survey.topic(call.parts[0], *permissions);
   Json list = Json::array();
   for (const auto& partition : partitions) {
     if (!page->has(partition.partition_index)) continue;

@@ -19,6 +19,23 @@ const std::set<Spot>& Consumer::partitions() const {
   return membership_ == nullptr ? assigned_ : membership_->partitions();
 }
 
+bool Consumer::is_readable_with(const Permissions& permissions) const {
+  const auto reads = [&](const std::string& topic) {
+    return permissions.allows(auth::Operation::read, auth::ResourceType::topic, topic);
+  };
+  if (!std::ranges::all_of(partitions(), reads, &Spot::topic)) return false;
+  return membership_ == nullptr ||
+         (permissions.allows(auth::Operation::read, auth::ResourceType::group, options_.group) &&
+          std::ranges::all_of(membership_->subscription().topics, reads));
+}
+
+void Consumer::use(const std::shared_ptr<Kafka>& kafka) {
+  if (kafka->caller() == caller()) return;
+  feed_.reset();
+  kafka_ = kafka;
+  if (membership_ != nullptr) membership_->use(kafka);
+}
+
 Task<Outcome<void>> Consumer::subscribe(Subscription subscription) {
   co_await unsubscribe();
   membership_ = std::make_unique<Membership>(kafka_, options_.group, std::move(subscription));
@@ -52,7 +69,7 @@ Task<void> Consumer::seek(const Offsets& offsets) {
 
 // Where each partition goes on: where this one was, else where the group was, else as the options say.
 Task<Outcome<Offsets>> Consumer::places(const std::set<Spot>& partitions) {
-  const auto committed = co_await committed_offsets(kafka_, options_.group);
+  const auto committed = co_await committed_offsets(*kafka_, options_.group);
   Offsets places;
   for (const Spot& spot : partitions) {
     const auto own = positions_.find(spot);
@@ -62,7 +79,7 @@ Task<Outcome<Offsets>> Consumer::places(const std::set<Spot>& partitions) {
       places[spot] = committed->at(spot);
     } else {
       const auto offset = co_await find_offset(
-          kafka_, spot.topic, spot.partition,
+          *kafka_, spot.topic, spot.partition,
           options_.from_first ? wire::kEarliestTimestamp : wire::kLatestTimestamp, options_.isolation);
       if (!offset) co_return std::unexpected(offset.error());
       places[spot] = *offset;
@@ -87,7 +104,7 @@ Task<Outcome<void>> Consumer::prepare(Nanos at_most) {
   if (!from) co_return std::unexpected(std::move(from.error()));
   positions_ = *from;
   feed_ = std::make_unique<Feed>(
-      kafka_, std::move(*from),
+      *kafka_, std::move(*from),
       Feed::Options{.restart_at_end = !options_.from_first, .isolation = options_.isolation});
   co_return Outcome<void>();
 }
@@ -141,7 +158,7 @@ Task<Outcome<Offsets>> Consumer::commit(const Offsets* offsets) {
   if (all.empty()) co_return std::move(all);
   Committer who;
   if (membership_ != nullptr) who = {membership_->id(), membership_->epoch()};
-  const auto committed = co_await commit_offsets(kafka_, options_.group, all, who);
+  const auto committed = co_await commit_offsets(*kafka_, options_.group, all, who);
   if (!committed) co_return std::unexpected(committed.error());
   co_return std::move(all);
 }
@@ -153,14 +170,15 @@ void Consumer::interrupt() {
 }
 
 Outcome<std::shared_ptr<Consumers::Place>> Consumers::add(const std::string& name,
+                                                          std::shared_ptr<Kafka> kafka,
                                                           Consumer::Options options) {
   if (places_.size() >= kCountMax)
     return refuse(429, 42901, fmt::format("this node has {} consumers, and takes no more", kCountMax));
   const std::pair key(options.group, name);
   if (places_.contains(key))
     return refuse(409, 40902, "there is a consumer " + name + " in this group already");
-  auto place = std::shared_ptr<Place>(
-      new Place{.consumer = Consumer(kafka_, std::move(options)), .asked = std::chrono::steady_clock::now()});
+  auto place = std::shared_ptr<Place>(new Place{.consumer = Consumer(std::move(kafka), std::move(options)),
+                                                .asked = std::chrono::steady_clock::now()});
   places_[key] = place;
   return place;
 }

@@ -16,6 +16,7 @@
 #include "feed.h"
 #include "groups.h"
 #include "membership.h"
+#include "permissions.h"
 #include "v2.h"
 
 namespace esc::http {
@@ -30,13 +31,22 @@ class Consumer {
     Nanos wait = kSecond;     // for records, unless a request says how long
     Isolation isolation = Isolation::read_committed;
   };
-  Consumer(Kafka& kafka, Options options) : kafka_(kafka), options_(std::move(options)) {}
+  Consumer(std::shared_ptr<Kafka> kafka, Options options)
+      : kafka_(std::move(kafka)), options_(std::move(options)) {}
   Consumer(const Consumer&) = delete;
   Consumer& operator=(const Consumer&) = delete;
 
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] const Membership* membership() const { return membership_.get(); }
   [[nodiscard]] const std::set<Spot>& partitions() const;
+
+  // The instance acts for the client address of its latest request.
+  [[nodiscard]] const Caller& caller() const { return kafka_->caller(); }
+  // True if a caller with these permissions may read the instance's consumer group and topics.
+  [[nodiscard]] bool is_readable_with(const Permissions& permissions) const;
+  // Switches to the caller of `kafka`, and drops the records that were fetched for another one. No other call
+  // may be in progress.
+  void use(const std::shared_ptr<Kafka>& kafka);
 
   // Either one, not both. Trouble: the group does not take it.
   [[nodiscard]] Task<Outcome<void>> subscribe(Subscription subscription);
@@ -63,7 +73,7 @@ class Consumer {
   [[nodiscard]] Task<Outcome<void>> prepare(Nanos at_most);
   [[nodiscard]] Task<Outcome<Offsets>> places(const std::set<Spot>& partitions);
 
-  Kafka& kafka_;
+  std::shared_ptr<Kafka> kafka_;
   const Options options_;
   std::unique_ptr<Membership> membership_;
   std::set<Spot> assigned_;
@@ -92,7 +102,8 @@ class Consumers {
     std::chrono::steady_clock::time_point asked;
     bool busy = false;  // one request at a time
   };
-  [[nodiscard]] Outcome<std::shared_ptr<Place>> add(const std::string& name, Consumer::Options options);
+  [[nodiscard]] Outcome<std::shared_ptr<Place>> add(const std::string& name, std::shared_ptr<Kafka> kafka,
+                                                    Consumer::Options options);
   [[nodiscard]] Outcome<std::shared_ptr<Place>> find(const std::string& group, const std::string& name);
   [[nodiscard]] bool has(const std::string& group, const std::string& name) const {
     return places_.contains({group, name});

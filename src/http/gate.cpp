@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "client_address.h"
 #include "esc/base/random_bytes.h"
 #include "esc/wire/api/describe_users.h"
 
@@ -52,7 +53,7 @@ Task<Outcome<Visitor>> Gate::enter(const ops::HttpRequest& request) {
   }
   visitor.user = login->user;
   visitor.until = options_.time() + Sessions::kLifeMs;
-  auto mark = co_await check(*login);
+  auto mark = co_await check(*login, request);
   if (!mark) co_return std::unexpected(std::move(mark.error()));
   visitor.mark = std::move(*mark);
   co_return std::move(visitor);
@@ -114,7 +115,7 @@ Task<Outcome<Gate::Known>> Gate::look_up(std::string user) {
   co_return std::unexpected(std::move(trouble));
 }
 
-Task<Outcome<std::string>> Gate::check(const BasicLogin& login) {
+Task<Outcome<std::string>> Gate::check(const BasicLogin& login, const ops::HttpRequest& request) {
   const auto known = co_await look_up(login.user);
   if (!known) co_return std::unexpected(known.error());
   // One iteration is the HMAC of the text.
@@ -126,7 +127,15 @@ Task<Outcome<std::string>> Gate::check(const BasicLogin& login) {
   if (!has_come) co_return refuse(503, 50302, "too many log in at the same time");
   const KafkaLogin asked{.user = login.user, .password = login.password, .acts_for = {}, .hash = known->hash};
   KafkaLink link(nodes_.context(), options_.kafka_address());
-  const Status opened = co_await link.open(kLoginWithin, &asked);
+  // The node authenticates first, so that the broker logs the attempt with the client's address.
+  std::optional<KafkaLogin> node = nodes_.login();
+  if (node) {
+    node->acts_for = auth::kNobody;
+    node->client_host = peer_host(request);
+  }
+  const Status connected = co_await link.open(kLoginWithin, node ? &*node : nullptr);
+  if (!connected) co_return refuse(503, 50302, connected.error().message);
+  const Status opened = co_await link.log_in(kLoginWithin, asked);
   if (!opened && opened.error().code == KafkaLink::kLoginRefused) {
     co_await nodes_.pause(kRefusalAfter);
     co_return refuse(401, 40101, opened.error().message);
@@ -141,7 +150,7 @@ Task<Outcome<std::string>> Gate::check(const BasicLogin& login) {
 Task<Outcome<ops::HttpField>> Gate::log_in(const ops::HttpRequest& request, const std::string& user,
                                            const std::string& password) {
   const BasicLogin login{.user = user, .password = password};
-  auto mark = co_await check(login);
+  auto mark = co_await check(login, request);
   if (!mark) co_return std::unexpected(std::move(mark.error()));
   Visitor visitor{.user = user, .mark = std::move(*mark), .until = options_.time() + Sessions::kLifeMs};
   co_return sessions_.cookie_field(request, sessions_.seal(visitor));

@@ -57,7 +57,7 @@ class Gate {
 
   [[nodiscard]] Task<Outcome<Known>> look_up(std::string user);
   // The mark.
-  [[nodiscard]] Task<Outcome<std::string>> check(const BasicLogin& login);
+  [[nodiscard]] Task<Outcome<std::string>> check(const BasicLogin& login, const ops::HttpRequest& request);
   [[nodiscard]] Task<Outcome<Visitor>> enter_by_session(std::string session);
 
   const SiteOptions& options_;

@@ -21,21 +21,21 @@ std::unexpected<Trouble> not_now(std::string message) {
 }  // namespace
 
 Kafka::Lease::Lease(Kafka& kafka, std::unique_ptr<KafkaLink> link) : kafka_(&kafka), link_(std::move(link)) {
-  ++kafka.lent_;
+  kafka.pool_->lend(kafka.caller_);
 }
 
 Kafka::Lease::~Lease() {
-  if (link_ == nullptr) return;
-  --kafka_->lent_;
-  auto& idle = kafka_->idle_[link_->address()];
-  if (link_->usable() && idle.size() < kIdleLinksMax) idle.push_back(std::move(link_));
+  if (link_ != nullptr) kafka_->pool_->give_back(kafka_->caller_, std::move(link_));
 }
 
 Kafka::Kafka(boost::asio::io_context& context, std::function<std::string()> own,
-             const std::vector<auth::NodeAccess>& users, const std::string& acts_for)
-    : context_(context), own_(std::move(own)), acts_for_(acts_for) {
+             const std::vector<auth::NodeAccess>& users, Caller caller, std::shared_ptr<LinkPool> pool)
+    : context_(context), own_(std::move(own)), caller_(std::move(caller)), pool_(std::move(pool)) {
   for (const auth::NodeAccess& node : users)
-    logins_.push_back({.user = node.user, .password = node.password, .acts_for = acts_for});
+    logins_.push_back({.user = node.user,
+                       .password = node.password,
+                       .acts_for = caller_.user,
+                       .client_host = caller_.host});
 }
 
 Trouble Kafka::broken(const Error& error) {
@@ -73,13 +73,8 @@ Task<Outcome<void>> Kafka::perform(const Place& place, KafkaCall& call, std::int
 }
 
 Task<Outcome<Kafka::Lease>> Kafka::connect(std::string address) {
-  auto& idle = idle_[address];
-  while (!idle.empty()) {
-    std::unique_ptr<KafkaLink> link = std::move(idle.back());
-    idle.pop_back();
-    if (link->usable()) co_return Lease(*this, std::move(link));
-  }
-  if (lent_ >= kLinksMax) co_return not_now("too many requests at a time");
+  if (auto link = pool_->take(caller_, address)) co_return Lease(*this, std::move(link));
+  if (pool_->is_exhausted(caller_)) co_return not_now("too many requests at a time");
   // A refused login ends the connection.
   for (std::size_t next = 0;; ++next) {
     Lease lease(*this, std::make_unique<KafkaLink>(context_, address));
@@ -88,7 +83,7 @@ Task<Outcome<Kafka::Lease>> Kafka::connect(std::string address) {
     if (opened) co_return std::move(lease);
     if (opened.error().code != KafkaLink::kLoginRefused) co_return not_now(opened.error().message);
     if (next + 1 < logins_.size()) continue;
-    const std::string whom = acts_for_.empty() ? "" : " for " + shown(acts_for_);
+    const std::string whom = caller_.user.empty() ? "" : " for " + shown(caller_.user);
     co_return refuse(
         503, 50302,
         fmt::format("{} does not let this node log in{} ({}): is cluster.secret another one there?", address,

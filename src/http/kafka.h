@@ -10,9 +10,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -22,6 +22,7 @@
 #include "esc/client/remedy.h"
 #include "esc/wire/api/metadata.h"
 #include "kafka_link.h"
+#include "link_pool.h"
 #include "task.h"
 #include "trouble.h"
 
@@ -65,8 +66,6 @@ struct Place {
 class Kafka {
  public:
   static constexpr Nanos kPatience = 10 * kSecond;  // with a cluster that elects or starts
-  static constexpr std::size_t kLinksMax = 512;     // lent at a time
-  static constexpr std::size_t kIdleLinksMax = 16;  // kept for each broker
 
   // Given back with the end of its life.
   class Lease {
@@ -83,10 +82,10 @@ class Kafka {
   };
 
   // `own` tells where this node takes Kafka's clients; empty: not yet. Brokers know one of the users; without
-  // any there are no logins. What is asked is asked as `acts_for`, with no more rights than his; empty: as
-  // the node itself.
+  // any there are no logins. Brokers authorize each request for `caller`.
   Kafka(boost::asio::io_context& context, std::function<std::string()> own,
-        const std::vector<auth::NodeAccess>& users, const std::string& acts_for = {});
+        const std::vector<auth::NodeAccess>& users, Caller caller = {},
+        std::shared_ptr<LinkPool> pool = std::make_shared<LinkPool>());
   Kafka(const Kafka&) = delete;
   Kafka& operator=(const Kafka&) = delete;
 
@@ -118,6 +117,11 @@ class Kafka {
   [[nodiscard]] Task<Outcome<Lease>> connect(std::string address);
   [[nodiscard]] Task<void> pause(Nanos time);
   [[nodiscard]] boost::asio::io_context& context() { return context_; }
+  [[nodiscard]] const Caller& caller() const { return caller_; }
+  // The credentials from the current secret, if there is one.
+  [[nodiscard]] std::optional<KafkaLogin> login() const {
+    return logins_.empty() ? std::nullopt : std::optional(logins_.front());
+  }
 
  private:
   static constexpr Nanos kRetryPause = 30 * kMillisecond;
@@ -138,11 +142,10 @@ class Kafka {
   boost::asio::io_context& context_;
   std::function<std::string()> own_;
   std::vector<KafkaLogin> logins_;
-  const std::string acts_for_;
+  const Caller caller_;
+  const std::shared_ptr<LinkPool> pool_;
   client::Contacts contacts_;
   std::string asked_;  // by any()
-  std::unordered_map<std::string, std::vector<std::unique_ptr<KafkaLink>>> idle_;
-  std::size_t lent_ = 0;
 };
 
 }  // namespace esc::http

@@ -50,13 +50,14 @@ Task<Status> KafkaLink::learn_versions(Nanos patience) {
 // A node of an older release knows no logins, and needs none: it does not offer them, or refuses the
 // mechanism.
 Task<Status> KafkaLink::log_in(Nanos patience, const KafkaLogin& login) {
+  logged_in_ = false;
   const wire::SaslHandshakeRequest wish{.mechanism = auth::mechanism_name(login.hash)};
   const auto offer = co_await call<wire::SaslHandshakeResponse>(wish, patience);
   if (!offer && offer.error().code == Errc::unsupported) co_return Status{};
   if (!offer) co_return std::unexpected(offer.error());
   if (offer->message.error_code != wire::ErrorCode::none) co_return Status{};
   auth::ScramClient scram(login.hash, login.user, login.password, in_hex(random_bytes(auth::kNonceBytes)),
-                          login.acts_for);
+                          login.acts_for, login.client_host);
   const Result<std::string> challenge = co_await say(scram.first(), patience);
   if (!challenge) co_return std::unexpected(challenge.error());
   const Result<std::string> proof = scram.answer(*challenge);

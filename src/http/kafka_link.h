@@ -26,6 +26,8 @@ struct KafkaLogin {
   // Whose rights count; empty: the user's own. Only nodes may act for others.
   std::string acts_for{};
   auth::Hash hash = auth::Hash::sha_256;
+  // The address for host ACLs and the audit log. Brokers accept it only from nodes.
+  std::string client_host{};
 };
 
 class KafkaLink {
@@ -40,6 +42,8 @@ class KafkaLink {
 
   // Connects, learns which versions the broker speaks, and logs in; null: it does not.
   [[nodiscard]] Task<Status> open(Nanos patience, const KafkaLogin* login);
+  // Authenticates again on an open connection.
+  [[nodiscard]] Task<Status> log_in(Nanos patience, const KafkaLogin& login);
   // False: nobody has looked at the password, as the broker is of a release without logins.
   [[nodiscard]] bool logged_in() const { return logged_in_; }
 
@@ -64,7 +68,6 @@ class KafkaLink {
 
   [[nodiscard]] Task<Status> connect(Nanos patience);
   [[nodiscard]] Task<Status> learn_versions(Nanos patience);
-  [[nodiscard]] Task<Status> log_in(Nanos patience, const KafkaLogin& login);
   // One word of a login, and the broker's.
   [[nodiscard]] Task<Result<std::string>> say(std::string word, Nanos patience);
   // The body of the answer, valid until the next call.

@@ -30,12 +30,12 @@ std::string new_member_id() {
 
 }  // namespace
 
-Membership::Membership(Kafka& kafka, std::string group, Subscription subscription)
-    : kafka_(kafka),
+Membership::Membership(std::shared_ptr<Kafka> kafka, std::string group, Subscription subscription)
+    : kafka_(std::move(kafka)),
       group_(std::move(group)),
       subscription_(std::move(subscription)),
       id_(new_member_id()),
-      changed_(kafka.context()) {
+      changed_(kafka_->context()) {
   living_.run(live());
 }
 
@@ -45,13 +45,15 @@ Task<void> Membership::live() {
     trouble_.reset();
     if (!pause) trouble_ = std::move(pause.error());
     if (trouble_ || !std::exchange(answered_, true)) changed_.ring();
-    co_await kafka_.pause(pause.value_or(kRetryPause));
+    const std::shared_ptr<Kafka> kafka = kafka_;
+    co_await kafka->pause(pause.value_or(kRetryPause));
   }
 }
 
 Task<Outcome<void>> Membership::learn_names() {
+  const std::shared_ptr<Kafka> kafka = kafka_;
   const auto metadata =
-      co_await kafka_.metadata(subscription_.pattern.empty() ? &subscription_.topics : nullptr);
+      co_await kafka->metadata(subscription_.pattern.empty() ? &subscription_.topics : nullptr);
   if (!metadata) co_return std::unexpected(metadata.error());
   for (const auto& topic : metadata->message.topics) names_[topic.topic_id] = topic.name.value_or("");
   co_return Outcome<void>();
@@ -75,7 +77,8 @@ Task<Outcome<Nanos>> Membership::beat() {
   }
   if (tells_partitions_) request.topic_partitions = wire::Array<BeatRequest::TopicPartitions>(owned);
   const auto code_of = [](const Beat& response) { return response.error_code; };
-  const auto reply = co_await kafka_.ask<Beat>(Place::coordinator(group_), request, code_of);
+  const std::shared_ptr<Kafka> kafka = kafka_;
+  const auto reply = co_await kafka->ask<Beat>(Place::coordinator(group_), request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   const Beat& answer = reply->message;
   if (answer.error_code == ErrorCode::unknown_member_id ||
@@ -123,7 +126,8 @@ Task<void> Membership::leave() {
   living_.clear();
   const BeatRequest request{.group_id = group_, .member_id = id_, .member_epoch = kLeaves};
   const auto code_of = [](const Beat& response) { return response.error_code; };
-  (void)co_await kafka_.ask<Beat>(Place::coordinator(group_), request, code_of);
+  const std::shared_ptr<Kafka> kafka = kafka_;
+  (void)co_await kafka->ask<Beat>(Place::coordinator(group_), request, code_of);
 }
 
 }  // namespace esc::http

@@ -4,9 +4,11 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "alarm.h"
@@ -23,10 +25,12 @@ struct Subscription {
 
 class Membership {
  public:
-  Membership(Kafka& kafka, std::string group, Subscription subscription);
+  Membership(std::shared_ptr<Kafka> kafka, std::string group, Subscription subscription);
   Membership(const Membership&) = delete;
   Membership& operator=(const Membership&) = delete;
 
+  // Sends the following heartbeats through this client.
+  void use(std::shared_ptr<Kafka> kafka) { kafka_ = std::move(kafka); }
   // Once, at first: whether the group takes it. Trouble that passes is none yet.
   [[nodiscard]] Task<Outcome<void>> joined();
   // What it may read; grows and shrinks with the group. `version` counts the changes.
@@ -49,7 +53,7 @@ class Membership {
   Task<Outcome<Nanos>> beat();  // the time until the next one
   Task<Outcome<void>> learn_names();
 
-  Kafka& kafka_;
+  std::shared_ptr<Kafka> kafka_;  // a coroutine keeps a copy while it waits, because use() replaces it
   const std::string group_;
   const Subscription subscription_;
   const std::string id_;

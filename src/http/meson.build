@@ -8,7 +8,7 @@ module_sources = files(
   'json_cursor.cpp', 'json_path.cpp', 'json_view.cpp', 'judgement.cpp', 'kafka.cpp', 'kafka_link.cpp', 'line_place.cpp', 'look_back.cpp', 'membership.cpp', 'new_topic.cpp', 'points.cpp', 'produce.cpp', 'producers.cpp',
   'proxy.cpp', 'read.cpp', 'relay.cpp', 'routes.cpp', 'services.cpp', 'session.cpp', 'shared.cpp', 'site.cpp', 'sizes.cpp', 'sorting.cpp', 'state.cpp', 'stream.cpp', 'survey.cpp', 'times.cpp',
   'transactions.cpp', 'trouble.cpp', 'turns.cpp', 'v2.cpp', 'v2_consumers.cpp', 'v2_records.cpp', 'v2_topics.cpp', 'v3_acls.cpp', 'v3_cluster.cpp', 'v3_configs.cpp', 'v3_groups.cpp', 'v3_partitions.cpp', 'v3_records.cpp',
-  'v3_topics.cpp', 'walk.cpp', 'watching.cpp') + [console_pack]
+  'v3_topics.cpp', 'client_address.cpp', 'link_pool.cpp', 'metrics_filter.cpp', 'permissions.cpp', 'walk.cpp', 'watching.cpp') + [console_pack]
 module_needs = ['base', 'wire', 'obs', 'client', 'ops', 'auth']
 module_deps = [dep_fmt, dep_json, dep_crypto, threads]
 module_options = off_data_path

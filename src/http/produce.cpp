@@ -116,7 +116,7 @@ Task<Outcome<std::int64_t>> store_batch(Services& services, const std::string& t
                                         const std::vector<NewRecord>& records, const Batch& batch,
                                         std::unique_ptr<Producer>& producer) {
   if (producer == nullptr) {
-    auto taken = co_await services.producers.take();
+    auto taken = co_await services.producers.take(services.kafka);
     if (!taken) co_return std::unexpected(std::move(taken.error()));
     producer = std::move(*taken);
   }

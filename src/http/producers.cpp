@@ -6,7 +6,7 @@
 
 namespace esc::http {
 
-Task<Outcome<std::unique_ptr<Producer>>> Producers::take() {
+Task<Outcome<std::unique_ptr<Producer>>> Producers::take(Kafka& kafka) {
   if (!idle_.empty()) {
     auto producer = std::move(idle_.back());
     idle_.pop_back();
@@ -14,7 +14,7 @@ Task<Outcome<std::unique_ptr<Producer>>> Producers::take() {
   }
   const wire::InitProducerIdRequest request;
   const auto code_of = [](const wire::InitProducerIdResponse& response) { return response.error_code; };
-  const auto reply = co_await kafka_.ask<wire::InitProducerIdResponse>(Place::any_node(), request, code_of);
+  const auto reply = co_await kafka.ask<wire::InitProducerIdResponse>(Place::any_node(), request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   const wire::InitProducerIdResponse& answer = reply->message;
   if (answer.error_code != wire::ErrorCode::none)

@@ -27,15 +27,14 @@ class Producers {
   static constexpr std::size_t kIdleMax = 64;
   static constexpr std::size_t kPartitionsMax = 1'000;  // that one remembers
 
-  explicit Producers(Kafka& kafka) : kafka_(kafka) {}
+  Producers() = default;
   Producers(const Producers&) = delete;
   Producers& operator=(const Producers&) = delete;
 
-  [[nodiscard]] Task<Outcome<std::unique_ptr<Producer>>> take();
+  [[nodiscard]] Task<Outcome<std::unique_ptr<Producer>>> take(Kafka& kafka);
   void give_back(std::unique_ptr<Producer> producer);
 
  private:
-  Kafka& kafka_;
   std::vector<std::unique_ptr<Producer>> idle_;
 };
 

@@ -50,7 +50,8 @@ ops::HttpClientOptions relay_options(const std::string& address, bool tls) {
 
 }  // namespace
 
-ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::string& pass) {
+ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::string& pass,
+                                 const std::string& client) {
   ops::HttpRequest request = given;
   const auto remove = [&request](std::string_view name) {
     std::erase_if(request.fields,
@@ -59,6 +60,8 @@ ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::strin
   remove("Origin");  // this node has checked it
   remove(kRelayedField);
   request.fields.push_back({std::string(kRelayedField), "1"});
+  remove(kClientField);
+  request.fields.push_back({std::string(kClientField), client});
   if (pass.empty()) return request;
   // A server that impersonates the other node gets no password or session, only a pass that expires soon.
   remove("Cookie");
@@ -103,12 +106,15 @@ Task<Outcome<void>> OtherNodes::learn() {
   co_return Outcome<void>();
 }
 
-Task<Outcome<RelayedAnswer>> OtherNodes::ask(const ops::HttpRequest& request, std::string pass) {
+Task<Outcome<RelayedAnswer>> OtherNodes::ask(const ops::HttpRequest& request, const Call& call) {
   const auto learnt = co_await learn();
   if (!learnt) co_return std::unexpected(learnt.error());
   std::string silent;
   const std::vector<Node> nodes = nodes_;
-  const ops::HttpRequest relayed = relayed_request(request, pass);
+  const House& house = call.services.house;
+  const std::string pass = house.gate.pass_for(call.visitor);
+  const ops::HttpRequest relayed = relayed_request(
+      request, pass, house.addresses.sign(call.visitor.user, call.kafka.caller().host, house.options.time()));
   for (const Node& node : nodes) {
     auto client = std::make_unique<ops::HttpClient>(kafka_.context());
     const bool is_private = node.tls || is_own_machine(host_of(node.address));
@@ -146,8 +152,7 @@ bool lives_elsewhere(const Call& call, const Route& route) {
 }
 
 Task<Outcome<void>> answer_from_elsewhere(Call& call, ops::HttpExchange& exchange) {
-  auto relayed =
-      co_await call.services.others.ask(call.request, call.services.house.gate.pass_for(call.visitor));
+  auto relayed = co_await call.services.others.ask(call.request, call);
   if (!relayed) co_return std::unexpected(std::move(relayed.error()));
   const bool has_events = call.request.method == "GET" && path_of(call.request.target).ends_with("/records");
   if (!has_events || relayed->answer.status != kDone || relayed->answer.body == "[]") {

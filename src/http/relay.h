@@ -24,8 +24,9 @@ namespace esc::http {
 inline constexpr std::string_view kRelayedField = "X-EventStreamCore-Relayed";
 
 // The request that another node gets in place of `given`. A non-empty `pass` replaces the client's
-// credentials.
-[[nodiscard]] ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::string& pass);
+// credentials. `client` is the signed client address.
+[[nodiscard]] ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::string& pass,
+                                               const std::string& client);
 
 // An answer of another node, which counts as taken when the client here has it.
 class RelayedAnswer {
@@ -49,9 +50,9 @@ class OtherNodes {
   OtherNodes(const OtherNodes&) = delete;
   OtherNodes& operator=(const OtherNodes&) = delete;
 
-  // The answer of the first one that has what is asked for. Trouble: none has it. `pass` tells them from whom
-  // the request is (Gate).
-  [[nodiscard]] Task<Outcome<RelayedAnswer>> ask(const ops::HttpRequest& request, std::string pass);
+  // The answer of the first one that has what is asked for. Trouble: none has it. The request is
+  // sent for the user and the client address of `call`.
+  [[nodiscard]] Task<Outcome<RelayedAnswer>> ask(const ops::HttpRequest& request, const Call& call);
 
  private:
   struct Node {

@@ -19,30 +19,51 @@ House::House(boost::asio::io_context& context, const SiteOptions& site)
       node_users(node_users_of(site)),
       nodes(context, site.kafka_address, node_users),
       gate(site, nodes, node_users.empty() ? std::string() : node_users.front().password),
+      addresses(node_users.empty() ? std::string() : node_users.front().password),
       courtesy(site.metrics),
       survey(nodes, site) {}
 
-Outcome<std::shared_ptr<Services>> ServicesByUser::of(const std::string& user) {
-  auto found = kept_.find(user);
-  if (found == kept_.end()) {
+Outcome<std::shared_ptr<Services>> ServicesByUser::of(const std::string& user, const std::string& host) {
+  const Caller caller{.user = user.empty() ? std::string(auth::kNobody) : user, .host = host};
+  if (!users_.contains(caller.user)) {
     forget_idle();
-    if (kept_.size() >= kUsersMax) {
+    if (users_.size() >= kUsersMax) {
       house_.options.usage->reject(obs::HttpUsage::Limit::users, "user " + user);
       return refuse(503, 50301, "too many users ask at the same time");
     }
-    const std::string acts_for = user.empty() ? std::string(auth::kNobody) : user;
-    found = kept_.emplace(user, Kept{std::make_shared<Services>(house_, acts_for), {}}).first;
+    users_[caller.user].services = std::make_shared<UserServices>(house_);
   }
-  found->second.asked = Clock::now();
-  return found->second.services;
+  Kept<UserServices>& owner = users_[caller.user];
+  if (!callers_.contains(caller)) {
+    if (callers_.size() >= kCallersKept) evict_caller();
+    callers_[caller].services = std::make_shared<Services>(house_, *owner.services, caller);
+  }
+  Kept<Services>& kept = callers_[caller];
+  owner.asked = kept.asked = Clock::now();
+  return kept.services;
 }
 
-// Whose consumers have been given up by now.
+// The server's connection limit bounds the number of callers with a request in progress.
+void ServicesByUser::evict_caller() {
+  auto oldest = callers_.end();
+  for (auto each = callers_.begin(); each != callers_.end(); ++each) {
+    if (each->second.services.use_count() > 1) continue;
+    if (oldest == callers_.end() || each->second.asked < oldest->second.asked) oldest = each;
+  }
+  if (oldest != callers_.end()) callers_.erase(oldest);
+}
+
+// After twice the idle timeout, a user's consumer instances have left their groups.
 void ServicesByUser::forget_idle() {
-  const auto idle_max = 2 * std::chrono::nanoseconds(house_.options.consumer_idle);
-  std::erase_if(kept_, [&](const auto& entry) {
-    return entry.second.services.use_count() == 1 && entry.second.asked + idle_max < Clock::now();
+  const auto since = Clock::now() - 2 * std::chrono::nanoseconds(house_.options.consumer_idle);
+  std::erase_if(callers_, [&](const auto& entry) {
+    return entry.second.services.use_count() == 1 && entry.second.asked < since;
   });
+  std::erase_if(users_, [&](const auto& entry) {
+    const auto caller = callers_.lower_bound(Caller{.user = entry.first});
+    return entry.second.asked < since && (caller == callers_.end() || caller->first.user != entry.first);
+  });
+  house_.links->close_idle_since(since);
 }
 
 Task<void> ServicesByUser::measure() {
@@ -51,15 +72,16 @@ Task<void> ServicesByUser::measure() {
   while (true) {
     co_await house_.nodes.pause(kSecond);
     forget_idle();
-    usage.measure(Limit::users, kept_.size(), kUsersMax);
+    usage.measure(Limit::users, users_.size(), kUsersMax);
     usage.measure(Limit::streams, house_.streams, Services::kStreamsMax);
-    const Services* largest = nullptr;
-    for (const auto& entry : kept_) {
-      const Services& each = *entry.second.services;
-      if (largest == nullptr || each.consumers.count() > largest->consumers.count()) largest = &each;
+    std::size_t most = 0;
+    std::string largest;
+    for (const auto& [user, kept] : users_) {
+      if (kept.services->consumers.count() <= most) continue;
+      most = kept.services->consumers.count();
+      largest = "user " + user;
     }
-    usage.measure(Limit::consumers, largest == nullptr ? 0 : largest->consumers.count(), Consumers::kCountMax,
-                  largest == nullptr ? std::string() : largest->subject);
+    usage.measure(Limit::consumers, most, Consumers::kCountMax, largest);
   }
 }
 

@@ -39,6 +39,10 @@ std::string_view take_word(std::string_view& text) {
 
 }  // namespace
 
+bool is_same_secret(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && ::CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+}
+
 std::optional<BasicLogin> basic_login(const ops::HttpRequest& request) {
   const auto text = from_base64(behind_scheme(request.field("Authorization"), kBasic));
   if (!text) return std::nullopt;
@@ -78,9 +82,7 @@ std::optional<Visitor> Sessions::read(std::string_view session) {
 
 bool Sessions::is_genuine(std::string_view session, const Visitor& visitor) const {
   if (key_.empty() || visitor.mark.empty()) return false;
-  const std::string wanted = seal(visitor);
-  return session.size() == wanted.size() &&
-         ::CRYPTO_memcmp(session.data(), wanted.data(), wanted.size()) == 0;
+  return is_same_secret(session, seal(visitor));
 }
 
 std::string_view Sessions::in_cookie(const ops::HttpRequest& request) const {

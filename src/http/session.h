@@ -21,6 +21,9 @@ struct Visitor {
   WallMs until = 0;    // then the login is over
 };
 
+// Compares in constant time.
+[[nodiscard]] bool is_same_secret(std::string_view a, std::string_view b);
+
 // HTTP Basic (RFC 7617).
 struct BasicLogin {
   std::string user;

@@ -83,7 +83,8 @@ class Site final : public ops::HttpSite {
       return trouble_answer({.status = 404, .code = 404, .message = "there is no such path"});
     }
     const Effect effect = found.route == nullptr ? Effect::reads : found.route->effect;
-    if (const auto trouble = objection(options_.access, head, effect)) return trouble_answer(*trouble);
+    if (const auto trouble = objection(options_.access, head, effect, options_.tls))
+      return trouble_answer(*trouble);
     if (const auto trouble = house_->gate.objection(head, effect)) return refusal(*trouble, head);
     if (auto answer = reject_compressed(head)) return answer;
     if (found.route != nullptr) return other_cluster(found);
@@ -116,7 +117,12 @@ class Site final : public ops::HttpSite {
     const bool is_open = found.route->effect == Effect::none || found.route->effect == Effect::enters;
     if (!is_open) visitor = co_await house_->gate.enter(request);
     if (!visitor) co_return exchange->answer(refusal(visitor.error(), request));
-    const auto services = services_->of(visitor->user);
+    // Open routes send no requests for the client. They share one entry, so that they cannot evict the
+    // users'.
+    Outcome<std::string> host{};
+    if (!is_open) host = house_->addresses.of(request, visitor->user, options_.time());
+    if (!host) co_return exchange->answer(trouble_answer(host.error()));
+    const auto services = services_->of(visitor->user, *host);
     if (!services) co_return exchange->answer(trouble_answer(services.error()));
     auto parameters = parameters_of(request, found.route->effect);
     if (!parameters) co_return exchange->answer(trouble_answer(parameters.error()));

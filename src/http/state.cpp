@@ -278,7 +278,8 @@ Json State::json(const std::vector<Group>& groups) const {
   json["partitions"] = partitions;
   json["events"] = records_;
   json["events_per_second"] = records_per_second_;
-  json["p99_ms"] = p99_ms_ < 0 ? Json(nullptr) : Json(p99_ms_);
+  // Without a list of nodes, no broker has confirmed that the user may describe the cluster.
+  json["p99_ms"] = p99_ms_ < 0 || nodes_.empty() ? Json(nullptr) : Json(p99_ms_);
   json["log"] = Json::array();
   for (const Event& event : events_) json["log"].push_back({{"at", event.at}, {"text", event.text}});
   return json;

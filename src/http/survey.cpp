@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "catalog.h"
+#include "esc/base/text.h"
 #include "esc/base/wall_clock.h"
 #include "esc/obs/short_histogram.h"
 #include "esc/wire/api/describe_log_dirs.h"
@@ -96,21 +97,24 @@ void GroupFacts::take_lag(const wire::GroupLagResponse& lag, const DescribedGrou
   }
   for (auto& [name, topic] : topics) std::ranges::sort(topic.unread);
   // The looks have counted topics that are gone, or that are not told to a user.
-  const bool has_fewer = std::ranges::any_of(before, [&](const auto& entry) {
-    return entry.second.lag_events > 0 && !topics.contains(entry.first);
-  });
-  if (has_fewer) looks.clear();
+  const bool has_fewer =
+      std::ranges::any_of(before, [&](const auto& entry) { return !topics.contains(entry.first); });
+  if (!has_fewer) return;
+  looks.clear();
+  same_topics_since.reset();
 }
 
 void GroupFacts::leave_topics(const std::set<std::string>& visible) {
-  const auto is_hidden = [&](const auto& entry) {
-    return entry.second.lag_events > 0 && !visible.contains(entry.first);
-  };
+  const auto is_hidden = [&](const auto& entry) { return !visible.contains(entry.first); };
   if (std::erase_if(topics, is_hidden) == 0) return;
   looks.clear();
+  same_topics_since.reset();
+  // ConsumerGroupDescribe denies the members and their assignments if one of their topics is hidden.
+  members = -1;
   lag_events = 0;
   lag_ms = -1;
-  for (const auto& [name, topic] : topics) {
+  for (auto& [name, topic] : topics) {
+    topic.unread.clear();
     lag_events += topic.lag_events;
     lag_ms = std::max(lag_ms, topic.lag_ms);
   }
@@ -135,14 +139,37 @@ Survey::Survey(Kafka& nodes, const SiteOptions& options)
   running_.run(watch_topics());
 }
 
-const TopicFacts* Survey::topic(const std::string& name) const {
+TopicFigures Survey::topic(const std::string& name, const Permissions& permissions) const {
   const auto found = topics_.find(name);
-  return found == topics_.end() ? nullptr : &found->second;
+  if (found == topics_.end() || !permissions.describes(auth::ResourceType::topic, name)) return {};
+  const TopicFacts& facts = found->second;
+  TopicFigures figures{.events = facts.events, .events_per_second = facts.events_per_second};
+  if (!permissions.sees_size_of(name)) return figures;
+  figures.bytes = facts.bytes;
+  figures.bytes_per_day = facts.bytes_per_day();
+  figures.partition_bytes = &facts.partition_bytes;
+  return figures;
 }
 
-const GroupFacts* Survey::group(const std::string& name) const {
+std::optional<GroupFacts> Survey::group(const std::string& name, const Permissions& permissions) const {
   const auto found = groups_.find(name);
-  return found == groups_.end() ? nullptr : &found->second;
+  if (found == groups_.end() || !permissions.describes(auth::ResourceType::group, told(name)))
+    return std::nullopt;
+  GroupFacts facts = found->second;
+  std::set<std::string> visible;
+  for (const auto& entry : facts.topics) {
+    if (permissions.describes(auth::ResourceType::topic, entry.first)) visible.insert(entry.first);
+  }
+  facts.leave_topics(visible);
+  return facts;
+}
+
+std::map<std::string, GroupFacts> Survey::groups(const Permissions& permissions) const {
+  std::map<std::string, GroupFacts> visible;
+  for (const auto& entry : groups_) {
+    if (auto facts = group(entry.first, permissions)) visible.emplace(entry.first, std::move(*facts));
+  }
+  return visible;
 }
 
 std::vector<std::int32_t> Survey::nodes() const {
@@ -356,6 +383,7 @@ Task<Outcome<void>> Survey::measure_groups() {
     if (described) facts.members = static_cast<int>(described->members.size());
     facts.take_lag(lag->message, described ? &*described : nullptr);
     const WallMs now = wall_ms();
+    if (!facts.same_topics_since) facts.same_topics_since = now;
     facts.looks.push_back({now, facts.lag_events});
     while (facts.looks.front().at < now - kLooksMs || facts.looks.front().at > now) facts.looks.pop_front();
     co_await nodes_.pause(kBreath);
@@ -425,8 +453,10 @@ Task<Outcome<std::int64_t>> Survey::measure_topics() {
 Task<void> Survey::measure_growth(std::map<Spot, Size> sizes) {
   const auto now = Clock::now();
   std::erase_if(sizes, [&](const auto& entry) {
-    const TopicFacts* const facts = topic(entry.first.topic);
-    return facts == nullptr || facts->events <= 0 || (facts->growth && now < facts->growth_at + kGrowthEvery);
+    const auto found = topics_.find(entry.first.topic);
+    if (found == topics_.end()) return true;
+    const TopicFacts& facts = found->second;
+    return facts.events <= 0 || (facts.growth && now < facts.growth_at + kGrowthEvery);
   });
   if (sizes.empty()) co_return;
   const auto estimates = co_await growth_of(nodes_, sizes);

@@ -1,7 +1,8 @@
 // What this node measures of the whole cluster, whether anybody looks or not: for a day of history, for what
 // needs somebody, and for long lists in the order of their numbers.
 //
-// It asks as the node itself. So whoever shows something of it makes sure first that the user may see that.
+// It asks as the node itself. Its accessors for topics and consumer groups therefore filter by the caller's
+// permissions.
 // Threading: the server's thread.
 #pragma once
 
@@ -22,6 +23,7 @@
 #include "esc/ops/history.h"
 #include "groups.h"
 #include "kafka.h"
+#include "permissions.h"
 #include "sizes.h"
 #include "state.h"
 #include "task.h"
@@ -40,6 +42,15 @@ struct TopicFacts {
 
   // -1: not known.
   [[nodiscard]] double bytes_per_day() const;
+};
+
+// The measurements of a topic that a caller may see. A value is -1 if it is unknown or hidden.
+struct TopicFigures {
+  std::int64_t events = -1;
+  double events_per_second = -1;
+  std::int64_t bytes = -1;
+  double bytes_per_day = -1;
+  const std::map<std::int32_t, std::int64_t>* partition_bytes = nullptr;  // valid until the next co_await
 };
 
 // How far a group is behind on a topic.
@@ -61,6 +72,8 @@ struct GroupFacts {
   int members = -1;          // not known
   std::map<std::string, TopicLag> topics{};
   std::deque<Look> looks{};  // of the last ten minutes, the oldest first
+  // The recorded lag has included no topics but the current ones since this time. Empty: it includes others.
+  std::optional<WallMs> same_topics_since{};
 
   [[nodiscard]] bool has_members() const { return state != "Empty" && state != "Dead"; }
   // How far it is behind, by the topics in the answer. Without its members those that they lacked last count.
@@ -78,10 +91,11 @@ class Survey {
   Survey(const Survey&) = delete;
   Survey& operator=(const Survey&) = delete;
 
-  // Null: it is not known yet.
-  [[nodiscard]] const TopicFacts* topic(const std::string& name) const;
-  [[nodiscard]] const GroupFacts* group(const std::string& name) const;
-  [[nodiscard]] const std::map<std::string, GroupFacts>& groups() const { return groups_; }
+  [[nodiscard]] TopicFigures topic(const std::string& name, const Permissions& permissions) const;
+  // Returns nothing if the consumer group is hidden, or has not been measured yet.
+  [[nodiscard]] std::optional<GroupFacts> group(const std::string& name,
+                                                const Permissions& permissions) const;
+  [[nodiscard]] std::map<std::string, GroupFacts> groups(const Permissions& permissions) const;
   // One was open for longer than kLongTransactionMs when it looked last.
   [[nodiscard]] bool has_long_transactions() const { return has_long_transactions_; }
   // Of the cluster, also those that do not answer.

@@ -39,11 +39,25 @@ class Claim {
   std::shared_ptr<Consumers::Place> place_;
 };
 
-Outcome<Claim> claim(Call& call) {
+// A client's address can change between requests, for example behind a load balancer. An address that the
+// ACLs deny must neither see the instance's topics nor disturb it.
+Task<Outcome<std::shared_ptr<Consumers::Place>>> find_instance(Call& call) {
   auto place = call.services.consumers.find(call.parts[0], call.parts[1]);
-  if (!place) return std::unexpected(std::move(place.error()));
-  if ((*place)->busy) return refuse(409, 40904, "this consumer is answering another request");
-  return Claim(std::move(*place));
+  if (!place || (*place)->consumer.caller() == call.kafka.caller()) co_return std::move(place);
+  const auto permissions = co_await permissions_of(call.services);
+  place = call.services.consumers.find(call.parts[0], call.parts[1]);  // it may have been deleted meanwhile
+  if (!place || (*place)->consumer.is_readable_with(*permissions)) co_return std::move(place);
+  co_return refuse(
+      403, 40301,
+      "the ACLs do not allow reading this consumer's group and topics from " + call.kafka.caller().host);
+}
+
+Task<Outcome<Claim>> claim(Call& call) {
+  auto place = co_await find_instance(call);
+  if (!place) co_return std::unexpected(std::move(place.error()));
+  if ((*place)->busy) co_return refuse(409, 40904, "this consumer is answering another request");
+  (*place)->consumer.use(call.services.shared_kafka);
+  co_return Claim(std::move(*place));
 }
 
 std::string new_name() {
@@ -89,7 +103,7 @@ Json spots_json(const std::set<Spot>& partitions) {
 
 // To the first record, or behind the last one.
 Task<Answer> seek_to(Call& call, std::int64_t timestamp) {
-  auto consumer = claim(call);
+  auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   auto spots = spots_of(call, "partitions");
   if (!spots) co_return std::unexpected(std::move(spots.error()));
@@ -105,7 +119,7 @@ Task<Answer> seek_to(Call& call, std::int64_t timestamp) {
 
 // Nothing: there are no events, and that was said.
 Task<Outcome<std::shared_ptr<Delivery>>> give_records(Call& call, ops::HttpExchange& exchange) {
-  auto consumer = claim(call);
+  auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   const Consumer::Options& options = (*consumer)->options();
   const std::string_view accepted = call.request.field("Accept");
@@ -136,7 +150,7 @@ Task<bool> is_elsewhere(Call& call, const std::string& name) {
   ops::HttpRequest question{.method = "GET", .target = {}, .fields = {}, .body = {}};
   question.target =
       "/consumers/" + percent_encoded(call.parts[0]) + "/instances/" + percent_encoded(name) + "/assignments";
-  auto answer = co_await call.services.others.ask(question, call.services.house.gate.pass_for(call.visitor));
+  auto answer = co_await call.services.others.ask(question, call);
   if (!answer) co_return false;
   answer->take();
   co_return answer->answer.status == kFound || answer->answer.status == kBusy;
@@ -175,7 +189,7 @@ Task<Answer> v2_create_consumer(Call& call) {
   const bool elsewhere = (given_id || given_name) && co_await is_elsewhere(call, name);
   if (elsewhere)
     co_return refuse(409, 40902, "there is a consumer " + name + " in this group already, on another node");
-  const auto place = call.services.consumers.add(name, std::move(options));
+  const auto place = call.services.consumers.add(name, call.services.shared_kafka, std::move(options));
   if (!place && call.services.consumers.count() >= Consumers::kCountMax)
     call.services.options.usage->reject(obs::HttpUsage::Limit::consumers, call.services.subject);
   if (!place) co_return std::unexpected(place.error());
@@ -186,17 +200,18 @@ Task<Answer> v2_create_consumer(Call& call) {
 
 Task<Answer> v2_delete_consumer(Call& call) {
   // Clients end with a thread that waits for events.
-  const auto place = call.services.consumers.find(call.parts[0], call.parts[1]);
+  const auto place = co_await find_instance(call);
   if (!place) co_return std::unexpected(place.error());
   call.services.consumers.remove(call.parts[0], call.parts[1]);
   (*place)->consumer.interrupt();
   while ((*place)->busy) co_await call.kafka.pause(kOthersPause);
+  (*place)->consumer.use(call.services.shared_kafka);
   co_await (*place)->consumer.close();
   co_return no_content();
 }
 
 Task<Answer> v2_subscribe(Call& call) {
-  auto consumer = claim(call);
+  auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
@@ -217,7 +232,7 @@ Task<Answer> v2_subscribe(Call& call) {
 }
 
 Task<Answer> v2_subscription(Call& call) {
-  auto consumer = claim(call);
+  auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   Json topics = Json::array();
   if (const Membership* membership = (*consumer)->membership()) {
@@ -229,14 +244,14 @@ Task<Answer> v2_subscription(Call& call) {
 }
 
 Task<Answer> v2_unsubscribe(Call& call) {
-  auto consumer = claim(call);
+  auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   co_await (*consumer)->unsubscribe();
   co_return no_content();
 }
 
 Task<Answer> v2_assign(Call& call) {
-  auto consumer = claim(call);
+  auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   const auto spots = spots_of(call, "partitions");
   if (!spots) co_return std::unexpected(spots.error());
@@ -249,13 +264,13 @@ Task<Answer> v2_assign(Call& call) {
 }
 
 Task<Answer> v2_assignment(Call& call) {
-  auto consumer = claim(call);
+  auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   co_return v2::answer(call, spots_json((*consumer)->partitions()));
 }
 
 Task<Answer> v2_seek(Call& call) {
-  auto consumer = claim(call);
+  auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
@@ -294,7 +309,7 @@ Task<Outcome<void>> v2_consume(Call& call, ops::HttpExchange& exchange) {
 
 // An offset that a client names is that of the last record it has done, so the group goes on behind it.
 Task<Answer> v2_commit(Call& call) {
-  auto consumer = claim(call);
+  auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   std::optional<Offsets> named;
   if (!call.request.body.empty()) {

@@ -109,6 +109,10 @@ HttpSession::~HttpSession() {
 }
 
 void HttpSession::start() {
+  ErrorCode error;
+  const tcp::endpoint peer = stream_.next_layer().socket().remote_endpoint(error);
+  if (error) return;  // the client has disconnected
+  peer_ = peer.address().to_string();
   if (shared_.credentials == nullptr) return read();
   greet();
 }
@@ -202,7 +206,8 @@ void HttpSession::answer_page(const HttpPage& page, Manner manner) {
 void HttpSession::take_head() {
   const auto& request = parser_->get();
   request_ = {.method = std::string(view_of(request.method_string())),
-              .target = std::string(local_part(view_of(request.target())))};
+              .target = std::string(local_part(view_of(request.target()))),
+              .peer = peer_};
   for (const auto& field : request)
     request_.fields.push_back(
         {std::string(view_of(field.name_string())), std::string(view_of(field.value()))});

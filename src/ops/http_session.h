@@ -100,6 +100,7 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
   ClientStream stream_;
   boost::beast::flat_buffer buffer_;
   std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
+  std::string peer_;
   HttpRequest request_;
   Manner manner_;                      // of the request that the site answers
   std::string head_;                   // of the response that is being sent

@@ -144,6 +144,20 @@ TEST(Attention, nobody_learns_how_far_a_group_is_behind_on_topics_that_he_may_no
   EXPECT_FALSE(judge_group("billing", group, kLookedAt));
 }
 
+TEST(Attention, a_hidden_topic_without_lag_hides_the_members_and_the_past) {
+  GroupFacts group = group_with("Stable", {100, 200}, kAMinute);
+  group.topics = {{"orders", {.lag_events = 200}}, {"salaries", {}}};
+  group.members = 2;
+  group.same_topics_since = kLookedAt;
+  group.leave_topics({"orders", "salaries"});
+  EXPECT_EQ(group.same_topics_since, kLookedAt);
+  group.leave_topics({"orders"});
+  EXPECT_FALSE(group.topics.contains("salaries"));
+  EXPECT_EQ(group.members, -1);
+  EXPECT_TRUE(group.looks.empty());
+  EXPECT_FALSE(group.same_topics_since);
+}
+
 TEST(Attention, growth_is_measured_on_the_same_topics) {
   GroupFacts group = group_with("Stable", {100, 200, 300, 400, 500, 600}, 5 * kAMinute);
   group.topics["salaries"] = {.lag_events = 560, .lag_ms = 5 * kAMinute};

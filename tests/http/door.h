@@ -138,6 +138,7 @@ class Door {
 
   Result<std::string> reply_to(std::string_view word, Conversation& conversation) {
     if (word.starts_with("n,")) {
+      conversation = {};
       const auto asker = conversation.scram.begin(word);
       if (!asker) return std::unexpected(asker.error());
       conversation.asker = asker->user;

@@ -30,7 +30,7 @@ std::string outcome_at(const Door& door, const std::vector<std::string_view>& se
   std::vector<auth::NodeAccess> users;
   for (const std::string_view secret : secrets) users.push_back(auth::node_access(secret));
   boost::asio::io_context context;
-  Kafka kafka(context, [] { return std::string(); }, users, acts_for);
+  Kafka kafka(context, [] { return std::string(); }, users, {.user = acts_for});
   std::string outcome;
   Tasks tasks;
   tasks.run(knock(kafka, door.address(), outcome));
@@ -49,6 +49,28 @@ TEST(Login, a_node_says_for_whom_it_acts) {
   EXPECT_EQ(outcome_at(door, {kSecret}, "ann"), "open");
   EXPECT_EQ(door.acted_for(), "ann");
   EXPECT_EQ(door.node_logins(), 1);
+}
+
+TEST(Login, a_connection_is_reused_only_for_the_same_user_and_address) {
+  Door door(kSecret);
+  boost::asio::io_context context;
+  const auto pool = std::make_shared<LinkPool>();
+  const std::vector users{auth::node_access(kSecret)};
+  const auto logins_after = [&](const std::string& user, const std::string& host) {
+    Kafka kafka(context, [] { return std::string(); }, users, {user, host}, pool);
+    std::string outcome;
+    Tasks tasks;
+    tasks.run(knock(kafka, door.address(), outcome));
+    context.restart();
+    context.run();
+    return door.node_logins();
+  };
+  EXPECT_EQ(logins_after("ann", "10.0.0.1"), 1);
+  EXPECT_EQ(logins_after("ann", "10.0.0.2"), 2);
+  EXPECT_EQ(logins_after("bob", "10.0.0.1"), 3);
+  EXPECT_EQ(logins_after("ann", "10.0.0.1"), 3);
+  pool->close_idle_since(std::chrono::steady_clock::time_point::max());
+  EXPECT_EQ(logins_after("ann", "10.0.0.1"), 4);
 }
 
 TEST(Login, another_secret_is_refused_and_named_as_the_cause) {

@@ -15,12 +15,13 @@ std::string relayed_headers(const std::string& pass) {
                                .target = "/consumers/g/instances/a%2Fb/offsets?x=1",
                                .fields = {{"origin", "https://console.example"},
                                           {"Accept", "a/b"},
+                                          {"x-eventstreamcore-client", "forged"},
                                           {"cookie", "session=1"},
                                           {"Cookie", "session=2"},
                                           {"AUTHORIZATION", "Basic YTpi"},
                                           {"x-eventstreamcore-relayed", ""}},
                                .body = "{}"};
-  const ops::HttpRequest relayed = relayed_request(given, pass);
+  const ops::HttpRequest relayed = relayed_request(given, pass, "signed");
   EXPECT_EQ(relayed.method, given.method);
   EXPECT_EQ(relayed.target, given.target);
   EXPECT_EQ(relayed.body, given.body);
@@ -32,12 +33,13 @@ std::string relayed_headers(const std::string& pass) {
 TEST(Relay, marks_the_request_and_removes_its_origin) {
   EXPECT_EQ(relayed_headers(""),
             "Accept: a/b\ncookie: session=1\nCookie: session=2\nAUTHORIZATION: Basic YTpi\n"
-            "X-EventStreamCore-Relayed: 1\n");
+            "X-EventStreamCore-Relayed: 1\nX-EventStreamCore-Client: signed\n");
 }
 
 TEST(Relay, replaces_the_password_and_the_cookies_with_the_pass) {
-  EXPECT_EQ(relayed_headers("pass"), "Accept: a/b\nX-EventStreamCore-Relayed: 1\nAuthorization: " +
-                                         std::string(Sessions::kScheme) + "pass\n");
+  EXPECT_EQ(relayed_headers("pass"),
+            "Accept: a/b\nX-EventStreamCore-Relayed: 1\nX-EventStreamCore-Client: signed\nAuthorization: " +
+                std::string(Sessions::kScheme) + "pass\n");
 }
 
 }  // namespace

@@ -25,6 +25,7 @@ struct HttpRequest {
   std::string target;  // path and query as they came, without scheme and host
   std::vector<HttpField> fields;
   std::string body;
+  std::string peer{};  // the IP address at the other end of the connection
 
   // The value of the first field of that name, whatever its capitals; empty when there is none.
   [[nodiscard]] std::string_view field(std::string_view name) const;

@@ -71,6 +71,9 @@ def rest_gives_what_the_user_may_have(context: Context) -> None:
                 [("User:ann", "READ", kind, "PREFIXED", "ann-") for kind in ("GROUP", "TOPIC")], "rules by REST v3")
     slip = root.ask("DELETE", topics.replace("/topics", "/acls?principal=User:ann&topic=ann-orders"))
     check_equal(slip.status, 400, "a parameter that is unknown would let all rules of ann go")
+    config = properties(context, *ROOT, authority=cluster.files["ca"])
+    esctl(context, "--bootstrap", cluster.secure_bootstrap, "--command-config", config, "config", "set", "kafka.rights=observe")
+    eventually(lambda: b"esc_consumer_group_members" in ann.ask("GET", "/metrics").body, what="ACLs that are not enforced hide no metrics")
 
 
 @test(timeout=240)
