@@ -6,6 +6,7 @@ import re
 from pathlib import Path
 from string import Template
 from typing import Any
+from urllib.parse import urlencode
 
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster
@@ -51,6 +52,19 @@ def enforce(cluster: Cluster, acls: list[dict[str, str]], *users: str) -> tuple[
         eventually(lambda node=node: Web(web_port(node)).get("/api/session")["needs_login"], what="HTTP requires authentication")
     root.post(f"{base}/acls:batch", {"data": acls}, 201)
     return root, base
+
+
+@test(timeout=120)
+def rest_v3_has_all_acls_of_kafka(context: Context) -> None:
+    cluster = Cluster(context, nodes=1, tuning=ADMIN + STEADY)
+    cluster.start()
+    acls = [acl("ann", "CREATE_TOKENS", "USER", "User:bob"), acl("ann", "DESCRIBE_TOKENS", "DELEGATION_TOKEN", "id"),
+            acl("ann", "TWO_PHASE_COMMIT", "TRANSACTIONAL_ID", "t", host="10.0.0.0/8"), acl("", "READ", "TOPIC", "t") | {"principal": "Group:ops"}]
+    root, base = enforce(cluster, acls)
+    for one in acls:
+        for method in ("GET", "DELETE"):
+            found = root.ask(method, f"{base}/acls?{urlencode(one)}").json["data"]
+            check_equal([{key: row[key] for key in one} for row in found], [one], f"{method} of an ACL")
 
 
 # --- the route table ------------------------------------------------------------------------------------
@@ -118,7 +132,8 @@ def check_routes(client: Client, base: str) -> None:
     open_to_operator = r"GET (/api/(users|refusals|state)|/stream/state|.*/acls)\?"
     shown = walk(client, base, topic="shown-topic", group="shown-group", user="root")
     for topic, group in (("{}-topic", "{}-group"), ("{}-topic", "shown-group"), ("shown-topic", "{}-group")):
-        secret, absent = (walk(client, base, topic=topic.format(word), group=group.format(word), user=f"{word}-user") for word in ("secret", "absent"))
+        secret, absent = (walk(client, base, topic=topic.format(word), group=group.format(word), user=f"{word}-user")
+                          for word in ("secret", "absent"))
         for route, (status, text) in secret.items():
             what, both = f"{client.user}, {route}", text + shown[route][1]
             check_equal(status, absent[route][0], f"{what}: the status for a hidden and a missing resource")
@@ -172,7 +187,8 @@ def no_route_names_or_counts_a_hidden_resource(context: Context) -> None:
         web.post(f"/consumers/{group}", {"name": "one"})
         web.post(f"/consumers/{group}/instances/one/offsets", {"offsets": [{"topic": topic, "partition": 0, "offset": 0} for topic in topics]})
     everything = [("CLUSTER", "kafka-cluster"), ("TOPIC", "*"), ("GROUP", "*"), ("TRANSACTIONAL_ID", "*")]
-    acls = [acl("operator", "DESCRIBE", *everything[0]), acl("group", "DESCRIBE", "GROUP", "shown-group"), acl("topic", "READ", "TOPIC", "shown-topic"),
+    acls = [acl("operator", "DESCRIBE", *everything[0]), acl("group", "DESCRIBE", "GROUP", "shown-group"),
+            acl("topic", "READ", "TOPIC", "shown-topic"),
             acl("describer", "DESCRIBE", "GROUP", "shown-group"), acl("describer", "DESCRIBE", "TOPIC", "shown-topic")]
     for resource in everything:
         acls += [acl("monitor", "DESCRIBE", *resource), acl("remote", "ALL", *resource), acl("remote", "ALL", *resource, "DENY", DENIED)]
@@ -180,7 +196,8 @@ def no_route_names_or_counts_a_hidden_resource(context: Context) -> None:
     root, base = enforce(cluster, acls, *restricted, "monitor", "secret-user")
     clients = {user: Client(web.port, user, DENIED) for user in (*restricted, "monitor")}
     eventually(lambda: HIDDEN_LAG + SHOWN_LAG in values(root, "group=shown-group", "lag_events") and values(root, "group=secret-group", "lag_events")
-               and any(values(root, "topic=shown-topic", "bytes")) and "secret-topic" in root.metrics(), 90, what="the node has measured the hidden data")
+               and any(values(root, "topic=shown-topic", "bytes")) and "secret-topic" in root.metrics(), 90,
+               what="the node has measured the hidden data")
     check_equal(Client(web.port, "remote").get("/api/topics")["total"], 2, "a response that is cached for the allowed address")
     check_counts(clients)
     check_equal(root.get("/api/refusals")["refusals"], [], "the denials that filtering has caused")
@@ -208,13 +225,15 @@ def acls_and_the_audit_log_use_the_address_of_the_client(context: Context) -> No
     anonymous.post(f"/v3/clusters/{anonymous.get('/v3/clusters')['data'][0]['cluster_id']}/topics", {"topic_name": "t", "partitions_count": 1}, 201)
     logged(f"audit .*principal=User:ANONYMOUS host={ELSEWHERE} name=t")
     cluster.end_offset("t", 0)
-    root, _ = enforce(cluster, [acl("ann", "READ", "TOPIC", "t"), acl("ann", "READ", "GROUP", "g"), acl("ann", "READ", "TOPIC", "t", "DENY", DENIED)], "ann")
+    root, _ = enforce(cluster, [acl("ann", "READ", "TOPIC", "t"), acl("ann", "READ", "GROUP", "g"),
+                                acl("ann", "READ", "TOPIC", "t", "DENY", DENIED)], "ann")
     root.post("/topics/t", {"records": [{"value": "private"}] * 2}, kind=JSON_EVENTS)
     check_equal(Client(ports[0], "unknown", DENIED).ask("GET", "/topics").status, 401, "an unknown user")
     logged(f"login_failed .*{DENIED}")
 
     ann, denied = Client(ports[0], "ann"), Client(ports[0], "ann", DENIED)
-    for target in ("/topics/t/partitions/0/records?offset=0", "/api/topics/t/events", "/stream/search?topic=t", "/stream/records?topic=t&from=0&until=end"):
+    for target in ("/topics/t/partitions/0/records?offset=0", "/api/topics/t/events", "/stream/search?topic=t",
+                   "/stream/records?topic=t&from=0&until=end"):
         eventually(lambda target=target: b"private" in ann.ask("GET", target, Accept=JSON_EVENTS).body, what=f"{target} from an allowed address")
         for headers in ({"X_Forwarded_For": HERE, "Forwarded": f"for={HERE}", "X_EventStreamCore_Relayed": "1"}, {"X_EventStreamCore_Client": HERE}):
             check(b"private" not in denied.ask("GET", target, Accept=JSON_EVENTS, **headers).body, f"{target} from the denied address")
