@@ -154,7 +154,8 @@ void Links::Channel::begin_lane() {
   const LaneOffer offer{.token = load_le<std::uint64_t>(nonce.data()),
                         .address = setup.port->address(),
                         .room = static_cast<std::uint16_t>(std::min(setup.port->room(), kLaneRoomMax)),
-                        .key = encrypted() ? make_lane_key() : std::nullopt};
+                        .key = encrypted() ? make_lane_key() : std::nullopt,
+                        .rotates_key = encrypted() && challenge_.version >= kVersionWithLaneKeyRotation};
   if (offer.room < kLaneRoomMin || offer.key.has_value() != encrypted()) return;
   lane_ = std::make_unique<Lane>(setup, offer);
   setup.port->listen(offer.token, *this);

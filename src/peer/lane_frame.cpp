@@ -1,6 +1,7 @@
 #include "lane_frame.h"
 
 #include <openssl/evp.h>
+#include <openssl/hmac.h>
 #include <openssl/rand.h>
 
 #include <algorithm>
@@ -73,11 +74,11 @@ std::optional<Frame> FrameSeal::read(ByteSpan datagram) {
   const ByteSpan sealed = datagram.first(datagram.size() - tail);
   const ByteView body = sealed.subspan(kFrameHeadBytes);
   const std::byte* const head = datagram.data();
+  if (load_le<std::uint64_t>(head + frame_at::kToken) != token_) return std::nullopt;
   const bool whole = cipher_ != nullptr ? crypt(sealed, body)
                                         : load_le<std::uint32_t>(head + sealed.size()) == crc32c(sealed);
   const auto kind = static_cast<FrameKind>(load_le<std::uint8_t>(head + frame_at::kKind));
   if (!whole || kind < FrameKind::part || kind > FrameKind::echo) return std::nullopt;
-  if (load_le<std::uint64_t>(head + frame_at::kToken) != token_) return std::nullopt;
   return Frame{.kind = kind,
                .acknowledged = load_le<std::uint64_t>(head + frame_at::kAcknowledged),
                .number = load_le<std::uint64_t>(head + frame_at::kNumber),
@@ -86,7 +87,24 @@ std::optional<Frame> FrameSeal::read(ByteSpan datagram) {
                .body = body};
 }
 
+// The key depends only on the serial, so lost, reordered and forged frames do not affect later ones.
+bool FrameSeal::select_key(std::uint64_t serial) {
+  const std::uint64_t epoch = serial / kFramesPerLaneKey;
+  if (!base_key_ || key_epoch_ == epoch) return true;
+  std::array<std::byte, sizeof epoch> label{};
+  store_le(label.data(), epoch);
+  std::array<unsigned char, EVP_MAX_MD_SIZE> key{};
+  key_epoch_.reset();
+  if (HMAC(EVP_sha256(), base_key_->data(), static_cast<int>(base_key_->size()), octets(label.data()),
+           label.size(), key.data(), nullptr) == nullptr ||
+      EVP_CipherInit_ex2(cipher_.get(), nullptr, key.data(), nullptr, -1, nullptr) != 1)
+    return false;
+  key_epoch_ = epoch;
+  return true;
+}
+
 bool FrameSeal::crypt(ByteSpan datagram, ByteView body) {
+  if (!select_key(load_le<std::uint64_t>(datagram.data() + frame_at::kSerial))) return false;
   EVP_CIPHER_CTX* const cipher = cipher_.get();
   const bool writes = EVP_CIPHER_CTX_is_encrypting(cipher) == 1;
   std::array<std::byte, kCipherNonceBytes> nonce{};
@@ -103,8 +121,10 @@ bool FrameSeal::crypt(ByteSpan datagram, ByteView body) {
          (!writes || EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_AEAD_GET_TAG, kFrameTailBytes, tag) == 1);
 }
 
-FrameSeal::FrameSeal(const LaneOffer& end, Use use) : token_(end.token) {
+FrameSeal::FrameSeal(const LaneOffer& end, Use use, std::uint64_t last_serial)
+    : token_(end.token), serial_(last_serial) {
   if (!end.key) return;
+  if (end.rotates_key) base_key_ = end.key;
   cipher_.reset(EVP_CIPHER_CTX_new());
   const bool ready =
       cipher_ != nullptr && EVP_CipherInit_ex2(cipher_.get(), EVP_aes_128_gcm(), octets(end.key->data()),
@@ -125,7 +145,9 @@ void encode(const LaneOffer& offer, std::span<std::byte, LaneOffer::kBytes> into
   store_le(into.data() + offer_at::kPort, offer.address.port);
   store_le(into.data() + offer_at::kRoom, offer.room);
   std::memcpy(into.data() + offer_at::kLink, offer.address.link.data(), offer.address.link.size());
-  store_le(into.data() + offer_at::kCipher, static_cast<std::uint16_t>(offer.key.has_value()));
+  store_le(into.data() + offer_at::kCipher, static_cast<std::uint16_t>(!offer.key          ? 0
+                                                                       : offer.rotates_key ? 2
+                                                                                           : 1));
   if (offer.key) std::ranges::copy(*offer.key, into.data() + offer_at::kKey);
 }
 
@@ -140,8 +162,9 @@ std::optional<LaneOffer> decode_offer(ByteView bytes) {
   LaneKey key{};
   std::ranges::copy(bytes.subspan(offer_at::kKey), key.begin());
   const auto cipher = load_le<std::uint16_t>(bytes.data() + offer_at::kCipher);
-  if (cipher == 1) offer.key = key;
-  const bool known = cipher == 1 || (cipher == 0 && key == LaneKey{});
+  offer.rotates_key = cipher == 2;
+  if (cipher == 1 || offer.rotates_key) offer.key = key;
+  const bool known = offer.key.has_value() || (cipher == 0 && key == LaneKey{});
   if (!known || offer.room < kLaneRoomMin || offer.room > kLaneRoomMax) return std::nullopt;
   return offer;
 }

@@ -20,6 +20,9 @@ namespace esc::peer {
 inline constexpr std::uint16_t kServiceLaneOffer = 11;
 inline constexpr std::uint16_t kServiceLaneMark = 12;  // the tag is the number of the next message on TCP
 inline constexpr std::uint16_t kVersionWithLane = 3;
+inline constexpr std::uint16_t kVersionWithLaneKeyRotation = 4;
+// RFC 8446, section 5.5 allows one AES-GCM key for 2^24.5 records of 16 KiB.
+inline constexpr std::uint64_t kFramesPerLaneKey = std::uint64_t{1} << 23;
 
 inline constexpr std::uint32_t kParcelBytesMax = 16 * 1024;
 inline constexpr std::uint32_t kFrameHeadBytes = 36;
@@ -36,6 +39,7 @@ struct LaneOffer {
   io::DatagramAddress address;
   std::uint16_t room = 0;
   std::optional<LaneKey> key;  // of the frames to this end, where the link is encrypted
+  bool rotates_key = false;    // frames use keys that are derived from `key`
   bool operator==(const LaneOffer&) const = default;
 };
 void encode(const LaneOffer& offer, std::span<std::byte, LaneOffer::kBytes> into);
@@ -58,7 +62,7 @@ struct Frame {
 class FrameSeal {
  public:
   enum class Use : std::uint8_t { write, read };
-  FrameSeal(const LaneOffer& end, Use use);
+  FrameSeal(const LaneOffer& end, Use use, std::uint64_t last_serial = 0);
 
   // Returns the size of the datagram. `into` has room for head, body and tail.
   [[nodiscard]] std::uint32_t write(const Frame& frame, ByteSpan into);
@@ -71,9 +75,12 @@ class FrameSeal {
   };
   // `datagram` without its tag, which follows it.
   [[nodiscard]] bool crypt(ByteSpan datagram, ByteView body);
+  [[nodiscard]] bool select_key(std::uint64_t serial);
 
   std::uint64_t token_;
-  std::uint64_t serial_ = 0;  // of the last frame written: the cipher's nonce
+  std::uint64_t serial_;                    // of the last frame written: the cipher's nonce
+  std::optional<LaneKey> base_key_;         // set if the key rotates
+  std::optional<std::uint64_t> key_epoch_;  // identifies the derived key that the cipher has
   std::unique_ptr<evp_cipher_ctx_st, Free> cipher_;
 };
 

@@ -44,7 +44,13 @@ TEST(LaneFrame, an_offer_has_these_bytes) {
   const LaneOffer keyed = with_key();
   encode(keyed, bytes);
   EXPECT_EQ(decode_offer(bytes), keyed);
-  bytes[22] = std::byte{2};
+  EXPECT_EQ(bytes[22], std::byte{1});
+  LaneOffer rotating = keyed;
+  rotating.rotates_key = true;
+  encode(rotating, bytes);
+  EXPECT_EQ(bytes[22], std::byte{2});
+  EXPECT_EQ(decode_offer(bytes), rotating);
+  bytes[22] = std::byte{3};
   EXPECT_EQ(decode_offer(bytes), std::nullopt) << "another cipher";
 }
 
@@ -93,6 +99,34 @@ TEST(LaneFrame, with_a_key_nobody_else_reads_or_writes) {
     std::vector<std::byte> forged = written(forger);
     EXPECT_FALSE(in.read(forged));
   }
+}
+
+TEST(LaneFrame, the_key_rotates_with_the_serial_and_frames_may_come_in_any_order) {
+  LaneOffer offer = kPlain;
+  offer.key = LaneKey{};
+  offer.rotates_key = true;
+  FrameSeal out(offer, FrameSeal::Use::write, kFramesPerLaneKey - 2);
+  const std::vector<std::byte> before = written(out);
+  const std::vector<std::byte> after = written(out);
+  const auto accepts = [](FrameSeal& seal, std::vector<std::byte> datagram) {
+    const auto frame = seal.read(datagram);
+    return frame && as_text(frame->body) == kSecretEvent;
+  };
+  FrameSeal in(offer, FrameSeal::Use::read);
+  EXPECT_TRUE(accepts(in, after));
+  EXPECT_TRUE(accepts(in, before));
+  std::vector<std::byte> other_serial = after;
+  other_serial[15] = std::byte{1};
+  EXPECT_FALSE(accepts(in, other_serial));
+  EXPECT_TRUE(accepts(in, after));
+
+  // The key of epoch 1, from Python's hmac module. An offer of version 3 uses its key for every serial.
+  store_be(offer.key->data(), std::uint64_t{0x4564293287052526});
+  store_be(offer.key->data() + 8, std::uint64_t{0x1935930d25eabf7c});
+  offer.rotates_key = false;
+  FrameSeal fixed(offer, FrameSeal::Use::read);
+  EXPECT_TRUE(accepts(fixed, after));
+  EXPECT_FALSE(accepts(fixed, before));
 }
 
 }  // namespace

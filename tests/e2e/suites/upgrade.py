@@ -234,6 +234,22 @@ def nodes_of_the_last_release_go_up_and_back_and_up_for_good_under_load(context:
     go_up_for_good(context, released("78fc34fb"), 3, "knows levels up to 3")
 
 
+@test()
+def an_encrypted_lane_works_with_a_node_of_the_last_release(context: Context) -> None:
+    """Nodes 2 and 3 rotate their lane keys, and keep a fixed key with node 1."""
+    cluster = Cluster(context, tuning=TUNING + "[peer]\ntls = 'require'\n[tuning.net]\nlane = 'udp'\nlane_port = 0\n")
+    install(cluster.nodes, released("78fc34fb"))
+    cluster.start()
+    for node in cluster.nodes[1:]:
+        check_equal(node.stop(), 0, f"exit code of node {node.number}")
+        install([node], context.build_dir)
+        node.start()
+    # A lane opens when a probe and its echo have been decrypted.
+    for number, peer in ((2, 1), (3, 1), (3, 2)):
+        check(cluster[number].wait_log(f"peer_lane_open .*peer={peer} .*encrypted=true", 30), cluster[number].log_tail())
+    check(not any("peer_protocol_error" in node.log() for node in cluster.nodes), "a node has rejected a lane offer")
+
+
 @test(timeout=400)
 def nodes_of_the_second_release_go_up_and_back_and_up_for_good_under_load(context: Context) -> None:
     go_up_for_good(context, released("0.2.0"), 2, "knows levels up to 2")
