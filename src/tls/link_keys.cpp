@@ -16,7 +16,6 @@ namespace {
 // instructions for it.
 constexpr std::array<unsigned char, 2> kLinkCipher{0x13, 0x01};
 constexpr const char* kLinkCipherName = "TLS_AES_128_GCM_SHA256";
-constexpr const char* kLinkGroups = "X25519:P-256";
 
 std::array<std::byte, 32> derive(std::string_view secret, std::string_view label) {
   std::array<std::byte, 32> result;
@@ -69,6 +68,13 @@ int find_key(SSL* ssl, const unsigned char* identity, std::size_t length, SSL_SE
 
 }  // namespace
 
+bool set_link_groups(ssl_ctx_st* context, std::string_view preferred) {
+  std::string groups = std::string(preferred) + ":P-256";
+  if (SSL_CTX_set1_groups_list(context, groups.data()) == 1) return true;
+  ERR_clear_error();
+  return SSL_CTX_set1_groups_list(context, "P-256") == 1;
+}
+
 void LinkKeys::Free::operator()(ssl_ctx_st* context) const {
   SSL_CTX_free(context);
 }
@@ -96,8 +102,8 @@ ssl_ctx_st* LinkKeys::context(bool previous) {
   context.reset(SSL_CTX_new(TLS_method()));
   ESC_ASSERT_MSG(context != nullptr && SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION) == 1 &&
                      SSL_CTX_set_ciphersuites(context.get(), kLinkCipherName) == 1 &&
-                     SSL_CTX_set1_groups_list(context.get(), kLinkGroups) == 1,
-                 "OpenSSL has no TLS 1.3 with AES-GCM and X25519 here");
+                     set_link_groups(context.get(), "X25519"),
+                 "OpenSSL has no TLS 1.3 with AES-GCM and P-256 here");
   SSL_CTX_set_options(context.get(), SSL_OP_NO_TICKET);
   SSL_CTX_set_num_tickets(context.get(), 0);
   SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);

@@ -50,4 +50,8 @@ class LinkKeys {
   std::array<std::unique_ptr<ssl_ctx_st, Free>, 2> contexts_;
 };
 
+// Offers the preferred key exchange group and P-256, or only P-256 if OpenSSL lacks the former, as in FIPS
+// mode.
+[[nodiscard]] bool set_link_groups(ssl_ctx_st* context, std::string_view preferred);
+
 }  // namespace esc::tls

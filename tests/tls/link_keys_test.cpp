@@ -56,6 +56,14 @@ TEST(LinkKeys, who_knows_the_secret_is_understood) {
   EXPECT_EQ(ends.at_client, "answer");
 }
 
+TEST(LinkKeys, a_node_without_the_preferred_group_connects_with_p256) {
+  LinkKeys usual("sesame", "");
+  LinkKeys restricted("sesame", "");
+  ASSERT_TRUE(set_link_groups(restricted.context(), "unavailable"));
+  EXPECT_TRUE(BothEnds(usual.context(), restricted.context()).are_open());
+  EXPECT_TRUE(BothEnds(restricted.context(), usual.context()).are_open());
+}
+
 TEST(LinkKeys, who_knows_another_secret_is_refused) {
   LinkKeys one("sesame", "");
   LinkKeys other("open up", "");
