@@ -60,7 +60,7 @@ fuzzer_coverage = get_option('fuzz') ? ['-fsanitize=fuzzer-no-link'] : []
 modules = [
   'base',
   'ring', 'topo', 'obs',
-  'raft', 'wire', 'logfmt', 'dedup', 'auth',
+  'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki',
   'io', 'sim', 'coord',
   'wal', 'store', 'peer', 'tls', 'client', 'txn', 'dpdk',
   'replica',

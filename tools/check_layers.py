@@ -15,7 +15,7 @@ from pathlib import Path
 FLOORS = [
     ["base"],
     ["ring", "topo", "obs"],
-    ["raft", "wire", "logfmt", "dedup", "auth"],
+    ["raft", "wire", "logfmt", "dedup", "auth", "pki"],
     ["io", "coord"],
     ["wal", "store", "peer", "tls", "sim", "client", "txn", "dpdk"],
     ["replica"],

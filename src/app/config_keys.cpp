@@ -255,13 +255,19 @@ void add_login_keys(std::vector<ConfigKey>& keys) {
 
 void add_tls_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(text(ESC_KEY(tls.certificate_file),
-                      "PEM file with the certificate that this node shows to clients of listeners with tls = "
-                      "true, followed by "
-                      "those between it and its CA."));
-  keys.push_back(
-      text(ESC_KEY(tls.key_file), "PEM file with the private key of that certificate, without a password."));
+                      "File with this node's TLS certificate and its intermediate certificates, in any "
+                      "order: PEM, DER, PKCS#7 or PKCS#12."));
+  keys.push_back(text(ESC_KEY(tls.key_file),
+                      "File with the private key of that certificate: PEM, DER or PKCS#12. If empty, the key "
+                      "is read from tls.certificate_file."));
+  keys.push_back(text(ESC_KEY(tls.key_password_file),
+                      "File whose first line is the password of an encrypted key or a PKCS#12 key store."));
   keys.push_back(text(ESC_KEY(tls.client_ca_file),
-                      "PEM file with the CAs, one or several, whose certificates clients may show."));
+                      "File with the CAs that issue client certificates: PEM, DER, PKCS#7 or PKCS#12. Every "
+                      "certificate in it is trusted."));
+  keys.push_back(
+      text(ESC_KEY(tls.client_ca_password_file),
+           "File whose first line is the password of a PKCS#12 trust store in tls.client_ca_file."));
   keys.push_back(text(
       ESC_KEY(tls.principal_rules),
       "Which user the certificate of a client stands for, as Kafka's ssl.principal.mapping.rules say it: "

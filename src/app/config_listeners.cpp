@@ -186,15 +186,15 @@ void check_listeners(const Config& config, Problems& problems) {
     check_advertised(config, listener, problems);
   }
   check_certificates(config, problems);
-  const bool has_pair = !config.tls.certificate_file.empty() && !config.tls.key_file.empty();
-  if (config.admin.tls && !has_pair)
+  const bool has_certificate = !config.tls.certificate_file.empty();
+  if (config.admin.tls && !has_certificate)
     problems.push_back(
         "admin.tls = true: name the PEM files of the node's certificate and key, tls.certificate_file and "
-        "tls.key_file");
-  if (config.kafka.has_tls() && !has_pair)
+        "tls.key_file, or a PKCS#12 key store in tls.certificate_file");
+  if (config.kafka.has_tls() && !has_certificate)
     problems.push_back(
         "kafka.listeners has one with tls = true: name the PEM files of the node's certificate and key, "
-        "tls.certificate_file and tls.key_file");
+        "tls.certificate_file and tls.key_file, or a PKCS#12 key store in tls.certificate_file");
 }
 
 }  // namespace esc::app

@@ -106,6 +106,8 @@ void check_access_of_owner(const Config& config, std::vector<Finding>& findings)
       std::tuple("tls.certificate_file", uses_tls ? config.tls.certificate_file : "", R_OK),
       std::tuple("tls.key_file", uses_tls ? config.tls.key_file : "", R_OK),
       std::tuple("tls.client_ca_file", uses_tls ? config.tls.client_ca_file : "", R_OK),
+      std::tuple("tls.key_password_file", uses_tls ? config.tls.key_password_file : "", R_OK),
+      std::tuple("tls.client_ca_password_file", uses_tls ? config.tls.client_ca_password_file : "", R_OK),
       std::tuple("oauth.jwks_file", config.oauth.jwks_file, R_OK)};
   for (const auto& [key, path, mode] : needs) {
     if (::faccessat(AT_FDCWD, path.c_str(), mode, AT_EACCESS) == 0 || errno != EACCES) continue;

@@ -327,6 +327,11 @@ Checks listener_checks() {
       {"tls.key_file", "{dir}/b.key", "b", observe_handshake,
        with_tls({{"tls.certificate_file", "{dir}/b.crt"}})},
       {"tls.client_ca_file", "{dir}/b.crt", "a CA:b", observe_handshake, with_certificates},
+      {"tls.key_password_file", "{dir}/secret", "b", observe_handshake,
+       with_tls({{"tls.certificate_file", "{dir}/b.p12"}, {"tls.key_file", ""}})},
+      {"tls.client_ca_password_file", "{dir}/secret", "a CA:b", observe_handshake,
+       with_tls({{"kafka.listeners", "s=127.0.0.1:{port0}/tls/certificates=accept"},
+                 {"tls.client_ca_file", "{dir}/b.p12"}})},
       {"tls.principal_rules", "RULE:^CN=(.*)$/user-$1/", "user-a", observe_principal, with_certificates},
       {"oauth.issuer", "joe", "ann", observe_token, with_oauth({{"oauth.issuer", "jim"}})},
       {"oauth.audience", "events", "ann", observe_token, with_oauth({{"oauth.audience", "mail"}})},
@@ -531,6 +536,8 @@ void write_config_files(const Sandbox& sandbox) {
   sandbox.write("a.key", first.key);
   sandbox.write("b.crt", second.certificate);
   sandbox.write("b.key", second.key);
+  static const std::string store = tls::test::make_pkcs12(second, kSecretInFile);
+  sandbox.write("b.p12", store);
   sandbox.write("keys.json", auth::test::jwks_of(issuer_key().jwk()));
   sandbox.write("secret", std::string(kSecretInFile) + "\n");
 }

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
+#include <openssl/pkcs12.h>
 #include <openssl/x509.h>
 
 #include <ctime>
@@ -48,6 +49,17 @@ inline Pem make_certificate(const std::string& name = "localhost", std::time_t n
   X509_free(certificate);
   EVP_PKEY_free(key);
   return {.certificate = text_of(certificate_text), .key = text_of(key_text)};
+}
+
+inline std::string make_pkcs12(const Pem& pem, const char* password) {
+  const pki::Identity identity =
+      pki::read_identity({.bytes = pem.certificate}, {.bytes = pem.key}, 0).value();
+  PKCS12* const store = PKCS12_create(password, nullptr, identity.key.get(), identity.chain.front().get(),
+                                      nullptr, 0, 0, 0, 0, 0);
+  BIO* const bytes = BIO_new(BIO_s_mem());
+  i2d_PKCS12_bio(bytes, store);
+  PKCS12_free(store);
+  return text_of(bytes);
 }
 
 // One pair for all tests that do not care.

@@ -67,5 +67,17 @@ TEST(Credentials, certificates_behind_the_first_are_the_chain_to_its_ca) {
   EXPECT_NEAR(static_cast<double>(credentials.ends()), static_cast<double>(wall_ms() + kDay), kDay / 2.0);
 }
 
+TEST(Credentials, a_truncated_or_changed_pkcs12_store_is_rejected) {
+  const pki::KeyStore whole{.bytes = make_pkcs12(make_certificate(), "secret"), .password = "secret"};
+  ASSERT_TRUE(pki::read_identity(whole, whole, 0));
+  for (std::size_t at = 0; at + 100 < whole.bytes.size(); at += 37) {
+    pki::KeyStore damaged = whole;
+    damaged.bytes[at] = static_cast<char>(~damaged.bytes[at]);
+    EXPECT_FALSE(pki::read_certificates(damaged)) << at;
+    damaged.bytes.resize(at);
+    EXPECT_FALSE(pki::read_private_keys(damaged)) << at;
+  }
+}
+
 }  // namespace
 }  // namespace esc::tls::test

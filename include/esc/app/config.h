@@ -96,11 +96,13 @@ struct KafkaConfig {
   [[nodiscard]] bool has_tls() const;
 };
 
-// [tls]: PEM files that prove to clients who this node is, and to the node who they are.
+// [tls]: files that prove to clients who this node is, and to the node who they are.
 struct TlsConfig {
   std::string certificate_file;
-  std::string key_file;
-  std::string client_ca_file;   // whose certificates clients may show
+  std::string key_file;  // empty: certificate_file has the key
+  std::string key_password_file;
+  std::string client_ca_file;  // whose certificates clients may show
+  std::string client_ca_password_file;
   std::string principal_rules;  // as whom they come then; empty: by the whole subject
 };
 

@@ -13,6 +13,7 @@
 
 #include "esc/base/result.h"
 #include "esc/base/units.h"
+#include "esc/pki/identity.h"
 
 struct ssl_ctx_st;
 
@@ -25,9 +26,9 @@ class Credentials {
   Credentials(const Credentials&) = delete;
   Credentials& operator=(const Credentials&) = delete;
 
-  // All in PEM. The first certificate is the server's own; behind it may come those that link it to its CA.
-  // `client_cas`: any number; empty: no certificate of a client holds. An error says what is wrong with which
-  // of the texts, and leaves everything as it was.
+  // Without `client_cas`, no client certificate is accepted. An error leaves everything as it was.
+  [[nodiscard]] Status use(const pki::Identity& identity, const pki::Certificates& client_cas);
+  // The same from the contents of files that need no password.
   [[nodiscard]] Status use(std::string_view certificate, std::string_view key,
                            std::string_view client_cas = {});
 

@@ -1,0 +1,32 @@
+// A private key with its certificate chain, and how both get into a TLS context.
+#pragma once
+
+#include "esc/base/units.h"
+#include "esc/pki/key_store.h"
+
+struct ssl_ctx_st;
+struct ssl_st;
+
+namespace esc::pki {
+
+struct Identity {
+  PrivateKey key{};
+  Certificates chain{};       // the key's certificate first; each is followed by its issuer
+  Certificates alternates{};  // other valid certificates of these issuers, such as cross-signed ones
+};
+
+// The certificates may come in any order. Where several fit, the first that is valid at `now` is preferred.
+[[nodiscard]] Result<Identity> read_identity(const KeyStore& certificates, const KeyStore& key, WallMs now);
+
+// The error names the subject and the date.
+[[nodiscard]] Status check_validity(const Certificate& certificate, WallMs now);
+// Checks the validity of the whole chain, and that a TLS server may use the certificate.
+[[nodiscard]] Status check_for_server(const Identity& identity, WallMs now);
+[[nodiscard]] bool is_issued_by(const Certificate& certificate, const Certificate& issuer);
+
+[[nodiscard]] Status use_identity(ssl_ctx_st* context, const Identity& identity);
+[[nodiscard]] Status use_identity(ssl_st* connection, const Identity& identity);
+// As in Java, each certificate is a trust anchor, whether it is a root or not.
+[[nodiscard]] Status trust(ssl_ctx_st* context, const Certificates& authorities);
+
+}  // namespace esc::pki
