@@ -30,7 +30,7 @@ std::string explain(const client::Trouble& trouble) {
     case unknown_host:
       return "cannot resolve " + trouble.address.substr(0, trouble.address.rfind(':')) + ": " + trouble.cause;
     case not_connected: return "cannot connect to " + trouble.address + ": " + trouble.cause;
-    case bad_certificates: return "cannot check who " + trouble.address + " is: " + trouble.cause;
+    case bad_certificates: return "cannot load the trust store: " + trouble.cause;
     case no_tls: return trouble.address + " does not speak TLS";
     case wants_tls:
       return trouble.address +
@@ -39,7 +39,17 @@ std::string explain(const client::Trouble& trouble) {
     case no_agreement: return "no agreement on TLS with " + trouble.address + ": " + trouble.cause;
     case not_trusted: return "the certificate of " + trouble.address + " is not trusted: " + trouble.cause;
     case other_host: return "the certificate of " + trouble.address + " is for another host";
-    case login_refused: return trouble.address + " refused the login: " + trouble.cause;
+    case bad_key_store: return "cannot load the client certificate: " + trouble.cause;
+    case wants_certificate:
+      return trouble.address + " requires a TLS client certificate: see --command-config";
+    case certificate_rejected:
+      return trouble.address + " rejected the TLS client certificate: " + trouble.cause;
+    case wants_authentication:
+      return trouble.address +
+             " closed the connection, as a listener does that requires authentication: see --command-config";
+    case no_token: return "cannot get an OAuth token from " + trouble.cause;
+    case login_refused:
+      return "SASL authentication failed: " + trouble.address + " refused the login: " + trouble.cause;
     case no_version: return call + "the server does not offer it in a version that esc-bench speaks";
     case request_too_long: return "request does not fit";
     case no_answer: return call + "the server did not answer in time";
@@ -73,11 +83,17 @@ std::vector<std::string> addresses_of(const Options& options, const TopicMap& kn
 
 }  // namespace
 
-Result<std::unique_ptr<client::Socket>> open_socket(const std::string& address) {
+Result<std::unique_ptr<client::BlockingClient>> open_session(const std::string& address) {
   const client::Deadline deadline = after(kConnectTimeout);
   auto connection = client::BlockingClient::connect(address, speaker(), deadline, deadline);
   if (!connection) return std::unexpected(connection.error());
-  return std::move(*connection).take_socket();
+  return std::make_unique<client::BlockingClient>(std::move(*connection));
+}
+
+Status renew_session(client::BlockingClient& session) {
+  if (!session.reauthentication_due()) return {};
+  session.set_deadline(after(kCallTimeout));
+  return session.reauthenticate_if_due();
 }
 
 ClusterClient::ClusterClient(const Options& options, const TopicMap& known)

@@ -18,7 +18,9 @@ using client::TopicMap;
 inline constexpr std::string_view kClientId = "esc-bench";
 
 // For the load itself. `address` is HOST:PORT or [IPV6]:PORT.
-[[nodiscard]] Result<std::unique_ptr<client::Socket>> open_socket(const std::string& address);
+[[nodiscard]] Result<std::unique_ptr<client::BlockingClient>> open_session(const std::string& address);
+// Renews the SASL session if it is about to expire. No request may be in flight. A failure closes the socket.
+[[nodiscard]] Status renew_session(client::BlockingClient& session);
 
 class ClusterClient {
  public:

@@ -63,12 +63,12 @@ Status Fetcher::prepare() {
         if (plan_.map.leaders[p] == node.id) channel->partitions.push_back(p);
       }
       if (channel->partitions.empty()) continue;
-      auto connection = open_socket(node.address);
-      if (!connection) return std::unexpected(connection.error());
-      channel->connection = std::move(*connection);
+      auto session = open_session(node.address);
+      if (!session) return std::unexpected(session.error());
+      channel->session = std::move(*session);
       channel->request.resize(1024 + channel->partitions.size() * kRequestBytesPerPartition);
       epoll_event event{.events = EPOLLIN, .data = {.ptr = channel.get()}};
-      ESC_ASSERT(::epoll_ctl(epoll_, EPOLL_CTL_ADD, channel->connection->fd(), &event) == 0);
+      ESC_ASSERT(::epoll_ctl(epoll_, EPOLL_CTL_ADD, channel->session->socket()->fd(), &event) == 0);
       channels_.push_back(std::move(channel));
     }
   }
@@ -87,6 +87,7 @@ Status Fetcher::ask(Channel& channel) {
                           .partition_max_bytes = static_cast<std::int32_t>(options.fetch_partition_bytes)});
   }
   if (partitions.empty()) return {};
+  if (const Status status = renew_session(*channel.session); !status) return status;
   const wire::FetchRequest::Topic topics[] = {{.topic = options.topic, .partitions = partitions}};
   wire::FetchRequest request;
   request.max_wait_ms = static_cast<std::int32_t>(options.fetch_wait_ms);
@@ -95,8 +96,9 @@ Status Fetcher::ask(Channel& channel) {
   request.topics = topics;
   const ByteView bytes = channel.dialogue.ask(channel.request, request, kFetchVersion);
   if (bytes.empty()) return fail(Errc::too_large, "fetch request does not fit");
-  channel.connection->queue(bytes);
-  if (!channel.connection->flush()) return fail(Errc::closed, "the server closed a consumer's connection");
+  channel.session->socket()->queue(bytes);
+  if (!channel.session->socket()->flush())
+    return fail(Errc::closed, "the server closed a consumer's connection");
   return {};
 }
 
@@ -145,7 +147,8 @@ Status Fetcher::refresh() {
   needs_refresh_ = false;
   sleep_until(monotonic_nanos() + kRefreshPause);
   auto map = ClusterClient(*plan_.options, plan_.map).wait_for_leaders(10 * kSecond);
-  if (!map || map->leaders.size() != plan_.map.leaders.size())
+  if (!map) return std::unexpected(map.error());
+  if (map->leaders.size() != plan_.map.leaders.size())
     return fail(Errc::closed, "no broker knows who leads the partitions");
   plan_.map = std::move(*map);
   if (const Status status = prepare(); !status) return status;
@@ -180,13 +183,13 @@ Status Fetcher::run() {
     const int ready = ::epoll_wait(epoll_, events, kEventsPerWait, 20);
     for (int i = 0; i < ready; ++i) {
       Channel& channel = *static_cast<Channel*>(events[i].data.ptr);
-      const bool alive = channel.connection->receive();
-      if (const auto frame = channel.connection->next_message()) {
+      const bool alive = channel.session->socket()->receive();
+      if (const auto frame = channel.session->socket()->next_message()) {
         if (const Status status = take(channel, *frame); !status) return status;
         if (needs_refresh_) break;  // the channels are about to be replaced
         if (const Status status = ask(channel); !status) return status;
       }
-      if (!alive || channel.connection->broken() != nullptr) {
+      if (!alive || channel.session->socket()->broken() != nullptr) {
         return fail(Errc::closed, "the server closed a consumer's connection");
       }
     }

@@ -45,7 +45,7 @@ class Fetcher {
  private:
   struct Channel {
     std::int32_t broker = -1;
-    std::unique_ptr<client::Socket> connection;
+    std::unique_ptr<client::BlockingClient> session;
     std::vector<std::uint32_t> partitions;
     std::vector<std::byte> request;
     client::Dialogue dialogue{kClientId};

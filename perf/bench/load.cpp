@@ -165,6 +165,20 @@ void LoadThread::lost(Link& link) {
   }
 }
 
+void LoadThread::renew_sessions(Producer& producer) {
+  for (const auto& link : producer.links()) {
+    if (link->connection == nullptr || !link->session->reauthentication_due()) continue;
+    link->draining = !link->in_flight.empty();
+    if (link->draining) continue;
+    const Status status = renew_session(*link->session);
+    if (status) continue;
+    lost(*link);
+    if (status.error().code == Errc::closed || status.error().code == Errc::timeout) continue;
+    stats_->error = status.error().message;
+    ended_ = true;
+  }
+}
+
 void LoadThread::flush_links(Producer& producer, Nanos now) {
   for (const auto& link : producer.links()) {
     if (link->connection == nullptr) continue;
@@ -238,6 +252,7 @@ void LoadThread::run() {
     Nanos wake = now + kLongestWait;
     for (std::size_t i = 0; i < producers_.size(); ++i) {
       Producer& producer = *producers_[i];
+      renew_sessions(producer);
       if (open_loop) {
         if (!stop_requested_.load(std::memory_order_relaxed)) generate_open(producer, schedules_[i], now);
         producer.send_due(now);

@@ -56,6 +56,7 @@ class LoadThread {
   [[nodiscard]] Nanos next_wake(const Producer& producer, const Schedule& schedule) const;
   [[nodiscard]] bool generating(Nanos now) const;
   [[nodiscard]] bool drained() const;
+  void renew_sessions(Producer& producer);
   void flush_links(Producer& producer, Nanos now);
   void wait_and_receive(Nanos until);
   void watch(Link& link);

@@ -107,7 +107,7 @@ bool Producer::has_room(const Link& link) const {
 
 bool Producer::may_send(std::uint32_t index, const Link& link) const {
   const Partition& partition = partitions_[index];
-  if (context_.map->leaders[index] != link.broker) return false;
+  if (link.draining || context_.map->leaders[index] != link.broker) return false;
   return partition.in_flight == 0 || (partition.sent_to == link.broker && partition.settled);
 }
 
@@ -391,22 +391,21 @@ Status Producer::connect() {
     if (found != links_.end() && (*found)->connection != nullptr) continue;
     const client::Node* const node = context_.map->node(leader);
     if (node == nullptr) return fail(Errc::not_found, "a partition has no leader");
-    auto connection = open_socket(node->address);
-    if (!connection) return std::unexpected(connection.error());
-    if (found == links_.end()) {
-      links_.push_back(std::make_unique<Link>());
-      links_.back()->producer = this;
-      links_.back()->broker = leader;
-      links_.back()->connection = std::move(*connection);
-    } else {
-      (*found)->connection = std::move(*connection);
-    }
+    auto session = open_session(node->address);
+    if (!session) return std::unexpected(session.error());
+    Link& link = found == links_.end() ? *links_.emplace_back(std::make_unique<Link>()) : **found;
+    link.producer = this;
+    link.broker = leader;
+    link.session = std::move(*session);
+    link.connection = link.session->socket();
   }
   return {};
 }
 
 void Producer::disconnect(Link& link) {
-  link.connection.reset();
+  link.connection = nullptr;
+  link.session.reset();
+  link.draining = false;
   link.wants_write = false;
   ++context_.stats->disconnects;
   for (ProduceCall& call : link.in_flight) {

@@ -33,8 +33,10 @@ struct ProduceCall {
 struct Link {
   Producer* producer = nullptr;
   std::int32_t broker = -1;
-  std::unique_ptr<client::Socket> connection;  // null while disconnected
+  std::unique_ptr<client::BlockingClient> session;
+  client::Socket* connection = nullptr;  // the session's socket; null while disconnected
   std::deque<ProduceCall> in_flight;
+  bool draining = false;     // new requests wait until the session is renewed
   bool wants_write = false;  // EPOLLOUT is armed
 };
 

@@ -4,20 +4,19 @@
 
 #include <algorithm>
 #include <cctype>
-#include <cerrno>
-#include <fstream>
 #include <set>
+#include <sstream>
 #include <utility>
 
 #include "esc/base/saved_text.h"
 #include "esc/base/text.h"
 #include "properties.h"
+#include "small_file.h"
+#include "token_source.h"
 
 namespace esc::client {
 
 namespace {
-
-constexpr std::size_t kFileBytesMax = 1024 * 1024;
 
 // The settings of a file, and which of them were read.
 class Settings {
@@ -48,6 +47,15 @@ class Settings {
 const std::string* value_of(Settings& properties, std::string_view key) {
   const std::string* const value = properties.find(key);
   return value == nullptr || value->empty() ? nullptr : value;
+}
+
+// Returns the value of the first key that is set, or `otherwise`.
+std::string first_of(Settings& properties, std::initializer_list<std::string_view> keys,
+                     const std::string& otherwise = {}) {
+  for (const std::string_view key : keys) {
+    if (const std::string* const value = value_of(properties, key)) return *value;
+  }
+  return otherwise;
 }
 
 // Straight or curly.
@@ -132,28 +140,129 @@ bool take_sign(std::string_view& text, char sign) {
   return true;
 }
 
-// MODULE required username="..." password="...";
-Status take_jaas(std::string_view text, Login& login) {
-  constexpr std::string_view kExample =
-      "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"NAME\" "
-      "password=\"PASSWORD\";";
+// Returns the options of sasl.jaas.config, which has the form: MODULE required name="value" ...;
+Result<Properties> jaas_options(Settings& properties, bool for_tokens) {
+  Properties options;
+  const std::string* const written = value_of(properties, "sasl.jaas.config");
+  if (written == nullptr) return options;
+  std::string_view text = *written;
+  const std::string example = for_tokens
+                                  ? "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule "
+                                    "required clientId=\"ID\" clientSecret=\"SECRET\";"
+                                  : "org.apache.kafka.common.security.scram.ScramLoginModule required "
+                                    "username=\"NAME\" password=\"PASSWORD\";";
   const std::string module = take_word(text);
-  if (!module.ends_with("ScramLoginModule") && !module.ends_with("PlainLoginModule"))
-    return refuse("sasl.jaas.config names the login module " + shown(module) + ": write " +
-                  std::string(kExample));
+  const bool fits = for_tokens ? module.ends_with("OAuthBearerLoginModule")
+                               : module.ends_with("ScramLoginModule") || module.ends_with("PlainLoginModule");
+  if (!fits) return refuse("sasl.jaas.config names the login module " + shown(module) + ": write " + example);
   (void)take_word(text);  // "required"
   while (!take_sign(text, ';')) {
     const std::string key = take_word(text);
     if (key.empty() || !take_sign(text, '='))
-      return refuse("sasl.jaas.config cannot be read to its end, a semicolon: write " +
-                    std::string(kExample));
-    const std::string value = take_word(text);
-    if (key == "tokenauth" && value == "true")
-      return refuse("sasl.jaas.config asks for a login by delegation token: write a user and a password");
-    if (key == "username") login.user = value;
-    if (key == "password") login.password = value;
+      return refuse("sasl.jaas.config cannot be read to its end, a semicolon: write " + example);
+    options[key] = take_word(text);
   }
-  return {};
+  if (options["tokenauth"] == "true")
+    return refuse("sasl.jaas.config asks for a login by delegation token: write a user and a password");
+  return options;
+}
+
+// Restores the lines of PEM text that a properties file has joined. Returns nothing for other text.
+std::string in_lines(std::string_view pem) {
+  constexpr std::string_view kBegin = "-----BEGIN ";
+  constexpr std::string_view kDashes = "-----";
+  constexpr std::size_t kLineBytes = 64;
+  if (pem.contains("\nDEK-Info:")) return std::string(pem);  // an encrypted key whose header lines are intact
+  std::string text;
+  while (pem.contains(kBegin)) {
+    pem.remove_prefix(pem.find(kBegin) + kBegin.size());
+    const std::string label = std::string(pem.substr(0, pem.find(kDashes))).append(kDashes);
+    const std::size_t end = pem.find("-----END " + label, label.size());
+    if (end == std::string_view::npos) break;
+    text.append(kBegin).append(label);
+    std::size_t count = 0;
+    for (const char c : pem.substr(label.size(), end - label.size())) {
+      if (std::isspace(static_cast<unsigned char>(c)) != 0) continue;
+      if (count++ % kLineBytes == 0) text.push_back('\n');
+      text.push_back(c);
+    }
+    text.append("\n-----END ").append(label).append("\n");
+    pem.remove_prefix(end);
+  }
+  return text;
+}
+
+// Inline PEM takes precedence over a file.
+Result<StoreSource> store_of(Settings& properties, std::initializer_list<std::string_view> inline_keys,
+                             std::initializer_list<std::string_view> file_keys, const std::string& label) {
+  for (const std::string_view key : inline_keys) {
+    const std::string* const value = value_of(properties, key);
+    if (value == nullptr) continue;
+    if (std::string pem = in_lines(*value); !pem.empty()) return StoreSource{.pem = std::move(pem)};
+    return refuse(std::string(key) + " has no PEM text from -----BEGIN " + label + "----- to -----END " +
+                  label + "-----: end each line but the last with a backslash");
+  }
+  return StoreSource{.path = first_of(properties, file_keys)};
+}
+
+Result<Properties> sasl_extensions(Settings& properties, const Properties& jaas) {
+  constexpr std::string_view kPrefix = "extension_";
+  Properties extensions;
+  for (const auto& [key, value] : jaas) {
+    if (key.starts_with(kPrefix)) extensions[key.substr(kPrefix.size())] = value;
+  }
+  std::istringstream list(first_of(properties, {"sasl.oauthbearer.extensions"}));
+  for (std::string pair; std::getline(list >> std::ws, pair, ',');) {
+    const std::size_t equals = pair.find('=');
+    extensions[pair.substr(0, equals)] = equals == std::string::npos ? "" : pair.substr(equals + 1);
+  }
+  for (const auto& [name, value] : extensions) {
+    const bool letters = std::ranges::all_of(name, [](unsigned char c) { return std::isalpha(c) != 0; });
+    if (name.empty() || !letters || name == "auth" || value.empty() || !is_text(value))
+      return refuse("the SASL extension " + shown(name) +
+                    " is invalid: write NAME=VALUE, with a name of letters other than auth");
+  }
+  return extensions;
+}
+
+Result<Login> token_login_of(Settings& properties) {
+  auto options = jaas_options(properties, true);
+  if (!options) return std::unexpected(options.error());
+  Properties& jaas = *options;
+  // The URL selects the method here.
+  (void)properties.find("sasl.oauthbearer.method");
+  (void)properties.find("sasl.login.callback.handler.class");
+  TokenEndpoint endpoint{
+      .url = first_of(properties, {"sasl.oauthbearer.token.endpoint.url"}),
+      .client_id = first_of(properties,
+                            {"sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id"},
+                            jaas["clientId"]),
+      .client_secret = first_of(
+          properties, {"sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret"},
+          jaas["clientSecret"]),
+      .scope = first_of(properties, {"sasl.oauthbearer.scope"}, jaas["scope"]),
+      .encodes_credentials = upper(first_of(properties, {"sasl.oauthbearer.header.urlencode"})) == "TRUE",
+      .trust_store = {.path = first_of(properties, {"https.ca.location"}, jaas["ssl.truststore.location"]),
+                      .pem = first_of(properties, {"https.ca.pem"}, jaas["ssl.truststore.certificates"])},
+      .trust_store_password = jaas["ssl.truststore.password"]};
+  // Text that is not PEM stays, so that it causes an error instead of selecting the system's CAs.
+  if (std::string pem = in_lines(endpoint.trust_store.pem); !pem.empty())
+    endpoint.trust_store.pem = std::move(pem);
+  const bool by_http = endpoint.url.starts_with("https://") || endpoint.url.starts_with("http://");
+  if (!by_http && !endpoint.url.starts_with("file:"))
+    return refuse("OAUTHBEARER needs a URL in sasl.oauthbearer.token.endpoint.url" +
+                  choose(endpoint.url, "https://HOST/PATH, or file:/PATH for a token in a file"));
+  if (by_http && (endpoint.client_id.empty() || endpoint.client_secret.empty()))
+    return refuse(
+        "the token endpoint needs client credentials: set sasl.oauthbearer.client.id and "
+        "sasl.oauthbearer.client.secret, or clientId and clientSecret in sasl.jaas.config");
+  if (value_of(properties, "config.providers") != nullptr && endpoint.client_secret.starts_with("${"))
+    return refuse("config.providers are classes of Java: write the client secret itself");
+  auto extensions = sasl_extensions(properties, jaas);
+  if (!extensions) return std::unexpected(extensions.error());
+  Login login;
+  login.tokens = std::make_shared<TokenSource>(std::move(endpoint), std::move(*extensions));
+  return login;
 }
 
 Result<Login> login_of(Settings& properties) {
@@ -161,20 +270,19 @@ Result<Login> login_of(Settings& properties) {
   const std::string* mechanism = value_of(properties, "sasl.mechanism");
   if (mechanism == nullptr) mechanism = value_of(properties, "sasl.mechanisms");  // librdkafka's name
   const std::string name = mechanism == nullptr ? "" : upper(*mechanism);
+  if (name == "OAUTHBEARER") return token_login_of(properties);
   if (name == auth::mechanism_name(auth::Hash::sha_256)) {
     login.hash = auth::Hash::sha_256;
   } else if (name == auth::mechanism_name(auth::Hash::sha_512)) {
     login.hash = auth::Hash::sha_512;
   } else if (name != "PLAIN") {
     return refuse((name.empty() ? "sasl.mechanism is missing" : "sasl.mechanism is " + shown(name)) +
-                  choose(name, "SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN"));
+                  choose(name, "SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER"));
   }
-  if (const std::string* jaas = value_of(properties, "sasl.jaas.config"); jaas != nullptr) {
-    if (Status status = take_jaas(*jaas, login); !status) return std::unexpected(status.error());
-  }
-  if (const std::string* user = value_of(properties, "sasl.username"); user != nullptr) login.user = *user;
-  if (const std::string* password = value_of(properties, "sasl.password"); password != nullptr)
-    login.password = *password;
+  auto jaas = jaas_options(properties, false);
+  if (!jaas) return std::unexpected(jaas.error());
+  login.user = first_of(properties, {"sasl.username"}, (*jaas)["username"]);
+  login.password = first_of(properties, {"sasl.password"}, (*jaas)["password"]);
   if (login.user.empty() || login.password.empty())
     return refuse(
         "there is no user or no password to log in with: write both into sasl.jaas.config, or as "
@@ -184,33 +292,7 @@ Result<Login> login_of(Settings& properties) {
   return login;
 }
 
-// Certificates in PEM, whose lines a file of properties has joined.
-std::string in_lines(std::string_view pem) {
-  constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----";
-  constexpr std::string_view kEnd = "-----END CERTIFICATE-----";
-  constexpr std::size_t kLineBytes = 64;
-  std::string text;
-  while (true) {
-    const std::size_t begin = pem.find(kBegin);
-    const std::size_t end = pem.find(kEnd, begin);
-    if (begin == std::string_view::npos || end == std::string_view::npos) return text;
-    text.append(kBegin);
-    std::size_t count = 0;
-    for (const char c : pem.substr(begin + kBegin.size(), end - begin - kBegin.size())) {
-      if (std::isspace(static_cast<unsigned char>(c)) != 0) continue;
-      if (count++ % kLineBytes == 0) text.push_back('\n');
-      text.push_back(c);
-    }
-    text.append("\n").append(kEnd).append("\n");
-    pem.remove_prefix(end + kEnd.size());
-  }
-}
-
 Status take_trust(Settings& properties, Access& access) {
-  const auto copy = [&](std::string_view key, std::string& to) {
-    if (const std::string* value = value_of(properties, key); value != nullptr) to = *value;
-    return !to.empty();
-  };
   if (const std::string* const algorithm = properties.find("ssl.endpoint.identification.algorithm")) {
     const std::string name = upper(*algorithm);
     if (!name.empty() && name != "NONE" && name != "HTTPS")
@@ -218,26 +300,40 @@ Status take_trust(Settings& properties, Access& access) {
                     ": write https, or nothing to take a certificate for any host");
     access.checks_host = name == "HTTPS";
   }
-  if (copy("ssl.ca.location", access.ca_file)) return {};
-  const std::string* const type = value_of(properties, "ssl.truststore.type");
-  const bool is_pem = type != nullptr && upper(*type) == "PEM";
-  const bool has_store = value_of(properties, "ssl.truststore.certificates") != nullptr ||
-                         value_of(properties, "ssl.truststore.location") != nullptr;
-  if (has_store && !is_pem)
-    return refuse(
-        "without ssl.truststore.type=PEM, ssl.truststore.location means a store that only Java reads: add "
-        "that "
-        "line; if the store is JKS or PKCS#12, keytool -exportcert -rfc prints its certificate in PEM");
-  if (copy("ssl.truststore.certificates", access.certificates)) {
-    access.certificates = in_lines(access.certificates);
-    if (access.certificates.empty())
-      return refuse(
-          "ssl.truststore.certificates has no certificate in PEM, from -----BEGIN CERTIFICATE----- to "
-          "-----END CERTIFICATE-----");
-  } else {
-    (void)copy("ssl.truststore.location", access.ca_file);
-  }
+  (void)properties.find("ssl.truststore.type");  // the content decides
+  access.ca_password = first_of(properties, {"ssl.truststore.password"});
+  access.ca_file = first_of(properties, {"ssl.ca.location"});
+  if (!access.ca_file.empty()) return {};
+  const auto store = store_of(properties, {"ssl.truststore.certificates", "ssl.ca.pem"},
+                              {"ssl.truststore.location"}, "CERTIFICATE");
+  if (!store) return std::unexpected(store.error());
+  access.ca_file = store->path;
+  access.certificates = store->pem;
   return {};
+}
+
+Status take_client_certificate(Settings& properties, Access& access) {
+  const auto chain = store_of(properties, {"ssl.keystore.certificate.chain", "ssl.certificate.pem"},
+                              {"ssl.certificate.location", "ssl.keystore.location"}, "CERTIFICATE");
+  if (!chain) return std::unexpected(chain.error());
+  const auto key = store_of(properties, {"ssl.keystore.key", "ssl.key.pem"},
+                            {"ssl.key.location", "ssl.keystore.location"}, "PRIVATE KEY");
+  if (!key) return std::unexpected(key.error());
+  if (chain->empty() && key->empty()) return {};
+  (void)properties.find("ssl.keystore.type");  // the content decides
+  access.client_certificate =
+      ClientCertificate{.chain = chain->empty() ? *key : *chain,
+                        .key = key->empty() ? *chain : *key,
+                        .store_password = first_of(properties, {"ssl.keystore.password"}),
+                        .key_password = first_of(properties, {"ssl.key.password"})};
+  return {};
+}
+
+bool holds_secret(const Access& access) {
+  const auto& own = access.client_certificate;
+  if (own && !(own->key.pem.empty() && own->store_password.empty() && own->key_password.empty())) return true;
+  return access.login &&
+         (access.login->tokens == nullptr || !access.login->tokens->endpoint().client_secret.empty());
 }
 
 }  // namespace
@@ -259,6 +355,8 @@ Result<Access> parse_access(std::string_view saved) {
     return refuse("security.protocol is missing, so nobody would log in: write SASL_SSL or SASL_PLAINTEXT");
   if (access.tls) {
     if (Status status = take_trust(properties, access); !status) return std::unexpected(status.error());
+    if (Status status = take_client_certificate(properties, access); !status)
+      return std::unexpected(status.error());
   }
   if (logs_in) {
     auto login = login_of(properties);
@@ -276,16 +374,11 @@ Result<AccessFile> read_access(const std::string& path) {
   if (::stat(path.c_str(), &status) != 0) return std::unexpected(system_error("cannot read " + shown(path)));
   if (S_ISDIR(status.st_mode))
     return refuse(shown(path) + " is a directory: a file of properties is expected");
-  errno = 0;
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return std::unexpected(system_error("cannot read " + shown(path)));
-  std::string text(kFileBytesMax + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(file.gcount()));
-  if (text.size() > kFileBytesMax) return refuse(shown(path) + " is longer than any file of properties");
-  auto access = parse_access(text);
+  const auto text = read_small_file(path);
+  if (!text) return std::unexpected(text.error());
+  auto access = parse_access(*text);
   if (!access) return fail(access.error().code, shown(path) + ": " + access.error().message);
-  const bool is_exposed = access->login.has_value() && (status.st_mode & (S_IRGRP | S_IROTH)) != 0;
+  const bool is_exposed = holds_secret(*access) && (status.st_mode & (S_IRGRP | S_IROTH)) != 0;
   return AccessFile{.access = std::move(*access), .is_exposed = S_ISREG(status.st_mode) && is_exposed};
 }
 

@@ -1,5 +1,6 @@
 #include "esc/client/blocking_client.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -7,12 +8,23 @@
 #include "esc/auth/scram.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
+#include "esc/wire/api/metadata.h"
 #include "esc/wire/api/sasl_authenticate.h"
 #include "esc/wire/api/sasl_handshake.h"
+#include "token_source.h"
 
 namespace esc::client {
 
 using Kind = Trouble::Kind;
+
+namespace {
+
+constexpr std::int64_t kSessionLifetimeMsMax = 365LL * 24 * 3600 * 1000;  // fits into a Deadline
+constexpr auto kRenewedSessionMin = std::chrono::milliseconds(500);
+// A node that is cut off from its cluster holds a request for two seconds before it closes the connection.
+constexpr auto kAuthenticationProbeTimeout = std::chrono::milliseconds(1800);
+
+}  // namespace
 
 Result<BlockingClient> BlockingClient::connect(const std::string& address, const Speaker& speaker,
                                                Deadline connected_by, Deadline deadline) {
@@ -26,15 +38,40 @@ Result<BlockingClient> BlockingClient::connect(const std::string& address, const
   if (speaker.access != nullptr && speaker.access->login && !is_path(address)) {
     if (Status status = client.log_in(*speaker.access->login); !status)
       return std::unexpected(std::move(status.error()));
+  } else {
+    client.may_need_authentication_ = !is_path(address) && !client.socket_->sent_certificate() &&
+                                      client.offers(wire::ApiKey::sasl_handshake);
   }
   return client;
+}
+
+Status BlockingClient::reauthenticate_if_due() {
+  if (!reauthentication_due()) return {};
+  reauthenticate_at_ = Deadline::max();
+  const Login& login = *speaker_.access->login;
+  Status status = log_in(login);
+  if (status && login.tokens != nullptr && session_lifetime_.count() > 0 &&
+      session_lifetime_ < kRenewedSessionMin) {
+    status =
+        failure(wire::ApiKey::sasl_authenticate, Kind::no_token, Errc::invalid_argument,
+                shown(login.tokens->endpoint().url) + ": the token expires now and has not been replaced");
+  }
+  if (!status) socket_.reset();
+  return status;
 }
 
 Status BlockingClient::log_in(const Login& login) {
   const auto refused = [&](wire::ApiKey api, std::string why) {
     return failure(api, Kind::login_refused, Errc::invalid_argument, std::move(why));
   };
-  const std::string mechanism(login.hash ? auth::mechanism_name(*login.hash) : "PLAIN");
+  const auto bearer =
+      login.tokens != nullptr ? login.tokens->initial_response(deadline_) : Result<std::string>();
+  if (!bearer)
+    return failure(wire::ApiKey::sasl_authenticate, Kind::no_token, bearer.error().code,
+                   bearer.error().message);
+  const std::string mechanism(login.tokens != nullptr ? "OAUTHBEARER"
+                              : login.hash            ? auth::mechanism_name(*login.hash)
+                                                      : "PLAIN");
   const auto begun =
       call<wire::SaslHandshakeResponse>(wire::SaslHandshakeRequest{.mechanism = mechanism}, /*newest=*/1);
   if (!begun) return std::unexpected(begun.error());
@@ -45,6 +82,7 @@ Status BlockingClient::log_in(const Login& login) {
     return refused(wire::ApiKey::sasl_handshake,
                    "no login by " + mechanism + ", but by " + (offered.empty() ? "nothing" : offered));
   }
+  if (login.tokens != nullptr) return present_token(*login.tokens, *bearer);
   if (!login.hash) {
     const auto let_in = present(std::string(1, '\0') + login.user + '\0' + login.password);
     if (!let_in) return std::unexpected(let_in.error());
@@ -62,12 +100,34 @@ Status BlockingClient::log_in(const Login& login) {
   return {};
 }
 
+Status BlockingClient::present_token(TokenSource& tokens, std::string_view message) {
+  const auto challenge = present(message);
+  if (!challenge) return std::unexpected(challenge.error());
+  if (challenge->empty()) {
+    if (session_lifetime_.count() > 0) tokens.refresh_by(Deadline::clock::now() + session_lifetime_ / 2);
+    return {};
+  }
+  // A challenge is an error. The server sends its message once the client has confirmed it (RFC 7628, 3.2.3).
+  const auto reply = call<wire::SaslAuthenticateResponse>(
+      wire::SaslAuthenticateRequest{.auth_bytes = as_bytes(std::string_view("\1"))});
+  std::string why(reply ? reply->message.error_message.value_or("") : "");
+  if (!why.contains(*challenge)) why.append(why.empty() ? "" : " ").append(*challenge);
+  return failure(wire::ApiKey::sasl_authenticate, Kind::login_refused, Errc::invalid_argument,
+                 std::move(why));
+}
+
 Result<std::string> BlockingClient::present(std::string_view token) {
   const auto reply =
       call<wire::SaslAuthenticateResponse>(wire::SaslAuthenticateRequest{.auth_bytes = as_bytes(token)});
   if (!reply) return std::unexpected(reply.error());
   const auto& answer = reply->message;
-  if (answer.error_code == wire::ErrorCode::none) return std::string(as_text(answer.auth_bytes));
+  if (answer.error_code == wire::ErrorCode::none) {
+    session_lifetime_ = std::chrono::milliseconds(
+        std::clamp<std::int64_t>(answer.session_lifetime_ms, 0, kSessionLifetimeMsMax));
+    if (session_lifetime_.count() > 0)
+      reauthenticate_at_ = Deadline::clock::now() + session_lifetime_ * 2 / 3;
+    return std::string(as_text(answer.auth_bytes));
+  }
   std::string why(answer.error_message.value_or(""));
   if (why.empty()) why = wire::to_string(answer.error_code);
   return failure(wire::ApiKey::sasl_authenticate, Kind::login_refused, Errc::invalid_argument,
@@ -79,26 +139,59 @@ Result<ByteView> BlockingClient::exchange(wire::ApiKey api, ByteView request) {
   if (socket_ == nullptr) return failure(api, Kind::closed, Errc::closed, "an earlier request failed");
   auto socket = std::exchange(socket_, nullptr);  // comes back when all goes well
   socket->queue(request);
+  bool open = true;
+  int error = 0;
   while (true) {
-    if (!socket->flush()) return failure(api, Kind::not_sent, Errc::closed, std::strerror(errno));
+    if (open && !socket->flush()) {
+      error = errno;
+      (void)socket->receive();  // a TLS alert may have arrived
+      return explain_close(api, *socket, Kind::not_sent, error);
+    }
     if (const auto message = socket->next_message()) {
       const auto body = dialogue_.take(*message);
       if (!body) return unreadable(api, body.error());
       socket_ = std::move(socket);
+      may_need_authentication_ = false;
       return *body;
     }
     if (const char* why = socket->broken()) {
       const Kind kind = socket->has_tls_alert() ? Kind::wants_tls : Kind::not_kafka;
       return failure(api, kind, Errc::corruption, kind == Kind::not_kafka ? why : "");
     }
+    // With TLS, one read can deliver both the response and the end of the connection.
+    if (!open) return explain_close(api, *socket, Kind::closed, error);
     if (!socket->wait(deadline_)) return failure(api, Kind::no_answer, Errc::timeout);
-    if (!socket->receive()) {
-      const std::string why = errno == 0 ? "" : std::strerror(errno);
-      const bool is_plain = speaker_.access == nullptr || !speaker_.access->tls;
-      const bool is_first = api == wire::ApiKey::api_versions && !is_path(address_);
-      return failure(api, is_plain && is_first ? Kind::wants_tls : Kind::closed, Errc::closed, why);
-    }
+    open = socket->receive();
+    error = errno;
   }
+}
+
+std::unexpected<Error> BlockingClient::explain_close(wire::ApiKey api, const Socket& socket, Kind kind,
+                                                     int error) const {
+  if (const auto tls = socket.tls_failure()) return failure(api, tls->kind, tls->code, tls->cause);
+  const bool is_plain = speaker_.access == nullptr || !speaker_.access->tls;
+  const bool is_first = api == wire::ApiKey::api_versions && !is_path(address_);
+  if (is_first && socket.sent_certificate())
+    return failure(api, Kind::certificate_rejected, Errc::closed,
+                   "the certificate is trusted, but its user is locked, matches none of tls.principal_rules, "
+                   "or cannot be looked up now");
+  if (kind == Kind::closed && is_plain && is_first) kind = Kind::wants_tls;
+  if (may_need_authentication_ && requires_authentication()) kind = Kind::wants_authentication;
+  return failure(api, kind, Errc::closed, error == 0 ? "" : std::strerror(error));
+}
+
+// The protocol has no error for a missing authentication: the server closes the connection. A node without a
+// quorum does that too, but it still responds to a Metadata request that names no topics.
+bool BlockingClient::requires_authentication() const {
+  const Deadline deadline =
+      std::min<Deadline>(deadline_, Deadline::clock::now() + kAuthenticationProbeTimeout);
+  auto probe = connect(address_, speaker_, deadline, deadline);
+  if (!probe) return false;
+  probe->may_need_authentication_ = false;
+  wire::MetadataRequest request;
+  request.topics = wire::Array<wire::MetadataRequest::Topic>();
+  const auto reply = probe->call<wire::MetadataResponse>(request);
+  return !reply && reply.error().code == Errc::closed;
 }
 
 std::unexpected<Error> BlockingClient::failure(wire::ApiKey api, Kind kind, Errc code, std::string cause,

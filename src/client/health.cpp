@@ -10,7 +10,7 @@
 namespace esc::client {
 namespace {
 
-using Status = wire::NodeStatusResponse;
+using NodeStatus = wire::NodeStatusResponse;
 using Numbers = std::vector<std::int32_t>;
 
 constexpr std::int64_t kBehindMsMax = 1000;
@@ -69,44 +69,44 @@ class Judge {
   }
 
  private:
-  static bool has_begun(const Status::Group& group) { return group.term > 0 || !group.voters.empty(); }
+  static bool has_begun(const NodeStatus::Group& group) { return group.term > 0 || !group.voters.empty(); }
 
   [[nodiscard]] const NodeWord* find(std::int32_t id) const {
     const auto found = std::ranges::find(nodes_, id, &NodeWord::id);
     return found == nodes_.end() ? nullptr : &*found;
   }
-  [[nodiscard]] static const Status::Group* told(const NodeWord* node, std::int32_t group) {
+  [[nodiscard]] static const NodeStatus::Group* told(const NodeWord* node, std::int32_t group) {
     if (node == nullptr || node->status == nullptr) return nullptr;
     const auto index = static_cast<std::size_t>(group);
     return index < node->status->groups.size() ? &node->status->groups[index] : nullptr;
   }
-  [[nodiscard]] const Status::Group* told(std::int32_t node, std::int32_t group) const {
+  [[nodiscard]] const NodeStatus::Group* told(std::int32_t node, std::int32_t group) const {
     return told(find(node), group);
   }
 
   // The group as its leader knows it: of those who say that they lead, the one of the highest term.
-  [[nodiscard]] const Status::Group* leading(std::int32_t group) const {
-    const Status::Group* leader = nullptr;
+  [[nodiscard]] const NodeStatus::Group* leading(std::int32_t group) const {
+    const NodeStatus::Group* leader = nullptr;
     for (const NodeWord& node : nodes_) {
-      const Status::Group* const own = told(&node, group);
+      const NodeStatus::Group* const own = told(&node, group);
       if (own != nullptr && own->leader_id == node.id && (leader == nullptr || own->term > leader->term))
         leader = own;
     }
     return leader;
   }
   // The same without a leader: as the one knows it who has most of its log.
-  [[nodiscard]] const Status::Group* newest(std::int32_t group) const {
-    const Status::Group* newest = leading(group);
+  [[nodiscard]] const NodeStatus::Group* newest(std::int32_t group) const {
+    const NodeStatus::Group* newest = leading(group);
     if (newest != nullptr) return newest;
     for (const NodeWord& node : nodes_) {
-      const Status::Group* const own = told(&node, group);
+      const NodeStatus::Group* const own = told(&node, group);
       if (own != nullptr && (newest == nullptr || own->last_index > newest->last_index)) newest = own;
     }
     return newest;
   }
   // A single node is a voter without saying so.
   [[nodiscard]] Numbers voters(std::int32_t group) const {
-    const Status::Group* const known = newest(group);
+    const NodeStatus::Group* const known = newest(group);
     if (known == nullptr) return {};
     if (known->voters.empty() && known->leader_id != -1) return {known->leader_id};
     return {known->voters.begin(), known->voters.end()};
@@ -114,21 +114,21 @@ class Judge {
 
   // It is to have data of a group that has some, and has none.
   [[nodiscard]] bool blank(std::int32_t node, std::int32_t group) const {
-    const Status::Group* const own = told(node, group);
-    const Status::Group* const known = newest(group);
+    const NodeStatus::Group* const own = told(node, group);
+    const NodeStatus::Group* const known = newest(group);
     return own != nullptr && known != nullptr && own->last_index == 0 && known->last_index > 0;
   }
   // Both sides know of the link, as far as they say.
   [[nodiscard]] bool linked(std::int32_t a, std::int32_t b, std::int32_t group) const {
     const auto sees = [&](std::int32_t from, std::int32_t to) {
-      const Status::Group* const own = told(from, group);
-      return own == nullptr || own->disk == Status::kDiskUnknown || among(own->linked, to);
+      const NodeStatus::Group* const own = told(from, group);
+      return own == nullptr || own->disk == NodeStatus::kDiskUnknown || among(own->linked, to);
     };
     return sees(a, b) && sees(b, a);
   }
   // How far the leader says that this node is behind, when that is too far.
-  [[nodiscard]] static std::optional<std::string> late(const Status::Group& leader, std::int32_t node) {
-    const auto peer = std::ranges::find(leader.peers, node, &Status::Peer::node_id);
+  [[nodiscard]] static std::optional<std::string> late(const NodeStatus::Group& leader, std::int32_t node) {
+    const auto peer = std::ranges::find(leader.peers, node, &NodeStatus::Peer::node_id);
     if (peer == leader.peers.end()) return std::nullopt;
     if (peer->behind_ms > kBehindMsMax) return time_text(peer->behind_ms);
     if (peer->behind_ms >= 0) return std::nullopt;
@@ -140,9 +140,9 @@ class Judge {
   }
   // It can take part in decisions of the group.
   [[nodiscard]] bool fit(std::int32_t node, std::int32_t group) const {
-    const Status::Group* const own = told(node, group);
-    if (own == nullptr || own->disk > Status::kDiskFine || blank(node, group)) return false;
-    const Status::Group* const leader = leading(group);
+    const NodeStatus::Group* const own = told(node, group);
+    if (own == nullptr || own->disk > NodeStatus::kDiskFine || blank(node, group)) return false;
+    const NodeStatus::Group* const leader = leading(group);
     return leader == nullptr || leader->leader_id == node || !late(*leader, node);
   }
   // Whether one of these voters reaches so many of them that they can go on together.
@@ -210,28 +210,28 @@ class Judge {
     for (const NodeWord& node : nodes_) {
       const auto with = [&](std::int8_t disk) {
         return groups_where([&](std::int32_t group) {
-          const Status::Group* const own = told(&node, group);
+          const NodeStatus::Group* const own = told(&node, group);
           return own != nullptr && own->disk == disk;
         });
       };
       const std::string name = counted("node", Numbers{node.id});
-      const bool full = !with(Status::kDiskFull).empty();
+      const bool full = !with(NodeStatus::kDiskFull).empty();
       if (full)
         health_.degraded.push_back(name + ": its disk is full, and stores no more events" + space_of(node));
-      if (!with(Status::kDiskHangs).empty())
+      if (!with(NodeStatus::kDiskHangs).empty())
         health_.degraded.push_back(name + ": its disk hangs, and takes no writes");
       if (full || node.status == nullptr) continue;
-      for (const Status::Disk& disk : node.status->disks) {
+      for (const NodeStatus::Disk& disk : node.status->disks) {
         if (disk.free_bytes * 100 < disk.total_bytes * kFreePercentMin || lacks_inodes(disk))
           health_.notes.push_back(name + ": " + percent_of(disk));
       }
     }
   }
-  [[nodiscard]] static bool lacks_inodes(const Status::Disk& disk) {
+  [[nodiscard]] static bool lacks_inodes(const NodeStatus::Disk& disk) {
     return disk.free_inodes < disk.total_inodes / 100 * kFreeInodesPercentMin ||
            (disk.total_inodes > 0 && disk.free_inodes == 0);
   }
-  [[nodiscard]] static std::string percent_of(const Status::Disk& disk) {
+  [[nodiscard]] static std::string percent_of(const NodeStatus::Disk& disk) {
     const std::string has = shown(disk.directory) + " has ";
     const std::string bytes =
         std::to_string(disk.total_bytes == 0 ? 0 : disk.free_bytes * 100 / disk.total_bytes) + " % free";
@@ -243,7 +243,7 @@ class Judge {
   }
   [[nodiscard]] static std::string space_of(const NodeWord& node) {
     std::string text;
-    for (const Status::Disk& disk : node.status->disks)
+    for (const NodeStatus::Disk& disk : node.status->disks)
       text += (text.empty() ? " (" : ", ") + percent_of(disk);
     return text.empty() ? text : text + ")";
   }
@@ -281,7 +281,7 @@ class Judge {
     for (const NodeWord& node : nodes_) {
       std::string by;
       const Numbers groups = groups_where([&](std::int32_t group) {
-        const Status::Group* const leader = leading(group);
+        const NodeStatus::Group* const leader = leading(group);
         if (leader == nullptr || node.status == nullptr || blank(node.id, group) ||
             broken_.contains(std::minmax(node.id, leader->leader_id)))
           return false;
@@ -332,7 +332,7 @@ class Judge {
     std::map<std::string, Numbers> reporters;
     for (const NodeWord& node : nodes_) {
       if (node.status == nullptr) continue;
-      for (const Status::Limit& limit : node.status->limits) {
+      for (const NodeStatus::Limit& limit : node.status->limits) {
         std::string text = "the limit " + shown(limit.name) +
                            (limit.rejecting               ? " has rejected requests"
                             : limit.used >= limit.maximum ? " is reached"
@@ -352,7 +352,7 @@ class Judge {
     for (const NodeWord& node : nodes_) {
       if (node.status == nullptr || node.status->lane.empty()) continue;
       std::int64_t links = 0;
-      for (const Status::Group& group : node.status->groups) links += std::ssize(group.linked);
+      for (const NodeStatus::Group& group : node.status->groups) links += std::ssize(group.linked);
       if (node.status->lane_links >= links) continue;
       health_.notes.push_back(
           counted("node", Numbers{node.id}) + ": tuning.net.lane is " + shown(node.status->lane) + ", but " +
@@ -374,8 +374,8 @@ class Judge {
   void tell_unknown() {
     Numbers silent;
     for (const NodeWord& node : nodes_) {
-      const Status::Group* const own = told(&node, 0);
-      if (own != nullptr && own->disk == Status::kDiskUnknown) silent.push_back(node.id);
+      const NodeStatus::Group* const own = told(&node, 0);
+      if (own != nullptr && own->disk == NodeStatus::kDiskUnknown) silent.push_back(node.id);
     }
     if (!silent.empty())
       health_.notes.push_back("not known of " + counted("node", silent) +

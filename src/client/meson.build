@@ -1,5 +1,7 @@
 module_sources = files('access.cpp', 'assignment.cpp', 'blocking_client.cpp', 'blocking_cluster.cpp', 'cluster.cpp', 'dialogue.cpp', 'health.cpp',
                        'inbox.cpp', 'link.cpp', 'partitioner.cpp', 'properties.cpp', 'remedy.cpp', 'socket.cpp',
-                       'tls_line.cpp', 'transactions.cpp')
-module_needs = ['base', 'wire', 'auth', 'io']
+                       'small_file.cpp', 'tls_files.cpp', 'tls_line.cpp', 'token_endpoint.cpp', 'token_source.cpp', 'transactions.cpp')
+module_needs = ['base', 'wire', 'auth', 'pki', 'io']
 module_deps = [dep_ssl, dep_crypto]
+# token_endpoint.cpp loads libcurl at run time.
+module_private = [dep_json, dep_curl.partial_dependency(compile_args: true, includes: true)]

@@ -13,7 +13,13 @@ namespace esc::client {
 namespace {
 
 constexpr std::string_view kBlanks = " \t\f";
-constexpr std::array<std::string_view, 3> kPlainKeys = {"sasl.username", "sasl.password", "ssl.ca.location"};
+constexpr std::array<std::string_view, 7> kPlainKeys = {"sasl.username",
+                                                        "sasl.password",
+                                                        "ssl.ca.location",
+                                                        "ssl.certificate.location",
+                                                        "ssl.key.location",
+                                                        "https.ca.location",
+                                                        "sasl.oauthbearer.client.secret"};
 
 std::string_view without_blanks_before(std::string_view text) {
   return text.substr(std::min(text.find_first_not_of(kBlanks), text.size()));

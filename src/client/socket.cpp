@@ -145,6 +145,15 @@ std::expected<void, Trouble> Socket::start_tls(const Access& access, const std::
   }
 }
 
+std::optional<Trouble> Socket::tls_failure() const {
+  if (tls_ == nullptr || !tls_->has_failed()) return std::nullopt;
+  return tls_->trouble();
+}
+
+bool Socket::sent_certificate() const {
+  return tls_ != nullptr && tls_->sent_certificate();
+}
+
 bool Socket::pending() const {
   return out_head_ < out_.size() || (tls_ != nullptr && !tls_->output().empty());
 }

@@ -2,7 +2,6 @@
 
 #include <arpa/inet.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -10,6 +9,7 @@
 #include <cerrno>
 
 #include "esc/base/text.h"
+#include "tls_files.h"
 
 namespace esc::client {
 
@@ -23,35 +23,6 @@ std::string openssl_reason() {
   const char* const reason = code == 0 ? nullptr : ERR_reason_error_string(code);
   ERR_clear_error();
   return reason == nullptr ? "" : reason;
-}
-
-bool trust_text(SSL_CTX* context, const std::string& pem) {
-  BIO* const text = BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()));
-  std::size_t count = 0;
-  while (X509* const certificate = PEM_read_bio_X509(text, nullptr, nullptr, nullptr)) {
-    count += static_cast<std::size_t>(X509_STORE_add_cert(SSL_CTX_get_cert_store(context), certificate));
-    X509_free(certificate);
-  }
-  BIO_free(text);
-  // The end of the text looks like a certificate that does not begin.
-  const bool all_read = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
-  if (all_read) ERR_clear_error();
-  return all_read && count > 0;
-}
-
-// Empty when the context trusts them.
-std::string trust(SSL_CTX* context, const Access& access) {
-  if (!access.certificates.empty()) {
-    if (trust_text(context, access.certificates)) return {};
-    return "the certificates of ssl.truststore.certificates cannot be read: " + openssl_reason();
-  }
-  if (access.ca_file.empty()) {
-    (void)SSL_CTX_set_default_verify_paths(context);
-    ERR_clear_error();
-    return {};
-  }
-  if (SSL_CTX_load_verify_file(context, access.ca_file.c_str()) == 1) return {};
-  return "no certificates in PEM can be read from " + shown(access.ca_file) + ": " + openssl_reason();
 }
 
 bool is_ip(const std::string& host) {
@@ -92,8 +63,12 @@ std::expected<std::unique_ptr<TlsLine>, std::string> TlsLine::open(const Access&
     return std::unexpected("OpenSSL has no TLS 1.2 here: " + openssl_reason());
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
-  if (std::string problem = trust(context, access); !problem.empty())
-    return std::unexpected(std::move(problem));
+  if (const Status status =
+          load_trust_store(context, {.path = access.ca_file, .pem = access.certificates}, access.ca_password);
+      !status)
+    return std::unexpected(status.error().message);
+  line->certificate_ = access.client_certificate;
+  SSL_CTX_set_cert_cb(context, on_certificate_request, line.get());
   line->ssl_.reset(SSL_new(context));
   SSL* const ssl = line->ssl_.get();
   if (ssl == nullptr || !expect_host(ssl, access, host))
@@ -104,6 +79,15 @@ std::expected<std::unique_ptr<TlsLine>, std::string> TlsLine::open(const Access&
   line->collect_output();
   line->input_.resize(kInputBytes);
   return line;
+}
+
+int TlsLine::on_certificate_request(ssl_st* ssl, void* context) {
+  TlsLine& line = *static_cast<TlsLine*>(context);
+  line.certificate_requested_ = true;
+  if (!line.certificate_) return 1;
+  const Status status = load_client_certificate(ssl, *line.certificate_);
+  if (!status) line.key_store_error_ = status.error().message;
+  return status ? 1 : 0;
 }
 
 bool TlsLine::is_open() const {
@@ -120,6 +104,9 @@ Trouble TlsLine::trouble() const {
   if (verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH)
     return because(Kind::other_host, "");
   if (verdict != X509_V_OK) return because(Kind::not_trusted, X509_verify_cert_error_string(verdict));
+  if (!key_store_error_.empty()) return because(Kind::bad_key_store, key_store_error_);
+  if (certificate_requested_ && received_alert_)
+    return because(certificate_ ? Kind::certificate_rejected : Kind::wants_certificate, failure_);
   return because(Kind::no_agreement, failure_);
 }
 
@@ -141,6 +128,9 @@ bool TlsLine::take(std::size_t bytes, Inbox& inbox) {
     const int why = SSL_get_error(ssl_.get(), result);
     collect_output();
     if (why == SSL_ERROR_WANT_READ) return true;
+    received_alert_ = ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_SSL &&
+                      ERR_GET_REASON(ERR_peek_error()) > SSL_AD_REASON_OFFSET &&
+                      ERR_GET_REASON(ERR_peek_error()) <= SSL_AD_REASON_OFFSET + UINT8_MAX;
     failure_ = openssl_reason();
     errno = why == SSL_ERROR_ZERO_RETURN ? 0 : EPROTO;
     return false;

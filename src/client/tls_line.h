@@ -30,7 +30,9 @@ class TlsLine {
 
   // Both sides agree, and the server is who it shall be.
   [[nodiscard]] bool is_open() const;
-  // Why it never opened.
+  [[nodiscard]] bool has_failed() const { return !failure_.empty(); }
+  [[nodiscard]] bool sent_certificate() const { return certificate_requested_ && certificate_.has_value(); }
+  // Why it never opened, or has failed.
   [[nodiscard]] Trouble trouble() const;
 
   // Room for bytes from the server; take() understands as many of them, and hands over what they say. False:
@@ -50,6 +52,7 @@ class TlsLine {
   };
   TlsLine() = default;
   void collect_output();
+  static int on_certificate_request(ssl_st* ssl, void* context);
 
   std::unique_ptr<ssl_ctx_st, Free> context_;
   std::unique_ptr<ssl_st, Free> ssl_;
@@ -58,6 +61,10 @@ class TlsLine {
   std::size_t sent_ = 0;  // of the output
   bool heard_tls_ = false;
   std::string failure_;
+  bool received_alert_ = false;
+  std::optional<ClientCertificate> certificate_;
+  bool certificate_requested_ = false;
+  std::string key_store_error_;
 };
 
 }  // namespace esc::client

@@ -114,7 +114,12 @@ TEST(Access, says_what_to_write_instead) {
   const std::string login = "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\n";
   EXPECT_TRUE(refuses_with("security.protocol=TLS", "SASL_SSL"));
   EXPECT_TRUE(
-      refuses_with("security.protocol=SSL\nssl.truststore.location=a.jks", "ssl.truststore.type=PEM"));
+      refuses_with("security.protocol=SSL\nssl.keystore.key=-----BEGIN PRIVATE KEY-----", "backslash"));
+  const std::string oauth =
+      "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url=";
+  EXPECT_TRUE(refuses_with(oauth, "file:/PATH"));
+  EXPECT_TRUE(refuses_with(oauth + "https://id.example", "sasl.oauthbearer.client.secret"));
+  EXPECT_TRUE(refuses_with(oauth + "file:/t\nsasl.oauthbearer.extensions=auth=x", "NAME=VALUE"));
   EXPECT_TRUE(refuses_with("security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.certificates=x",
                            "BEGIN CERTIFICATE"));
   EXPECT_TRUE(refuses_with("security.protocol=SASL_SSL\nsasl.mechanism=GSSAPI", "SCRAM-SHA-512"));
@@ -141,6 +146,7 @@ TEST(Access, is_exposed_when_others_can_read_the_password) {
   EXPECT_TRUE(exposed(kSecret, 0644));
   EXPECT_FALSE(exposed(kSecret, 0600));
   EXPECT_FALSE(exposed("security.protocol=SSL\n", 0644));
+  EXPECT_TRUE(exposed("security.protocol=SSL\nssl.keystore.location=k\nssl.keystore.password=p\n", 0644));
   std::filesystem::remove(path);
   const auto missing = read_access(path);
   ASSERT_FALSE(missing.has_value());
@@ -156,10 +162,9 @@ TEST(Access, is_the_same_in_utf16) {
 
 TEST(Access, reports_every_setting_that_it_does_not_use) {
   using Notes = std::vector<std::string>;
-  EXPECT_EQ(
-      read("bootstrap.servers=a:1\nsecurity.protocol=SSL\nssl.keystore.location=k\nsasl.password=x\n").notes,
-      (Notes{"bootstrap.servers is not used: name the addresses with --bootstrap",
-             "these settings are not used: sasl.password, ssl.keystore.location"}));
+  EXPECT_EQ(read("bootstrap.servers=a:1\nsecurity.protocol=SSL\nssl.provider=k\nsasl.password=x\n").notes,
+            (Notes{"bootstrap.servers is not used: name the addresses with --bootstrap",
+                   "these settings are not used: sasl.password, ssl.provider"}));
   EXPECT_EQ(read("ssl.ca.location=ca.pem\n").notes, Notes{"these settings are not used: ssl.ca.location"});
   for (const char* other :
        {"KafkaClient {\n password=\"hunter2\";\n};\n", "export SECURITY_PROTOCOL=SSL\n", "hunter2\n"}) {

@@ -1,5 +1,6 @@
 // How clients get into servers that want TLS or a login.
 #include <gtest/gtest.h>
+#include <netinet/tcp.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -129,9 +130,13 @@ class TlsServer {
       std::array<std::byte, 4> prefix{};
       if (!open || !read_all(ssl, prefix)) break;
       Bytes request(load_be<std::uint32_t>(prefix.data()));
+      // The last response and close_notify arrive together.
+      const int cork = &answer == &answers_.back() ? 1 : 0;
+      ::setsockopt(fd, IPPROTO_TCP, TCP_CORK, &cork, sizeof cork);
       open = read_all(ssl, request) && SSL_write(ssl, answer.data(), static_cast<int>(answer.size())) ==
                                            static_cast<int>(answer.size());
     }
+    if (open) SSL_shutdown(ssl);
     SSL_free(ssl);
     ::close(fd);
   }
@@ -203,6 +208,14 @@ TEST(Entrance, needs_certificates_that_can_be_read) {
   const std::string bad = kind_prefix(Trouble::Kind::bad_certificates);
   EXPECT_TRUE(outcome(port.address(), {.tls = true, .certificates = "none"}).starts_with(bad));
   EXPECT_TRUE(outcome(port.address(), {.tls = true, .ca_file = "no-such-file.pem"}).starts_with(bad));
+}
+
+TEST(Entrance, reads_the_key_store_only_if_the_server_requests_a_certificate) {
+  const Identity identity("IP:127.0.0.1");
+  const TlsServer server(identity, TLS1_3_VERSION, {test::versions_answer(1)});
+  Access access = trusting(identity);
+  access.client_certificate = ClientCertificate{.chain = {.path = "no-such-file.jks"}};
+  EXPECT_EQ(outcome(server.address(), access), "in");
 }
 
 TEST(Entrance, needs_neither_tls_nor_a_login_at_a_path) {

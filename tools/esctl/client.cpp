@@ -16,7 +16,7 @@ std::string explain_entrance(const client::Trouble& trouble) {
   const std::string& address = trouble.address;
   const std::string& cause = trouble.cause;
   switch (trouble.kind) {
-    case bad_certificates: return fmt::format("cannot check who {} is: {}", address, cause);
+    case bad_certificates: return fmt::format("cannot load the trust store for {}: {}", address, cause);
     case no_tls:
       return fmt::format(
           "{} does not speak TLS. Check the port; or is it a listener without TLS? Then the file of "
@@ -25,9 +25,8 @@ std::string explain_entrance(const client::Trouble& trouble) {
     case wants_tls:
       return fmt::format(
           "{} closed the connection at the first request{}{}. Does it want TLS? Then name a file with "
-          "security.protocol=SSL or SASL_SSL by --command-config. A node does so, too, while it finds no "
-          "majority of the others, which esctl cluster status shows. Otherwise: is it a Kafka listener? The "
-          "server's log says why",
+          "security.protocol=SSL or SASL_SSL by --command-config. Otherwise check that the port is a Kafka "
+          "listener. The server's log has the reason",
           address, cause.empty() ? "" : ": ", cause);
     case no_agreement: return fmt::format("{} and esctl do not agree on TLS: {}", address, cause);
     case not_trusted:
@@ -40,7 +39,23 @@ std::string explain_entrance(const client::Trouble& trouble) {
           "the certificate of {} is for another host. Write the address by a name that the certificate "
           "has, or give the server a certificate with this one",
           address);
-    default: return fmt::format("{} refused the login: {}", address, shown(cause));
+    case bad_key_store: return fmt::format("cannot load the client certificate for {}: {}", address, cause);
+    case wants_certificate:
+      return fmt::format(
+          "{} requires a TLS client certificate ({}). Set ssl.keystore.location, or ssl.certificate.location "
+          "and ssl.key.location, in the file of --command-config",
+          address, cause);
+    case certificate_rejected:
+      return fmt::format("{} rejected the TLS client certificate: {}. The server's log has the reason",
+                         address, cause);
+    case wants_authentication:
+      return fmt::format(
+          "{} closed the connection, as a listener does that requires authentication. Name a file with a "
+          "SASL login or a client certificate by --command-config. The server's log has the reason",
+          address);
+    case no_token: return fmt::format("cannot get an OAuth token from {}", cause);
+    default:
+      return fmt::format("SASL authentication failed: {} refused the login: {}", address, shown(cause));
   }
 }
 
@@ -69,6 +84,11 @@ std::string explain(const client::Trouble& trouble) {
     case no_agreement:
     case not_trusted:
     case other_host:
+    case bad_key_store:
+    case wants_certificate:
+    case certificate_rejected:
+    case wants_authentication:
+    case no_token:
     case login_refused: return explain_entrance(trouble);
     case no_version:
       return fmt::format(
@@ -82,6 +102,11 @@ std::string explain(const client::Trouble& trouble) {
           "with --timeout SECONDS",
           address);
     case closed:
+      if (api.starts_with("Sasl"))
+        return fmt::format(
+            "{} closed the connection during SASL authentication: it cannot verify the credentials now. The "
+            "server's log has the reason",
+            address);
       return fmt::format(
           "{} closed the connection{}{}. A node does so while it finds no majority of the others, which "
           "esctl cluster status shows, and where it wants a login, which --command-config brings. "

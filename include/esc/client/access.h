@@ -2,6 +2,7 @@
 // file serves them and ours. A file of librdkafka and kcat does, too.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,17 +13,37 @@
 
 namespace esc::client {
 
+class TokenSource;
+
 struct Login {
   std::optional<auth::Hash> hash;  // nothing: PLAIN
   std::string user;
   std::string password;
+  std::shared_ptr<TokenSource> tokens{};  // selects OAUTHBEARER, which uses no other field
+};
+
+// A file in any format that the module pki reads, or inline PEM, which takes precedence.
+struct StoreSource {
+  std::string path{};
+  std::string pem{};
+  [[nodiscard]] bool empty() const { return path.empty() && pem.empty(); }
+};
+
+// The files are read whenever a server requests a certificate.
+struct ClientCertificate {
+  StoreSource chain{};
+  StoreSource key{};
+  std::string store_password{};
+  std::string key_password{};
 };
 
 struct Access {
   bool tls = false;
-  std::string ca_file{};       // PEM
+  std::string ca_file{};
   std::string certificates{};  // PEM; both empty: those that the machine trusts
-  bool checks_host = true;     // the certificate has to name the host that was dialled
+  std::string ca_password{};
+  std::optional<ClientCertificate> client_certificate{};
+  bool checks_host = true;  // the certificate has to name the host that was dialled
   std::optional<Login> login{};
   std::vector<std::string> notes{};  // on settings of the file that are unused or probably wrong
 };

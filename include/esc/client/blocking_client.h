@@ -43,6 +43,7 @@ class BlockingClient {
   template <class Response, class Request>
   [[nodiscard]] Result<Reply<Response>> call_at(const Request& request, std::int16_t version) {
     static_assert(Request::kApi == Response::kApi);
+    if (Status status = reauthenticate_if_due(); !status) return std::unexpected(std::move(status.error()));
     const ByteSpan buffer(request_.get(), kRequestBytesMax);
     const auto body = exchange(Request::kApi, dialogue_.ask(buffer, request, version));
     if (!body) return std::unexpected(body.error());
@@ -58,7 +59,13 @@ class BlockingClient {
   // For a connection that lives longer than one command's patience.
   void set_deadline(Deadline deadline) { deadline_ = deadline; }
   // The connection itself, for who writes requests and reads answers without waiting. Null after a failure.
-  [[nodiscard]] std::unique_ptr<Socket> take_socket() && { return std::move(socket_); }
+  [[nodiscard]] Socket* socket() const { return socket_.get(); }
+  // A SASL session that expires is renewed on the same connection (KIP-368). call() does that by itself. A
+  // user of socket() does it when no request is in flight.
+  [[nodiscard]] bool reauthentication_due() const {
+    return reauthenticate_at_ != Deadline::max() && Deadline::clock::now() >= reauthenticate_at_;
+  }
+  [[nodiscard]] Status reauthenticate_if_due();
 
  private:
   static constexpr std::size_t kRequestBytesMax = kMiB;
@@ -71,9 +78,13 @@ class BlockingClient {
         deadline_(deadline),
         dialogue_(speaker.client_id) {}
   [[nodiscard]] Status log_in(const Login& login);
+  [[nodiscard]] Status present_token(TokenSource& tokens, std::string_view message);
   // One step of it: what the server answers.
   [[nodiscard]] Result<std::string> present(std::string_view token);
   [[nodiscard]] Result<ByteView> exchange(wire::ApiKey api, ByteView request);
+  [[nodiscard]] std::unexpected<Error> explain_close(wire::ApiKey api, const Socket& socket,
+                                                     Trouble::Kind kind, int error) const;
+  [[nodiscard]] bool requires_authentication() const;
   [[nodiscard]] std::unexpected<Error> failure(wire::ApiKey api, Trouble::Kind kind, Errc code,
                                                std::string cause = {}, std::size_t position = 0) const;
   [[nodiscard]] std::unexpected<Error> unreadable(wire::ApiKey api, const wire::DecodeError& error) const;
@@ -82,6 +93,9 @@ class BlockingClient {
   std::string address_;
   Speaker speaker_;
   Deadline deadline_;
+  Deadline reauthenticate_at_ = Deadline::max();
+  std::chrono::milliseconds session_lifetime_{};  // zero: unlimited
+  bool may_need_authentication_ = false;  // no credentials were sent, and only ApiVersions has had a response
   Dialogue dialogue_;
   Reply<wire::ApiVersionsResponse> versions_;
   // A request while it is written and sent. Not cleared: most are short.

@@ -25,24 +25,29 @@ using Deadline = std::chrono::steady_clock::time_point;
 // What went wrong with a server. Each program has words and advice of its own for it.
 struct Trouble {
   enum class Kind : std::uint8_t {
-    bad_address,       // not HOST:PORT
-    unknown_host,      //
-    not_connected,     // refused, unreachable, or no answer in time
-    bad_certificates,  // those of the program, which the server's is to be checked by
-    no_tls,            // the server speaks none
-    wants_tls,         // most likely: it closed at the first request, which was not encrypted
-    no_agreement,      // on how to speak TLS
-    not_trusted,       // the server's certificate
-    other_host,        // that certificate does not name the host that was dialled
-    login_refused,     // the cause is the server's sentence
-    no_version,        // of the API that both sides speak
-    request_too_long,  //
-    not_sent,          // the connection ended before the request was out
-    no_answer,         // in time
-    closed,            // the connection ended before the answer was complete
-    not_kafka,         // a message of an impossible size
-    foreign_answer,    // to another request, or to none
-    malformed_answer,  //
+    bad_address,           // not HOST:PORT
+    unknown_host,          //
+    not_connected,         // refused, unreachable, or no answer in time
+    bad_certificates,      // those of the program, which the server's is to be checked by
+    no_tls,                // the server speaks none
+    wants_tls,             // most likely: it closed at the first request, which was not encrypted
+    no_agreement,          // on how to speak TLS
+    not_trusted,           // the server's certificate
+    other_host,            // that certificate does not name the host that was dialled
+    bad_key_store,         // the client certificate or its key cannot be loaded
+    wants_certificate,     // the server requires a client certificate, and none is configured
+    certificate_rejected,  // the server does not accept the client certificate
+    wants_authentication,  // the server responds only to ApiVersions, and no credentials were sent
+    no_token,              // the token endpoint or the token file has failed
+    login_refused,         // the cause is the server's sentence
+    no_version,            // of the API that both sides speak
+    request_too_long,      //
+    not_sent,              // the connection ended before the request was out
+    no_answer,             // in time
+    closed,                // the connection ended before the answer was complete
+    not_kafka,             // a message of an impossible size
+    foreign_answer,        // to another request, or to none
+    malformed_answer,      //
   };
   Kind kind{};
   Errc code = Errc::ok;
@@ -90,6 +95,10 @@ class Socket {
   [[nodiscard]] std::optional<ByteView> next_message() { return inbox_.next(); }
   [[nodiscard]] const char* broken() const { return inbox_.broken(); }
   [[nodiscard]] bool has_tls_alert() const { return inbox_.has_tls_alert(); }
+  // After the connection has ended: the TLS error that caused it, if any. With TLS 1.3, a server rejects a
+  // client certificate only after the client has finished its handshake.
+  [[nodiscard]] std::optional<Trouble> tls_failure() const;
+  [[nodiscard]] bool sent_certificate() const;
   // Blocks until bytes arrive, or there is room for what is pending. False: the deadline came first.
   [[nodiscard]] bool wait(Deadline deadline) const;
 

@@ -1,0 +1,30 @@
+// Requests an access token with OAuth's client credentials grant (RFC 6749, section 4.4). Blocks its caller.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "esc/client/access.h"
+
+namespace esc::client {
+
+struct TokenEndpoint {
+  std::string url{};
+  std::string client_id{};
+  std::string client_secret{};
+  std::string scope{};
+  bool encodes_credentials = false;  // Java's sasl.oauthbearer.header.urlencode
+  StoreSource trust_store{};
+  std::string trust_store_password{};
+};
+
+struct AccessToken {
+  std::string value{};
+  std::chrono::milliseconds lifetime{};
+};
+
+// No error message contains the secret or the token.
+[[nodiscard]] Result<AccessToken> request_token(const TokenEndpoint& endpoint,
+                                                std::chrono::milliseconds timeout);
+
+}  // namespace esc::client
