@@ -66,7 +66,8 @@ void Session::Free::operator()(ssl_st* ssl) const {
   SSL_free(ssl);
 }
 
-Session::Session(ssl_ctx_st* context, Role role) : ssl_(SSL_new(context)) {
+Session::Session(ssl_ctx_st* context, Role role, std::uint64_t sends_per_key)
+    : ssl_(SSL_new(context)), sends_per_key_(sends_per_key) {
   ESC_ASSERT(ssl_ != nullptr);
   BIO* const wire = Wire::open(*this);
   SSL_set_bio(ssl_.get(), wire, wire);
@@ -173,6 +174,7 @@ std::size_t Session::receive(ByteView bytes, ByteSpan plain) {
 
 void Session::send(ByteView plain) {
   ESC_ASSERT(state_ == State::open);
+  if (sends_by_key_ >= sends_per_key_) change_key();
   ERR_clear_error();
   std::size_t written = 0;
   const int result = SSL_write_ex(ssl_.get(), plain.data(), plain.size(), &written);
@@ -182,6 +184,7 @@ void Session::send(ByteView plain) {
 }
 
 bool Session::change_key() {
+  if (SSL_version(ssl_.get()) < TLS1_3_VERSION) return false;
   ERR_clear_error();
   if (SSL_key_update(ssl_.get(), SSL_KEY_UPDATE_NOT_REQUESTED) != 1) return false;
   sends_by_key_ = 0;

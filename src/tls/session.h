@@ -21,6 +21,8 @@ namespace esc::tls {
 
 // RFC 8446, 5.1: what one record takes.
 inline constexpr std::size_t kRecordBytes = 16 * 1024;
+// RFC 8446, 5.5 allows 2^24.5 records for one AES-GCM key, and connections live for months.
+inline constexpr std::uint64_t kSendsPerKey = 1u << 23;
 // With which a connection begins that speaks TLS.
 inline constexpr std::byte kHandshakeRecord{0x16};
 
@@ -39,7 +41,7 @@ class Session {
   // A client begins: its first shake_hands() has no bytes yet.
   enum class Role : std::uint8_t { server, client };
 
-  explicit Session(ssl_ctx_st* context, Role role = Role::server);
+  explicit Session(ssl_ctx_st* context, Role role = Role::server, std::uint64_t sends_per_key = kSendsPerKey);
   Session(const Session&) = delete;  // OpenSSL knows where it is
   Session& operator=(const Session&) = delete;
 
@@ -53,7 +55,8 @@ class Session {
   [[nodiscard]] std::size_t room_for(ByteView bytes) const { return unopened_ + bytes.size(); }
   // Takes all of `bytes` and writes what they say to `plain`; returns its length.
   [[nodiscard]] std::size_t receive(ByteView bytes, ByteSpan plain);
-  // Records for the other side: full ones, and a shorter one at the end.
+  // Records for the other side: full ones, and a shorter one at the end. With TLS 1.3 the key changes after
+  // `sends_per_key` calls.
   void send(ByteView plain);
   // How often send() was called since the key was new.
   [[nodiscard]] std::uint64_t sends_by_key() const { return sends_by_key_; }
@@ -91,6 +94,7 @@ class Session {
   ByteView input_;  // during a call
   std::vector<std::byte> output_;
   std::size_t unopened_ = 0;  // bytes of an unfinished record that OpenSSL has
+  std::uint64_t sends_per_key_;
   std::uint64_t sends_by_key_ = 0;
   State state_ = State::shakes_hands;
   Failure failure_;

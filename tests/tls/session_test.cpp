@@ -14,7 +14,10 @@ namespace {
 
 // A client and the server's side of its connection, with nothing between them.
 struct Talk {
-  explicit Talk(int version, std::size_t cut = SIZE_MAX) : client(version), piece(cut) { client.hear({}); }
+  explicit Talk(int version, std::size_t cut = SIZE_MAX, std::uint64_t sends_per_key = kSendsPerKey)
+      : client(version), session(credentials().context(), Session::Role::server, sends_per_key), piece(cut) {
+    client.hear({});
+  }
 
   // The client's bytes reach the server in pieces, and its answer the client.
   void exchange() {
@@ -37,7 +40,7 @@ struct Talk {
   }
 
   Client client;
-  Session session{credentials().context()};
+  Session session;
   std::size_t piece;
   std::string heard;
   std::vector<std::byte> answer;
@@ -55,6 +58,18 @@ INSTANTIATE_TEST_SUITE_P(Versions, TlsSession, ::testing::Values(TLS1_2_VERSION,
                          [](const auto& version) {
                            return version.param == TLS1_2_VERSION ? "tls12" : "tls13";
                          });
+
+TEST_P(TlsSession, changes_its_key_where_the_version_allows_it) {
+  Talk talk(GetParam(), SIZE_MAX, 3);
+  talk.shake_hands();
+  for (int i = 0; i < 10; ++i) talk.session.send(as_bytes("x"));
+  talk.client.say("request");
+  talk.exchange();
+  EXPECT_EQ(records_in(talk.answer).size(), GetParam() == TLS1_3_VERSION ? 13u : 10u)
+      << "three are KeyUpdate";
+  EXPECT_EQ(talk.client.heard(), "xxxxxxxxxx");
+  EXPECT_EQ(talk.heard, "request");
+}
 
 TEST_P(TlsSession, bytes_arrive_whole_however_the_stream_is_cut) {
   const std::string text = pattern(40'000);
