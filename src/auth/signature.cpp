@@ -15,7 +15,7 @@ namespace {
 
 using SignerKind = TokenKey::Kind;
 
-constexpr std::array<SignatureAlgorithm, 9> kSignatureAlgorithms = {{
+constexpr std::array<SignatureAlgorithm, 11> kSignatureAlgorithms = {{
     {"RS256", SignerKind::rsa, "SHA256"},
     {"RS384", SignerKind::rsa, "SHA384"},
     {"RS512", SignerKind::rsa, "SHA512"},
@@ -24,7 +24,9 @@ constexpr std::array<SignatureAlgorithm, 9> kSignatureAlgorithms = {{
     {"PS512", SignerKind::rsa, "SHA512", true},
     {"ES256", SignerKind::p256, "SHA256"},
     {"ES384", SignerKind::p384, "SHA384"},
+    {"ES512", SignerKind::p521, "SHA512"},
     {"EdDSA", SignerKind::ed25519},
+    {"Ed25519", SignerKind::ed25519},
 }};
 
 const unsigned char* signed_octets(std::string_view text) {
@@ -73,11 +75,20 @@ const SignatureAlgorithm* find_signature_algorithm(std::string_view name) {
   return found == kSignatureAlgorithms.end() ? nullptr : &*found;
 }
 
+std::size_t ecdsa_number_bytes(TokenKey::Kind kind) {
+  switch (kind) {
+    case SignerKind::p256: return 32;
+    case SignerKind::p384: return 48;
+    case SignerKind::p521: return 66;
+    default: return 0;
+  }
+}
+
 bool is_signed_by(const TokenKey& key, const SignatureAlgorithm& algorithm, std::string_view text,
                   std::string_view signature) {
   std::string der;
-  if (key.kind == SignerKind::p256 || key.kind == SignerKind::p384) {
-    der = der_of(signature, key.kind == SignerKind::p256 ? 32 : 48);
+  if (const std::size_t number_bytes = ecdsa_number_bytes(key.kind); number_bytes != 0) {
+    der = der_of(signature, number_bytes);
     signature = der;
   }
   const bool fits = !signature.empty() && verify_signature(key, algorithm, text, signature);

@@ -17,6 +17,9 @@ struct SignatureAlgorithm {
 // Null: none of those that count. `none` and the HS family, whose keys are secrets of others, never do.
 [[nodiscard]] const SignatureAlgorithm* find_signature_algorithm(std::string_view name);
 
+// The length of a coordinate, and of each number of a signature. 0: the kind is not ECDSA.
+[[nodiscard]] std::size_t ecdsa_number_bytes(TokenKey::Kind kind);
+
 // The key is of the algorithm's kind.
 [[nodiscard]] bool is_signed_by(const TokenKey& key, const SignatureAlgorithm& algorithm,
                                 std::string_view text, std::string_view signature);

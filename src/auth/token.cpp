@@ -75,7 +75,8 @@ Status check_signature(const Json& header, const TokenKeys& keys, std::string_vi
   const std::string name = text_member(header, "alg");
   const SignatureAlgorithm* const algorithm = find_signature_algorithm(name);
   if (algorithm == nullptr)
-    return no_token("tokens are signed by RS, PS, ES256, ES384 or EdDSA, and this one by " + named(name));
+    return no_token("tokens are signed by RS, PS, ES256, ES384, ES512 or EdDSA, and this one by " +
+                    named(name));
   const std::string id = text_member(header, "kid");
   bool known = false;
   for (const TokenKey& key : keys) {
@@ -86,7 +87,8 @@ Status check_signature(const Json& header, const TokenKeys& keys, std::string_vi
     known = !id.empty();
   }
   if (known) return no_token("the signature of the token is not its issuer's");
-  return fail(Errc::not_found, "the issuer's keys have none that proves the token: " + named(id));
+  return fail(Errc::not_found,
+              "the issuer has no " + name + " key that verifies the token; kid: " + named(id));
 }
 
 }  // namespace

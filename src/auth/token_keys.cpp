@@ -5,10 +5,12 @@
 #include <openssl/evp.h>
 #include <openssl/param_build.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "crypto.h"
 #include "esc/auth/token.h"
+#include "esc/base/text.h"
 #include "signature.h"
 #include "token_json.h"
 
@@ -16,6 +18,7 @@ namespace esc::auth {
 namespace {
 
 constexpr std::size_t kTokenKeysMax = 64;
+constexpr std::size_t kKeyIdBytesShown = 100;
 // RSA keys of fewer bits are broken soon, and with more a check takes long.
 constexpr int kRsaBitsMin = 2048;
 constexpr int kRsaBitsMax = 8192;
@@ -38,9 +41,20 @@ SharedKey make_key(const char* type, OSSL_PARAM_BLD* builder) {
   return {key, &EVP_PKEY_free};
 }
 
-// Of a member in base64url. Empty: there is none.
+// Decodes a member in base64url. Some issuers pad it, or use the standard alphabet. Empty: there is none.
 std::string bytes_member(const Json& jwk, const std::string& name) {
-  return from_base64url(text_member(jwk, name)).value_or("");
+  std::string text = text_member(jwk, name);
+  while (text.ends_with('=')) text.pop_back();
+  std::ranges::replace(text, '+', '-');
+  std::ranges::replace(text, '/', '_');
+  return from_base64url(text).value_or("");
+}
+
+// Some issuers drop the leading zeros of a coordinate, and some add a sign byte.
+std::string coordinate_member(const Json& jwk, const std::string& name, std::size_t number_bytes) {
+  std::string bytes = bytes_member(jwk, name);
+  bytes.erase(0, bytes.find_first_not_of('\0'));
+  return std::string(number_bytes - std::min(number_bytes, bytes.size()), '\0').append(bytes);
 }
 
 BigNumber number_of(const std::string& bytes) {
@@ -66,8 +80,8 @@ SharedKey rsa_key(const Json& jwk) {
 }
 
 SharedKey curve_key(const Json& jwk, const char* curve, std::size_t number_bytes) {
-  const std::string x = bytes_member(jwk, "x");
-  const std::string y = bytes_member(jwk, "y");
+  const std::string x = coordinate_member(jwk, "x", number_bytes);
+  const std::string y = coordinate_member(jwk, "y", number_bytes);
   if (x.size() != number_bytes || y.size() != number_bytes) return nullptr;
   const std::string point = '\x04' + x + y;  // both coordinates follow
   const ParamBuilder builder(OSSL_PARAM_BLD_new(), &OSSL_PARAM_BLD_free);
@@ -87,35 +101,42 @@ SharedKey edwards_key(const Json& jwk) {
   return {key, &EVP_PKEY_free};
 }
 
-// Without a key: this one proves no token.
-TokenKey token_key(const Json& jwk) {
+bool is_encryption_key(const Json& jwk) {
+  return text_member(jwk, "use") == "enc";
+}
+
+// The error says why the key cannot verify tokens.
+std::expected<TokenKey, std::string_view> token_key(const Json& jwk) {
   using Kind = TokenKey::Kind;
   TokenKey made{.id = text_member(jwk, "kid"), .algorithm = text_member(jwk, "alg")};
-  if (jwk.contains("use") && text_member(jwk, "use") != "sig") return made;
+  if (jwk.contains("use") && text_member(jwk, "use") != "sig") return std::unexpected("its use is not sig");
   const std::string type = text_member(jwk, "kty");
   const std::string curve = text_member(jwk, "crv");
   if (type == "RSA") {
     made.kind = Kind::rsa;
     made.key = rsa_key(jwk);
-  } else if (type == "EC" && curve == "P-256") {
-    made.kind = Kind::p256;
-    made.key = curve_key(jwk, "P-256", 32);
-  } else if (type == "EC" && curve == "P-384") {
-    made.kind = Kind::p384;
-    made.key = curve_key(jwk, "P-384", 48);
+  } else if (type == "EC" && (curve == "P-256" || curve == "P-384" || curve == "P-521")) {
+    made.kind = curve == "P-256" ? Kind::p256 : curve == "P-384" ? Kind::p384 : Kind::p521;
+    made.key = curve_key(jwk, curve.c_str(), ecdsa_number_bytes(made.kind));
   } else if (type == "OKP" && curve == "Ed25519") {
     made.kind = Kind::ed25519;
     made.key = edwards_key(jwk);
+  } else {
+    return std::unexpected("its type is not RSA, P-256, P-384, P-521 or Ed25519");
   }
   ERR_clear_error();  // the queue is the thread's
+  if (made.key == nullptr && made.kind == Kind::rsa)
+    return std::unexpected("its n and e are not an RSA key of 2,048 to 8,192 bits");
+  if (made.key == nullptr) return std::unexpected("its coordinates are not a point of its curve");
   const SignatureAlgorithm* const only = find_signature_algorithm(made.algorithm);
-  if (!made.algorithm.empty() && (only == nullptr || only->kind != made.kind)) made.key = nullptr;
+  if (!made.algorithm.empty() && (only == nullptr || only->kind != made.kind))
+    return std::unexpected("its alg is not a supported signature algorithm for its type");
   return made;
 }
 
 }  // namespace
 
-Result<TokenKeys> parse_token_keys(std::string_view jwks) {
+Result<TokenKeys> parse_token_keys(std::string_view jwks, std::vector<SkippedKey>* skipped) {
   if (jwks.size() > kTokenKeysBytesMax)
     return fail(Errc::invalid_argument, "the set of keys is longer than 256 KiB");
   const std::optional<Json> set = parse_object(jwks);
@@ -127,17 +148,23 @@ Result<TokenKeys> parse_token_keys(std::string_view jwks) {
   if (all == set->end() || !all->is_array()) return nonsense();
   TokenKeys keys;
   for (const Json& jwk : *all) {
-    TokenKey key = jwk.is_object() ? token_key(jwk) : TokenKey{};
-    if (key.key == nullptr) continue;
+    if (!jwk.is_object() || is_encryption_key(jwk)) continue;
+    auto key = token_key(jwk);
+    if (!key) {
+      if (skipped != nullptr && skipped->size() < kTokenKeysMax)
+        skipped->push_back(
+            {.id = std::string(cut(text_member(jwk, "kid"), kKeyIdBytesShown)), .cause = key.error()});
+      continue;
+    }
     if (keys.size() == kTokenKeysMax)
       return fail(Errc::invalid_argument,
                   "the set has more than " + std::to_string(kTokenKeysMax) + " keys for signatures");
-    keys.push_back(std::move(key));
+    keys.push_back(std::move(*key));
   }
   if (keys.empty()) {
-    return fail(
-        Errc::invalid_argument,
-        "the set has no key that proves tokens: RSA with 2,048 to 8,192 bits, P-256, P-384 or Ed25519");
+    return fail(Errc::invalid_argument,
+                "the set has no key that proves tokens: RSA with 2,048 to 8,192 bits, P-256, P-384, P-521 or "
+                "Ed25519");
   }
   return keys;
 }

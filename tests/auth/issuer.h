@@ -35,7 +35,7 @@ inline std::string bytes_of(const BIGNUM* number, int size = 0) {
 
 class SigningKey {
  public:
-  // RSA, P-256, P-384 or ED25519.
+  // RSA, P-256, P-384, P-521 or ED25519.
   explicit SigningKey(std::string kind, std::string id = "k", std::size_t rsa_bits = 2048)
       : kind_(std::move(kind)), id_(std::move(id)), key_(make(kind_, rsa_bits), &EVP_PKEY_free) {}
 
@@ -72,7 +72,7 @@ class SigningKey {
     if (kind == "ED25519") return EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519");
     return EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", kind.c_str());
   }
-  [[nodiscard]] int number_bytes() const { return kind_ == "P-256" ? 32 : 48; }
+  [[nodiscard]] int number_bytes() const { return kind_ == "P-256" ? 32 : kind_ == "P-384" ? 48 : 66; }
   [[nodiscard]] std::string number(const char* name, int size = 0) const {
     BIGNUM* found = nullptr;
     EVP_PKEY_get_bn_param(key_.get(), name, &found);

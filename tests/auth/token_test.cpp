@@ -41,8 +41,9 @@ TEST(Token, says_whose_it_is_by_each_algorithm) {
     std::string kind;
     std::vector<std::string> algorithms;
   };
-  for (const Way& way : {Way{"RSA", {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"}},
-                         Way{"P-256", {"ES256"}}, Way{"P-384", {"ES384"}}, Way{"ED25519", {"EdDSA"}}}) {
+  for (const Way& way :
+       {Way{"RSA", {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"}}, Way{"P-256", {"ES256"}},
+        Way{"P-384", {"ES384"}}, Way{"P-521", {"ES512"}}, Way{"ED25519", {"EdDSA", "Ed25519"}}}) {
     const SigningKey key(way.kind);
     const SigningKey other(way.kind);
     for (const std::string& algorithm : way.algorithms) {
@@ -162,6 +163,35 @@ TEST(TokenKeys, are_those_that_prove_tokens) {
   const TokenKeys only = keys_of(rsa().jwk(R"(,"alg":"RS256")"));
   EXPECT_EQ(refusal(rsa().token("RS256", claims()), only), Errc::ok);
   EXPECT_EQ(refusal(rsa().token("PS256", claims()), only), Errc::not_found);
+}
+
+TEST(TokenKeys, that_are_skipped_are_reported_unless_they_encrypt) {
+  std::vector<SkippedKey> skipped;
+  const std::string jwks = jwks_of(R"({"kid":"a","kty":"OKP","crv":"Ed448"},{"kid":"b","kty":"RSA"},)" +
+                                   rsa().jwk(R"(,"use":"enc")") + "," + rsa().jwk());
+  EXPECT_TRUE(parse_token_keys(jwks, &skipped).has_value());
+  ASSERT_EQ(skipped.size(), 2u);
+  EXPECT_EQ(skipped[0].id, "a");
+  EXPECT_TRUE(skipped[1].cause.contains("2,048"));
+}
+
+TEST(TokenKeys, may_have_padded_base64_and_numbers_of_any_length) {
+  // Rewrites a member in standard base64 with this many leading zero bytes.
+  const auto rewritten = [](std::string jwk, const std::string& member, std::size_t zeros) {
+    const std::size_t begin = jwk.find(member) + member.size();
+    const std::size_t length = jwk.find('"', begin) - begin;
+    std::string number = from_base64url(jwk.substr(begin, length)).value();
+    number.replace(0, number.find_first_not_of('\0'), zeros, '\0');
+    return jwk.replace(begin, length, to_base64(number));
+  };
+  SigningKey curve("P-521");
+  while (!curve.jwk().contains(R"("x":"AA)")) curve = SigningKey("P-521");  // x begins with a zero byte
+  for (const std::size_t zeros : {0u, 1u, 2u}) {
+    EXPECT_EQ(refusal(rsa().token("RS256", claims()), keys_of(rewritten(rsa().jwk(), R"("n":")", zeros))),
+              Errc::ok);
+    EXPECT_EQ(refusal(curve.token("ES512", claims()), keys_of(rewritten(curve.jwk(), R"("x":")", zeros))),
+              Errc::ok);
+  }
 }
 
 TEST(Bearer, brings_a_token_and_what_else_clients_say) {

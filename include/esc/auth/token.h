@@ -37,7 +37,7 @@ struct Bearer {
 // --- what its issuer signs by -------------------------------------------------------------------------
 
 struct TokenKey {
-  enum class Kind : std::uint8_t { rsa, p256, p384, ed25519 };
+  enum class Kind : std::uint8_t { rsa, p256, p384, p521, ed25519 };
   Kind kind{};
   std::string id{};         // by which tokens name it; may be empty
   std::string algorithm{};  // the only one that it is for; empty: any of its kind
@@ -45,9 +45,17 @@ struct TokenKey {
 };
 using TokenKeys = std::vector<TokenKey>;
 
+// A key that may sign tokens and cannot be used.
+struct SkippedKey {
+  std::string id{};
+  std::string_view cause{};
+  bool operator==(const SkippedKey&) const = default;
+};
+
 // Keys that prove no token, such as those for encryption, are passed over. Refused with
 // Errc::invalid_argument: this is no JWKS, or none is left.
-[[nodiscard]] Result<TokenKeys> parse_token_keys(std::string_view jwks);
+[[nodiscard]] Result<TokenKeys> parse_token_keys(std::string_view jwks,
+                                                 std::vector<SkippedKey>* skipped = nullptr);
 
 // --- whose it is --------------------------------------------------------------------------------------
 
