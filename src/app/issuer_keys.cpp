@@ -14,10 +14,18 @@ namespace {
 using Steady = std::chrono::steady_clock;
 
 constexpr std::chrono::hours kReadEvery{1};
-// However many tokens by unknown keys come: anybody can make some.
+// Any client can present tokens with unknown keys, so the reads that they cause are limited. The pause for a
+// key that is missed for the first time is shorter than the five seconds for which its client waits.
 constexpr std::chrono::minutes kAskIssuerEvery{1};
+constexpr std::chrono::seconds kAskForNewKeyEvery{3};
+constexpr std::size_t kMissedKeysMax = 1024;
 constexpr std::chrono::seconds kReadFileEvery{1};
 constexpr Nanos kIssuerPatience = 5 * kSecond;  // an end of the node may wait for it
+
+// The header names the key and the algorithm.
+std::size_t hash_of_token_header(std::string_view token) {
+  return std::hash<std::string_view>{}(token.substr(0, token.find('.')));
+}
 
 }  // namespace
 
@@ -66,9 +74,18 @@ Result<auth::Token> IssuerKeys::judge(std::string_view token, WallMs time) {
   {
     const std::lock_guard lock(mutex_);
     wanted_ = true;
+    if (missed_.size() == kMissedKeysMax) missed_.clear();
+    if (missed_.try_emplace(hash_of_token_header(token), reads_begun_).second) urgent_ = true;
   }
   wake_.notify_one();
   return found;
+}
+
+bool IssuerKeys::issuer_lacks_key(std::string_view token) {
+  const std::size_t header = hash_of_token_header(token);
+  const std::lock_guard lock(mutex_);
+  const auto missed = missed_.find(header);
+  return missed != missed_.end() && missed->second < last_good_read_;
 }
 
 Result<std::string> IssuerKeys::load(const std::string& path) {
@@ -81,7 +98,16 @@ Status IssuerKeys::use(const std::string& jwks) {
   if (jwks == used_) return {};
   const auto text = decode_saved_text(jwks);
   if (!text) return fail(Errc::invalid_argument, text.error());
-  Result<auth::TokenKeys> keys = auth::parse_token_keys(*text);
+  std::vector<auth::SkippedKey> skipped;
+  Result<auth::TokenKeys> keys = auth::parse_token_keys(*text, &skipped);
+  if (skipped != skipped_) {
+    for (const auth::SkippedKey& key : skipped)
+      log_.warn("issuer_key_skipped",
+                {{"kid", std::string_view(key.id)},
+                 {"cause", key.cause},
+                 {"fix", "if tokens are signed with this key, give the issuer a supported one"}});
+    skipped_ = std::move(skipped);
+  }
   if (!keys) return std::unexpected(std::move(keys.error()));
   used_ = jwks;
   log_.info("issuer_keys_changed", {{"issuer", std::string_view(config_.issuer)}, {"keys", keys->size()}});
@@ -107,17 +133,22 @@ Status IssuerKeys::read() {
 }
 
 void IssuerKeys::run() {
-  const auto pause =
-      config_.jwks_file.empty() ? Steady::duration(kAskIssuerEvery) : Steady::duration(kReadFileEvery);
+  const bool by_file = !config_.jwks_file.empty();
+  const std::chrono::seconds urgent_pause = by_file ? kReadFileEvery : kAskForNewKeyEvery;
+  const std::chrono::seconds pause = by_file ? kReadFileEvery : std::chrono::seconds(kAskIssuerEvery);
   std::unique_lock lock(mutex_);
   while (!ends_) {
+    ++reads_begun_;
+    urgent_ = false;
     lock.unlock();
     const Status status = read();
     tell(status);
     const Steady::time_point read_at = Steady::now();
     lock.lock();
     wanted_ = false;  // who still misses a key says so again
-    wake_.wait_until(lock, read_at + pause, [this] { return ends_; });
+    if (status) last_good_read_ = reads_begun_;
+    wake_.wait_until(lock, read_at + urgent_pause, [this] { return ends_; });
+    wake_.wait_until(lock, read_at + pause, [this] { return ends_ || urgent_; });
     const auto next = read_at + (status ? Steady::duration(kReadEvery) : Steady::duration(kAskIssuerEvery));
     wake_.wait_until(lock, next, [this] { return ends_ || wanted_; });
   }

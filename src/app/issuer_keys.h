@@ -9,10 +9,12 @@
 
 #include <condition_variable>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "esc/app/config.h"
 #include "esc/broker/token_judge.h"
@@ -36,6 +38,7 @@ class IssuerKeys final : public broker::TokenJudge {
   [[nodiscard]] Status start(std::function<void()> prepare);
 
   [[nodiscard]] Result<auth::Token> judge(std::string_view token, WallMs time) override;
+  [[nodiscard]] bool issuer_lacks_key(std::string_view token) override;
 
  private:
   [[nodiscard]] Result<std::string> load(const std::string& path);
@@ -52,13 +55,19 @@ class IssuerKeys final : public broker::TokenJudge {
   io::Files& files_;
   obs::LogSource log_;
   obs::Gauge& read_at_;
-  std::string used_;     // of the thread: what the keys were read from...
-  std::string problem_;  // ...and why they could not be read again; empty: they were
+  std::string used_;                       // of the thread: what the keys were read from...
+  std::string problem_;                    // ...and why they could not be read again; empty: they were
+  std::vector<auth::SkippedKey> skipped_;  // already logged
 
   std::mutex mutex_;
   std::condition_variable wake_;
   std::shared_ptr<const auth::TokenKeys> keys_ = std::make_shared<auth::TokenKeys>();
   bool wanted_ = false;  // somebody has brought a token by another key
+  bool urgent_ = false;  // a key is missed for the first time
+  std::uint64_t reads_begun_ = 0;
+  std::uint64_t last_good_read_ = 0;  // its number, counted from 1
+  std::map<std::size_t, std::uint64_t>
+      missed_;  // by the hash of a token's header: reads_begun_ at its first miss
   bool ends_ = false;
   std::thread thread_;
 };

@@ -7,6 +7,7 @@
 
 #include "config_key.h"
 #include "descriptors.h"
+#include "esc/base/random_bytes.h"
 #include "esc/logfmt/frame.h"
 #include "http_access.h"
 #include "lane.h"
@@ -254,6 +255,7 @@ shard::ShardOptions shard_options(const Config& config, const NodeIdentity& iden
   options.takes_group_count = config.groups == 0 && !identity.began_alone;
   options.group = group_options(config, identity);
   options.broker = broker_options(config, identity);
+  options.broker.nonce_entropy = random_bytes(32);
   return options;
 }
 

@@ -255,10 +255,74 @@ TEST_F(LoggingIn, who_has_not_gets_no_memory_for_long_requests) {
   }
 }
 
-TEST_F(LoggingIn, without_frames_is_refused) {
-  dial(kPublic);
-  EXPECT_EQ(choose("SCRAM-SHA-256", 0).error_code, ErrorCode::illegal_sasl_state);
-  EXPECT_EQ(send("n,,n=ann,r=nonce").error_code, ErrorCode::illegal_sasl_state);
+TEST_F(LoggingIn, works_with_bare_tokens_after_handshake_0) {
+  for (const ListenerId listener : {kOpen, kPrivate}) {
+    for (const Hash hash : {Hash::sha_256, Hash::sha_512}) {
+      dial(listener);
+      EXPECT_EQ(choose(auth::mechanism_name(hash), 0).error_code, ErrorCode::none);
+      auth::ScramClient scram(hash, "ann", std::string(kPassword), "nonce");
+      const auto proof = scram.answer(world.exchange_bare_token(scram.first()).value_or(""));
+      ASSERT_TRUE(proof.has_value());
+      EXPECT_TRUE(scram.verify(world.exchange_bare_token(*proof).value_or("")).has_value());
+      EXPECT_EQ(client().principal, "User:ann");
+      EXPECT_EQ(count_topics(), 1u);
+    }
+  }
+  world.apply_metadata(replica::SetUser{user("a", "b")});
+  dial(kPrivate);
+  EXPECT_EQ(choose("GSSAPI", 0).error_code, ErrorCode::unsupported_sasl_mechanism);
+  EXPECT_EQ(choose("PLAIN", 0).error_code, ErrorCode::none);
+  world.broker->context().set_catalog_current(false);  // the token has to wait
+  world.clock.schedule(world.clock.now() + 20 * kMillisecond,
+                       [this] { world.broker->context().set_catalog_current(true); });
+  EXPECT_EQ(world.exchange_bare_token({"\0a\0b", 4}), "") << "it is shorter than a request header";
+  EXPECT_EQ(count_topics(), 1u);
+}
+
+TEST_F(LoggingIn, a_bad_bare_token_closes_the_connection) {
+  for (const std::string& token :
+       {std::string("\0ann\0wrong", 10), std::string(), std::string(100'000, 'x')}) {
+    dial(kPrivate);
+    EXPECT_EQ(choose("PLAIN", 0).error_code, ErrorCode::none);
+    EXPECT_EQ(world.exchange_bare_token(token), std::nullopt);
+    EXPECT_TRUE(closed());
+  }
+  EXPECT_EQ(world.broker->context().metrics().login_failures.value(), 1u);
+}
+
+TEST_F(LoggingIn, a_failure_is_sent_completely_before_the_connection_closes) {
+  dial(kPrivate);
+  EXPECT_EQ(choose("PLAIN").error_code, ErrorCode::none);
+  world.turn();
+  world.net.silent_from = connection;
+  EXPECT_EQ(send("nonsense").error_code, ErrorCode::sasl_authentication_failed);
+  world.turn_for(kSecond);
+  ASSERT_FALSE(closed());
+  world.net.handler(connection).on_sent();
+  world.turn_for(150 * kMillisecond);
+  EXPECT_TRUE(closed());
+}
+
+TEST_F(LoggingIn, a_change_gets_its_response_although_a_rejected_frame_follows) {
+  const std::array topics = {
+      wire::CreateTopicsRequest::Topic{.name = "new", .num_partitions = 1, .replication_factor = -1}};
+  wire::CreateTopicsRequest request;
+  request.topics = topics;
+  world.ask(request, 7);
+  world.net.receive(as_bytes("\x7f\x7f\x7f\x7f"));
+  ASSERT_TRUE(world.turn_until([&] { return closed(); }));
+  ASSERT_TRUE(world.answered());
+  EXPECT_EQ(world.answer<wire::CreateTopicsResponse>(7).topics[0].error_code, ErrorCode::none);
+}
+
+TEST(ScramNonces, differ_between_starts_with_the_same_seed) {
+  const auto first_nonce = [](std::string_view entropy) {
+    BrokerOptions options;
+    options.nonce_entropy = entropy;
+    return World(1, options).broker->logins().new_nonce();
+  };
+  EXPECT_EQ(first_nonce(""), first_nonce("")) << "the simulator repeats its runs";
+  EXPECT_NE(first_nonce("one"), first_nonce("two"));
 }
 
 TEST_F(LoggingIn, again_is_possible_as_the_same_user_by_the_same_mechanism) {
@@ -305,8 +369,10 @@ TEST_F(LoggingIn, whose_user_is_deleted_gets_the_answers_that_are_owed) {
   world.turn_for(100 * kMillisecond);
   ASSERT_FALSE(world.answered());
   world.apply_metadata(replica::DeleteUser{"ann"});
-  world.turn_for(100 * kMillisecond);
+  world.turn_for(50 * kMillisecond);
   ASSERT_TRUE(world.answered());
+  EXPECT_FALSE(closed()) << "the client has to read the response";
+  world.turn_for(100 * kMillisecond);
   EXPECT_EQ(world.answer<wire::FetchResponse>(11).error_code, ErrorCode::none);
   EXPECT_TRUE(closed());
 }
@@ -315,6 +381,7 @@ TEST_F(LoggingIn, nodes_may_act_for_users_and_users_for_nobody) {
   dial(kPrivate);
   EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, "ann"), ErrorCode::none);
   EXPECT_EQ(client().principal, "User:ann");
+  world.turn();  // no response is pending
   world.apply_metadata(replica::DeleteUser{"ann"});
   world.turn();
   EXPECT_TRUE(closed());
@@ -417,7 +484,15 @@ TEST_F(LoggingIn, fails_for_certificates_that_stand_for_nobody) {
     world.turn_for(10 * kMillisecond);
     EXPECT_FALSE(world.answered());
     EXPECT_TRUE(closed());
+
+    dial_with_certificate(subject);
+    EXPECT_EQ(log_in("PLAIN", "ann"), ErrorCode::none) << "the certificate does not block a password";
+    EXPECT_EQ(client().principal, "User:ann");
+    EXPECT_EQ(count_topics(), 1u);
+    world.turn();
+    world.net.handler(connection).on_closed(Errc::closed);
   }
+  EXPECT_EQ(world.broker->context().metrics().login_failures.value(), 5u) << "only those without a password";
 }
 
 TEST_F(LoggingIn, by_a_certificate_ends_with_what_the_user_may_do) {

@@ -24,7 +24,9 @@ struct Judge final : TokenJudge {
     ++asked;
     return auth::check_token(token, keys, {.issuer = "joe", .audience = "events"}, time);
   }
+  bool issuer_lacks_key(std::string_view) override { return reaches_issuer; }
   auth::TokenKeys keys;
+  bool reaches_issuer = false;
   int asked = 0;
 };
 
@@ -166,6 +168,31 @@ TEST_F(LoggingInByToken, names_nobody_whom_the_cluster_knows) {
   EXPECT_TRUE(closed()) << "the name is another one's now";
   dial(kPrivateListener);
   EXPECT_EQ(log_in(token("admin")), ErrorCode::sasl_authentication_failed);
+}
+
+TEST_F(LoggingInByToken, works_with_bare_tokens_after_handshake_0) {
+  const wire::SaslHandshakeRequest handshake{.mechanism = "OAUTHBEARER"};
+  dial(kPrivateListener);
+  EXPECT_EQ(call<wire::SaslHandshakeResponse>(handshake, 0).error_code, ErrorCode::none);
+  EXPECT_EQ(world.exchange_bare_token(bringing(token("ann"))), "");
+  EXPECT_EQ(count_topics(), 1u);
+  dial(kPrivateListener);
+  EXPECT_EQ(call<wire::SaslHandshakeResponse>(handshake, 0).error_code, ErrorCode::none);
+  EXPECT_EQ(world.exchange_bare_token(bringing("x")), kInvalid);
+  EXPECT_EQ(world.exchange_bare_token(kConfirmed), std::nullopt);
+}
+
+TEST_F(LoggingInByToken, fails_if_the_issuer_lacks_the_key) {
+  judge.keys.clear();
+  judge.reaches_issuer = true;
+  dial(kPrivateListener);
+  EXPECT_EQ(choose(), ErrorCode::none);
+  ask_to_log_in(bringing(token("ann", 60)));
+  world.turn_for(6 * kSecond);
+  ASSERT_TRUE(world.answered());
+  EXPECT_EQ(as_text(world.answer<wire::SaslAuthenticateResponse>(2).auth_bytes), kInvalid);
+  EXPECT_EQ(send(kConfirmed).error_code, ErrorCode::sasl_authentication_failed);
+  EXPECT_EQ(world.broker->context().metrics().login_failures.value(), 1u);
 }
 
 TEST_F(LoggingInByToken, waits_for_a_new_key_of_the_issuer) {

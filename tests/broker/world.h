@@ -242,6 +242,20 @@ struct World final : replica::GroupOwner, Router {
     return answer<Answer>(version);
   }
 
+  // Sends a SASL token as after SaslHandshake 0. Returns the server's token, or nothing if the connection
+  // closes.
+  std::optional<std::string> exchange_bare_token(std::string_view token) {
+    std::vector<std::byte>& frame = requests.emplace_back(4 + token.size());
+    store_be(frame.data(), static_cast<std::uint32_t>(token.size()));
+    std::ranges::copy(as_bytes(token), frame.begin() + 4);
+    net.sent.clear();
+    net.receive(frame, net.collected);
+    EXPECT_TRUE(turn_until([&] { return answered() || net.closed.contains(net.collected); }));
+    if (!answered()) return std::nullopt;
+    EXPECT_EQ(load_be<std::uint32_t>(net.sent.data()), net.sent.size() - 4);
+    return std::string(as_text(ByteView(net.sent).subspan(4)));
+  }
+
   // One batch, for the same partition of each topic.
   void ask_produce(ByteView batch, const std::vector<std::string_view>& names = {"orders"},
                    std::int32_t partition = 0, std::int32_t timeout_ms = 1000) {

@@ -91,6 +91,7 @@ struct BrokerOptions {
   std::string principal_rules;                // whose certificate is whose: esc/auth/principal_rules.h
   // As whom the nodes' own HTTP services log in; see esc/auth/node_access.h. They are in no catalog.
   std::vector<replica::User> node_users;
+  std::string nonce_entropy;            // random bytes for SCRAM nonces; empty in the simulator
   TokenJudge* tokens = nullptr;         // null: nobody logs in by a token
   RightsMode rights = RightsMode::off;  // of the cluster, like the next one: no file has it
   bool serves_cut_off = false;          // goes by users and rules also when they may be out of date

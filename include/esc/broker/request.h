@@ -44,10 +44,11 @@ struct Request : ListNode<Request> {
   void (*when_memory)(Broker&, Request&) = nullptr;  // ...which this asks for
   // Set while the request waits to be the oldest unanswered one of its connection.
   void (*when_first)(Broker&, Request&) = nullptr;
-  bool complete = false;     // the answer (or its absence) is final
-  bool respond = true;       // acks=0 has no answer
-  bool close_after = false;  // the connection ends after this answer...
-  bool reset_after = false;  // ...by a reset, and the client knows that none will come
+  bool is_bare_token = false;  // the frame is a SASL token without a request header (SaslHandshake 0)
+  bool complete = false;       // the answer (or its absence) is final
+  bool respond = true;         // acks=0 has no answer
+  bool close_after = false;    // the connection ends after this answer...
+  bool reset_after = false;    // ...by a reset, and the client knows that none will come
   // Another node has passed it on, see late_catalog.h: it gets the answer.
   void (*pass_back)(Broker&, Request&) = nullptr;
   NodeId for_node;

@@ -15,6 +15,8 @@ class TokenJudge {
   // As auth::check_token(), and as slow. After Errc::not_found it looks whether the issuer has new keys: the
   // same token may be good a moment later.
   [[nodiscard]] virtual Result<auth::Token> judge(std::string_view token, WallMs time) = 0;
+  // After Errc::not_found: true if the issuer's keys were read after the token's key was first missed.
+  [[nodiscard]] virtual bool issuer_lacks_key(std::string_view token) = 0;
 };
 
 }  // namespace esc::broker

@@ -44,6 +44,7 @@ struct TokenCheck : SideCall {
   auth::Bearer told;
   WallMs time = 0;
   Result<auth::Token> found{};
+  bool issuer_lacks_key = false;
 };
 
 std::optional<Mechanism> choose(Broker& broker, const Request& request, std::string_view name);
@@ -66,27 +67,33 @@ void handle_sasl_handshake(Broker& broker, Request& request) {
   wire::SaslHandshakeResponse response;
   response.mechanisms = mechanisms_of(broker.context().options(), request.connection->listener());
   login.challenge.reset();
+  login.certificate_problem.clear();
   login.chosen = choose(broker, request, asked->mechanism);
   const bool again = login.done && !login.done->is_provisional();
-  if (request.header.version == 0 || (login.chosen && again && login.chosen != login.done->mechanism)) {
+  if (login.chosen && again && login.chosen != login.done->mechanism) {
     login.chosen.reset();
     response.error_code = wire::ErrorCode::illegal_sasl_state;
   } else if (!login.chosen) {
     response.error_code = wire::ErrorCode::unsupported_sasl_mechanism;
   }
+  login.bare_tokens = login.chosen && request.header.version == 0;
   broker.desk().respond(request, response);
 }
 
 void handle_sasl_authenticate(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::SaslAuthenticateRequest>(request);
-  if (asked == nullptr) return;
+  std::string_view message = as_text(request.header.body);
+  if (!request.is_bare_token) {
+    const auto* asked = broker.desk().decode<wire::SaslAuthenticateRequest>(request);
+    if (asked == nullptr) return;
+    message = as_text(asked->auth_bytes);
+  }
   const Login& login = request.connection->login();
-  const std::string_view message = as_text(asked->auth_bytes);
   if (login.refusal) return answer_refusal(broker, request, *login.refusal);
   if (login.challenge != nullptr) return answer_challenge(broker, request, message);
   if (login.chosen == Mechanism::plain) return authenticate_plain(broker, request, message);
   if (login.chosen == Mechanism::oauthbearer) return authenticate_bearer(broker, request, message);
   if (login.chosen) return authenticate_scram(broker, request, message);
+  if (request.is_bare_token) return broker.desk().protocol_error(request, "no SASL token is expected now");
   wire::SaslAuthenticateResponse response;
   response.error_code = wire::ErrorCode::illegal_sasl_state;
   response.error_message = "a login begins with SaslHandshake, version 1";
@@ -104,27 +111,36 @@ std::optional<Mechanism> choose(Broker& broker, const Request& request, std::str
   CoreContext& context = broker.context();
   const auto offered = mechanisms_of(context.options(), request.connection->listener());
   const auto found = std::ranges::find(offered, name);
-  const bool raw = request.header.version == 0;
-  if (found != offered.end() && !raw) return static_cast<Mechanism>(found - offered.begin());
+  if (found != offered.end()) return static_cast<Mechanism>(found - offered.begin());
   const std::string_view fix =
-      raw ? "use a client that sends SaslHandshake 1 and SaslAuthenticate, as all do since Kafka 1.0"
-      : name == mechanism_text(Mechanism::oauthbearer)
+      name == mechanism_text(Mechanism::oauthbearer)
           ? "connect the client to a listener with TLS, and set oauth.issuer and what belongs to it"
       : name == mechanism_text(Mechanism::plain)
           ? "set sasl.mechanism=SCRAM-SHA-256 in the client, or connect it to a listener with TLS"
           : "set sasl.mechanism=SCRAM-SHA-256 in the client";
-  context.log().log_limited(
-      broker.logins().limiter(), obs::Level::warn, "login_impossible",
-      {{"reason", raw ? "the client would send its login without a frame" : "the mechanism is not offered"},
-       {"mechanism", cut(name, kUserBytesShown)},
-       {"client", request.client().address},
-       {"client_id", request.header.client_id.value_or("")},
-       {"fix", fix}});
+  context.log().log_limited(broker.logins().limiter(), obs::Level::warn, "login_impossible",
+                            {{"reason", "the mechanism is not offered"},
+                             {"mechanism", cut(name, kUserBytesShown)},
+                             {"client", request.client().address},
+                             {"client_id", request.header.client_id.value_or("")},
+                             {"fix", fix}});
   return std::nullopt;
+}
+
+void send_bare_token(Broker& broker, Request& request, std::string_view token) {
+  const std::size_t bytes = wire::kSizePrefixBytes + token.size();
+  const ByteSpan room = request.answer.next_buffer(bytes);
+  if (room.empty() || !request.answer.add_piece(room.first(bytes)))
+    return broker.desk().protocol_error(request, "no memory for the SASL token");
+  store_be(room.data(), static_cast<std::uint32_t>(token.size()));
+  std::ranges::copy(as_bytes(token), room.subspan(wire::kSizePrefixBytes).begin());
+  broker.desk().release_frame(request);
+  broker.desk().complete(request);
 }
 
 // `lifetime`: of the session that begins; 0: it has no end.
 void send_message(Broker& broker, Request& request, std::string_view message, Nanos lifetime = 0) {
+  if (request.is_bare_token) return send_bare_token(broker, request, message);
   wire::SaslAuthenticateResponse response;
   response.auth_bytes = as_bytes(message);
   if (lifetime != 0) response.session_lifetime_ms = std::max<std::int64_t>(lifetime / kMillisecond, 1);
@@ -213,12 +229,15 @@ void look_at_token(Broker& broker, std::unique_ptr<TokenCheck> check) {
   broker.context().router().send_aside(*check.release());
 }
 
-// The judge asks for new keys meanwhile.
+// The node reads the issuer's keys again meanwhile. If it cannot, the token may be valid and is not rejected.
 void wait_for_key(Broker& broker, std::unique_ptr<TokenCheck> check) {
   Request& request = *check->request;
   CoreContext& context = broker.context();
   const Nanos now = context.env().clock.now();
-  if (now - request.started >= kKeyPatience || context.shutting_down())
+  const bool timed_out = now - request.started >= kKeyPatience;
+  if (timed_out && check->issuer_lacks_key)
+    return refuse_token(broker, request, "", check->found.error().message);
+  if (timed_out || context.shutting_down())
     return leave_unanswered(broker, request, check->found.error().message);
   request.timer.context = check.release();
   request.timer.fire = [](io::Timer& timer) {
@@ -264,6 +283,7 @@ void authenticate_bearer(Broker& broker, Request& request, std::string_view mess
   check->run = [](SideCall& call) {
     auto& self = static_cast<TokenCheck&>(call);
     self.found = self.judge->judge(self.told.token, self.time);
+    self.issuer_lacks_key = !self.found && self.judge->issuer_lacks_key(self.told.token);
   };
   check->done = &end_token_check;
   check->of_strangers = true;
@@ -317,7 +337,11 @@ void refuse(Broker& broker, Request& request, std::string_view user, std::string
 void answer_refusal(Broker& broker, Request& request, std::uint32_t number) {
   const std::string message =
       "the login failed, and the log of the node has the cause under number " + std::to_string(number);
-  request.connection->end_soon();
+  request.connection->end();
+  if (request.is_bare_token) {  // that framing has no error code
+    request.respond = false;
+    return broker.desk().complete(request);
+  }
   wire::SaslAuthenticateResponse response;
   response.error_code = wire::ErrorCode::sasl_authentication_failed;
   response.error_message = message;

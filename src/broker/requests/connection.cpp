@@ -66,10 +66,13 @@ Connection::Connection(Broker& broker) : broker_(broker), context_(broker.contex
   };
   idle_timer_.context = this;
   idle_timer_.fire = [](io::Timer& timer) { static_cast<Connection*>(timer.context)->watch_idle(); };
+  response_timer_.context = this;
+  response_timer_.fire = [](io::Timer& timer) { static_cast<Connection*>(timer.context)->send_answers(); };
 }
 
 Connection::~Connection() {
   context_.env().clock.disarm(idle_timer_);
+  context_.env().clock.disarm(response_timer_);
   if (memory_waiter_.linked()) memory_waiter_.unlink();
 }
 
@@ -82,7 +85,7 @@ void Connection::open(io::ConnectionId id, ListenerId listener, Nanos now) {
   if (rules.of_administrators) client_.principal = kSocketPrincipal;
   login_ = {.missing = rules.needs_login && !rules.of_administrators};
   may_show_certificate_ = rules.takes_certificates;
-  closing_ = receive_paused_ = sending_ = streamed_ = deaf_ = is_librdkafka = false;
+  closing_ = receive_paused_ = sending_ = streamed_ = deaf_ = lingers_ = is_librdkafka = false;
   prefix_bytes_ = frame_bytes_ = lead_bytes_ = partial_used_ = request_count_ = answers_in_send_ = 0;
   request_bytes_ = 0;
   sending_bytes_ = 0;
@@ -150,13 +153,21 @@ void Connection::log_in_by_certificate() {
     admit(std::move(*claim));
     return context_.audit().note(client_, {.act = "login", .detail = "certificate"});
   }
+  // The client may still authenticate by SASL. It is never served anonymously, because its user may be
+  // locked.
+  login_.missing = true;
+  login_.certificate_problem = std::move(claim.error().message);
+}
+
+// A rejected certificate counts as a failed authentication only if the client never tried SASL.
+void Connection::report_rejected_certificate() {
+  const std::string_view cause = login_.certificate_problem;
   context_.metrics().login_failures.add();
   context_.log().log_limited(broker_.logins().limiter(), obs::Level::warn, "login_failed",
-                             {{"cause", std::string_view(claim.error().message)},
+                             {{"cause", cause},
                               {"client", client_.address},
                               {"login_failures_total", context_.metrics().login_failures.value()}});
-  context_.audit().note(client_, {.act = "login", .result = "refused", .detail = claim.error().message});
-  close();
+  context_.audit().note(client_, {.act = "login", .result = "refused", .detail = cause});
 }
 
 void Connection::stall(ByteView rest, io::ReceiveLoan loan) {
@@ -177,7 +188,7 @@ void Connection::stall(ByteView rest, io::ReceiveLoan loan) {
 bool Connection::may_start_request() const {
   return request_count_ == 0 || (request_count_ < context_.options().connection_requests_max &&
                                  request_bytes_ < context_.options().connection_bytes_max &&
-                                 !desk_.is_short_of_memory() && !login_.missing);
+                                 !desk_.is_short_of_memory() && !login_.missing && !login_.bare_tokens);
 }
 
 ByteView Connection::consume(ByteView bytes, io::ReceiveLoan loan) {
@@ -237,12 +248,13 @@ bool Connection::begin_frame(ByteView& bytes) {
   streamed_ = is_long() && load_be<std::int16_t>(prefix_.data() + wire::kSizePrefixBytes) ==
                                static_cast<std::int16_t>(wire::ApiKey::produce);
   const auto size = wire::frame_size(ByteView(prefix_).first(wire::kSizePrefixBytes),
-                                     streamed_ ? kStreamedBytesMax : bytes_max);
+                                     streamed_ ? kStreamedBytesMax : bytes_max,
+                                     login_.bare_tokens ? 1 : wire::kRequestBytesMin);
   if (!size) {
     refuse_frame(size.error());
     return false;
   }
-  if (login_.missing && (streamed_ || *size > kStrangerBytesMax)) {
+  if ((login_.missing || login_.bare_tokens) && (streamed_ || *size > kStrangerBytesMax)) {
     refuse_stranger(*size);
     return false;
   }
@@ -261,7 +273,7 @@ void Connection::refuse_frame(const wire::DecodeError& error) {
                                 {"client", client_.address},
                                 {"fix", foreign->fix},
                                 {"protocol_errors_total", context_.metrics().protocol_errors.value()}});
-    return close();
+    return close_after_responses();
   }
   context_.limits().reject(Limit::request_bytes, "client " + client_.address);
   context_.log().log_limited(context_.client_limiter(), obs::Level::warn, "client_closed",
@@ -271,7 +283,7 @@ void Connection::refuse_frame(const wire::DecodeError& error) {
                               {"request_bytes_max", context_.options().request_bytes_max},
                               {"fix", "raise tuning.limits.request_bytes_max, or send less at once"},
                               {"protocol_errors_total", context_.metrics().protocol_errors.value()}});
-  close();
+  close_after_responses();
 }
 
 void Connection::refuse_stranger(std::uint32_t frame_bytes) {
@@ -281,7 +293,7 @@ void Connection::refuse_stranger(std::uint32_t frame_bytes) {
                               {"client", client_.address},
                               {"announced_bytes", frame_bytes},
                               {"protocol_errors_total", context_.metrics().protocol_errors.value()}});
-  close();
+  close_after_responses();
 }
 
 // First a small buffer, then one for the whole request: whoever has that needs nothing more to be served.
@@ -359,6 +371,7 @@ void Connection::start_request(ByteView frame, io::ReceiveLoan loan, ByteSpan as
     if (!assembled.empty()) frame = ByteView(assembled).first(frame.size());
   }
   request->frame = frame;
+  request->is_bare_token = login_.bare_tokens;
   request->assembled = assembled;
   if (assembled.empty()) {
     request->loan = loan;
@@ -420,7 +433,7 @@ void Connection::retry() {
 
 // Sends every answer at the head of the line that is final, as one gathered write.
 void Connection::send_answers() {
-  if (sending_ || closing_) return;
+  if (sending_ || closing_ || response_timer_.armed()) return;
   FixedVector<struct iovec, kPiecesPerSend> pieces;
   bool stop = false;
   std::span<const struct iovec> alone;  // an answer of very many pieces travels by itself
@@ -455,17 +468,21 @@ void Connection::on_sent() {
   sending_ = false;
   last_progress_ = context_.env().clock.now();
   bool close_now = false;
+  const bool may_reset = !lingers_ || sending_bytes_ == 0;  // a reset could discard the last response
   for (; answers_in_send_ > 0; --answers_in_send_) {
     Request& request = requests_.pop_front();
     --request_count_;
     request_bytes_ -= request.frame_bytes;
     close_now = close_now || request.close_after;
-    if (request.reset_after) context_.env().net.reset_on_close(id_);
+    if (request.reset_after && may_reset) context_.env().net.reset_on_close(id_);
     desk_.release(request);
   }
   if (close_now || (deaf_ && end_at_ == 0 && requests_.empty())) {
-    close();
-    return;
+    if (!lingers_ || close_now) return close();
+    // A close with unread input resets the connection, and some clients drop a response that arrives together
+    // with the end of TLS. So the connection discards its input for a moment.
+    held_until_ = 0;
+    end_after(kLastWords);
   }
   send_answers();
   start_first();
@@ -510,7 +527,14 @@ void Connection::admit(Claim claim) {
 }
 
 void Connection::end_soon() {
-  end_after(kLastWords);
+  lingers_ = true;
+  close_after_responses();
+}
+
+void Connection::close_after_responses() {
+  deaf_ = true;
+  if (requests_.empty()) return close();
+  hurry(true);
 }
 
 void Connection::end_after(Nanos wait) {
@@ -529,7 +553,12 @@ void Connection::hold(Nanos until) {
   watch_idle();
 }
 
+void Connection::delay_responses(Nanos until) {
+  if (!closing_ && !context_.shutting_down()) context_.env().clock.arm(response_timer_, until);
+}
+
 bool Connection::let_go() {
+  if (response_timer_.armed()) context_.env().clock.arm(response_timer_, context_.env().clock.now());
   if (held_until_ == 0) return false;
   held_until_ = context_.env().clock.now();
   watch_idle();
@@ -541,8 +570,7 @@ void Connection::end() {
   if (closing_ || deaf_) return;
   deaf_ = true;
   if (stream_ != nullptr) std::exchange(stream_, nullptr)->abandon();
-  if (requests_.empty()) return close();
-  hurry(true);
+  end_soon();
 }
 
 // Gives back everything that waits for more bytes.
@@ -550,6 +578,8 @@ void Connection::abandon_input() {
   if (closing_) return;
   closing_ = true;
   context_.env().clock.disarm(idle_timer_);
+  context_.env().clock.disarm(response_timer_);
+  if (!login_.certificate_problem.empty()) report_rejected_certificate();
   drop_partial();
   desk_.request_line().leave(memory_waiter_);
   for (const Stalled& stalled : stalled_) desk_.release_loan(stalled.loan);

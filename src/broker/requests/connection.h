@@ -40,13 +40,15 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void close();
   // The login holds no more: takes nothing more, and ends when the answers that are owed have left.
   void end();
-  // Takes nothing more, and ends when the client has had the time to read.
+  // Takes nothing more, and ends when the client has had the time to read the last pending response.
   void end_soon();
   // Takes nothing more, and ends when so much time has passed.
   void end_after(Nanos wait);
   // Reads nothing more from the client until then. What is here already is served.
   void hold(Nanos until);
-  // Goes on before that time. False: it was not held.
+  // Sends no response before that time.
+  void delay_responses(Nanos until);
+  // Ends hold() and delay_responses() early. False: the connection was not held.
   bool let_go();
   // Ends the wait of its parked requests, or of its fetches only.
   void hurry(bool fetches_only = false);
@@ -98,6 +100,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void refuse_frame(const wire::DecodeError& error);
   void refuse_stranger(std::uint32_t frame_bytes);
   void log_in_by_certificate();
+  void report_rejected_certificate();
+  void close_after_responses();
   [[nodiscard]] bool grow_partial(std::size_t bytes_here);
   [[nodiscard]] Request* add_request(std::uint32_t frame_bytes);
   void start_request(ByteView frame, io::ReceiveLoan loan, ByteSpan assembled);
@@ -137,6 +141,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   bool deaf_ = false;  // what still comes is not for this node; the connection ends with the last answer...
   Nanos end_at_ = 0;   // ...or then, if this is set
   Nanos held_until_ = 0;  // 0: it is not
+  bool lingers_ = false;  // the connection stays open for a moment after its last response
   bool in_consume_ = false;
   bool sending_ = false;
   std::uint32_t answers_in_send_ = 0;
@@ -145,6 +150,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   Nanos last_progress_ = 0;
   std::uint64_t acknowledged_bytes_ = 0;  // when last_progress() asked
   io::Timer idle_timer_;                  // armed while the connection is open
+  io::Timer response_timer_;              // armed while responses are delayed
 };
 
 }  // namespace esc::broker

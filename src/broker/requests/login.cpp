@@ -73,7 +73,8 @@ bool Claim::is_provisional() const {
 Logins::Logins(CoreContext& context)
     : context_(context),
       strangers_key_(key_for_strangers(context.options(), context.env().prng)),
-      nonce_key_(keyed_hash(strangers_key_, random_key(context.env().prng, kNoncesStream))),
+      nonce_key_(keyed_hash(strangers_key_,
+                            random_key(context.env().prng, kNoncesStream) + context.options().nonce_entropy)),
       principals_(*auth::PrincipalRules::parse(context.options().principal_rules)) {}
 
 std::optional<Claim> Logins::examine(Mechanism mechanism, std::string_view name, std::string_view acts_for,

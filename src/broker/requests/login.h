@@ -3,6 +3,8 @@
 //   SaslHandshake     chooses a mechanism
 //   SaslAuthenticate  shows that the client knows the password (twice for SCRAM) or has a token
 //
+// After SaslHandshake 0 the SASL tokens have only a length before them, and a failure closes the connection.
+//
 // api/sasl.cpp leads through that. Where a listener takes certificates, who shows one has logged in. A login
 // holds as long as the user is as it was then: Clients ends the connections of all others. One by a token or
 // a certificate ends with that, too.
@@ -68,6 +70,8 @@ struct Login {
   std::optional<std::uint32_t> refusal{};  // the number of a token's, which the client has to confirm
   std::unique_ptr<const Claim> done{};     // null: nobody has logged in
   bool over = false;                       // the user has changed: what is owed is answered, without events
+  bool bare_tokens = false;                // after SaslHandshake 0: each frame is a SASL token
+  std::string certificate_problem{};  // why the client's certificate was rejected; empty once it tries SASL
 };
 
 // What a client has to hold to before its login: it is a stranger, and costs little.

@@ -12,6 +12,14 @@ constexpr std::size_t kRequestsPerSlabMax = 1024;
 constexpr std::size_t kPoolBytesPerRequest = 16 * 1024;  // a small pool needs no large slabs
 constexpr std::size_t kRequestSlabsMax = 64;
 
+// A bare SASL token is served as the body of a SaslAuthenticate request.
+wire::Decoded<wire::Request> parse_header_of(const Request& request) {
+  if (!request.is_bare_token) return wire::parse_request(request.frame);
+  return wire::Request{.api = &wire::api_info(wire::ApiKey::sasl_authenticate),
+                       .body = request.frame,
+                       .version_supported = true};
+}
+
 }  // namespace
 
 RequestDesk::RequestDesk(CoreContext& context, Broker& broker, Serve serve)
@@ -62,7 +70,7 @@ void RequestDesk::dispatch(Request& request) {
 }
 
 void RequestDesk::begin(Request& request) {
-  auto header = wire::parse_request(request.frame);
+  auto header = parse_header_of(request);
   if (!header) {
     protocol_error(request, header.error().reason);
     return;
@@ -149,7 +157,7 @@ void RequestDesk::release(Request& request) {
   if (!request.data.empty()) free_records(request);
   request.header = {};
   request.connection = nullptr;
-  request.complete = request.close_after = request.reset_after = false;
+  request.complete = request.close_after = request.reset_after = request.is_bare_token = false;
   request.for_node = NodeId(0);
   request.pass_back = nullptr;
   request.respond = true;
@@ -174,7 +182,7 @@ bool RequestDesk::detach_frame(Request& request) {
   request.loan = {};
   request.assembled = copy;
   request.frame = ByteView(copy).first(request.frame.size());
-  const auto header = wire::parse_request(request.frame);
+  const auto header = parse_header_of(request);
   ESC_ASSERT_MSG(header.has_value(), "it was parsed before");
   request.header = *header;
   return true;

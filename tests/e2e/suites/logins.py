@@ -255,6 +255,24 @@ def a_change_holds_at_once_on_every_node(context: Context) -> None:
     cluster.stop_all()
 
 
+@test()
+def administrators_get_the_response_to_a_change_of_their_own_user(context: Context) -> None:
+    """Over TLS, at the controller and at both followers. Each change closes the connection that requested it."""
+    cluster = LoginCluster(context)
+    cluster.start()
+    for number, address in enumerate(cluster.secure_bootstrap.split(",")):
+        for command, *flags in (("password", "--generate"), ("alter", "--lock"), ("delete",)):
+            user = f"{command}{number}"
+            change(cluster[1], context, "create", user, "--administrator", password="one")
+            holds_everywhere(cluster.nodes, user, "one")
+            config = properties(context, user, "one", authority=cluster.files["ca"])
+            output = esctl(context, "--bootstrap", address, "--command-config", config, "--output", "json", "user", command, user, *flags)
+            check_equal(login_code(cluster[1], user, "one"), LOGIN_FAILED, f"the old password after {command}")
+            if command == "password":
+                holds_everywhere(cluster.nodes, user, json.loads(output)["password"])
+    cluster.stop_all()
+
+
 @test(timeout=200)
 def a_service_gets_another_password_while_it_works(context: Context) -> None:
     """And somebody else is locked out, which it does not notice."""

@@ -9,13 +9,15 @@ import time
 from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from types import SimpleNamespace
 from urllib.parse import unquote
 
 from harness.cases import Context, Skip, check, check_equal, eventually, test
 from harness.programs import kafka_tool, python_program
 from harness.protocol import ProtocolError, RawClient
 from harness.server import Escd
-from suites.logins import LOGIN_FAILED, OK, change, login_code, run
+from suites.clients import kafka_python
+from suites.logins import LOGIN_FAILED, MECHANISMS, OK, change, login_code, run
 from suites.secure import make_certificate, openssl
 
 ISSUER, AUDIENCE = "https://id.example", "events"
@@ -161,6 +163,23 @@ def stock_clients_log_in_and_renew_their_tokens(context: Context) -> None:
         raise Skip("; ".join(missing))
 
 
+@test()
+def debians_kafka_python_authenticates_by_every_mechanism(context: Context) -> None:
+    """Version 2.0.2 knows only SaslHandshake 0."""
+    kafka, key = kafka_python(), Key(context.dir, "first")
+    server = start_with_file(context, key)
+    change(server, context, "create", "ann", password="secret")
+    token = key.token("system:serviceaccount:shop:billing")
+    for offset, mechanism in enumerate([*MECHANISMS, "OAUTHBEARER"]):
+        producer = kafka.KafkaProducer(bootstrap_servers=server.bootstrap, security_protocol="SASL_PLAINTEXT", sasl_mechanism=mechanism,
+                                       sasl_plain_username="ann", sasl_plain_password="secret", api_version_auto_timeout_ms=30_000,
+                                       sasl_oauth_token_provider=SimpleNamespace(token=lambda: token))
+        try:
+            check_equal(producer.send("events", b"x", partition=0).get(30).offset, offset, f"the offset of a record sent after {mechanism}")
+        finally:
+            producer.close(5)
+
+
 # --- one node -------------------------------------------------------------------------------------------
 
 
@@ -200,7 +219,8 @@ def other_tokens_are_refused_and_the_log_says_why(context: Context) -> None:
                          ("nonsense", "no signed JWT")):
         check_equal(code_for(server, token), LOGIN_FAILED, cause)
         check(server.wait_log(f"login_failed .*{cause}"), f"the log does not say '{cause}': {server.log_tail()}")
-    check_equal(code_for(server, Key(context.dir, "other").token("ann")), None, "a token by a key that nobody knows")
+    check_equal(code_for(server, Key(context.dir, "other").token("ann")), LOGIN_FAILED, "a token by a key that the issuer lacks")
+    check(server.wait_log("login_failed .*no RS256 key .*other"), f"the log does not name the key: {server.log_tail()}")
     elsewhere = context.dir / "elsewhere"
     elsewhere.mkdir()
     check_equal(code_for(server, Key(elsewhere, "first").token("ann")), LOGIN_FAILED, "a token by a key of the same name")
@@ -211,13 +231,16 @@ def other_tokens_are_refused_and_the_log_says_why(context: Context) -> None:
 def keys_come_from_the_issuer_and_stay_while_it_is_away(context: Context) -> None:
     certificate = make_certificate(context.dir, "issuer")
     keys = [Key(context.dir, "first")]
-    issuer = serve(context, lambda _: {"keys": [key.jwk() for key in keys]}, certificate)
+    issuer = serve(context, lambda _: {"keys": [*(key.jwk() for key in keys), {"kid": "odd", "kty": "OKP", "crv": "Ed448"}]}, certificate)
     told = settings(f"oauth.jwks_url=https://127.0.0.1:{issuer.server_port}/keys")
     trust = {"SSL_CERT_FILE": certificate["ca"]}
     server = context.start(*told, env=trust)
     eventually(lambda: code_for(server, keys[0].token("ann")) == OK, what="the keys of the issuer are there")
     keys.append(Key(context.dir, "second"))
-    eventually(lambda: code_for(server, keys[1].token("ann")) == OK, 150, what="a new key of the issuer is there")
+    eventually(lambda: code_for(server, keys[1].token("ann")) == OK, 45, what="a new key of the issuer is there")
+    check(server.wait_log("issuer_key_skipped kid=odd"), f"the log does not name the skipped key: {server.log_tail()}")
+    unknown = Key(context.dir, "unknown").token("ann")
+    eventually(lambda: code_for(server, unknown) == LOGIN_FAILED, 45, what="a token by a key that the issuer lacks is rejected")
 
     check_equal(server.stop(), 0, "exit code")
     issuer.shutdown()
@@ -225,6 +248,7 @@ def keys_come_from_the_issuer_and_stay_while_it_is_away(context: Context) -> Non
     server.start(*told, env=trust)
     for key in keys:
         check_equal(code_for(server, key.token("ann")), OK, "a login while the issuer is away")
+    check_equal(code_for(server, unknown), None, "an unknown key may be valid while the issuer is away")
     change(server, context, "create", "root", "--administrator", password="secret")
     check_equal(login_code(server, "root", "secret"), OK, "an administrator who needs no issuer")
     check(server.wait_log("issuer_keys_missing"), f"the log does not say that the issuer is away: {server.log_tail()}")
