@@ -49,7 +49,7 @@ TEST(QuotaMeter, what_is_over_the_rate_has_to_be_waited_for) {
   EXPECT_TRUE(meter.is_fresh(now + 3 * kSecond));
 }
 
-TEST(QuotaMeter, nobody_waits_for_ever) {
+TEST(QuotaMeter, debt_does_not_overflow) {
   QuotaMeter meter(kSecond);
   for (int i = 0; i < 10; ++i) meter.use(QuotaMeter::price(1e18, 1e-3), kSecond);
   EXPECT_EQ(meter.debt(kSecond), QuotaMeter::kDebtMax);
@@ -84,13 +84,32 @@ struct WithQuotas : testing::Test {
     ASSERT_EQ(alter(entity, key, value), ErrorCode::none);
   }
 
+  void connect() {
+    world.broker->adopt({});
+    world.net.collected = static_cast<std::uint32_t>(world.net.connections() - 1);
+  }
+  // Charges the quota as another core would.
+  void use_elsewhere(QuotaKind kind, Nanos price, double rate) {
+    const replica::QuotaEntity user{.named = replica::QuotaEntity::kUser, .user = "ANONYMOUS"};
+    quotas().add({{.of = {.kind = kind, .who = user}, .price = price, .rate = rate}});
+  }
+  void send_record(std::size_t bytes = kQuotaValueBytes, std::int16_t acks = -1) {
+    std::vector<std::byte> buffer(bytes + 1024);
+    wire::BatchBuilder builder(buffer);
+    const std::vector<std::byte> value(bytes, std::byte{'.'});
+    EXPECT_TRUE(builder.append(world.clock.wall_ms(), {}, ByteView(value)));
+    const std::array partitions = {
+        wire::ProduceRequest::Partition{.records = wire::NullableBytes(builder.finish())}};
+    const std::array topics = {wire::ProduceRequest::Topic{.name = "orders", .partition_data = partitions}};
+    wire::ProduceRequest request;
+    request.acks = acks;
+    request.timeout_ms = 1000;
+    request.topic_data = topics;
+    world.ask(request, 9, world.net.collected);
+  }
   // Writes a record. Returns how long the client shall wait.
   std::int32_t produce() {
-    std::vector<std::byte> buffer(kQuotaValueBytes + 1024);
-    wire::BatchBuilder builder(buffer);
-    const std::vector<std::byte> value(kQuotaValueBytes, std::byte{'.'});
-    EXPECT_TRUE(builder.append(world.clock.wall_ms(), {}, ByteView(value)));
-    world.ask_produce(builder.finish());
+    send_record();
     EXPECT_TRUE(world.turn_until([&] { return world.answered(); }));
     const auto answer = world.answer<wire::ProduceResponse>(9);
     EXPECT_EQ(answer.responses[0].partition_responses[0].error_code, ErrorCode::none);
@@ -167,9 +186,41 @@ TEST_F(WithQuotas, a_consumer_over_its_rate_gets_records_and_its_neighbour_waits
 TEST_F(WithQuotas, what_is_used_on_another_core_counts_here) {
   set(kAnyUser, "producer_byte_rate", 1e6);
   EXPECT_EQ(produce(), 0);
-  const replica::QuotaEntity who{.named = replica::QuotaEntity::kUser, .user = "ANONYMOUS"};
-  quotas().add({{.of = {.kind = QuotaKind::produced_bytes, .who = who}, .price = 5 * kSecond}});
+  use_elsewhere(QuotaKind::produced_bytes, 5 * kSecond, 1e6);
   EXPECT_GT(produce(), 3'000);
+}
+
+TEST_F(WithQuotas, a_producer_waits_for_the_whole_debt_until_the_quota_is_raised) {
+  set(kAnyUser, "producer_byte_rate", 50);
+  EXPECT_GT(produce(), 99'000);
+  EXPECT_TRUE(world.net.paused);
+  set(kAnyUser, "producer_byte_rate", 50'000);
+  world.turn();
+  EXPECT_FALSE(world.net.paused);
+  EXPECT_LT(produce(), 250);
+}
+
+TEST_F(WithQuotas, consumers_get_nothing_until_a_long_debt_is_paid) {
+  produce();
+  set(kAnyUser, "consumer_byte_rate", kSlow);
+  use_elsewhere(QuotaKind::fetched_bytes, 100 * kSecond, kSlow);
+  world.turn_for(2 * kSecond);
+  connect();
+  const auto response = fetch(1);
+  EXPECT_TRUE(response.responses.empty());
+  EXPECT_EQ(response.throttle_time_ms, 30'000);
+}
+
+TEST_F(WithQuotas, request_time_holds_new_and_many_connections) {
+  set(kAnyUser, "request_percentage", 10);
+  use_elsewhere(QuotaKind::request_time, 33 * kSecond, 10);
+  connect();
+  world.ask(wire::ApiVersionsRequest{}, 1, 1);
+  world.turn_for(1500 * kMillisecond);
+  EXPECT_FALSE(world.answered());
+  world.turn_for(kSecond);
+  ASSERT_TRUE(world.answered());
+  EXPECT_GT(world.answer<wire::ApiVersionsResponse>(1).throttle_time_ms, 1'500);
 }
 
 TEST_F(WithQuotas, who_takes_too_much_time_waits_for_a_second_at_most) {

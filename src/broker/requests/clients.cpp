@@ -70,8 +70,13 @@ void Clients::watch_idle() {
   connections_.for_each([](Connection& connection) { connection.watch_idle(); });
 }
 
-// Memory that stands still goes to those who wait for it.
 void Clients::do_work(Nanos now) {
+  // A quota may have been raised or removed. If not, the next response throttles its connection again.
+  if (const auto version = context_.cluster().quotas_version(); version != quotas_version_) {
+    quotas_version_ = version;
+    connections_.for_each([](Connection& connection) { connection.let_go(); });
+  }
+  // Memory that stands still goes to those who wait for it.
   if (!desk_.is_under_pressure() || now < next_relief_) return;
   const Nanos pause = context_.options().stall_timeout / 10;
   // After a pause, of the pressure or of this process, the clients get the chance to show that they go on.

@@ -47,6 +47,7 @@ class Clients {
   IntrusiveList<Connection> connections_;
   std::size_t open_ = 0;
   Nanos next_relief_ = 0;
+  std::uint64_t quotas_version_ = 0;
   bool users_changed_ = false;
 };
 

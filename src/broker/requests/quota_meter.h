@@ -16,8 +16,8 @@ namespace esc::broker {
 
 class QuotaMeter {
  public:
-  // Nobody owes more: clients would take the node for dead.
-  static constexpr Nanos kDebtMax = 30 * kSecond;
+  // A year. The bound only keeps the arithmetic from overflowing.
+  static constexpr Nanos kDebtMax = kSecond * 3600 * 24 * 365;
 
   // So much of the rate may be used at once after a pause.
   explicit QuotaMeter(Nanos burst) : burst_(burst), paid_at_(-burst) {}
@@ -29,6 +29,10 @@ class QuotaMeter {
   }
   void use(Nanos price, Nanos now) {
     paid_at_ = std::min(std::max(paid_at_, now - burst_) + price, now + kDebtMax);
+  }
+  // A higher rate pays the debt sooner. `factor` is the old rate divided by the new one.
+  void shorten_debt(double factor, Nanos now) {
+    if (paid_at_ > now) paid_at_ = now + static_cast<Nanos>(static_cast<double>(debt(now)) * factor);
   }
   // How long to wait until nothing more is owed.
   [[nodiscard]] Nanos debt(Nanos now) const { return std::max<Nanos>(paid_at_ - now, 0); }

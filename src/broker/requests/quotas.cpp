@@ -21,6 +21,12 @@ constexpr Nanos kBurstOfRequests = kSecond;
 constexpr Nanos kBurstOfOthers = 10 * kSecond;
 // Heartbeats wait for this, too.
 constexpr Nanos kWaitForTimeMax = kSecond;
+// Clients would take the node for dead after a longer wait. Fetches and mutations check the debt themselves.
+constexpr Nanos kThrottleMax = 30 * kSecond;
+// A producer waits for the whole debt, so that connections take turns. Producers with acks=0 have no timeout
+// and would lose a rejected request, so they may run this far ahead.
+constexpr Nanos kProduceThrottleMax = 600 * kSecond;
+constexpr Nanos kResponseDelayMax = 5 * kSecond;  // below the request timeout of stock clients
 // Meters of those who have gone are looked for from so many on.
 constexpr std::size_t kMetersKept = 1'000;
 constexpr std::size_t kMetersMax = 20'000;
@@ -28,6 +34,14 @@ constexpr std::size_t kMetersMax = 20'000;
 Nanos burst_of(QuotaKind kind) {
   const bool in_bunches = kind == QuotaKind::mutations || kind == QuotaKind::connections;
   return in_bunches ? kBurstOfOthers : kBurstOfRequests;
+}
+
+Nanos throttle_for(QuotaKind kind, Nanos debt) {
+  if (kind == QuotaKind::produced_bytes) return std::min(debt, kProduceThrottleMax);
+  // The wait grows beyond a second only when there are so many connections that this does not hold them.
+  if (kind == QuotaKind::request_time)
+    return std::min(debt, std::clamp(debt - kThrottleMax, kWaitForTimeMax, kThrottleMax));
+  return std::min(debt, kThrottleMax);
 }
 
 const ClientQuotas::Share* quota_share(const Connection* client, QuotaKind kind) {
@@ -66,7 +80,30 @@ void Quotas::recognize(Connection& client, std::string_view client_id) {
   const ClientQuotas* const known = client.quotas.get();
   const bool holds = known != nullptr && known->version == context_.cluster().quotas_version() &&
                      known->client_id == client_id;
-  if (!holds) client.quotas = find(client.client(), client_id);
+  if (holds) return;
+  const bool is_new = known == nullptr;
+  client.quotas = find(client.client(), client_id);
+  if (is_new)
+    delay_responses(client, throttle_for(QuotaKind::request_time, debt(&client, QuotaKind::request_time)));
+}
+
+void Quotas::delay_responses(Connection& client, Nanos wait) const {
+  if (wait >= kMillisecond)
+    client.delay_responses(context_.env().clock.now() + std::min(wait, kResponseDelayMax));
+}
+
+bool Quotas::count_produce(Connection* client, std::uint32_t bytes, bool has_response) {
+  if (client == nullptr || client->quotas == nullptr) return true;
+  const Nanos owed = debt(client, QuotaKind::produced_bytes);
+  if (owed > (has_response ? kBacklogMax : kProduceThrottleMax)) {
+    delay_responses(*client, owed);  // delays the close, too, so that the client does not retry at once
+    client->end_soon();
+    return false;
+  }
+  const bool is_first = !std::exchange(client->quotas->has_produced, true);
+  if (is_first && has_response) delay_responses(*client, owed);
+  count(client, QuotaKind::produced_bytes, bytes);
+  return true;
 }
 
 void Quotas::count(const Connection* client, QuotaKind kind, double amount) {
@@ -86,8 +123,8 @@ std::uint32_t Quotas::fetch_bytes_max(const Connection* client) const {
 }
 
 std::int32_t Quotas::hold_up(Connection* client, wire::ApiKey api) {
-  Nanos wait = std::min(debt(client, QuotaKind::request_time), kWaitForTimeMax);
-  if (const auto kind = limited_by(api)) wait = std::max(wait, debt(client, *kind));
+  Nanos wait = throttle_for(QuotaKind::request_time, debt(client, QuotaKind::request_time));
+  if (const auto kind = limited_by(api)) wait = std::max(wait, throttle_for(*kind, debt(client, *kind)));
   if (wait < kMillisecond) return 0;
   context_.metrics().throttle.record(static_cast<std::uint64_t>(wait));
   client->hold(context_.env().clock.now() + wait);
@@ -125,7 +162,7 @@ std::unique_ptr<ClientQuotas> Quotas::find(const ClientIdentity& client, std::st
       if (place == kQuotaKeys.end()) continue;
       const auto kind = static_cast<QuotaKind>(place - kQuotaKeys.begin());
       ClientQuotas::Share& share = found->shares[std::to_underlying(kind)];
-      if (share.meter == nullptr) share = {.meter = meter_of({.kind = kind, .who = who}), .rate = rate};
+      if (share.meter == nullptr) share = {.meter = meter_at({.kind = kind, .who = who}, rate), .rate = rate};
     }
   }
   return found;
@@ -138,10 +175,11 @@ Nanos Quotas::refuse_connection(const std::string& host) {
   auto quota = quotas.find(who);
   if (quota == quotas.end()) quota = quotas.find(Entity{.named = Entity::kAddress});
   if (quota == quotas.end()) return 0;
-  const std::shared_ptr<SharedMeter> meter = meter_of({.kind = QuotaKind::connections, .who = who});
+  const double rate = quota->second.front().second;  // an address has no other quota
+  const std::shared_ptr<SharedMeter> meter = meter_at({.kind = QuotaKind::connections, .who = who}, rate);
   const Nanos wait = meter->meter.debt(context_.env().clock.now());
-  if (wait == 0) charge(meter, QuotaMeter::price(1, quota->second.front().second));  // it has no other
-  return wait;
+  if (wait == 0) charge(meter, QuotaMeter::price(1, rate));
+  return throttle_for(QuotaKind::connections, wait);
 }
 
 // --- what they use ------------------------------------------------------------------------------------
@@ -164,19 +202,29 @@ const std::shared_ptr<SharedMeter>& Quotas::meter_of(QuotaUse::Of of) {
   return meter;
 }
 
+const std::shared_ptr<SharedMeter>& Quotas::meter_at(QuotaUse::Of of, double rate) {
+  const std::shared_ptr<SharedMeter>& shared = meter_of(std::move(of));
+  const double before = std::exchange(shared->rate, rate);
+  if (before > 0 && before < rate) {
+    shared->meter.shorten_debt(before / rate, context_.env().clock.now());
+    shared->untold = static_cast<Nanos>(static_cast<double>(shared->untold) * (before / rate));
+  }
+  return shared;
+}
+
 void Quotas::charge(const std::shared_ptr<SharedMeter>& meter, Nanos price) {
   const Nanos now = context_.env().clock.now();
   meter->meter.use(price, now);
   if (price == 0 || context_.router().cores() == 1) return;
   if (meter->untold == 0) untold_.push_back(meter);
-  meter->untold += price;
+  meter->untold = std::min(meter->untold + price, QuotaMeter::kDebtMax);
   if (!timer_.armed()) context_.env().clock.arm(timer_, now + kTellEvery);
 }
 
 void Quotas::tell() {
   std::vector<QuotaUse> uses;
   for (const auto& meter : std::exchange(untold_, {}))
-    uses.push_back({.of = meter->of, .price = std::exchange(meter->untold, 0)});
+    uses.push_back({.of = meter->of, .price = std::exchange(meter->untold, 0), .rate = meter->rate});
   if (context_.shutting_down()) return;
   tell_every_core(context_.router(), [from = this, uses = std::move(uses)](Broker& target) {
     if (&target.quotas() != from) target.quotas().add(uses);
@@ -185,7 +233,9 @@ void Quotas::tell() {
 
 void Quotas::add(const std::vector<QuotaUse>& uses) {
   const Nanos now = context_.env().clock.now();
-  for (const QuotaUse& use : uses) meter_of(use.of)->meter.use(use.price, now);
+  for (const QuotaUse& use : uses) {
+    meter_at(use.of, use.rate)->meter.use(use.price, now);
+  }
 }
 
 }  // namespace esc::broker
