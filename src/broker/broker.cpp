@@ -84,6 +84,8 @@ std::uint32_t Broker::do_work(Nanos now) {
   work += late_catalog_->do_work(now) + produce_queue_->do_work() + leader_news_->do_work(now);
   work += desk_.do_work(now);
   clients_->do_work(now);
+  context_.refusals().do_work(now);
+  context_.omissions().do_work(now);
   context_.audit().do_work(now);
   work += audit_topic_->do_work(now) + canaries_->do_work(now);
   // Last: it takes along what this turn has brought, and leaves the links to the others first.

@@ -14,7 +14,7 @@ module_sources = files(
   'admin/audit_topic.cpp', 'admin/canaries.cpp', 'admin/node_admin.cpp', 'admin/node_homes.cpp', 'admin/order_audit.cpp', 'admin/order_codec.cpp',
   'admin/order_judge.cpp', 'admin/reconciler.cpp', 'admin/rights_watch.cpp', 'admin/upgrade.cpp', 'admin/user_change.cpp',
   'broker.cpp', 'lifecycle.cpp', 'listener.cpp',
-  'api/access_control.cpp', 'api/alter_configs.cpp', 'api/alter_nodes.cpp', 'api/client_quotas.cpp', 'api/consumer_group_admin.cpp',
+  'api/access_control.cpp', 'api/alter_configs.cpp', 'api/alter_nodes.cpp', 'api/client_quotas.cpp', 'api/cluster_denials.cpp', 'api/consumer_group_admin.cpp',
   'api/consumer_group_heartbeat.cpp', 'api/consumer_group_lag.cpp', 'api/consumer_group_members.cpp',
   'api/consumer_group_offsets.cpp', 'api/delete_records.cpp', 'api/describe_configs.cpp',
   'api/describe_log_dirs.cpp', 'api/describe_producers.cpp', 'api/describe_quorum.cpp',

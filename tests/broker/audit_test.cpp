@@ -1,41 +1,16 @@
 // What the audit says of clients: who did what, from where, whatever else is logged.
 #include "esc/broker/audit.h"
 
-#include <sys/mman.h>
-#include <unistd.h>
-
 #include "../../src/broker/admin/order_audit.h"
 #include "esc/wire/api/fetch.h"
 #include "esc/wire/record_batch.h"
 #include "world.h"
+#include "written_log.h"
 
 namespace esc::broker::test {
 namespace {
 
 using wire::ErrorCode;
-
-// A logger that keeps errors only, and what it has written.
-struct Written {
-  Written() : fd(::memfd_create("log", 0)), logger({.level = obs::Level::error, .fd = fd}) {}
-  ~Written() { ::close(fd); }
-  Written(const Written&) = delete;
-  Written& operator=(const Written&) = delete;
-
-  [[nodiscard]] std::string text() const {
-    std::string all(static_cast<std::size_t>(::lseek(fd, 0, SEEK_END)), '\0');
-    EXPECT_EQ(::pread(fd, all.data(), all.size(), 0), static_cast<ssize_t>(all.size()));
-    return all;
-  }
-  [[nodiscard]] std::size_t count(std::string_view words) const {
-    const std::string all = text();
-    std::size_t found = 0;
-    for (std::size_t at = all.find(words); at != std::string::npos; at = all.find(words, at + 1)) ++found;
-    return found;
-  }
-
-  int fd;
-  obs::Logger logger;
-};
 
 struct Auditing : ::testing::Test {
   Written written;
@@ -180,6 +155,14 @@ TEST_F(AuditInTopic, each_line_of_the_log_is_an_event_too) {
   ASSERT_TRUE(world.turn_until([&] { return has(4); }));
   EXPECT_EQ(written.count("act="), 4u) << written.text();
   EXPECT_TRUE(world.turn_until([&] { return world.broker->context().audit().for_topic().empty(); }));
+}
+
+TEST_F(AuditInTopic, a_denial_names_the_operation) {
+  world.finalize();
+  world.broker->context().audit().note(
+      {}, {.act = "Fetch", .result = "refused", .name = "orders", .detail = "topic", .operation = "Read"});
+  ASSERT_TRUE(world.turn_until([&] { return has(2); }));
+  EXPECT_TRUE(read_audit(world).contains(R"("detail":"topic","times":1,"operation":"Read"})"));
 }
 
 TEST_F(AuditInTopic, what_another_node_sends_twice_is_stored_once) {

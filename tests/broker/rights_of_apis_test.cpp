@@ -129,7 +129,7 @@ std::vector<Without> EachApi::of_topics() {
        kRefusal,
        of_partition<wire::ListOffsetsResponse>(about_orders<wire::ListOffsetsRequest>(), 7)},
       {ApiKey::offset_for_leader_epoch,
-       {{kTopic, describe}},
+       {{kTopic, describe}, {ResourceType::cluster, cluster_action}},
        kRefusal,
        of_partition<wire::OffsetForLeaderEpochResponse>(about_orders<wire::OffsetForLeaderEpochRequest>(),
                                                         3)},
@@ -209,9 +209,13 @@ std::vector<Without> EachApi::of_topics() {
          return ask<wire::CreatePartitionsResponse>(request, 3).results[0].error_code;
        }},
       {ApiKey::delete_topics,
-       {{kTopic, remove}},
+       {{kTopic, remove}, {ResourceType::cluster, remove}},
        kRefusal,
        [this] {
+         // The topic must exist: a client that may describe a missing topic is told that it is missing.
+         const std::array topics = {wire::CreateTopicsRequest::Topic{
+             .name = kGone[0], .num_partitions = 1, .replication_factor = -1}};
+         (void)by<wire::CreateTopicsResponse>(kAdministrator, wire::CreateTopicsRequest{.topics = topics}, 7);
          wire::DeleteTopicsRequest request;
          request.topic_names = kGone;
          return ask<wire::DeleteTopicsResponse>(request, 5).responses[0].error_code;
@@ -359,7 +363,7 @@ std::vector<Without> EachApi::of_transactions() {
        kRefusal,
        plain<wire::EndTxnResponse>(wire::EndTxnRequest{.transactional_id = "t"}, 3)},
       {ApiKey::write_txn_markers,
-       {{ResourceType::cluster, alter}},
+       {{ResourceType::cluster, alter}, {ResourceType::cluster, cluster_action}},
        ErrorCode::cluster_authorization_failed,
        abort},
   };

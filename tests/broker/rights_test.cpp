@@ -245,6 +245,53 @@ TEST_F(WithRights, refusals_are_told_with_how_often_they_came) {
   EXPECT_TRUE(told[0].refused);
 }
 
+TEST_F(WithRights, observe_mode_reports_what_a_list_would_omit) {
+  ASSERT_EQ(configure("observe"), ErrorCode::none);
+  EXPECT_EQ(ask<wire::MetadataResponse>(wire::MetadataRequest{}, 9).topics.size(), 1u);
+  const auto listed =
+      by<wire::DescribeRefusalsResponse>(kAdministrator, wire::DescribeRefusalsRequest{}, 0).refusals;
+  ASSERT_EQ(listed.size(), 1u);
+  EXPECT_EQ(listed[0].resource_name, "orders");
+  EXPECT_TRUE(listed[0].list_only);
+  EXPECT_EQ(world.broker->context().metrics().refusals.value(), 0u) << "no request would fail";
+}
+
+TEST_F(WithRights, a_long_list_of_refusals_keeps_each_principal_and_counts_the_rest) {
+  const auto note = [this](const std::string& principal, const std::string& name) {
+    world.broker->context().refusals().note(
+        {.principal = principal, .address = {}},
+        {.operation = Operation::read, .type = ResourceType::group, .name = name});
+  };
+  note("User:rare", "nightly");
+  world.clock.run_for(10 * kMillisecond);
+  for (int i = 0; i < 2100; ++i) note("User:busy", std::to_string(i) + std::string(1000, 'x'));
+  const auto response =
+      by<wire::DescribeRefusalsResponse>(kAdministrator, wire::DescribeRefusalsRequest{}, 0);
+  ASSERT_GT(response.refusals.size(), 400u);
+  EXPECT_EQ(response.refusals.back().principal, "User:rare");
+  EXPECT_EQ(std::ssize(response.refusals) + response.dropped, 2101);
+}
+
+TEST_F(WithRights, refusals_and_limits_name_only_what_the_client_may_describe) {
+  switch_on();
+  ASSERT_EQ(create(rule(Permission::allow, Operation::alter, ResourceType::cluster)), ErrorCode::none);
+  (void)ask<wire::ListOffsetsResponse>(about_orders<wire::ListOffsetsRequest>(), 7);
+  world.broker->context().limits().reject(Limit::partitions, "topic orders");
+  world.broker->context().limits().publish(world.clock.now());
+  const auto refusals = [this] {
+    return ask<wire::DescribeRefusalsResponse>(wire::DescribeRefusalsRequest{}, 0).refusals.size();
+  };
+  const auto subject = [this] {
+    return ask<wire::NodeStatusResponse>(wire::NodeStatusRequest{}, 0).limits[0].rejected;
+  };
+  EXPECT_EQ(refusals(), 0u);
+  EXPECT_EQ(subject(), "");
+  ASSERT_EQ(create(rule(Permission::allow, Operation::describe, ResourceType::topic, "orders")),
+            ErrorCode::none);
+  EXPECT_EQ(refusals(), 1u);
+  EXPECT_EQ(subject(), "topic orders");
+}
+
 TEST_F(WithRights, only_administrators_switch_them_and_for_all_nodes) {
   EXPECT_EQ(configure("observe", kStranger), ErrorCode::cluster_authorization_failed);
   EXPECT_EQ(configure("observe", kAdministrator, "1"), ErrorCode::invalid_config);

@@ -38,10 +38,11 @@ class Audit {
     std::string_view result = "done";  // or how it was refused
     std::string_view name{};           // of what it was done to
     std::string_view detail{};
+    std::string_view operation{};  // only for a denial: the ACL operation that the client lacked
   };
 
   struct Line {
-    std::string act, result, principal, host, name, detail;
+    std::string act, result, principal, host, name, detail, operation;
     auto operator<=>(const Line&) const = default;
   };
   struct Told {

@@ -31,9 +31,10 @@ class CoreContext {
   [[nodiscard]] obs::LogSource& log() { return log_; }
   // Of lines about clients, who may do the same a thousand times.
   [[nodiscard]] obs::LogLimiter& client_limiter() { return client_limiter_; }
-  // Of lines about rights that clients lack: they name the rules to be made, and hide no other trouble.
-  [[nodiscard]] obs::LogLimiter& refusal_limiter() { return refusal_limiter_; }
   [[nodiscard]] Refusals& refusals() { return refusals_; }
+  // In observe mode, the missing permissions that would only shorten a response. One list can add thousands,
+  // so they have their own table.
+  [[nodiscard]] Refusals& omissions() { return omissions_; }
   [[nodiscard]] BrokerMetrics& metrics() { return metrics_; }
   [[nodiscard]] Limits& limits() { return limits_; }
   [[nodiscard]] Audit& audit() { return audit_; }
@@ -83,9 +84,9 @@ class CoreContext {
   io::Env env_;
   obs::LogSource log_;
   obs::LogLimiter client_limiter_;
-  obs::LogLimiter refusal_limiter_{.burst = 50};
-  Refusals refusals_;
   BrokerMetrics metrics_;
+  Refusals refusals_;
+  Refusals omissions_;
   Limits limits_;
   Audit audit_;
   Router& router_;

@@ -29,10 +29,12 @@ constexpr const char* kAuditRetentionBytes = "1073741824";
 
 std::string audit_event(const Audit::Told& told, NodeId node) {
   const Audit::Line& line = told.line;
+  const std::string operation =
+      line.operation.empty() ? "" : R"(,"operation":)" + json_string(line.operation);
   return R"({"node":)" + std::to_string(node.value()) + R"(,"act":)" + json_string(line.act) +
          R"(,"result":)" + json_string(line.result) + R"(,"principal":)" + json_string(line.principal) +
          R"(,"host":)" + json_string(line.host) + R"(,"name":)" + json_string(line.name) + R"(,"detail":)" +
-         json_string(line.detail) + R"(,"times":)" + std::to_string(told.times) + "}";
+         json_string(line.detail) + R"(,"times":)" + std::to_string(told.times) + operation + "}";
 }
 
 }  // namespace

@@ -58,7 +58,8 @@ void answer_describe(Broker& broker, Request& request, const DescribeState& stat
     const coord::GroupView& view = state.groups[i].view;
     groups[i].error_code = state.groups[i].code;
     groups[i].group_id = view.id;
-    if (state.operations) groups[i].authorized_operations = state.groups[i].operations;
+    if (state.operations && state.groups[i].code == wire::ErrorCode::none)
+      groups[i].authorized_operations = state.groups[i].operations;
     if (state.groups[i].code == wire::ErrorCode::group_id_not_found)
       groups[i].error_message = "there is no classic group of this name";
     groups[i].group_state = state.groups[i].code == wire::ErrorCode::none ? to_string(view.phase) : "";
@@ -172,8 +173,9 @@ struct ListCall final : CoordinatorCall {
     // A node that does not coordinate has nothing to tell; one that is about to cannot tell yet.
     if (answer.code == wire::ErrorCode::coordinator_load_in_progress) state->code = answer.code;
     const Access access(broker.context(), *request);
+    const bool sees_all = access.has_on_cluster(auth::Operation::describe);
     std::erase_if(groups, [&](const coord::GroupSummary& group) {
-      return !access.shows(auth::ResourceType::group, told(group.id));
+      return !sees_all && !access.shows(auth::ResourceType::group, told(group.id));
     });
     std::ranges::move(groups, std::back_inserter(state->groups));
     if (--state->outstanding == 0) answer_list(broker, *request, *state);

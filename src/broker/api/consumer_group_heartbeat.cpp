@@ -162,7 +162,8 @@ void answer_describe(Broker& broker, Request& request, const ConsumerDescribeSta
   for (std::size_t i = 0; room && i < groups.size(); ++i) {
     groups[i].error_code = state.codes[i];
     groups[i].group_id = state.groups[i].id;
-    if (!state.operations.empty()) groups[i].authorized_operations = state.operations[i];
+    if (!state.operations.empty() && state.codes[i] == wire::ErrorCode::none)
+      groups[i].authorized_operations = state.operations[i];
     if (state.codes[i] == wire::ErrorCode::group_id_not_found)
       groups[i].error_message = "there is no consumer group of this name, or it is a classic one";
     if (state.codes[i] == wire::ErrorCode::none) room = describer.describe(state.groups[i], groups[i]);
@@ -228,13 +229,13 @@ struct ConsumerDescribeCall final : CoordinatorCall {
   }
 };
 
-// The first right that the member lacks.
+// Returns the first denial. It checks all topics, so that each missing permission is reported.
 wire::ErrorCode check_member(const Access& access, const wire::ConsumerGroupHeartbeatRequest& asked) {
   wire::ErrorCode code = access.check_group(auth::Operation::read, asked.group_id);
   if (!asked.subscribed_topic_names) return code;
   for (const std::string_view topic : *asked.subscribed_topic_names) {
-    if (code != wire::ErrorCode::none) break;
-    code = access.check_topic(auth::Operation::describe, topic);
+    const wire::ErrorCode denial = access.check_topic(auth::Operation::describe, topic);
+    if (code == wire::ErrorCode::none) code = denial;
   }
   return code;
 }

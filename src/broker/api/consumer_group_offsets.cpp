@@ -95,8 +95,8 @@ bool resolve_commit(CoreContext& context, Request& request, const Asked& asked, 
   if (count > 0 && (call.topics.data() == nullptr || call.partitions.data() == nullptr)) return false;
   const std::size_t metadata_max = context.options().groups_options.offset_metadata_bytes_max;
   const Access access(context, request);
-  if (call.answer.code == wire::ErrorCode::none)
-    call.answer.code = access.check_group(auth::Operation::read, asked.group_id);
+  const wire::ErrorCode group_denial = access.check_group(auth::Operation::read, asked.group_id);
+  if (call.answer.code == wire::ErrorCode::none) call.answer.code = group_denial;
   std::size_t at = 0;
   for (std::size_t t = 0; t < asked.topics.size(); ++t) {
     const auto& topic = asked.topics[t];
@@ -105,9 +105,10 @@ bool resolve_commit(CoreContext& context, Request& request, const Asked& asked, 
     const std::string_view name =
         view != nullptr && by_id(request) ? request.memory.keep(view->topic->name) : topic.name;
     if (view != nullptr && name.size() != view->topic->name.size()) return false;
-    wire::ErrorCode refusal = call.answer.code;
-    if (refusal == wire::ErrorCode::none && !name.empty())
-      refusal = access.check_topic(auth::Operation::read, name);
+    // The topic is checked even if the group was denied, so that both permissions are reported.
+    wire::ErrorCode refusal =
+        name.empty() ? wire::ErrorCode::none : access.check_topic(auth::Operation::read, name);
+    if (call.answer.code != wire::ErrorCode::none) refusal = call.answer.code;
     const std::size_t first = at;
     for (const auto& partition : topic.partitions) {
       auto& answer = call.partitions[at++];
@@ -336,6 +337,9 @@ void OffsetFetchCall::finish(Broker& broker) {
     const Access access(broker.context(), *request);
     std::erase_if(topics, [&](const FetchedTopic& topic) { return !access.shows_topic(topic.name); });
   }
+  // Version 1 has no error code for the group, and reports the denial for each partition.
+  if (answer.code == wire::ErrorCode::group_authorization_failed && request->header.version > 1)
+    topics.clear();
   state->groups[slot] = {name, answer.code, std::move(topics)};
   if (--state->outstanding == 0) answer_offset_fetch(broker, *request, *state);
 }

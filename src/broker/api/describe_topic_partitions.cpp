@@ -26,6 +26,7 @@ struct TopicPartitionsDescriber {
     answer.name = name;
     answer.error_code = access.check_topic(auth::Operation::describe, name);
     if (answer.error_code != wire::ErrorCode::none) return 0;
+    answer.topic_authorized_operations = access.authorized_operations(auth::ResourceType::topic, name);
     const TopicView* const view = cluster.find(name);
     if (view == nullptr) {
       const bool valid = topic_name_problem(name) == nullptr;
@@ -35,7 +36,6 @@ struct TopicPartitionsDescriber {
     }
     const replica::Topic& topic = *view->topic;
     answer.topic_id = to_uuid(topic.id);
-    answer.topic_authorized_operations = access.authorized_operations(auth::ResourceType::topic, name);
     const std::size_t count =
         std::min(left, topic.partitions.size() - std::min(first, topic.partitions.size()));
     const auto partitions = request.memory.allocate<wire::DescribeTopicPartitionsResponse::Partition>(count);
@@ -51,7 +51,9 @@ struct TopicPartitionsDescriber {
     return partitions.size();
   }
   [[nodiscard]] std::size_t partitions_of(wire::String name) const {
-    const TopicView* const view = access.shows_topic(name) ? cluster.find(name) : nullptr;
+    const TopicView* const view = access.allows(auth::Operation::describe, auth::ResourceType::topic, name)
+                                      ? cluster.find(name)
+                                      : nullptr;
     return view == nullptr ? 0 : view->topic->partitions.size();
   }
 };

@@ -11,8 +11,8 @@
 #include "../handlers.h"
 #include "../requests/connection.h"
 #include "../requests/respond.h"
+#include "cluster_denials.h"
 #include "esc/wire/api/alter_nodes.h"
-#include "esc/wire/api/alter_partition_reassignments.h"
 #include "esc/wire/api/api_versions.h"
 #include "esc/wire/api/describe_acls.h"
 #include "esc/wire/api/describe_client_quotas.h"
@@ -20,9 +20,7 @@
 #include "esc/wire/api/describe_nodes.h"
 #include "esc/wire/api/describe_quorum.h"
 #include "esc/wire/api/describe_refusals.h"
-#include "esc/wire/api/describe_user_scram_credentials.h"
 #include "esc/wire/api/describe_users.h"
-#include "esc/wire/api/elect_leaders.h"
 #include "esc/wire/api/list_config_resources.h"
 #include "esc/wire/api/list_partition_reassignments.h"
 #include "esc/wire/api/node_status.h"
@@ -116,7 +114,7 @@ constexpr std::optional<Need> need_of(wire::ApiKey key) {
     case describe_quorum: return cluster<wire::DescribeQuorumResponse>(Operation::describe);
     case describe_refusals: return cluster<wire::DescribeRefusalsResponse>(Operation::describe);
     case describe_user_scram_credentials:
-      return cluster<wire::DescribeUserScramCredentialsResponse>(Operation::describe);
+      return Need{Operation::describe, &deny_describe_user_scram_credentials};
     case describe_users: return cluster<wire::DescribeUsersResponse>(Operation::describe);
     case list_partition_reassignments:
       return cluster<wire::ListPartitionReassignmentsResponse>(Operation::describe);
@@ -128,9 +126,8 @@ constexpr std::optional<Need> need_of(wire::ApiKey key) {
       return cluster<wire::ListConfigResourcesResponse>(Operation::describe_configs);
 
     case alter_nodes: return cluster<wire::AlterNodesResponse>(Operation::alter);
-    case alter_partition_reassignments:
-      return cluster<wire::AlterPartitionReassignmentsResponse>(Operation::alter);
-    case elect_leaders: return cluster<wire::ElectLeadersResponse>(Operation::alter);
+    case alter_partition_reassignments: return Need{Operation::alter, &deny_alter_partition_reassignments};
+    case elect_leaders: return Need{Operation::alter, &deny_elect_leaders};
     case raise_groups: return cluster<wire::RaiseGroupsResponse>(Operation::alter);
     case update_features: return cluster<wire::UpdateFeaturesResponse>(Operation::alter);
   }

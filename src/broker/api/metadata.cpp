@@ -88,6 +88,10 @@ struct Builder {
     answer.topic_id = asked.topic_id;
     answer.error_code =
         answer.name ? wire::ErrorCode::unknown_topic_or_partition : wire::ErrorCode::unknown_topic_id;
+    if (operations && answer.name) {
+      answer.topic_authorized_operations =
+          access.authorized_operations(auth::ResourceType::topic, *answer.name);
+    }
     if (answer.name && topic_name_problem(*answer.name) != nullptr) {
       answer.error_code = wire::ErrorCode::invalid_topic;
       return answer;
@@ -135,7 +139,7 @@ void handle_metadata(Broker& broker, Request& request) {
     // The nodes make it, with settings of its own.
     if (*name == kAuditTopic && broker.context().has_audit_topic()) continue;
     // Without a word: the answer says what the client may see.
-    if (!access.shows_topic(*name)) continue;
+    if (!access.allows(auth::Operation::describe, auth::ResourceType::topic, *name)) continue;
     CatalogOrder& order = call->orders.emplace_back(CreateTopic{.topic = std::string(*name)});
     if (const auto refusal = access.check_creation(*name); refusal != wire::ErrorCode::none)
       order.refuse(refusal, {});
@@ -240,7 +244,9 @@ bool wants_all(const wire::MetadataRequest& asked, std::int16_t version) {
 }
 
 std::int32_t cluster_operations(CoreContext& context, const Request& request) {
-  return Access(context, request).authorized_operations(auth::ResourceType::cluster, auth::kClusterName);
+  const Access access(context, request);
+  if (!access.allows(auth::Operation::describe, auth::ResourceType::cluster, auth::kClusterName)) return 0;
+  return access.authorized_operations(auth::ResourceType::cluster, auth::kClusterName);
 }
 
 // Who changes metadata: the leader of group 0, -1 when nobody is known.

@@ -64,6 +64,23 @@ void describe_peers(Broker& broker, const replica::Group& group, std::span<Statu
 std::int8_t describe_disk(Broker& broker, const replica::Group& group);
 std::int64_t number(Index index);
 
+// Returns the subject of a limit, such as "topic orders", or nothing if the client may not see it. That takes
+// Alter on the cluster, and Describe on the resource that the subject names.
+std::string_view visible_subject(const Access& access, std::string_view subject) {
+  using auth::ResourceType;
+  constexpr std::array<std::pair<std::string_view, ResourceType>, 3> kPrefixes = {
+      {{"topic ", ResourceType::topic},
+       {"consumer group ", ResourceType::group},
+       {"transactional id ", ResourceType::transactional_id}}};
+  if (!access.allows(auth::Operation::alter, ResourceType::cluster, auth::kClusterName)) return {};
+  for (const auto& [prefix, type] : kPrefixes) {
+    if (subject.starts_with(prefix) &&
+        !access.allows(auth::Operation::describe, type, subject.substr(prefix.size())))
+      return {};
+  }
+  return subject;
+}
+
 }  // namespace
 
 void handle_node_status(Broker& broker, Request& request) {
@@ -194,18 +211,15 @@ void answer(Broker& broker, Request& request, std::span<Status::Group> groups, c
   describe_pace(total, response);
   if (const std::string_view lane = options.of_file("tuning.net.lane"); lane != "off") response.lane = lane;
   response.lane_links = static_cast<std::int32_t>(total.lane_links);
-  // The right to describe the cluster does not include the names of topics, consumer groups and producers.
-  const bool may_see_names =
-      total.limits.empty() || options.rights != RightsMode::on ||
-      Access(broker.context(), request).check_cluster(auth::Operation::alter) == wire::ErrorCode::none;
+  const Access access(broker.context(), request);
   std::vector<Status::Limit> limits;
   for (const LimitUse& use : total.limits) {
     limits.push_back({.name = use.name,
                       .used = static_cast<std::int64_t>(use.used),
                       .maximum = static_cast<std::int64_t>(use.maximum),
-                      .largest = may_see_names ? std::string_view(use.largest) : std::string_view(),
+                      .largest = visible_subject(access, use.largest),
                       .rejecting = !use.rejected.empty(),
-                      .rejected = may_see_names ? std::string_view(use.rejected) : std::string_view()});
+                      .rejected = visible_subject(access, use.rejected)});
   }
   response.limits = limits;
   broker.desk().respond(request, response);

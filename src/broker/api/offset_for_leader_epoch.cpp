@@ -34,12 +34,13 @@ void handle_offset_for_leader_epoch(Broker& broker, Request& request) {
   const auto* asked = broker.desk().decode<wire::OffsetForLeaderEpochRequest>(request);
   if (asked == nullptr) return;
   using Asked = wire::OffsetForLeaderEpochRequest::Partition;
-  auto* const state =
-      scatter_partitions<EpochState>(broker, request, asked->topics, auth::Operation::describe,
-                                     [](const Asked& partition, EpochItem& item, const TopicView*) {
-                                       item.current_epoch = partition.current_leader_epoch;
-                                       item.epoch = partition.leader_epoch;
-                                     });
+  std::optional<auth::Operation> needed = auth::Operation::describe;
+  if (Access(broker.context(), request).has_on_cluster(auth::Operation::cluster_action)) needed.reset();
+  auto* const state = scatter_partitions<EpochState>(
+      broker, request, asked->topics, needed, [](const Asked& partition, EpochItem& item, const TopicView*) {
+        item.current_epoch = partition.current_leader_epoch;
+        item.epoch = partition.leader_epoch;
+      });
   if (state == nullptr) return broker.desk().protocol_error(request, "no memory for the request");
   state->send(broker, request, &visit_items<EpochPart, &visit>, &finish_epochs);
 }

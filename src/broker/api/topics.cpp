@@ -39,7 +39,7 @@ bool names_nodes(const CoreContext& context, std::span<const std::int32_t> ids) 
 
 void refuse(CatalogOrder& order, wire::ErrorCode right);
 bool makes_canaries(const ClusterView& cluster, const Access& access, const CreateTopic& wanted);
-wire::ErrorCode check_deletion(const ClusterView& cluster, const Access& access, const DeleteTopic& wanted);
+void authorize_deletion(const ClusterView& cluster, const Access& access, CatalogOrder& order);
 template <class Asked>
 void refuse_duplicates(std::vector<CatalogOrder>& orders);
 void answer_create_partitions(Broker& broker, AdminCall& call);
@@ -91,8 +91,7 @@ void handle_delete_topics(Broker& broker, Request& request) {
   for (const std::string_view name : asked->topic_names)
     call->orders.emplace_back(DeleteTopic{.topic = std::string(name)});
   const Access access(broker.context(), request);
-  for (CatalogOrder& order : call->orders)
-    refuse(order, check_deletion(broker.context().cluster(), access, std::get<DeleteTopic>(order.asked)));
+  for (CatalogOrder& order : call->orders) authorize_deletion(broker.context().cluster(), access, order);
   refuse_duplicates<DeleteTopic>(call->orders);
   count_mutations(broker, *call, request.header.version >= kStrictDeletion);
   submit_admin_call(broker.context(), std::move(call));
@@ -137,14 +136,27 @@ bool makes_canaries(const ClusterView& cluster, const Access& access, const Crea
          std::ranges::all_of(wanted.settings, is_usual) && access.tries_canaries();
 }
 
-// An id says nothing of the name, for which the rules are. Whoever needs a right deletes only what is known
-// here.
-wire::ErrorCode check_deletion(const ClusterView& cluster, const Access& access, const DeleteTopic& wanted) {
-  if (access.unlimited()) return wire::ErrorCode::none;
-  if (!wanted.topic.empty()) return access.check_topic(auth::Operation::remove, wanted.topic);
-  const replica::Topic* const topic = cluster.catalog().find(wanted.id);
-  return topic == nullptr ? wire::ErrorCode::unknown_topic_id
-                          : access.check_topic(auth::Operation::remove, topic->name);
+// As in Kafka, only a client that may describe the topic learns whether a name exists, or which name an id
+// has.
+void authorize_deletion(const ClusterView& cluster, const Access& access, CatalogOrder& order) {
+  if (access.unlimited()) return;
+  const auto& wanted = std::get<DeleteTopic>(order.asked);
+  const bool by_id = wanted.topic.empty();
+  const replica::Topic* const topic =
+      by_id ? cluster.catalog().find(wanted.id) : cluster.catalog().find(wanted.topic);
+  // ACLs apply to names, so this node cannot authorize an id that it does not know.
+  if (by_id && topic == nullptr) return order.refuse(wire::ErrorCode::unknown_topic_id, "no such topic");
+  const std::string& name = topic != nullptr ? topic->name : wanted.topic;
+  if (access.cluster_covers(auth::Operation::remove, name)) return;
+  const wire::ErrorCode denial = access.check_topic(auth::Operation::remove, name);
+  if (denial == wire::ErrorCode::none) {
+    if (!by_id) refuse(order, access.check_topic(auth::Operation::describe, name));
+    return;
+  }
+  refuse(order, denial);
+  if (!access.allows(auth::Operation::describe, auth::ResourceType::topic, name)) return;
+  if (topic == nullptr) return order.refuse(wire::ErrorCode::unknown_topic_or_partition, "no such topic");
+  order.outcome.topic = name;
 }
 
 // Kafka answers a name that a request lists twice with an error for it, once.
@@ -231,6 +243,7 @@ void answer_create_topics(Broker& broker, AdminCall& call) {
   if (results.data() == nullptr) return;
   const bool with_settings = call.request->header.version >= 5 && results.size() <= kShownTopicsMax;
   std::map<TopicOverrides, CreatedSettings> shown;
+  const Access access(broker.context(), *call.request);
   for (std::size_t i = 0; i < results.size(); ++i) {
     const auto& [asked, outcome, settled] = call.orders[i];
     const auto& order = std::get<CreateTopic>(asked);
@@ -239,9 +252,14 @@ void answer_create_topics(Broker& broker, AdminCall& call) {
     results[i].error_message = message_of(outcome);
     if (outcome.code != wire::ErrorCode::none) continue;
     results[i].topic_id = to_uuid(outcome.id);
+    results[i].configs.emplace();
+    if (call.request->header.version >= 5 &&
+        !access.shows(auth::ResourceType::topic, order.topic, auth::Operation::describe_configs)) {
+      results[i].topic_config_error_code = wire::ErrorCode::topic_authorization_failed;
+      continue;
+    }
     results[i].num_partitions = outcome.partitions;
     results[i].replication_factor = static_cast<std::int16_t>(broker.context().replication_factor());
-    results[i].configs.emplace();
     if (with_settings) results[i].configs = show_created(broker, order.settings, shown);
   }
   wire::CreateTopicsResponse response;

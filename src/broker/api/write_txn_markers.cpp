@@ -116,7 +116,10 @@ void handle_write_txn_markers(Broker& broker, Request& request) {
   if (states.data() == nullptr || topics.data() == nullptr || state.abortions.data() == nullptr ||
       state.markers.data() == nullptr || state.partitions.data() == nullptr)
     return broker.desk().protocol_error(request, "no memory for the response");
-  const auto refusal = Access(broker.context(), request).check_cluster(auth::Operation::alter);
+  const Access access(broker.context(), request);
+  const auto refusal = access.has_on_cluster(auth::Operation::cluster_action)
+                           ? wire::ErrorCode::none
+                           : access.check_cluster(auth::Operation::alter);
   for (std::size_t m = 0, at = 0; m < asked->markers.size(); ++m) {
     const auto& marker = asked->markers[m];
     state.abortions[m] = {

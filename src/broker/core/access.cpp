@@ -1,11 +1,8 @@
 #include "access.h"
 
-#include <array>
 #include <set>
-#include <utility>
 
 #include "../settings/node_settings.h"
-#include "esc/base/text.h"
 #include "esc/wire/api/node_status.h"
 
 namespace esc::broker {
@@ -13,41 +10,14 @@ namespace {
 
 using auth::ResourceType;
 
-constexpr std::size_t kShownBytes = 100;
-
-// As kafka-acls.sh has them, by number.
-constexpr std::array<std::string_view, 13> kOperations = {"",
-                                                          "",
-                                                          "All",
-                                                          "Read",
-                                                          "Write",
-                                                          "Create",
-                                                          "Delete",
-                                                          "Alter",
-                                                          "Describe",
-                                                          "ClusterAction",
-                                                          "DescribeConfigs",
-                                                          "AlterConfigs",
-                                                          "IdempotentWrite"};
-
 constexpr std::uint32_t kTriesCanaries =
     auth::bit(auth::Operation::write) | auth::bit(auth::Operation::describe);
 
-struct Kind {
-  std::string_view name;
-  wire::ErrorCode refusal;
-};
-
-Kind kind_of(ResourceType type) {
-  switch (type) {
-    case ResourceType::topic: return {"topic", wire::ErrorCode::topic_authorization_failed};
-    case ResourceType::group: return {"group", wire::ErrorCode::group_authorization_failed};
-    case ResourceType::transactional_id:
-      return {"transactional-id", wire::ErrorCode::transactional_id_authorization_failed};
-    case ResourceType::cluster:
-    case ResourceType::any: break;
-  }
-  return {"cluster", wire::ErrorCode::cluster_authorization_failed};
+wire::ErrorCode denial_code(ResourceType type) {
+  if (type == ResourceType::topic) return wire::ErrorCode::topic_authorization_failed;
+  if (type == ResourceType::group) return wire::ErrorCode::group_authorization_failed;
+  if (type == ResourceType::transactional_id) return wire::ErrorCode::transactional_id_authorization_failed;
+  return wire::ErrorCode::cluster_authorization_failed;
 }
 
 // That rules can give of it. The rest is for administrators, so that nobody else takes away what he has done.
@@ -77,10 +47,7 @@ wire::ErrorCode Access::check_settings(auth::Operation operation, std::int8_t re
 }
 
 wire::ErrorCode Access::check_creation(std::string_view topic) const {
-  if (unlimited()) return wire::ErrorCode::none;
-  const std::uint32_t on_cluster = operations(ResourceType::cluster, auth::kClusterName);
-  const bool may_create_any = (on_cluster & auth::bit(auth::Operation::create)) != 0;
-  if (may_create_any && !is_audit(ResourceType::topic, topic)) return wire::ErrorCode::none;
+  if (cluster_covers(auth::Operation::create, topic)) return wire::ErrorCode::none;
   return check(auth::Operation::create, ResourceType::topic, topic);
 }
 
@@ -96,8 +63,26 @@ wire::ErrorCode Access::check_producer() const {
   return check_cluster(auth::Operation::idempotent_write);
 }
 
-bool Access::shows(ResourceType type, std::string_view name) const {
-  return mode_ != RightsMode::on || (operations(type, name) & auth::bit(auth::Operation::describe)) != 0;
+bool Access::has_on_cluster(auth::Operation operation) const {
+  return unlimited() ||
+         context_.cluster()
+             .rights_for(client_.principal)
+             .allows(client_.principal, client_.host, ResourceType::cluster, auth::kClusterName, operation);
+}
+
+bool Access::cluster_covers(auth::Operation operation, std::string_view topic) const {
+  return unlimited() || (has_on_cluster(operation) && !is_audit(ResourceType::topic, topic));
+}
+
+bool Access::allows(auth::Operation operation, ResourceType type, std::string_view name) const {
+  return mode_ != RightsMode::on || (operations(type, name) & auth::bit(operation)) != 0;
+}
+
+bool Access::shows(ResourceType type, std::string_view name, auth::Operation operation) const {
+  if (unlimited() || (operations(type, name) & auth::bit(operation)) != 0) return true;
+  if (mode_ == RightsMode::on) return false;
+  if (request_.connection != nullptr) report(context_.omissions(), operation, type, name, false);
+  return true;
 }
 
 std::int32_t Access::authorized_operations(ResourceType type, std::string_view name) const {
@@ -127,30 +112,31 @@ std::uint32_t Access::operations(ResourceType type, std::string_view name) const
   return of_canaries && tries_canaries() ? all | kTriesCanaries : all;
 }
 
+void Access::report(Refusals& table, auth::Operation operation, ResourceType type, std::string_view name,
+                    bool holds) const {
+  table.note(client_, {.operation = operation,
+                       .type = type,
+                       .name = name,
+                       .refused = holds,
+                       .api = request_.header.api->name,
+                       .client_id = request_.header.client_id.value_or("")});
+}
+
 wire::ErrorCode Access::refuse(auth::Operation operation, ResourceType type, std::string_view name,
                                bool holds) const {
-  const Kind kind = kind_of(type);
   // Who has hung up is not told, and is nobody any more.
   if (request_.connection != nullptr) {
     context_.metrics().refusals.add();
-    context_.refusals().note(client_, operation, type, name, holds, context_.env().clock.wall_ms());
-    context_.log().log_limited(
-        context_.refusal_limiter(), obs::Level::warn, holds ? "access_refused" : "access_would_be_refused",
-        {{"principal", cut(client_.principal, kShownBytes)},
-         {"client", client_.address},
-         {"client_id", cut(request_.header.client_id.value_or(""), kShownBytes)},
-         {"api", request_.header.api->name},
-         {"operation", kOperations[static_cast<std::size_t>(std::to_underlying(operation))]},
-         {"resource", kind.name},
-         {"name", cut(name, kShownBytes)},
-         {"refusals_total", context_.metrics().refusals.value()}});
+    report(context_.refusals(), operation, type, name, holds);
     if (holds) {
-      context_.audit().note(
-          client_,
-          {.act = request_.header.api->name, .result = "refused", .name = name, .detail = kind.name});
+      context_.audit().note(client_, {.act = request_.header.api->name,
+                                      .result = "refused",
+                                      .name = name,
+                                      .detail = logged_name(type),
+                                      .operation = auth::name_of(operation)});
     }
   }
-  return holds ? kind.refusal : wire::ErrorCode::none;
+  return holds ? denial_code(type) : wire::ErrorCode::none;
 }
 
 }  // namespace esc::broker

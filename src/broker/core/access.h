@@ -55,8 +55,16 @@ class Access {
   // Who may write to any topic may have a producer id.
   [[nodiscard]] wire::ErrorCode check_producer() const;
 
-  // For lists, which leave out without a word what may not be described.
-  [[nodiscard]] bool shows(auth::ResourceType type, std::string_view name) const;
+  // Whether an ACL grants this operation on the cluster, for APIs that accept it in place of their usual
+  // permission. Observe mode makes no exception here, so that the usual check runs and reports.
+  [[nodiscard]] bool has_on_cluster(auth::Operation operation) const;
+  // Whether Create or Delete on the cluster covers this topic. It covers all but the audit topic.
+  [[nodiscard]] bool cluster_covers(auth::Operation operation, std::string_view topic) const;
+  // Whether the ACLs let the operation pass in the current mode. Nothing is reported.
+  [[nodiscard]] bool allows(auth::Operation operation, auth::ResourceType type, std::string_view name) const;
+  // The same for a part of a response that is omitted without an error. Observe mode reports the omission.
+  [[nodiscard]] bool shows(auth::ResourceType type, std::string_view name,
+                           auth::Operation operation = auth::Operation::describe) const;
   [[nodiscard]] bool shows_topic(std::string_view name) const {
     return shows(auth::ResourceType::topic, name);
   }
@@ -66,6 +74,8 @@ class Access {
  private:
   [[nodiscard]] bool is_audit(auth::ResourceType type, std::string_view name) const;
   [[nodiscard]] std::uint32_t operations(auth::ResourceType type, std::string_view name) const;
+  void report(Refusals& table, auth::Operation operation, auth::ResourceType type, std::string_view name,
+              bool holds) const;
   // Unless the refusal holds it is only told.
   [[nodiscard]] wire::ErrorCode refuse(auth::Operation operation, auth::ResourceType type,
                                        std::string_view name, bool holds) const;

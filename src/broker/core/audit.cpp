@@ -23,7 +23,8 @@ void Audit::note(const ClientIdentity& client, const Deed& deed) {
             .principal = std::string(cut(client.principal, kAuditBytesShown)),
             .host = client.host,
             .name = std::string(cut(deed.name, kAuditBytesShown)),
-            .detail = std::string(cut(deed.detail, kAuditBytesShown))};
+            .detail = std::string(cut(deed.detail, kAuditBytesShown)),
+            .operation = std::string(deed.operation)};
   if (const auto found = seen_.find(line); found != seen_.end()) {
     ++found->second.repeats;
     return;
@@ -48,13 +49,20 @@ void Audit::do_work(Nanos now) {
 }
 
 void Audit::write(const Line& line, std::uint64_t times) {
-  log_.always("audit", {{"act", std::string_view(line.act)},
-                        {"result", std::string_view(line.result)},
-                        {"principal", std::string_view(line.principal)},
-                        {"host", std::string_view(line.host)},
-                        {"name", std::string_view(line.name)},
-                        {"detail", std::string_view(line.detail)},
-                        {"times", times}});
+  const auto log = [&](auto... more) {
+    log_.always("audit", {{"act", std::string_view(line.act)},
+                          {"result", std::string_view(line.result)},
+                          {"principal", std::string_view(line.principal)},
+                          {"host", std::string_view(line.host)},
+                          {"name", std::string_view(line.name)},
+                          {"detail", std::string_view(line.detail)},
+                          {"times", times},
+                          more...});
+  };
+  if (line.operation.empty())
+    log();
+  else
+    log(obs::Field("operation", std::string_view(line.operation)));
   if (missing_ == nullptr) return;
   if (for_topic_.size() >= kForTopicMax) return missing_->add(1);
   for_topic_.push_back({.time = clock_.wall_ms(), .line = line, .times = times});

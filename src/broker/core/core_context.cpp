@@ -19,6 +19,8 @@ CoreContext::CoreContext(io::Env env, obs::LogSource log, obs::Scope& metrics, c
     : env_(env),
       log_(log),
       metrics_(metrics),
+      refusals_(log, env.clock, metrics_.refusals, /*list_only=*/false),
+      omissions_(log, env.clock, metrics_.refusals, /*list_only=*/true),
       limits_(log, metrics),
       audit_(log, env.clock, metrics_.audit_dropped, options.audit,
              options.audit_topic ? &metrics_.audit_missing : nullptr),

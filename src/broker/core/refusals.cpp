@@ -1,70 +1,137 @@
 #include "esc/broker/refusals.h"
 
 #include <algorithm>
-#include <functional>
-#include <utility>
+#include <iterator>
+
+#include "esc/base/text.h"
+#include "esc/io/clock.h"
 
 namespace esc::broker {
 namespace {
 
-std::size_t refusal_hash(const ClientIdentity& client, auth::Operation operation, auth::ResourceType type,
-                         std::string_view name, bool refused) {
-  auto hash = static_cast<std::size_t>(std::to_underlying(operation));
-  hash = hash * 31 + static_cast<std::size_t>(std::to_underlying(type));
-  hash = hash * 31 + static_cast<std::size_t>(refused);
-  for (const std::string_view text :
-       {std::string_view(client.principal), std::string_view(client.host), name})
-    hash = hash * 31 + std::hash<std::string_view>()(text);
-  return hash;
-}
+constexpr std::size_t kLoggedBytes = 255;  // the longest topic name fits
+constexpr std::size_t kLoggedClientIdBytes = 100;
+constexpr Nanos kLogRepetitionAfter = 10 * kSecond;
+// After a burst of one line for each entry of the table, the log gets five lines a second.
+constexpr Nanos kSustainedLineEvery = 200 * kMillisecond;
+// A burst is paced, because the logger drops lines when its ring is full.
+constexpr Nanos kPeakLineEvery = 5 * kMillisecond;
+constexpr Nanos kPeakWindow = 20 * kPeakLineEvery;
 
 }  // namespace
 
-void Refusals::note(const ClientIdentity& client, auth::Operation operation, auth::ResourceType type,
-                    std::string_view name, bool refused, WallMs now) {
-  name = name.substr(0, auth::kResourceBytesMax);
-  const std::size_t hash = refusal_hash(client, operation, type, name, refused);
-  const auto is_same = [&](const Refusal& each) {
-    return each.operation == operation && each.type == type && each.refused == refused && each.name == name &&
-           each.principal == client.principal && each.host == client.host;
-  };
-  std::size_t place = 0;
-  std::size_t oldest = 0;
-  for (; place < marks_.size(); ++place) {
-    if (marks_[place].hash == hash && is_same(kept_[place])) break;
-    if (marks_[place].number < marks_[oldest].number) oldest = place;
+std::string_view logged_name(auth::ResourceType type) {
+  if (type == auth::ResourceType::topic) return "topic";
+  if (type == auth::ResourceType::group) return "group";
+  return type == auth::ResourceType::transactional_id ? "transactional-id" : "cluster";
+}
+
+void Refusals::note(const ClientIdentity& client, const Missing& missing) {
+  const Nanos now = clock_.now();
+  const std::string_view name = cut(missing.name, auth::kResourceBytesMax);
+  const auto owner = principals_.try_emplace(client.principal).first;
+  Principal& principal = owner->second;
+  auto found = principal.index.find(Key(missing.operation, missing.type, missing.refused, client.host, name));
+  if (found == principal.index.end()) {
+    principal.waiting.push_back({.refusal = {.principal = client.principal,
+                                             .host = client.host,
+                                             .operation = missing.operation,
+                                             .type = missing.type,
+                                             .name = std::string(name),
+                                             .refused = missing.refused,
+                                             .list_only = list_only_}});
+    const auto added = std::prev(principal.waiting.end());
+    found = principal.index.emplace(key_of(added->refusal), added).first;
+    ++count_;
+    ++waiting_;
   }
-  if (place == marks_.size()) {
-    if (place == kCountMax) {
-      place = oldest;
-    } else {
-      marks_.emplace_back();
-      kept_.emplace_back();
-    }
-    marks_[place].hash = hash;
-    // One by one: its texts keep their memory.
-    Refusal& fresh = kept_[place];
-    fresh.principal = client.principal;
-    fresh.host = client.host;
-    fresh.operation = operation;
-    fresh.type = type;
-    fresh.name = name;
-    fresh.refused = refused;
-    fresh.times = 0;
+  Entry& entry = *found->second;
+  ++entry.refusal.times;
+  entry.refusal.last = clock_.wall_ms();
+  entry.address = client.address;
+  entry.client_id = cut(missing.client_id, kLoggedClientIdBytes);
+  entry.api = missing.api;
+  if (entry.logged) {
+    principal.logged.splice(principal.logged.end(), principal.logged, found->second);
+    if (waiting_ == 0 && now - entry.logged_at >= kLogRepetitionAfter && take_line(now, kCountMax / 2))
+      write(entry, now);
   }
-  marks_[place].number = ++last_number_;
-  ++kept_[place].times;
-  kept_[place].last = now;
+  do_work(now);
+  if (count_ > kCountMax) drop_one(owner);
+}
+
+void Refusals::do_work(Nanos now) {
+  while (waiting_ > 0 && take_line(now, 0)) {
+    const auto waits = [](const auto& each) { return !each.second.waiting.empty(); };
+    auto next = std::find_if(principals_.upper_bound(last_turn_), principals_.end(), waits);
+    if (next == principals_.end()) next = std::ranges::find_if(principals_, waits);
+    last_turn_ = next->first;
+    Principal& principal = next->second;
+    write(principal.waiting.front(), now);
+    principal.logged.splice(principal.logged.end(), principal.waiting, principal.waiting.begin());
+    --waiting_;
+  }
 }
 
 std::vector<Refusal> Refusals::all() const {
-  std::vector<std::size_t> places;
-  for (std::size_t place = 0; place < kept_.size(); ++place) places.push_back(place);
-  std::ranges::sort(places, std::ranges::greater(),
-                    [this](std::size_t place) { return marks_[place].number; });
-  std::vector<Refusal> told;
-  for (const std::size_t place : places) told.push_back(kept_[place]);
-  return told;
+  std::vector<Refusal> refusals;
+  refusals.reserve(count_);
+  for (const auto& [name, principal] : principals_)
+    for (const auto& [key, entry] : principal.index) refusals.push_back(entry->refusal);
+  std::ranges::sort(refusals, std::ranges::greater(), &Refusal::last);
+  return refusals;
+}
+
+Refusals::Key Refusals::key_of(const Refusal& refusal) {
+  return {refusal.operation, refusal.type, refusal.refused, refusal.host, refusal.name};
+}
+
+void Refusals::drop_one(Principals::iterator grown) {
+  const auto size_of = [](const auto& each) { return each.second.index.size(); };
+  // The shortcut saves a search for each request of a client that keeps using new names.
+  const bool has_half = size_of(*grown) * 2 > count_;
+  const auto largest = has_half ? grown : std::ranges::max_element(principals_, {}, size_of);
+  Principal& principal = largest->second;
+  std::list<Entry>& entries = principal.logged.empty() ? principal.waiting : principal.logged;
+  if (!entries.front().logged) --waiting_;
+  principal.index.erase(key_of(entries.front().refusal));
+  entries.pop_front();
+  --count_;
+  ++dropped_;
+  log_.log_limited(drop_limiter_, obs::Level::warn, "refusals_dropped",
+                   {{"principal", cut(largest->first, kLoggedBytes)},
+                    {"list_only", list_only_},
+                    {"limit", kCountMax},
+                    {"dropped_total", dropped_}});
+  if (principal.index.empty()) principals_.erase(largest);
+}
+
+bool Refusals::take_line(Nanos now, std::size_t reserve) {
+  const Nanos sustained = std::max(sustained_full_at_, now) + kSustainedLineEvery;
+  const Nanos peak = std::max(peak_full_at_, now) + kPeakLineEvery;
+  if (sustained - now > static_cast<Nanos>(kCountMax - reserve) * kSustainedLineEvery ||
+      peak - now > kPeakWindow)
+    return false;
+  sustained_full_at_ = sustained;
+  peak_full_at_ = peak;
+  return true;
+}
+
+void Refusals::write(Entry& entry, Nanos now) {
+  const Refusal& refusal = entry.refusal;
+  entry.logged = true;
+  entry.logged_at = now;
+  log_.log(obs::Level::warn, refusal.refused ? "access_refused" : "access_would_be_refused",
+           {{"principal", cut(refusal.principal, kLoggedBytes)},
+            {"client", entry.address},
+            {"client_id", entry.client_id},
+            {"api", entry.api},
+            {"operation", auth::name_of(refusal.operation)},
+            {"resource", logged_name(refusal.type)},
+            {"name", cut(refusal.name, kLoggedBytes)},
+            {"refusals_total", total_.value()},
+            {"times", refusal.times},
+            {"list_only", list_only_}});
 }
 
 }  // namespace esc::broker

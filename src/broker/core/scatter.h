@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <span>
 
 #include "access.h"
@@ -139,10 +140,10 @@ template <class State>
 // The state of a request that names partitions topic by topic. It has a `response` of the same shape, in
 // which all but the outcomes is written; each item has its place there as `answer`. `take(asked, item,
 // topic)` adds what the API asks of a partition; the topic is null when there is none. Topics to which the
-// client may not do what is `needed` are refused. Null: no memory.
+// client may not do what is `needed` are refused; without `needed` none is. Null: no memory.
 template <class State, class Topics, class Take>
 [[nodiscard]] State* scatter_partitions(Broker& broker, Request& request, const Topics& asked,
-                                        auth::Operation needed, Take take) {
+                                        std::optional<auth::Operation> needed, Take take) {
   using Response = decltype(State::response);
   const std::size_t count = count_partitions(asked);
   State* const state = make_scatter<State>(broker, request, count);
@@ -153,7 +154,7 @@ template <class State, class Topics, class Take>
   std::size_t at = 0;
   for (std::size_t t = 0; t < asked.size(); ++t) {
     const std::string_view name = name_of(asked[t]);
-    const wire::ErrorCode refusal = access.check_topic(needed, name);
+    const wire::ErrorCode refusal = needed ? access.check_topic(*needed, name) : wire::ErrorCode::none;
     const TopicView* const view = broker.context().cluster().find(name);
     topics[t] = {name, answers.subspan(at, asked[t].partitions.size())};
     for (const auto& partition : asked[t].partitions) {

@@ -34,11 +34,19 @@ void KnownTopics::each(const std::function<void(const coord::TopicInfo&)>& visit
 }
 
 bool KnownTopics::shows(const coord::Viewer& viewer, std::string_view topic) const {
-  if (viewer.principal.empty() || context_.options().rights != RightsMode::on) return true;
+  if (viewer.principal.empty() || context_.options().rights == RightsMode::off) return true;
   const std::uint32_t operations =
       cluster_.rights_for(viewer.principal)
           .operations(viewer.principal, viewer.host, auth::ResourceType::topic, topic);
-  return (operations & auth::bit(auth::Operation::describe)) != 0;
+  if ((operations & auth::bit(auth::Operation::describe)) != 0) return true;
+  if (context_.options().rights == RightsMode::on) return false;
+  const std::string host(viewer.host);
+  context_.omissions().note({.principal = std::string(viewer.principal), .address = host, .host = host},
+                            {.operation = auth::Operation::describe,
+                             .type = auth::ResourceType::topic,
+                             .name = topic,
+                             .api = wire::api_info(wire::ApiKey::consumer_group_heartbeat).name});
+  return true;
 }
 
 Coordinators::Coordinators(CoreContext& context)

@@ -68,7 +68,7 @@ class KnownTopics final : public coord::Topics {
   [[nodiscard]] bool shows(const coord::Viewer& viewer, std::string_view topic) const override;
 
  private:
-  const CoreContext& context_;
+  CoreContext& context_;
   ClusterView& cluster_;
 };
 

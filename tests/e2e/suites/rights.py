@@ -7,6 +7,7 @@ import threading
 from typing import Any
 
 from harness import records as rec
+from harness.acl_requests import HEARTBEAT
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster, Load, Node
 from harness.exposition import Exposition
@@ -403,3 +404,30 @@ def a_pattern_means_the_topics_that_one_may_know_of(context: Context) -> None:
         revoke(administrator, "User:ANONYMOUS", "orders-eu")
     has("orders-us")
     member.stop()
+
+
+@test()
+def each_missing_permission_is_logged_and_a_denial_is_audited_with_its_operation(context: Context) -> None:
+    server = context.start("--set", "audit.log=true")
+    change(server, context, "create", "root", "--administrator", password="first")
+
+    def logged(pattern: str) -> None:
+        check(server.wait_log(pattern), f"{pattern} is not in the log: {server.log_tail()}")
+
+    with RawClient(server.port) as client:
+        check_equal(client.create_topic("orders")["error_code"], OK, "CreateTopics")
+        esctl(context, "config", "set", "kafka.rights=observe", "--socket", server.own_socket)
+        names = {f"topic-{number}" for number in range(300)}
+        client.metadata(sorted(names))
+        eventually(lambda: set(re.findall(r"access_would_be_refused .* name=(topic-\d+)", server.log())) == names, what="a line for each topic")
+        join = {**HEARTBEAT, "member_id": "member", "subscribed_topic_regex": "ord.*"}
+        eventually(lambda: client.call("ConsumerGroupHeartbeat", 1, join)["error_code"] == OK, what="a subscription by pattern")
+        logged("access_would_be_refused .* api=ConsumerGroupHeartbeat operation=Describe resource=topic name=orders .* list_only=true")
+
+        esctl(context, "config", "set", "kafka.rights=on", "--socket", server.own_socket)
+        response = client.call("OffsetCommit", 5, {"group_id": "g", "topics": [{"name": "orders", "partitions": [{"index": 0}]}]})
+        check_equal(response["topics"][0]["partitions"][0]["error_code"], GROUP_REFUSED, "OffsetCommit")
+        logged("access_refused .* operation=Read resource=group name=g ")
+        logged("access_refused .* operation=Read resource=topic name=orders ")
+        logged("audit act=OffsetCommit result=refused .* name=g detail=group times=1 operation=Read")
+    server.stop()

@@ -30,6 +30,7 @@ struct DescribeRefusalsResponse {
     bool refused = false;  // no: it was done all the same, as kafka.rights only observes
     std::int64_t times = 0;
     std::int64_t last_ms = 0;  // wall clock
+    bool list_only = false;    // tagged; the request would succeed, but its response would omit something
 
     static void describe(auto& field, auto& self) {
       field("principal", self.principal);
@@ -41,15 +42,20 @@ struct DescribeRefusalsResponse {
       field("times", self.times);
       field("last_ms", self.last_ms);
     }
+    static void describe_tagged(auto& field, auto& self) {
+      field(0, "list_only", self.list_only, {.since = 0});
+    }
   };
 
   ErrorCode error_code = ErrorCode::none;
   Array<Refusal> refusals{};  // the newest first
+  std::int64_t dropped = 0;   // tagged; entries that did not fit into the node's tables or this response
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);
     field("refusals", self.refusals);
   }
+  static void describe_tagged(auto& field, auto& self) { field(0, "dropped", self.dropped, {.since = 0}); }
 };
 
 }  // namespace esc::wire

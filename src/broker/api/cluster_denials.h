@@ -1,0 +1,14 @@
+// The responses to requests that lack a permission on the cluster, for the APIs in which Kafka repeats
+// CLUSTER_AUTHORIZATION_FAILED for each item. ElectLeaders version 0 has no other place for the error.
+#pragma once
+
+#include "esc/broker/broker.h"
+#include "esc/broker/request.h"
+
+namespace esc::broker {
+
+void deny_elect_leaders(Broker& broker, Request& request);
+void deny_alter_partition_reassignments(Broker& broker, Request& request);
+void deny_describe_user_scram_credentials(Broker& broker, Request& request);
+
+}  // namespace esc::broker
