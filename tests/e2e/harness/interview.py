@@ -49,6 +49,10 @@ class Interview:
     def close(self) -> None:
         self.client.close()
 
+    def reconnect(self) -> None:
+        self.client.close()
+        self.client = RawClient(self.port)
+
     def topic_id(self, name: str) -> bytes:
         found: bytes = self.client.topic_id(name)
         self.topics[found] = plain_name(name)
@@ -63,8 +67,7 @@ class Interview:
             facts.setdefault(ASKED, {})[version] = "answered"
         except (ProtocolError, OSError):
             facts.setdefault(ASKED, {})[version] = ENDED
-            self.client.close()
-            self.client = RawClient(self.port)
+            self.reconnect()
         for place, value in self._facts("", answer):
             if value != "false" and not (place.endswith("error_code") and value == "0"):
                 facts.setdefault(place, {})[version] = value

@@ -22,15 +22,17 @@ def brokers_known_at(port: int) -> int:
 
 
 @contextlib.contextmanager
-def real_kafka(directory: Path, nodes: int, settings: dict[str, object], java_options: tuple[str, ...] = ("-Xmx512m",)) -> Iterator[list[int]]:
-    """Its ports for clients. Data and logs are in `directory`."""
+def real_kafka(directory: Path, nodes: int, settings: dict[str, object], java_options: tuple[str, ...] = ("-Xmx512m",),
+               sasl_port: int | None = None) -> Iterator[list[int]]:
+    """Its ports for clients. Data and logs are in `directory`. The first node also listens for SASL_PLAINTEXT at `sasl_port`."""
     java = ["java", *java_options, "-cp", f"{install('kafka')}/*"]
     ports, controllers = free_ports(nodes), free_ports(nodes)
     voters = ",".join(f"{number}@127.0.0.1:{port}" for number, port in enumerate(controllers, 1))
     files = [directory / f"kafka-{number + 1}.properties" for number in range(nodes)]
     for number, file in enumerate(files):
+        sasl = f",SASL_PLAINTEXT://127.0.0.1:{sasl_port}" if sasl_port and number == 0 else ""
         own = {"process.roles": "broker,controller", "node.id": number + 1, "controller.quorum.voters": voters,
-               "listeners": f"PLAINTEXT://127.0.0.1:{ports[number]},CONTROLLER://127.0.0.1:{controllers[number]}",
+               "listeners": f"PLAINTEXT://127.0.0.1:{ports[number]},CONTROLLER://127.0.0.1:{controllers[number]}{sasl}",
                "controller.listener.names": "CONTROLLER", "log.dirs": file.with_suffix("")}
         file.write_text("".join(f"{key}={value}\n" for key, value in (own | settings).items()))
         subprocess.run([*java, "kafka.tools.StorageTool", "format", "-t", "AAAAAAAAAAAAAAAAAAAAAQ", "-c", str(file)],

@@ -219,7 +219,9 @@ def ask_about_the_cluster(interview: Interview) -> None:
     update = {"feature": "metadata.version", "max_version_level": 1000, "upgrade_type": 1}
     interview.ask("UpdateFeatures", "a level that does not exist", versions(0, 2), {"timeout_ms": 10000, "feature_updates": [update]})
     interview.ask("SaslAuthenticate", "without a handshake", versions(0, 2), {"auth_bytes": b""})
-    interview.ask("SaslHandshake", "usual", versions(0, 1), {"mechanism": "PLAIN"})
+    for version in versions(0, 1):
+        interview.once("SaslHandshake", "usual", version, {"mechanism": "PLAIN"})
+        interview.reconnect()  # after a handshake the server expects a SASL token
 
 
 def ask_create_topics(interview: Interview) -> None:

@@ -199,6 +199,7 @@ rsp
       read_only bool
       source int8
       sensitive bool
+    config_error_code int16 5+ tag0
 
 api 20 DeleteTopics flex 4
 req

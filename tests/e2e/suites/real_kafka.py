@@ -7,10 +7,13 @@ import re
 import time
 from pathlib import Path
 
+from harness.acl_matrix import PASSWORD, USER, outcomes_from_text, run_matrix
 from harness.cases import Context, check_equal, test
 from harness.interview import ASKED, Interview, differences, from_text
+from harness.protocol import RawClient
 from harness.questions import ask_everything
 from harness.schema import APIS
+from suites.logins import change, esctl
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -41,6 +44,16 @@ MEANT = {
     "A group without a name": r"FindCoordinator: of a group without a name ",
     "Heartbeats of consumer groups": r"(ConsumerGroupHeartbeat: .*heartbeat_interval_ms: .* escd 1000|DescribeConfigs: of a group .*heartbeat)",
 }
+# The same for authorization. A difference is written as `API: request (version) with ACLS: Kafka OUTCOME, escd OUTCOME`.
+MEANT_FOR_ACLS = {
+    # A user that could set an administrator's password could become an administrator.
+    "AlterUserScramCredentials with Alter on the cluster": r"AlterUserScramCredentials: .*: Kafka bob\(91\), escd bob\(31\)",
+    # Nodes do not replicate by Fetch, so ClusterAction need not expose records.
+    "Fetch with a replica id": r"Fetch: as a follower .*: Kafka t-missing\((3|29)\), escd t-missing\((3|29)\)",
+    # Both servers allow these two requests.
+    "Metadata that creates a topic": r"Metadata: automatic creation .*: Kafka t-auto\(3\), escd t-auto#",
+    "WriteTxnMarkers for an unknown producer and topic": r"WriteTxnMarkers: .*: Kafka t-missing\(3\), escd t-missing\(59\)",
+}
 REFUSED = {("Produce", version) for version in range(3)}  # advertised for librdkafka's sake
 
 
@@ -52,18 +65,42 @@ def unasked(interview: Interview) -> set[tuple[str, int]]:
     return {(names[api["key"]], version) for api in offered for version in range(api["min"], api["max"] + 1)} - asked - REFUSED
 
 
+def check_only_documented(found: list[str], meant: dict[str, str]) -> None:
+    new = [one for one in found if not any(re.fullmatch(pattern, one) for pattern in meant.values())]
+    check_equal(new, [], "other than Kafka")
+    gone = [name for name, pattern in meant.items() if not any(re.fullmatch(pattern, one) for one in found)]
+    check_equal(gone, [], "no difference any more, but still a row in docs/PROTOCOL.md")
+    manual = (ROOT / "docs/PROTOCOL.md").read_text()
+    check_equal([name for name in meant if f"\n| {name} |" not in manual], [], "not in docs/PROTOCOL.md")
+
+
 @test()
 def each_answer_is_that_of_kafka_or_the_manual_says_otherwise(context: Context) -> None:
     server = context.start("--set", "tuning.consumer_groups.initial_rebalance_delay_ms=0")
     interview = Interview(server.port, int(time.time() * 1000))
     ask_everything(interview)
     found = list(differences(from_text((ROOT / "tests/e2e/real_kafka/answers.txt").read_text()), interview.answers))
-    new = [str(one) for one in found if not any(re.fullmatch(pattern + ".*", str(one)) for pattern in MEANT.values())]
-    check_equal(new, [], "other than Kafka")
+    check_only_documented([str(one) for one in found], {name: pattern + ".*" for name, pattern in MEANT.items()})
     check_equal(sorted(unasked(interview)), [], "a version that no question is asked in")
-    gone = [name for name, pattern in MEANT.items() if not any(re.fullmatch(pattern + ".*", str(one)) for one in found)]
-    check_equal(gone, [], "no difference any more, but still a row in docs/PROTOCOL.md")
-    manual = (ROOT / "docs/PROTOCOL.md").read_text()
-    check_equal([name for name in MEANT if f"\n| {name} |" not in manual], [], "not in docs/PROTOCOL.md")
     interview.close()
+    server.stop()
+
+
+@test(timeout=300)
+def authorization_equals_kafkas_or_the_manual_says_otherwise(context: Context) -> None:
+    server = context.start()
+    change(server, context, "create", "root", "--administrator", password=PASSWORD)
+    change(server, context, "create", USER, password=PASSWORD)
+    esctl(context, "config", "set", "kafka.rights=on", "--socket", server.own_socket)
+    with RawClient(server.port, path=server.own_socket) as admin:
+        advertised = {api["key"] for api in admin.call("ApiVersions", 0)["apis"]}
+        got = run_matrix(admin, server.port)
+    sent = {"SaslHandshake", "SaslAuthenticate", *(request.split(":")[0] for request, _ in got)}
+    check_equal(advertised - {APIS[name].key for name in sent}, set(), "advertised APIs without a request in harness/acl_requests.py")
+    wanted = outcomes_from_text((ROOT / "tests/e2e/real_kafka/authorization.txt").read_text())
+    check_equal({(key, acls) for key in got for acls in got[key]} ^ {(key, acls) for key in wanted for acls in wanted[key]}, set(),
+                "the recording is out of date: run tests/e2e/real_kafka/record authorization")
+    found = [f"{request} ({version}) with {acls}: Kafka {wanted[request, version][acls]}, escd {outcome}"
+             for (request, version), outcomes in got.items() for acls, outcome in outcomes.items() if outcome != wanted[request, version][acls]]
+    check_only_documented(found, MEANT_FOR_ACLS)
     server.stop()
