@@ -40,8 +40,10 @@ Task<Answer> api_log_in(Call& call) {
 }
 
 Task<Answer> api_log_out(Call& call) {
-  ops::HttpAnswer answer = no_content();
-  answer.fields.push_back(call.services.house.gate.log_out(call.request));
+  Gate& gate = call.services.house.gate;
+  const Outcome<void> ended = co_await gate.log_out(call.request);
+  ops::HttpAnswer answer = ended ? no_content() : trouble_answer(ended.error());
+  answer.fields.push_back(gate.cookie_removal(call.request));
   co_return std::move(answer);
 }
 

@@ -65,4 +65,8 @@ std::optional<std::string> percent_decoded(std::string_view text) {
   return out;
 }
 
+ops::HttpAnswer trouble_answer(const Trouble& trouble) {
+  return json_answer({{"error_code", trouble.code}, {"message", trouble.message}}, trouble.status);
+}
+
 }  // namespace esc::http

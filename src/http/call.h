@@ -43,6 +43,7 @@ using Answer = Outcome<ops::HttpAnswer>;
 [[nodiscard]] inline ops::HttpAnswer json_answer(const Json& json, unsigned status = 200) {
   return {.status = status, .content_type = "application/json", .body = text_of(json)};
 }
+[[nodiscard]] ops::HttpAnswer trouble_answer(const Trouble& trouble);
 [[nodiscard]] inline ops::HttpAnswer no_content() {
   return {.status = 204, .content_type = {}, .body = {}};
 }

@@ -1,9 +1,11 @@
 #include "gate.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "client_address.h"
 #include "esc/base/random_bytes.h"
+#include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/describe_users.h"
 
 namespace esc::http {
@@ -12,6 +14,7 @@ namespace {
 
 constexpr std::chrono::seconds kKnownFor{1};
 constexpr std::size_t kKnownMax = 1'000;
+constexpr std::size_t kEndedHereMax = 10'000;
 constexpr Nanos kUserWithin = 2 * kSecond;
 constexpr Nanos kLoginWithin = 5 * kSecond;
 constexpr Nanos kTurnWithin = 10 * kSecond;
@@ -59,22 +62,33 @@ Task<Outcome<Visitor>> Gate::enter(const ops::HttpRequest& request) {
   co_return std::move(visitor);
 }
 
+bool Gate::Known::has_ended(const Visitor& visitor) const {
+  return std::ranges::find(ended_sessions, visitor.until) != ended_sessions.end();
+}
+
 Task<Outcome<Visitor>> Gate::enter_by_session(std::string session) {
+  auto visitor = co_await open_session(std::move(session));
+  if (visitor && ended_here_.contains(std::pair(visitor->until, visitor->user))) co_return log_in_again();
+  co_return std::move(visitor);
+}
+
+Task<Outcome<Visitor>> Gate::open_session(std::string session) {
   auto visitor = Sessions::read(session);
   if (!visitor || visitor->until <= options_.time()) co_return log_in_again();
   auto known = co_await look_up(visitor->user);
   if (!known) co_return std::unexpected(std::move(known.error()));
   visitor->mark = known->mark;
-  if (!sessions_.is_genuine(session, *visitor)) co_return log_in_again();
+  if (!sessions_.is_genuine(session, *visitor) || known->has_ended(*visitor)) co_return log_in_again();
   co_return std::move(*visitor);
 }
 
 // Whom nobody can ask for now stays: brokers judge whatever he does.
 Task<bool> Gate::knows(const Visitor& visitor) {
   if (visitor.user.empty()) co_return !options_.needs_login();
-  if (visitor.until <= options_.time()) co_return false;
+  if (visitor.until <= options_.time() || ended_here_.contains(std::pair(visitor.until, visitor.user)))
+    co_return false;
   const auto known = co_await look_up(visitor.user);
-  co_return !known || known->mark == visitor.mark;
+  co_return !known || (known->mark == visitor.mark && !known->has_ended(visitor));
 }
 
 // One try, at this node: others would be no quicker. While it does not answer, what was known last counts, so
@@ -93,6 +107,7 @@ Task<Outcome<Gate::Known>> Gate::look_up(std::string user) {
     if (reply && reply->message.users.size() == 1) {
       const auto& told = reply->message.users[0];
       Known found{.asked = asked};
+      found.ended_sessions.assign(told.ended_sessions.begin(), told.ended_sessions.end());
       if (!told.credentials.empty()) found.hash = static_cast<auth::Hash>(told.credentials[0].mechanism);
       const bool may_log_in = !told.locked && !told.credentials.empty();
       if (may_log_in) found.mark = as_text(told.mark);
@@ -153,7 +168,32 @@ Task<Outcome<ops::HttpField>> Gate::log_in(const ops::HttpRequest& request, cons
   auto mark = co_await check(login, request);
   if (!mark) co_return std::unexpected(std::move(mark.error()));
   Visitor visitor{.user = user, .mark = std::move(*mark), .until = options_.time() + Sessions::kLifeMs};
+  // The expiry time identifies the session, so logins within one clock tick get different ones.
+  if (visitor.until <= last_expiry_ && last_expiry_ - visitor.until < kPassMs)
+    visitor.until = last_expiry_ + 1;
+  last_expiry_ = visitor.until;
   co_return sessions_.cookie_field(request, sessions_.seal(visitor));
+}
+
+Task<Outcome<void>> Gate::log_out(const ops::HttpRequest& request) {
+  std::string session(sessions_.in_cookie(request));
+  const auto visitor = co_await open_session(std::move(session));
+  if (!visitor && visitor.error().status != 401) co_return std::unexpected(visitor.error());
+  if (!visitor) co_return Outcome<void>();
+  if (ended_here_.size() == kEndedHereMax) ended_here_.erase(ended_here_.begin());
+  ended_here_.emplace(visitor->until, visitor->user);
+  const wire::AlterUserRequest change{
+      .name = visitor->user, .action = wire::AlterUserRequest::kLogOut, .session = visitor->until};
+  const auto code_of = [](const wire::AlterUserResponse& response) { return response.error_code; };
+  const auto reply = co_await nodes_.ask<wire::AlterUserResponse>(Place::any_node(), change, code_of);
+  // A node of an older release does not know the action.
+  const wire::ErrorCode code = reply ? reply->message.error_code : wire::ErrorCode::request_timed_out;
+  const bool is_too_old =
+      code == wire::ErrorCode::unsupported_version || code == wire::ErrorCode::invalid_request;
+  if (code == wire::ErrorCode::none || is_too_old) co_return Outcome<void>();
+  co_return refuse(503, 50302,
+                   "the session has ended only on this node, because the cluster could not store the logout. "
+                   "A new password ends all sessions of a user");
 }
 
 std::string Gate::pass_for(const Visitor& visitor) const {

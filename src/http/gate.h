@@ -8,7 +8,10 @@
 #include <cstddef>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "esc/auth/credential.h"
 #include "esc/http/site.h"
@@ -39,7 +42,10 @@ class Gate {
   // The field that gives a browser its session, in answer to this request.
   [[nodiscard]] Task<Outcome<ops::HttpField>> log_in(const ops::HttpRequest& request, const std::string& user,
                                                      const std::string& password);
-  [[nodiscard]] ops::HttpField log_out(const ops::HttpRequest& request) const {
+  // Ends the session of the request's cookie, if there is one: on this node at once, and on the others
+  // through the catalog.
+  [[nodiscard]] Task<Outcome<void>> log_out(const ops::HttpRequest& request);
+  [[nodiscard]] ops::HttpField cookie_removal(const ops::HttpRequest& request) const {
     return sessions_.cookie_field(request);
   }
   // By which another node knows the visitor, for a minute; empty: there is nobody to know.
@@ -53,18 +59,26 @@ class Gate {
     auth::Hash hash = auth::Hash::sha_256;
     std::string password{};  // a keyed hash of the one that was right
     Clock::time_point asked{};
+    std::vector<WallMs> ended_sessions{};
+    [[nodiscard]] bool has_ended(const Visitor& visitor) const;
   };
 
   [[nodiscard]] Task<Outcome<Known>> look_up(std::string user);
   // The mark.
   [[nodiscard]] Task<Outcome<std::string>> check(const BasicLogin& login, const ops::HttpRequest& request);
   [[nodiscard]] Task<Outcome<Visitor>> enter_by_session(std::string session);
+  // Checks the seal and the expiry time, but not whether the session has ended on this node only.
+  [[nodiscard]] Task<Outcome<Visitor>> open_session(std::string session);
 
   const SiteOptions& options_;
   Kafka& nodes_;
   const Sessions sessions_;
   const std::string password_key_;  // of this process
   std::map<std::string, Known> known_;
+  // Sessions that ended on this node, by expiry time and user. The catalog may not have them yet, and never
+  // has them below feature level 4.
+  std::set<std::pair<WallMs, std::string>> ended_here_;
+  WallMs last_expiry_ = 0;
   Turns checks_;
 };
 

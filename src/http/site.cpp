@@ -20,10 +20,6 @@ namespace {
 
 constexpr unsigned kNotLoggedIn = 401;
 
-ops::HttpAnswer trouble_answer(const Trouble& trouble) {
-  return json_answer({{"error_code", trouble.code}, {"message", trouble.message}}, trouble.status);
-}
-
 // Programs are told how to log in. A browser would ask for a password itself, and then send it with whatever
 // any page asks for: it gets the console's page instead.
 ops::HttpAnswer refusal(const Trouble& trouble, const ops::HttpRequest& request) {

@@ -47,6 +47,14 @@ function Screen({ route, live, user }: { route: Route; live: Live; user: string 
   return <Overview live={live} />
 }
 
+async function logOut() {
+  try {
+    await ask('/api/session', 'DELETE')
+  } catch (error) {
+    window.alert(`The logout is incomplete: ${error instanceof Error ? error.message : String(error)}`)
+  }
+}
+
 function Screens(props: { session: Session | undefined; left: () => void; theme: [string, () => void] }) {
   const { session, left } = props
   const [other, changeTheme] = props.theme
@@ -72,7 +80,7 @@ function Screens(props: { session: Session | undefined; left: () => void; theme:
           {other === 'dark' ? 'Dark' : 'Light'}
         </button>
         {user !== null && (
-          <button className="plain" title={`You are ${user}`} onClick={() => void ask('/api/session', 'DELETE').then(left, left)}>
+          <button className="plain" title={`You are ${user}`} onClick={() => void logOut().then(left)}>
             Log out
           </button>
         )}
