@@ -54,9 +54,9 @@ Obstacle obstacle(const CoreContext& context, const Request& request) {
 // What keeps it from changing them. While no rights hold, whoever comes could give himself some.
 Obstacle obstacle_to_changes(CoreContext& context, const Request& request) {
   if (const Obstacle refusal = obstacle(context, request); refusal.code != ErrorCode::none) return refusal;
+  const ErrorCode refusal = Access(context, request).check_cluster(auth::Operation::alter);
   if (context.options().rights == RightsMode::observe && !request.client().administrator)
     return kOnlyObserved;
-  const ErrorCode refusal = Access(context, request).check_cluster(auth::Operation::alter);
   return {refusal, refusal == ErrorCode::none ? std::string_view() : kNoRight};
 }
 
