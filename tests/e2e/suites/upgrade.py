@@ -17,11 +17,15 @@ from harness.protocol import RawClient
 from harness.records import batch_of
 from harness.server import run_to_end
 from harness.transactions import TRANSACTION, TRANSACTIONAL, Reader, Transactor, transaction_version
+from harness.web import Web, web_port
+from suites.console_logins import CONSOLE
 from suites.current_clients import CONSUMER_GROUP_HEARTBEAT
 from suites.dedup import WINDOW, numbers_of, produce_events, stock_producer
 from suites.groups import Member, committed
 from suites.producers import IDEMPOTENT
+from suites.revocation import check_new_password_ends_the_old
 from suites.settings import alter
+from suites.user_import import DENY, create_acls
 
 QUICK = (TUNING.replace("[tuning]\n", "[tuning]\nretention_check_interval_ms = 200\n") +
          "[tuning.checkpoint]\ninterval_ms = 500\n[tuning.consumer_groups]\ninitial_rebalance_delay_ms = 100\n")
@@ -93,6 +97,11 @@ def transactions_work(cluster: Cluster) -> bool:
     return True
 
 
+def takes_a_cidr_range(cluster: Cluster) -> bool:
+    with RawClient(cluster[1].port, 30, cluster[1].host, cluster[1].own_socket) as client:
+        return create_acls(client, (DENY, "User:any", "192.0.2.0/24", "any")) == [0]
+
+
 NEWS = [
     News(2, "retention deletes the newest records of a quiet partition", quiet_is_empty, write_quiet),
     News(2, "a topic has a codec of its own", is_set(TOPIC, "quiet", "compression.type", "zstd")),
@@ -103,6 +112,7 @@ NEWS = [
     News(3, "the requests of transactions are offered", is_offered(END_TXN)),
     News(3, "clients are told transaction.version 2", lambda cluster: all(transaction_version(node) == 2 for node in cluster.alive())),
     News(3, "transactions commit and abort", transactions_work),
+    News(4, "the host of an ACL may be a CIDR range", takes_a_cidr_range),
 ]
 
 
@@ -336,6 +346,37 @@ def a_single_node_goes_up_and_back_and_up_for_good(context: Context) -> None:
     node.wait_ready()
     for contents in told:
         history.check_contents(cluster, contents)
+
+
+@test(timeout=200)
+def passwords_and_sessions_of_the_release_before_can_be_ended(context: Context) -> None:
+    old = released("78fc34fb")
+    cluster = Cluster(context, nodes=1)
+    node = cluster[1]
+    node.config.write_text(f"[kafka]\nlisten = '{node.bootstrap}'\nlogin = true\n[admin]\nlisten = '127.0.0.1:0'\n{QUICK}")
+    node.needs_login = True
+    install([node], old)
+    cluster.start()
+    password = context.dir / "password"
+    password.write_text("old")
+    for user in (["root", "--administrator"], ["ann"]):
+        code, _, errors = run_to_end(old / "esctl", "user", "--socket", node.own_socket, "create", *user, "--password-file", str(password))
+        check_equal(code, OK, errors)
+
+    def restart(programs: Path) -> None:
+        check_equal(node.stop(), 0, "exit code")
+        install([node], programs)
+        cluster.start()
+
+    restart(context.build_dir)
+    check_new_password_ends_the_old(context, node)
+    web = Web(web_port(node))
+    cookie = web.ask("POST", "/api/session", {"user": "ann", "password": "new"}, **CONSOLE).fields["set-cookie"].partition(";")[0]
+    check_equal(web.ask("DELETE", "/api/session", Cookie=cookie, **CONSOLE).status, 204, "a logout at level 3")
+    check_equal(web.ask("GET", "/api/topics", Cookie=cookie).status, 401, "the session after it")
+    restart(old)
+    with RawClient(node.port) as client:
+        check_equal(client.log_in("ann", "new"), 0, "the old release reads the changed user")
 
 
 @test(timeout=200)

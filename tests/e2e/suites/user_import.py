@@ -1,0 +1,63 @@
+"""`esctl user import` copies ACLs and quotas, and never grants more than the source. Another escd node is the source."""
+
+import json
+
+from harness.cases import Context, check, check_equal, test
+from harness.protocol import RawClient
+from suites.logins import change, esctl, properties
+
+TOPIC, LITERAL, READ, DENY, ALLOW = 2, 3, 3, 2, 3
+
+
+def create_acls(client: RawClient, *acls: tuple[int, str, str, str]) -> list[int]:
+    """Each ACL is (permission, principal, host, topic), for Read. Returns the error codes."""
+    creations = [{"resource_type": TOPIC, "resource_name": topic, "resource_pattern_type": LITERAL, "principal": principal, "host": host,
+                  "operation": READ, "permission_type": permission} for permission, principal, host, topic in acls]
+    return [result["error_code"] for result in client.call("CreateAcls", 1, {"creations": creations})["results"]]
+
+
+class Migration:
+    def __init__(self, context: Context, *acls: tuple[int, str, str, str]) -> None:
+        self.context, self.source, self.target = context, context.start(name="source"), context.start()
+        change(self.source, context, "create", "root", "--administrator", password="old")
+        with RawClient(self.source.port) as client:
+            client.log_in("root", "old")
+            check_equal(set(create_acls(client, *acls)), {0}, "the source stores the ACLs")
+
+    def run(self, succeeds: bool = True) -> str:
+        return esctl(self.context, "user", "--socket", self.target.own_socket, "import", "--from", self.source.bootstrap,
+                     "--from-config", properties(self.context, "root", "old"), succeeds=succeeds)
+
+    def listed(self, command: str) -> list:
+        [items] = json.loads(esctl(self.context, "--output", "json", command, "--socket", self.target.own_socket, "list")).values()
+        return items
+
+
+@test()
+def a_deny_for_a_range_and_quotas_are_imported(context: Context) -> None:
+    migration = Migration(context, (ALLOW, "User:ann", "*", "salaries"), (DENY, "User:ann", "127.0.0.0/8", "salaries"))
+    for node, *quota in ((migration.source, "--user", "ann", "producer_byte_rate=2000", "consumer_byte_rate=2000"),
+                         (migration.source, "--ip", "*", "connection_creation_rate=500"),
+                         (migration.target, "--user", "ann", "producer_byte_rate=1000")):
+        esctl(context, "quota", "--socket", node.own_socket, "set", *quota)
+    for _ in range(2):
+        output = migration.run()
+        check("does not enforce ACLs yet" in output and "already has a lower value" in output, output)
+        check_equal([(acl["rule"], acl["host"]) for acl in migration.listed("acl")], [("allow", "*"), ("deny", "127.0.0.0/8")], "ACLs")
+        check_equal(migration.listed("quota"), [{"entity": {"user": "ann"}, "quotas": {"consumer_byte_rate": 2000, "producer_byte_rate": 1000}},
+                                                {"entity": {"ip": None}, "quotas": {"connection_creation_rate": 500}}], "quotas")
+
+
+@test()
+def nothing_is_imported_if_a_deny_cannot_be_enforced(context: Context) -> None:
+    migration = Migration(context, (ALLOW, "User:*", "*", "salaries"), (DENY, "Role:intern", "*", "salaries"))
+    output = migration.run(succeeds=False)
+    check("DENY Read on topic salaries for Role:intern" in output, output)
+    check_equal(migration.listed("acl") + migration.listed("user"), [], "ACLs and users")
+
+
+@test()
+def more_acls_than_fit_into_one_request_are_imported(context: Context) -> None:
+    migration = Migration(context, *((ALLOW, f"User:{number:0200}", "*", "t" * 240) for number in range(2500)))
+    migration.run()
+    check_equal(len(migration.listed("acl")), 2500, "ACLs")
