@@ -50,7 +50,8 @@ Result<std::string> https_get(const std::string& url, std::size_t bytes_max, Nan
                .total_timeout = patience},
               {.method = "GET",
                .target = std::string(parsed->target),
-               .fields = {{"Accept", "application/json"}, {"User-Agent", "escd"}},
+               .fields = {{"Accept", "application/json, application/jwk-set+json, */*;q=0.1"},
+                          {"User-Agent", "escd"}},
                .body = {}},
               [&response](Result<HttpAnswer> received) { response = std::move(received); });
   context.run();

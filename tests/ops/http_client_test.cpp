@@ -270,9 +270,9 @@ TEST_F(HttpsGetTest, sends_its_request_to_a_server_whose_ca_is_in_ssl_cert_file)
   ScriptedServer server({.response = ok_response("keys"), .credentials = &credentials});
   EXPECT_EQ(https_get("https://" + server.address() + "/a/../b?c", 4, kNever).value_or(""), "keys");
   const ScriptedServer::Seen seen = server.finish();
-  EXPECT_EQ(seen.request,
-            "GET /a/../b?c HTTP/1.1\r\nHost: " + server.address() +
-                "\r\nAccept: application/json\r\nUser-Agent: escd\r\nConnection: close\r\n\r\n");
+  EXPECT_EQ(seen.request, "GET /a/../b?c HTTP/1.1\r\nHost: " + server.address() +
+                              "\r\nAccept: application/json, application/jwk-set+json, */*;q=0.1"
+                              "\r\nUser-Agent: escd\r\nConnection: close\r\n\r\n");
   EXPECT_EQ(seen.end, End::fin);
 }
 

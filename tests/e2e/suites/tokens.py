@@ -57,7 +57,9 @@ def serve(context: Context, answer: Callable[[BaseHTTPRequestHandler], object], 
         def reply(self) -> None:
             self.rfile.read(int(self.headers.get("Content-Length", 0)))
             body = json.dumps(answer(self)).encode()
-            self.send_response(200)
+            # Kubernetes serves its keys only with this media type.
+            acceptable = self.path != "/keys" or "application/jwk-set+json" in self.headers.get("Accept", "")
+            self.send_response(200 if acceptable else 406)
             self.send_header("Content-Type", "application/json")
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
