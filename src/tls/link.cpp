@@ -8,9 +8,6 @@
 namespace esc::tls {
 namespace {
 
-// RFC 8446, 5.5: a key of AES-GCM is good for some 2^24 records, and links live for months.
-constexpr std::uint64_t kSendsByKey = 1u << 23;
-
 constexpr std::string_view kOneSecret =
     "set the same cluster.secret on all nodes; while it is changed node by node, by "
     "cluster.previous_secret_file, this passes by itself";
@@ -175,10 +172,7 @@ void Link::send(std::span<const struct iovec> pieces) {
 
 void Link::push() {
   if (sending_ || owner_closes_ || closed_ || session_ == nullptr || handshake_.is_away()) return;
-  if (owner_sends_ && state_ == State::open) {
-    if (session_->sends_by_key() >= kSendsByKey) session_->change_key();
-    text_.encrypt(*session_, transport_.record_.get());
-  }
+  if (owner_sends_ && state_ == State::open) text_.encrypt(*session_, transport_.record_.get());
   if (session_->output().empty()) return;
   in_flight_.clear();
   in_flight_.swap(session_->output());
