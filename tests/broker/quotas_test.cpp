@@ -223,6 +223,45 @@ TEST_F(WithQuotas, request_time_holds_new_and_many_connections) {
   EXPECT_GT(world.answer<wire::ApiVersionsResponse>(1).throttle_time_ms, 1'500);
 }
 
+TEST_F(WithQuotas, a_producer_gains_nothing_by_reconnecting) {
+  set(kAnyUser, "producer_byte_rate", 10'000);
+  const Nanos begin = world.clock.now();
+  for (int i = 0; i < 9; ++i) {
+    connect();
+    produce();
+  }
+  EXPECT_GE(world.clock.now() - begin, 3 * kSecond) << "only the burst and the last request are unpaid";
+}
+
+TEST_F(WithQuotas, produce_requests_are_rejected_while_the_backlog_is_too_long) {
+  set(kAnyUser, "producer_byte_rate", kSlow);
+  use_elsewhere(QuotaKind::produced_bytes, 20 * Quotas::kBacklogMax, kSlow);
+  for (const std::size_t bytes : {kQuotaValueBytes, std::size_t{1'100'000}}) {  // whole and streamed
+    connect();
+    send_record(bytes);
+  }
+  world.turn_for(4 * kSecond);
+  EXPECT_FALSE(world.net.closed.contains(1) || world.net.closed.contains(2));
+  world.turn_for(1100 * kMillisecond);
+  EXPECT_TRUE(world.net.closed.contains(1) && world.net.closed.contains(2));
+  EXPECT_FALSE(world.answered());
+  connect();
+  send_record(kQuotaValueBytes, 0);
+  world.turn_for(100 * kMillisecond);
+  EXPECT_EQ(fetch(3).responses[0].partitions[0].high_watermark, 1) << "a client with acks=0 would not retry";
+}
+
+TEST_F(WithQuotas, old_clients_cannot_create_topics_while_the_backlog_is_too_long) {
+  set(kAnyUser, "controller_mutation_rate", 1);
+  use_elsewhere(QuotaKind::mutations, 2 * Quotas::kBacklogMax, 1);
+  const std::array topics = {
+      wire::CreateTopicsRequest::Topic{.name = "more", .num_partitions = 1, .replication_factor = -1}};
+  wire::CreateTopicsRequest request;
+  request.topics = topics;
+  EXPECT_EQ(world.call<wire::CreateTopicsResponse>(request, 5).topics[0].error_code,
+            ErrorCode::throttling_quota_exceeded);
+}
+
 TEST_F(WithQuotas, who_takes_too_much_time_waits_for_a_second_at_most) {
   set(kAnyUser, "request_percentage", 10);
   const auto ask = [&] { return world.call<wire::ApiVersionsResponse>(wire::ApiVersionsRequest{}, 1); };

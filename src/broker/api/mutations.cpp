@@ -30,6 +30,8 @@ void count_mutations(Broker& broker, AdminCall& call, bool strict) {
   Quotas& quotas = broker.quotas();
   if (!quotas.any() || call.validate_only) return;
   const Connection* const client = call.request->connection;
+  // An older client is only throttled, which it could escape by reconnecting.
+  strict = strict || quotas.debt(client, QuotaKind::mutations) > Quotas::kBacklogMax;
   for (CatalogOrder& order : call.orders) {
     if (order.outcome.code != wire::ErrorCode::none) continue;
     if (strict && quotas.debt(client, QuotaKind::mutations) > 0) {

@@ -28,7 +28,8 @@ void finish(void* context);
 void handle_produce(Broker& broker, Request& request) {
   const auto* produce = broker.desk().decode<wire::ProduceRequest>(request);
   if (produce == nullptr) return;
-  broker.quotas().use(request.connection, QuotaKind::produced_bytes, request.frame_bytes);
+  if (!broker.quotas().admit_produce(request.connection, request.frame_bytes, produce->acks != 0))
+    return broker.desk().protocol_error(request, Quotas::kProduceRejected);
   ProduceState* const state = make_state(broker, request, *produce);
   if (state == nullptr) return broker.desk().protocol_error(request, "no memory for the produce request");
   state->terms =

@@ -60,7 +60,9 @@ void ProduceStream::read_fields(ByteView& bytes) {
       if (last || frame_left_ == 0) fail("message ends inside a field");
       return;
     case wire::ProduceCutter::Step::request:
-      if (!begin_request(fields)) fail("the topics of the request need more memory than there is");
+      if (!begin_request(fields)) return fail("the topics of the request need more memory than there is");
+      if (!broker_.quotas().admit_produce(request_.connection, frame_bytes_, fields.acks != 0))
+        fail(Quotas::kProduceRejected);
       return;
     case wire::ProduceCutter::Step::topic:
       if (!begin_topic(fields)) fail("the partitions of the request need more memory than there is");
@@ -79,10 +81,8 @@ void ProduceStream::read_fields(ByteView& bytes) {
 bool ProduceStream::begin_request(const wire::ProduceFields& fields) {
   request_.header = fields.header;
   request_.header.client_id = request_.memory.keep(fields.header.client_id.value_or(""));
-  if (broker_.quotas().any()) {
+  if (broker_.quotas().any())
     broker_.quotas().recognize(*request_.connection, request_.header.client_id.value_or(""));
-    broker_.quotas().use(request_.connection, QuotaKind::produced_bytes, frame_bytes_);
-  }
   terms_ = make_terms(broker_.context(), request_, fields.acks, fields.timeout_ms, fields.transactional_id);
   if (fields.topics > frame_left_ + kRoundBytes) return false;
   topics_ = request_.memory.allocate<wire::ProduceResponse::Topic>(fields.topics);

@@ -23,8 +23,7 @@ constexpr Nanos kBurstOfOthers = 10 * kSecond;
 constexpr Nanos kWaitForTimeMax = kSecond;
 // Clients would take the node for dead after a longer wait. Fetches and mutations check the debt themselves.
 constexpr Nanos kThrottleMax = 30 * kSecond;
-// A producer waits for the whole debt, so that connections take turns. Producers with acks=0 have no timeout
-// and would lose a rejected request, so they may run this far ahead.
+// A producer waits for the whole debt, so that connections take turns.
 constexpr Nanos kProduceThrottleMax = 600 * kSecond;
 constexpr Nanos kResponseDelayMax = 5 * kSecond;  // below the request timeout of stock clients
 // Meters of those who have gone are looked for from so many on.
@@ -95,7 +94,8 @@ void Quotas::delay_responses(Connection& client, Nanos wait) const {
 bool Quotas::count_produce(Connection* client, std::uint32_t bytes, bool has_response) {
   if (client == nullptr || client->quotas == nullptr) return true;
   const Nanos owed = debt(client, QuotaKind::produced_bytes);
-  if (owed > (has_response ? kBacklogMax : kProduceThrottleMax)) {
+  // A producer with acks=0 would lose a rejected request, so it is only throttled.
+  if (has_response && owed > kBacklogMax) {
     delay_responses(*client, owed);  // delays the close, too, so that the client does not retry at once
     client->end_soon();
     return false;
