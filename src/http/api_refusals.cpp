@@ -20,23 +20,30 @@ using wire::ErrorCode;
 using NodeRefusals = wire::DescribeRefusalsResponse;
 
 constexpr Nanos kRefusalsWithin = 2 * kSecond;
-constexpr std::size_t kRefusalsShown = 200;
+constexpr std::size_t kRefusalsShown = 2000;
 
 // The same, asked of several cores and nodes, is one.
 class RefusalList {
  public:
   void add(const NodeRefusals::Refusal& told) {
-    auto& [times, last_ms] = seen_[{std::string(told.principal), std::string(told.host), told.operation,
-                                    told.resource_type, std::string(told.resource_name), told.refused}];
-    times += told.times;
-    last_ms = std::max(last_ms, told.last_ms);
+    Sum& sum = seen_[{std::string(told.principal), std::string(told.host), told.operation, told.resource_type,
+                      std::string(told.resource_name), told.refused}];
+    sum.times += told.times;
+    sum.last_ms = std::max(sum.last_ms, told.last_ms);
+    sum.list_only = sum.list_only && told.list_only;
   }
 
-  // The newest first.
+  // The number of entries that json() omits.
+  [[nodiscard]] std::int64_t excess() const {
+    return static_cast<std::int64_t>(seen_.size() - std::min(seen_.size(), kRefusalsShown));
+  }
+
+  // Denials come before omissions from lists, and the newest of each come first.
   [[nodiscard]] Json json() const {
     std::vector<const Seen::value_type*> order;
     for (const auto& each : seen_) order.push_back(&each);
-    sort_by(order, std::greater(), [](const auto* each) { return each->second.last_ms; });
+    sort_by(order, std::greater(),
+            [](const auto* each) { return std::pair(!each->second.list_only, each->second.last_ms); });
     order.resize(std::min(order.size(), kRefusalsShown));
     Json list = Json::array();
     for (const auto* each : order) {
@@ -47,6 +54,7 @@ class RefusalList {
                       {"resource_type", word_for(kTypeWords, type)},
                       {"resource_name", name},
                       {"refused", refused},
+                      {"list_only", each->second.list_only},
                       {"times", each->second.times},
                       {"last_ms", each->second.last_ms}});
     }
@@ -57,6 +65,7 @@ class RefusalList {
   struct Sum {
     std::int64_t times = 0;
     std::int64_t last_ms = 0;
+    bool list_only = true;
   };
   using Key = std::tuple<std::string, std::string, std::int8_t, std::int8_t, std::string, bool>;
   using Seen = std::map<Key, Sum>;
@@ -70,6 +79,7 @@ Task<Answer> refusals_page(Call& call) {
   if (!metadata) co_return std::unexpected(metadata.error());
   const wire::DescribeRefusalsRequest request;
   RefusalList refusals;
+  std::int64_t dropped = 0;
   Json silent = Json::array();
   for (const auto& node : metadata->message.brokers) {
     auto lease = co_await call.kafka.connect(client::address_text(node.host, node.port));
@@ -79,12 +89,14 @@ Task<Answer> refusals_page(Call& call) {
       answers = reply.has_value();
       if (answers && reply->message.error_code != ErrorCode::none)
         co_return std::unexpected(trouble_of(reply->message.error_code, "refusals"));
+      if (answers) dropped += reply->message.dropped;
       if (answers)
         std::ranges::for_each(reply->message.refusals, [&](const auto& each) { refusals.add(each); });
     }
     if (!answers) silent.push_back(node.node_id);
   }
   Json json = {{"refusals", refusals.json()}};
+  json["dropped"] = dropped + refusals.excess();
   json["silent_nodes"] = std::move(silent);
   co_return json_answer(json);
 }

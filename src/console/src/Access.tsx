@@ -263,10 +263,10 @@ function AllowRefused({ lacked, state, done }: { lacked: Refusal; state: Cluster
 }
 
 function Refusals({ state, user }: { state: ClusterState; user: string | null }) {
-  const { value, trouble, again } = usePolled<{ refusals: Refusal[] }>('/api/refusals', EVERY_MS)
+  const { value, trouble, again } = usePolled<{ refusals: Refusal[]; dropped: number }>('/api/refusals', EVERY_MS)
   const columns: Column<Refusal>[] = [
     { name: 'User', cell: userOf },
-    { name: 'Lacked', cell: (lacked) => wordOf(lacked.operation) },
+    { name: 'Lacked', cell: (lacked) => `${wordOf(lacked.operation)}${lacked.list_only ? ' (only to list it)' : ''}` },
     { name: 'On', cell: (lacked) => resourceOf({ ...lacked, pattern_type: 'LITERAL' }) },
     { name: 'From', cell: (lacked) => lacked.host },
     { name: 'Times', cell: (lacked) => count(lacked.times), right: true },
@@ -285,6 +285,7 @@ function Refusals({ state, user }: { state: ClusterState; user: string | null })
   return (
     <Card title="Who was refused">
       {trouble && <Trouble text={trouble} />}
+      {value && value.dropped > 0 && <p>This list is incomplete: {count(value.dropped)} entries did not fit. See the server logs.</p>}
       {value && <Table label="Refusals" columns={columns} rows={value.refusals} id={id} none="Nobody has lacked a right since the nodes started." />}
     </Card>
   )

@@ -281,6 +281,7 @@ export interface Refusal {
   resource_type: string
   resource_name: string
   refused: boolean // no: rules are only observed
+  list_only?: boolean // the request would succeed, but its response would omit the resource
   times: number
   last_ms: number
 }
