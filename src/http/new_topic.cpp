@@ -34,7 +34,7 @@ Task<Outcome<TopicRow>> create_topic(Kafka& kafka, const NewTopic& wanted) {
     co_return std::unexpected(trouble_of(code, what, why));
   }
   co_return TopicRow{.name = wanted.name,
-                     .partitions = std::max(topics[0].num_partitions, 0),
+                     .partitions = std::max({topics[0].num_partitions, wanted.partitions, 0}),
                      .replicas = std::max<std::int32_t>(topics[0].replication_factor, 0)};
 }
 
