@@ -1,4 +1,4 @@
-// Who has logged in, the login of a browser and its end.
+// The console's session: the current user, login and logout.
 #include "handlers.h"
 #include "services.h"
 

@@ -376,6 +376,15 @@ TEST_F(Users, have_a_mark_that_changes_with_the_password_only) {
             ErrorCode::none)
       << said;
   EXPECT_NE(mark(), before);
+  ASSERT_EQ(alter({.name = "alice",
+                   .action = AlterUserRequest::kChange,
+                   .upsertions = passwords,
+                   .former_ms = 10'000}),
+            ErrorCode::none)
+      << said;
+  const std::string with_both = mark();
+  world.turn_for(11 * kSecond);
+  EXPECT_NE(mark(), with_both) << "HTTP must forget the old password when it expires";
 }
 
 TEST_F(Users, are_known_to_the_tools_of_kafka_by_their_credentials) {

@@ -39,7 +39,7 @@ replica::User changed_user(replica::User user, const ChangeUser& order) {
   for (const auth::Credential& credential : order.credentials) {
     const auto before = std::ranges::find(user.credentials, credential.hash, &auth::Credential::hash);
     const bool is_there = before != user.credentials.end();
-    if (is_there && *before == credential) continue;  // the order has been carried out
+    if (is_there && *before == credential) continue;  // the change is already applied
     std::optional<auth::FormerCredential> former;
     if (is_there && order.former_until != 0)
       former.emplace(auth::FormerCredential{.credential = *before, .ends_ms = order.former_until});

@@ -141,6 +141,19 @@ wire::Array<Info> credentials_of(const replica::User& user, std::vector<std::vec
   return infos;
 }
 
+// The HTTP server ends the user's sessions and forgets verified passwords when this value changes. All nodes
+// must compute the same one.
+std::string session_mark(Broker& broker, const replica::User& user) {
+  CoreContext& context = broker.context();
+  std::string mark = broker.logins().mark_of(user);
+  if (context.cluster().level() < kLevelOfLogouts) return mark;
+  if (const auto generation = context.cluster().catalog().logouts_of(user.name).generation; generation != 0)
+    mark += "generation " + std::to_string(generation);
+  for (const auth::FormerCredential& former : user.former)
+    if (former.ends_ms <= context.router().time()) mark += "expired";
+  return mark;
+}
+
 }  // namespace
 
 void handle_alter_user(Broker& broker, Request& request) {
@@ -217,11 +230,8 @@ void handle_describe_users(Broker& broker, Request& request) {
     for (const std::string_view name : *asked->users) {
       if (const replica::User* const user = catalog.find_user(name)) {
         tell(*user);
-        const replica::Logouts& logouts = catalog.logouts_of(name);
-        std::string& mark = marks.emplace_back(broker.logins().mark_of(*user));
-        if (logouts.generation != 0) mark += std::to_string(logouts.generation) + '\n';
-        users.back().mark = as_bytes(mark);
-        if (request.client().administrator) users.back().ended_sessions = logouts.sessions;
+        users.back().mark = as_bytes(marks.emplace_back(session_mark(broker, *user)));
+        if (request.client().administrator) users.back().ended_sessions = catalog.logouts_of(name).sessions;
       } else {
         users.push_back({.error_code = ErrorCode::resource_not_found, .name = name});
       }
