@@ -17,8 +17,6 @@ namespace {
 using wire::ErrorCode;
 
 constexpr Level kLevelOfRules{3};
-// An older node would ignore a DENY for a CIDR range, and it rejects ACLs that have no effect.
-constexpr Level kLevelOfAllAcls{4};
 // With the longest names these still fit into what nodes pass on.
 constexpr std::size_t kRulesOfOrder = 300;
 // For one request, before others have to wait for it.

@@ -147,7 +147,8 @@ void authorize_deletion(const ClusterView& cluster, const Access& access, Catalo
   // ACLs apply to names, so this node cannot authorize an id that it does not know.
   if (by_id && topic == nullptr) return order.refuse(wire::ErrorCode::unknown_topic_id, "no such topic");
   const std::string& name = topic != nullptr ? topic->name : wanted.topic;
-  if (access.cluster_covers(auth::Operation::remove, name)) return;
+  // Below that level, an operator could not create the DENY that takes this permission away.
+  if (cluster.level() >= kLevelOfAllAcls && access.cluster_covers(auth::Operation::remove, name)) return;
   const wire::ErrorCode denial = access.check_topic(auth::Operation::remove, name);
   if (denial == wire::ErrorCode::none) {
     if (!by_id) refuse(order, access.check_topic(auth::Operation::describe, name));
