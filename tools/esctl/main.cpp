@@ -465,7 +465,7 @@ void add_user_alter(CLI::App& parent, const Options& options, Command& chosen) {
 }
 
 void add_user_import(CLI::App& parent, const Options& options, Command& chosen) {
-  auto* app = parent.add_subcommand("import", "Take users and rules over from a Kafka cluster.");
+  auto* app = parent.add_subcommand("import", "Copy users, ACLs and quotas from a Kafka cluster.");
   auto from = std::make_shared<UserImportOptions>();
   app->add_option("--from", from->bootstrap, "Addresses of Kafka's brokers; one is enough")
       ->required()
