@@ -121,17 +121,17 @@ void Refusals::write(Entry& entry, Nanos now) {
   const Refusal& refusal = entry.refusal;
   entry.logged = true;
   entry.logged_at = now;
-  log_.log(obs::Level::warn, refusal.refused ? "access_refused" : "access_would_be_refused",
-           {{"principal", cut(refusal.principal, kLoggedBytes)},
-            {"client", entry.address},
-            {"client_id", entry.client_id},
-            {"api", entry.api},
-            {"operation", auth::name_of(refusal.operation)},
-            {"resource", logged_name(refusal.type)},
-            {"name", cut(refusal.name, kLoggedBytes)},
-            {"refusals_total", total_.value()},
-            {"times", refusal.times},
-            {"list_only", list_only_}});
+  log_.warn(refusal.refused ? "access_refused" : "access_would_be_refused",
+            {{"principal", cut(refusal.principal, kLoggedBytes)},
+             {"client", entry.address},
+             {"client_id", entry.client_id},
+             {"api", entry.api},
+             {"operation", auth::name_of(refusal.operation)},
+             {"resource", logged_name(refusal.type)},
+             {"name", cut(refusal.name, kLoggedBytes)},
+             {"refusals_total", total_.value()},
+             {"times", refusal.times},
+             {"list_only", list_only_}});
 }
 
 }  // namespace esc::broker
