@@ -39,8 +39,7 @@ Result<BlockingClient> BlockingClient::connect(const std::string& address, const
     if (Status status = client.log_in(*speaker.access->login); !status)
       return std::unexpected(std::move(status.error()));
   } else {
-    client.may_need_authentication_ = !is_path(address) && !client.socket_->sent_certificate() &&
-                                      client.offers(wire::ApiKey::sasl_handshake);
+    client.may_need_authentication_ = !is_path(address) && client.offers(wire::ApiKey::sasl_handshake);
   }
   return client;
 }
@@ -171,12 +170,14 @@ std::unexpected<Error> BlockingClient::explain_close(wire::ApiKey api, const Soc
   if (const auto tls = socket.tls_failure()) return failure(api, tls->kind, tls->code, tls->cause);
   const bool is_plain = speaker_.access == nullptr || !speaker_.access->tls;
   const bool is_first = api == wire::ApiKey::api_versions && !is_path(address_);
-  if (is_first && socket.sent_certificate())
+  const bool is_unauthenticated = may_need_authentication_ && requires_authentication();
+  // Older nodes close at once. Newer ones still serve ApiVersions, because the client may continue with SASL.
+  if ((is_first || is_unauthenticated) && socket.sent_certificate())
     return failure(api, Kind::certificate_rejected, Errc::closed,
                    "the certificate is trusted, but its user is locked, matches none of tls.principal_rules, "
                    "or cannot be looked up now");
   if (kind == Kind::closed && is_plain && is_first) kind = Kind::wants_tls;
-  if (may_need_authentication_ && requires_authentication()) kind = Kind::wants_authentication;
+  if (is_unauthenticated) kind = Kind::wants_authentication;
   return failure(api, kind, Errc::closed, error == 0 ? "" : std::strerror(error));
 }
 
