@@ -252,7 +252,7 @@ Status user_import(const Options& options, const UserImportOptions& from) {
   if (!status) return status;
   status = importer.add_users(source->users, from.generate);
   print_import(options, importer.report);  // also after a failure, because passwords are shown only once
-  if (status && importer.report.acls > 0) importer.warn_unless_enforced();
+  if (status && importer.report.acls > 0 && options.output == Output::table) importer.warn_unless_enforced();
   return status;
 }
 
