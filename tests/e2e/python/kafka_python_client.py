@@ -24,7 +24,9 @@ class KafkaPython:
         self.admin.create_topics([ka.NewTopic(topic, partitions, 3)])
 
     def send(self, records: Iterable[tuple[str, int, str]]) -> int:
-        producer = kafka.KafkaProducer(bootstrap_servers=self.bootstrap, acks="all")
+        # Version 2.0.2 does not retry by default, so a leader change would fail its records.
+        retries = kafka.KafkaProducer.DEFAULT_CONFIG["retries"] or 100
+        producer = kafka.KafkaProducer(bootstrap_servers=self.bootstrap, acks="all", retries=retries)
         with ThreadPoolExecutor(32) as pool:  # each first record of a topic waits until the client has heard of the topic
             sent = list(pool.map(lambda record: producer.send(record[0], record[2].encode(), partition=record[1]), records))
         producer.flush(tour.PATIENCE)
