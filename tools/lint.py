@@ -6,6 +6,7 @@ never grows. Prints what is wrong; exit code 0 when nothing is, 1 otherwise.
 """
 
 import json
+import os
 import shutil
 import subprocess
 import sys
@@ -21,8 +22,12 @@ ELSEWHERE = {"build", ".git", "node_modules", "__pycache__", ".cache"}
 
 
 def sources(*suffixes: str) -> list[str]:
-    found = (path.relative_to(ROOT) for path in ROOT.rglob("*") if path.suffix in suffixes and path.is_file())
-    return sorted(str(path) for path in found if not ELSEWHERE.intersection(path.parts))
+    """Never enters build, where the package test mounts /proc at the same time."""
+    found: list[Path] = []
+    for folder, subfolders, names in os.walk(ROOT):
+        subfolders[:] = [name for name in subfolders if name not in ELSEWHERE]
+        found += [Path(folder, name) for name in names]
+    return sorted(str(path.relative_to(ROOT)) for path in found if path.suffix in suffixes and path.is_file())
 
 
 def output(*command: str | Path, cwd: Path = ROOT) -> str:
