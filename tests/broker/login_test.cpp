@@ -475,7 +475,8 @@ TEST_F(LoggingIn, fails_for_certificates_that_stand_for_nobody) {
   replica::User locked = user("bob");
   locked.locked = true;
   world.apply_metadata(replica::SetUser{locked});
-  using namespace auth::test;
+  using auth::test::attribute, auth::test::part, auth::test::subject_of;
+  using auth::test::kCommonName, auth::test::kOrganization;
   for (const std::string& subject :
        {subject_of("bob"), subject_of(kNode), subject_of("*"), std::string("damaged"),
         auth::test::subject(part(attribute(kOrganization, "x")) + part(attribute(kCommonName, "ann")))}) {
