@@ -61,8 +61,8 @@ bool has_valid_certificate(const pki::Certificates& certificates, WallMs time) {
 }  // namespace
 
 CertificateFiles::CertificateFiles(const TlsConfig& config, io::Files& files, obs::LogSource log,
-                                   obs::Gauge& end)
-    : config_(config), files_(files), log_(log), end_(end) {}
+                                   obs::Gauge& end, std::shared_ptr<const tls::LinkKeys> node_keys)
+    : config_(config), files_(files), log_(log), end_(end), credentials_(std::move(node_keys)) {}
 
 CertificateFiles::Content CertificateFiles::load_identity() {
   TlsFileReader reader{files_};

@@ -15,7 +15,8 @@ namespace esc::app {
 class CertificateFiles {
  public:
   // `end`: when the certificate ends, in seconds since 1970.
-  CertificateFiles(const TlsConfig& config, io::Files& files, obs::LogSource log, obs::Gauge& end);
+  CertificateFiles(const TlsConfig& config, io::Files& files, obs::LogSource log, obs::Gauge& end,
+                   std::shared_ptr<const tls::LinkKeys> node_keys = nullptr);
 
   // An expired certificate causes only a warning here, because the other listeners and replication work.
   [[nodiscard]] Status read();

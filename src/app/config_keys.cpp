@@ -308,6 +308,10 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
              "once it has."));
   keys.push_back(listen_key());
   keys.push_back(advertise_key());
+  keys.push_back(
+      number(ESC_KEY(kafka.tls), KeyKind::boolean, 0, 1,
+             "Clients of kafka.listen use TLS, with the certificate of tls.certificate_file. The nodes "
+             "authenticate each other there by the cluster's secret."));
   keys.push_back(number(ESC_KEY(kafka.login), KeyKind::boolean, 0, 1,
                         "Clients of kafka.listen have to log in, as users that esctl user creates."));
   keys.push_back(listeners_key());

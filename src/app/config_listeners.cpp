@@ -130,7 +130,7 @@ void check_certificates(const Config& config, Problems& problems) {
 }  // namespace
 
 bool KafkaConfig::has_tls() const {
-  return std::ranges::any_of(listeners, &ListenerConfig::tls);
+  return tls || std::ranges::any_of(listeners, &ListenerConfig::tls);
 }
 
 Result<std::vector<ListenerConfig>> parse_listeners(std::string_view text) {
@@ -193,8 +193,9 @@ void check_listeners(const Config& config, Problems& problems) {
         "tls.key_file, or a PKCS#12 key store in tls.certificate_file");
   if (config.kafka.has_tls() && !has_certificate)
     problems.push_back(
-        "kafka.listeners has one with tls = true: name the PEM files of the node's certificate and key, "
-        "tls.certificate_file and tls.key_file, or a PKCS#12 key store in tls.certificate_file");
+        fmt::format("{} = true: name the PEM files of the node's certificate and key, "
+                    "tls.certificate_file and tls.key_file, or a PKCS#12 key store in tls.certificate_file",
+                    config.kafka.tls ? "kafka.tls" : "kafka.listeners has one with tls"));
 }
 
 }  // namespace esc::app

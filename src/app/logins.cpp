@@ -18,7 +18,9 @@ constexpr std::size_t kSecretBytes = 32;
 
 std::vector<broker::ListenerRules> listener_rules(const Config& config) {
   std::vector<broker::ListenerRules> rules{
-      {.needs_login = config.kafka.login, .is_private = io::is_loopback(config.kafka.listen.host)}};
+      {.needs_login = config.kafka.login,
+       .is_private = config.kafka.tls || io::is_loopback(config.kafka.listen.host),
+       .accepts_plaintext_nodes = !config.kafka.tls}};
   for (const ListenerConfig& listener : config.kafka.listeners) {
     rules.push_back({.needs_login = listener.login,
                      .is_private = listener.tls || io::is_loopback(listener.listen.host),

@@ -232,6 +232,7 @@ shard::ShardOptions shard_options(const Config& config, const NodeIdentity& iden
   options.frame_arena_bytes = tuning.memory.frame_arena_bytes;
   options.listen_host = listening_host(config.kafka.listen.host);
   options.listen_port = config.kafka.listen.port;
+  options.listen_tls = config.kafka.tls;
   for (const ListenerConfig& listener : config.kafka.listeners)
     options.more_listeners.push_back({.host = listening_host(listener.listen.host),
                                       .port = listener.listen.port,

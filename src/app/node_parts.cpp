@@ -211,7 +211,9 @@ Status NodeParts::read_certificate(const NodeIdentity& identity) {
           .gauge("esc_certificate_end_seconds",
                  "When the certificate of listeners with TLS ends, in seconds since 1970; 0: there is none.");
   if (!config.kafka.has_tls() && !config.admin.tls) return {};
-  certificate.emplace(config.tls, files, log, certificate_end);
+  certificate.emplace(
+      config.tls, files, log, certificate_end,
+      std::make_shared<tls::LinkKeys>(secret, config.cluster.previous_secret, tls::KeyUse::internal_clients));
   return certificate->read();
 }
 

@@ -15,6 +15,7 @@ constexpr std::size_t kScramBytesMax = 4096;  // of a message
 // What clients that bind nothing begin with. Some repeat it in the end even when they have sent an identity.
 constexpr std::string_view kUsualHeader = "n,,";
 constexpr std::string_view kClientHostExtension = "clienthost=";
+constexpr std::string_view kPlaintextExtension = "plaintext=true";
 
 std::unexpected<Error> no_scram(std::string_view what) {
   return fail(Errc::corruption, "the message is not of SCRAM: " + std::string(what));
@@ -116,7 +117,8 @@ Result<ScramServer::Asker> ScramServer::begin(std::string_view client_first) {
   while (!rest.empty()) {
     const std::string_view extension = take_part(rest);
     if (extension.starts_with(kClientHostExtension))
-      asker.client_host = extension.substr(kClientHostExtension.size());
+      asker.extensions.client_host = extension.substr(kClientHostExtension.size());
+    if (extension == kPlaintextExtension) asker.extensions.plaintext = true;
     if (extension == "tokenauth=true")
       return fail(Errc::unsupported, "delegation tokens do not exist here: log in with a user and password");
   }
@@ -177,18 +179,19 @@ Credential unknown_user(Hash hash, std::string_view key, std::string_view name, 
 }
 
 ScramClient::ScramClient(Hash hash, std::string user, std::string password, std::string nonce,
-                         std::string acts_for, std::string_view client_host)
+                         std::string acts_for, NodeExtensions extensions)
     : hash_(hash),
       user_(std::move(user)),
       password_(std::move(password)),
       nonce_(std::move(nonce)),
       acts_for_(std::move(acts_for)),
-      client_host_(client_host) {}
+      extensions_(std::move(extensions)) {}
 
 std::string ScramClient::first() {
   first_bare_ = "n=" + written_name(user_) + ",r=" + nonce_;
-  if (!client_host_.empty())
-    first_bare_.append(",").append(kClientHostExtension).append(written_name(client_host_));
+  if (!extensions_.client_host.empty())
+    first_bare_.append(",").append(kClientHostExtension).append(written_name(extensions_.client_host));
+  if (extensions_.plaintext) first_bare_.append(",").append(kPlaintextExtension);
   return header_for(acts_for_) + first_bare_;
 }
 

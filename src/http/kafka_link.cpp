@@ -57,7 +57,7 @@ Task<Status> KafkaLink::log_in(Nanos patience, const KafkaLogin& login) {
   if (!offer) co_return std::unexpected(offer.error());
   if (offer->message.error_code != wire::ErrorCode::none) co_return Status{};
   auth::ScramClient scram(login.hash, login.user, login.password, in_hex(random_bytes(auth::kNonceBytes)),
-                          login.acts_for, login.client_host);
+                          login.acts_for, {.client_host = login.client_host});
   const Result<std::string> challenge = co_await say(scram.first(), patience);
   if (!challenge) co_return std::unexpected(challenge.error());
   const Result<std::string> proof = scram.answer(*challenge);

@@ -139,7 +139,7 @@ std::uint32_t Shard::take_side_calls() {
 // Clients go through TLS where a listener has it.
 io::Env Shard::env_of_clients() {
   if (options_.credentials == nullptr) return env_;
-  std::vector<bool> secured{false};
+  std::vector<bool> secured{options_.listen_tls};
   std::vector certificates{tls::CertificatePolicy::off};
   for (const ListenAddress& listener : options_.more_listeners) {
     secured.push_back(listener.tls);

@@ -4,6 +4,7 @@
 #include <openssl/ssl.h>
 
 #include <string>
+#include <utility>
 
 #include "session.h"
 
@@ -27,7 +28,7 @@ void Credentials::Free::operator()(ssl_ctx_st* context) const {
   SSL_CTX_free(context);
 }
 
-Credentials::Credentials() = default;
+Credentials::Credentials(std::shared_ptr<const LinkKeys> node_keys) : node_keys_(std::move(node_keys)) {}
 Credentials::~Credentials() = default;
 
 Status Credentials::use(std::string_view certificate, std::string_view key, std::string_view client_cas) {
@@ -60,6 +61,7 @@ Status Credentials::use(const pki::Identity& identity, const pki::Certificates& 
   for (const pki::Certificate& ca : client_cas) {
     if (SSL_CTX_add_client_CA(context.get(), ca.get()) != 1) return refuse("a client CA cannot be used");
   }
+  if (node_keys_ != nullptr) node_keys_->accept_in(context.get());
   ends_.store(end_of(SSL_CTX_get0_certificate(context.get())), std::memory_order_relaxed);
   contexts_.push_back(std::move(context));
   current_.store(contexts_.back().get(), std::memory_order_release);

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "esc/base/assert.h"
-#include "link_keys.h"
+#include "esc/tls/link_keys.h"
 
 namespace esc::tls {
 namespace {

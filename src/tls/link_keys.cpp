@@ -1,4 +1,4 @@
-#include "link_keys.h"
+#include "esc/tls/link_keys.h"
 
 #include <openssl/err.h>
 #include <openssl/hmac.h>
@@ -27,8 +27,9 @@ std::array<std::byte, 32> derive(std::string_view secret, std::string_view label
   return result;
 }
 
-LinkKey key_of(std::string_view secret) {
-  return {.key = derive(secret, "escd link key 1"), .identity = derive(secret, "escd link identity 1")};
+LinkKey key_of(std::string_view secret, KeyUse use) {
+  const std::string label = use == KeyUse::peer_links ? "escd link" : "escd internal client";
+  return {.key = derive(secret, label + " key 1"), .identity = derive(secret, label + " identity 1")};
 }
 
 // As if both sides had spoken before. The caller's; null when there is no memory.
@@ -46,8 +47,18 @@ SSL_SESSION* shared_session(SSL* ssl, const LinkKey& key) {
   return nullptr;
 }
 
+// Asio uses a context's application data for itself, so the offer has a slot of its own.
+int offer_slot() {
+  static const int slot = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, nullptr);
+  return slot;
+}
+
+void set_offer(SSL_CTX* context, const LinkKeys::Offer& offer) {
+  ESC_ASSERT(SSL_CTX_set_ex_data(context, offer_slot(), const_cast<LinkKeys::Offer*>(&offer)) == 1);
+}
+
 const LinkKeys::Offer& offer_of(const SSL* ssl) {
-  return *static_cast<const LinkKeys::Offer*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
+  return *static_cast<const LinkKeys::Offer*>(SSL_CTX_get_ex_data(SSL_get_SSL_CTX(ssl), offer_slot()));
 }
 
 int show_key(SSL* ssl, const EVP_MD*, const unsigned char** identity, std::size_t* length,
@@ -59,11 +70,17 @@ int show_key(SSL* ssl, const EVP_MD*, const unsigned char** identity, std::size_
   return *session != nullptr ? 1 : 0;
 }
 
-// With no key the handshake goes on, and fails as there is no certificate either.
+// If the key is unknown, the handshake goes on with the server's certificate, or fails without one.
 int find_key(SSL* ssl, const unsigned char* identity, std::size_t length, SSL_SESSION** session) {
   const LinkKey* const key = offer_of(ssl).known->find({reinterpret_cast<const char*>(identity), length});
   *session = key != nullptr ? shared_session(ssl, *key) : nullptr;
   return key == nullptr || *session != nullptr ? 1 : 0;
+}
+
+// A server that shows a certificate does not know the key.
+int reject_certificate(X509_STORE_CTX* check, void*) {
+  X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_UNTRUSTED);
+  return 0;
 }
 
 }  // namespace
@@ -79,9 +96,9 @@ void LinkKeys::Free::operator()(ssl_ctx_st* context) const {
   SSL_CTX_free(context);
 }
 
-LinkKeys::LinkKeys(std::string_view secret, std::string_view previous) {
-  offers_.push_back({.known = this, .shown = key_of(secret)});
-  if (!previous.empty()) offers_.push_back({.known = this, .shown = key_of(previous)});
+LinkKeys::LinkKeys(std::string_view secret, std::string_view previous, KeyUse use) {
+  offers_.push_back({.known = this, .shown = key_of(secret, use)});
+  if (!previous.empty()) offers_.push_back({.known = this, .shown = key_of(previous, use)});
 }
 
 LinkKeys::~LinkKeys() = default;
@@ -93,23 +110,35 @@ const LinkKey* LinkKeys::find(std::string_view identity) const {
   return nullptr;
 }
 
+void LinkKeys::accept_in(ssl_ctx_st* server) const {
+  // A server that asks for client certificates accepts a pre-shared key only if it has a session id context.
+  static constexpr std::array<unsigned char, 4> kSessionContext{'e', 's', 'c', 'd'};
+  ESC_ASSERT(SSL_CTX_set_session_id_context(server, kSessionContext.data(), kSessionContext.size()) == 1);
+  set_offer(server, offers_.front());
+  SSL_CTX_set_psk_find_session_callback(server, find_key);
+}
+
+bool LinkKeys::offer_in(ssl_ctx_st* client, bool previous) const {
+  ESC_ASSERT(!previous || has_previous());
+  set_offer(client, offers_[previous ? 1 : 0]);
+  SSL_CTX_set_psk_use_session_callback(client, show_key);
+  SSL_CTX_set_verify(client, SSL_VERIFY_PEER, nullptr);
+  SSL_CTX_set_cert_verify_callback(client, reject_certificate, nullptr);
+  return SSL_CTX_set_min_proto_version(client, TLS1_3_VERSION) == 1 &&
+         SSL_CTX_set_ciphersuites(client, kLinkCipherName) == 1 && set_link_groups(client, "X25519");
+}
+
 ssl_ctx_st* LinkKeys::context(bool previous) {
-  const std::size_t index = previous ? 1 : 0;
-  ESC_ASSERT(index < offers_.size());
-  std::unique_ptr<ssl_ctx_st, Free>& context = contexts_[index];
+  std::unique_ptr<ssl_ctx_st, Free>& context = contexts_[previous ? 1 : 0];
   if (context != nullptr) return context.get();
   ERR_clear_error();
   context.reset(SSL_CTX_new(TLS_method()));
-  ESC_ASSERT_MSG(context != nullptr && SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION) == 1 &&
-                     SSL_CTX_set_ciphersuites(context.get(), kLinkCipherName) == 1 &&
-                     set_link_groups(context.get(), "X25519"),
-                 "OpenSSL has no TLS 1.3 with AES-GCM and P-256 here");
+  ESC_ASSERT(context != nullptr);
+  accept_in(context.get());
+  ESC_ASSERT_MSG(offer_in(context.get(), previous), "OpenSSL has no TLS 1.3 with AES-GCM and P-256 here");
   SSL_CTX_set_options(context.get(), SSL_OP_NO_TICKET);
   SSL_CTX_set_num_tickets(context.get(), 0);
   SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_app_data(context.get(), &offers_[index]);
-  SSL_CTX_set_psk_use_session_callback(context.get(), show_key);
-  SSL_CTX_set_psk_find_session_callback(context.get(), find_key);
   return context.get();
 }
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "esc/tls/link_keys.h"
 #include "link.h"
-#include "link_keys.h"
 
 namespace esc::tls {
 namespace {

@@ -311,6 +311,8 @@ Checks listener_checks() {
        {"broker.example", 19092},
        ESC_OBSERVE(node.broker().context().cluster().nodes().at(0).record.host,
                    node.broker().context().cluster().nodes().at(0).record.port)},
+      {"kafka.tls", "true", "a", observe_handshake,
+       with_tls({{"kafka.listeners", ""}, {"kafka.listen", "127.0.0.1:{port0}"}})},
       {"kafka.login",
        "true",
        {true, 401},

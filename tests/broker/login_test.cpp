@@ -34,7 +34,7 @@ replica::User user(std::string_view name, std::string_view password = kPassword)
 
 BrokerOptions with_logins() {
   BrokerOptions options;
-  options.listener_rules = {{},
+  options.listener_rules = {{.accepts_plaintext_nodes = true},
                             {.needs_login = true},
                             {.needs_login = true, .is_private = true},
                             {.is_private = true, .of_administrators = true},
@@ -73,7 +73,7 @@ struct LoggingIn : ::testing::Test {
     return answer;
   }
   ErrorCode log_in(std::string_view mechanism, std::string_view name, std::string_view password = kPassword,
-                   std::string_view acts_for = {}, std::string_view client_host = {}) {
+                   std::string_view acts_for = {}, auth::NodeExtensions extensions = {}) {
     if (const ErrorCode code = choose(mechanism).error_code; code != ErrorCode::none) return code;
     if (mechanism == "PLAIN") {
       std::string message(acts_for);
@@ -81,7 +81,7 @@ struct LoggingIn : ::testing::Test {
       return send(message).error_code;
     }
     auth::ScramClient client(mechanism == "SCRAM-SHA-512" ? Hash::sha_512 : Hash::sha_256, std::string(name),
-                             std::string(password), "nonce", std::string(acts_for), client_host);
+                             std::string(password), "nonce", std::string(acts_for), std::move(extensions));
     const std::string first = client.first();
     const auto challenge = send(first);
     if (challenge.error_code != ErrorCode::none) return challenge.error_code;
@@ -410,7 +410,7 @@ TEST_F(LoggingIn, a_node_that_acts_for_nobody_has_no_more_rights_than_strangers)
 TEST_F(LoggingIn, only_a_node_can_name_the_host_of_its_client) {
   dial(kPublic);
   const ClientIdentity direct = client();
-  EXPECT_EQ(log_in("SCRAM-SHA-256", "ann", kPassword, "", "198.51.100.7"), ErrorCode::none);
+  EXPECT_EQ(log_in("SCRAM-SHA-256", "ann", kPassword, "", {.client_host = "198.51.100.7"}), ErrorCode::none);
   EXPECT_EQ(client().host, direct.host);
   EXPECT_EQ(client().address, direct.address);
 
@@ -419,22 +419,34 @@ TEST_F(LoggingIn, only_a_node_can_name_the_host_of_its_client) {
             ErrorCode::sasl_authentication_failed);
   EXPECT_EQ(client().host, "192.0.2.2");
   dial(kPublic);
-  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, "ann", "example.com"),
+  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, "ann", {.client_host = "example.com"}),
             ErrorCode::sasl_authentication_failed);
 
   dial(kPublic);
-  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, "ann", "2001:DB8:0::7"), ErrorCode::none);
+  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, "ann", {.client_host = "2001:DB8:0::7"}),
+            ErrorCode::none);
   EXPECT_EQ(client().host, auth::canonical_host("2001:db8::7"));
   EXPECT_EQ(client().address, "[" + client().host + "]:0");
 }
 
 TEST_F(LoggingIn, a_node_can_check_a_password_under_the_host_of_its_client) {
   dial(kPublic);
-  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, auth::kNobody, "198.51.100.7"), ErrorCode::none);
+  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, auth::kNobody, {.client_host = "198.51.100.7"}),
+            ErrorCode::none);
   EXPECT_EQ(log_in("SCRAM-SHA-512", "ann"), ErrorCode::none);
   EXPECT_EQ(client().principal, "User:ann");
   EXPECT_EQ(client().host, "198.51.100.7");
   EXPECT_EQ(client().address, "198.51.100.7:0");
+}
+
+TEST_F(LoggingIn, a_proof_that_a_node_sent_in_plaintext_is_accepted_only_on_a_plaintext_first_listener) {
+  for (const ListenerId listener : {kPublic, kCertified}) {
+    dial(listener);
+    EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, {}, {.plaintext = true}),
+              ErrorCode::sasl_authentication_failed);
+  }
+  dial(ListenerId(0));
+  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, {}, {.plaintext = true}), ErrorCode::none);
 }
 
 TEST_F(LoggingIn, administrators_are_those_of_the_catalog_and_of_the_socket) {

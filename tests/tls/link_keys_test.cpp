@@ -1,5 +1,5 @@
 // Nodes of one cluster find a common key, and nobody else has it.
-#include "../../src/tls/link_keys.h"
+#include "esc/tls/link_keys.h"
 
 #include <gtest/gtest.h>
 

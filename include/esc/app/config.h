@@ -91,6 +91,7 @@ struct KafkaConfig {
   HostPort listen{"127.0.0.1", 9092};  // of a cluster, unless set: the node's own in cluster.nodes
   bool listen_is_set = false;
   std::optional<HostPort> advertise;  // what clients are told; unset = `listen` with the bound port
+  bool tls = false;                   // clients of `listen` use TLS
   bool login = false;                 // clients of `listen` need one
   std::vector<ListenerConfig> listeners;
   [[nodiscard]] bool has_tls() const;

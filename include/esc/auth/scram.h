@@ -28,14 +28,24 @@ enum class Plant : std::uint8_t {
   nonce_by_suffix  // of the nonce that the client repeats only the server's part counts
 };
 
+// What a node's internal client adds to its first message. The proof covers these extensions.
+struct NodeExtensions {
+  // The IP address of the HTTP client for which the node connects. Brokers honour it only for the node user
+  // (node_access.h).
+  std::string client_host{};
+  // The connection has no TLS. A broker whose kafka.listen has TLS then rejects the proof, so an attacker who
+  // makes the client fall back to plaintext cannot pass the exchange on to a broker.
+  bool plaintext = false;
+};
+
 class ScramServer {
  public:
   ScramServer() = default;
   explicit ScramServer(Planted<Plant> plant) : plant_(plant) {}
   struct Asker {
     std::string user{};
-    std::string acts_for{};     // the authorization identity; empty: for itself
-    std::string client_host{};  // see ScramClient; not validated
+    std::string acts_for{};       // the authorization identity; empty: for itself
+    NodeExtensions extensions{};  // not validated
   };
   // Refused with Errc::corruption: no SCRAM. With Errc::unsupported: tokens, channel binding, other
   // extensions that the client insists on.
@@ -67,10 +77,8 @@ class ScramServer {
 
 class ScramClient {
  public:
-  // `client_host` is the IP address of the HTTP client for which a node connects. It is sent as an extension,
-  // which the proof covers. Brokers honour it only for the node user (node_access.h).
   ScramClient(Hash hash, std::string user, std::string password, std::string nonce, std::string acts_for = {},
-              std::string_view client_host = {});
+              NodeExtensions extensions = {});
   [[nodiscard]] std::string first();
   // Slow: derives the keys.
   [[nodiscard]] Result<std::string> answer(std::string_view challenge);
@@ -83,7 +91,7 @@ class ScramClient {
   std::string password_;
   std::string nonce_;
   std::string acts_for_;
-  std::string client_host_;
+  NodeExtensions extensions_;
   std::string first_bare_;
   std::string server_signature_;
 };

@@ -74,6 +74,7 @@ struct ListenerRules {
   bool is_private = false;          // TLS or this machine only: passwords and tokens may pass as they are
   bool takes_certificates = false;  // who shows one has logged in
   bool of_administrators = false;   // whoever comes in may administer: the node's own socket
+  bool accepts_plaintext_nodes = false;  // only kafka.listen without TLS: see auth::NodeExtensions
 };
 
 // Whether clients need rights: no; no, but the log says what they lack; yes.

@@ -110,6 +110,7 @@ struct ShardOptions {
   std::uint64_t frame_arena_bytes = 24 * kMiB;  // shared by the core's groups; mapped by start()
   std::string listen_host;
   std::uint16_t listen_port = 0;
+  bool listen_tls = false;
   std::vector<ListenAddress> more_listeners;      // by ListenerId, from 1 on
   std::string own_socket;                         // a path, for the node's administrators; empty: none
   const tls::Credentials* credentials = nullptr;  // where one of the listeners has TLS

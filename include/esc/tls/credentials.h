@@ -14,6 +14,7 @@
 #include "esc/base/result.h"
 #include "esc/base/units.h"
 #include "esc/pki/identity.h"
+#include "esc/tls/link_keys.h"
 
 struct ssl_ctx_st;
 
@@ -21,7 +22,8 @@ namespace esc::tls {
 
 class Credentials {
  public:
-  Credentials();
+  // A client that has one of `node_keys` gets a session without any certificate.
+  explicit Credentials(std::shared_ptr<const LinkKeys> node_keys = nullptr);
   ~Credentials();
   Credentials(const Credentials&) = delete;
   Credentials& operator=(const Credentials&) = delete;
@@ -42,6 +44,7 @@ class Credentials {
   struct Free {
     void operator()(ssl_ctx_st* context) const;
   };
+  const std::shared_ptr<const LinkKeys> node_keys_;
   std::vector<std::unique_ptr<ssl_ctx_st, Free>> contexts_;
   std::atomic<ssl_ctx_st*> current_ = nullptr;
   std::atomic<WallMs> ends_ = 0;

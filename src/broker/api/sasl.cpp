@@ -153,8 +153,12 @@ void authenticate_scram(Broker& broker, Request& request, std::string_view messa
   auth::ScramServer scram(planted ? auth::Plant::nonce_by_suffix : auth::Plant::none);
   const auto asker = scram.begin(message);
   if (!asker) return refuse(broker, request, "", asker.error().message);
-  auto claim = broker.logins().examine(*login.chosen, asker->user, asker->acts_for, asker->client_host);
+  auto claim =
+      broker.logins().examine(*login.chosen, asker->user, asker->acts_for, asker->extensions.client_host);
   if (!claim) return broker.late_catalog().hold(request);
+  const ListenerRules rules = broker.context().options().rules_of(request.connection->listener());
+  if (asker->extensions.plaintext && !rules.accepts_plaintext_nodes)
+    claim->objection = "a node sent this authentication in plaintext, and another program has forwarded it";
   const std::string challenge =
       scram.challenge(claim->credential, broker.logins().new_nonce(), claim->former);
   login.challenge = std::make_unique<Login::Challenge>(std::move(scram), std::move(*claim));

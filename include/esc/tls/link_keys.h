@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -22,16 +23,26 @@ struct LinkKey {
   std::array<std::byte, 32> identity{};  // says which secret is meant, and not the secret
 };
 
+// Each use has its own key, so a connection that is diverted to a port of the other kind fails.
+enum class KeyUse : std::uint8_t {
+  peer_links,
+  internal_clients,  // a node's connections to the Kafka and HTTP ports of the nodes
+};
+
 class LinkKeys {
  public:
   // `previous`: of the secret of before, known to some nodes still; empty: none.
-  LinkKeys(std::string_view secret, std::string_view previous);
+  LinkKeys(std::string_view secret, std::string_view previous, KeyUse use = KeyUse::peer_links);
   ~LinkKeys();
   LinkKeys(const LinkKeys&) = delete;  // contexts know where it is
   LinkKeys& operator=(const LinkKeys&) = delete;
 
   // Servers know both keys, clients show one: that of the previous secret on demand.
   [[nodiscard]] ssl_ctx_st* context(bool previous = false);
+  // Lets a server's context accept both keys beside its certificate. This object must outlive the context.
+  void accept_in(ssl_ctx_st* server) const;
+  // Makes a client's context offer one key and trust no certificate. This object must outlive the context.
+  [[nodiscard]] bool offer_in(ssl_ctx_st* client, bool previous) const;
   [[nodiscard]] bool has_previous() const { return offers_.size() > 1; }
   // Null: of a secret that is not this cluster's.
   [[nodiscard]] const LinkKey* find(std::string_view identity) const;
