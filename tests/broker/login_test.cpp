@@ -415,7 +415,7 @@ TEST_F(LoggingIn, only_a_node_can_name_the_host_of_its_client) {
   EXPECT_EQ(client().address, direct.address);
 
   dial(kPublic);
-  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, "wrong", "ann", "198.51.100.7"),
+  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, "wrong", "ann", {.client_host = "198.51.100.7"}),
             ErrorCode::sasl_authentication_failed);
   EXPECT_EQ(client().host, "192.0.2.2");
   dial(kPublic);
