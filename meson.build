@@ -60,12 +60,16 @@ fuzzer_coverage = get_option('fuzz') ? ['-fsanitize=fuzzer-no-link'] : []
 modules = [
   'base',
   'ring', 'topo', 'obs',
-  'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki',
+  'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json',
   'io', 'sim', 'coord',
   'wal', 'store', 'peer', 'tls', 'client', 'txn', 'dpdk',
   'replica',
   'broker', 'ops',
-  'shard', 'http', 'app',
+  'shard', 'async',
+  'async_client',
+  'search', 'monitor',
+  'http',
+  'app',
 ]
 # Sanitized code takes three times as long to compile with optimisation. That pays only for the modules in which the tests spend their time.
 optimised_under_sanitizers = ['base', 'ring', 'raft', 'logfmt', 'dedup', 'sim', 'wal', 'store', 'replica']

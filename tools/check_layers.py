@@ -15,12 +15,15 @@ from pathlib import Path
 FLOORS = [
     ["base"],
     ["ring", "topo", "obs"],
-    ["raft", "wire", "logfmt", "dedup", "auth", "pki"],
+    ["raft", "wire", "logfmt", "dedup", "auth", "pki", "json"],
     ["io", "coord"],
     ["wal", "store", "peer", "tls", "sim", "client", "txn", "dpdk"],
     ["replica"],
     ["broker", "ops"],
-    ["shard", "http"],
+    ["shard", "async"],
+    ["async_client"],
+    ["search", "monitor"],
+    ["http"],
     ["app"],
 ]
 FLOOR_OF = {module: floor for floor, modules in enumerate(FLOORS) for module in modules}
@@ -158,7 +161,7 @@ def check_purity(path, text, code):
 
 
 def check_awaits(path, code):
-    """What g++ 12 gets wrong: see src/http/task.h."""
+    """What g++ 12 gets wrong: see include/esc/async/task.h."""
     for match in re.finditer(r"\b(?:if|while|switch) \(", code):
         depth, end = 1, match.end()
         while depth > 0 and end < len(code):

@@ -10,20 +10,20 @@
 
 namespace esc::http {
 
-Outcome<JsonView> Call::object() const {
-  const auto body = JsonView::parse(request.body);
+Outcome<json::JsonView> Call::object() const {
+  const auto body = json::JsonView::parse(request.body);
   if (!body) return std::unexpected(no_json(request.body));
   if (!body->is_object()) return refuse(400, "the body has to be a JSON object");
   return *body;
 }
 
-Trouble no_json(std::string_view text, LinePlace begins) {
+Trouble no_json(std::string_view text, json::LinePlace begins) {
   if (decode_saved_text(text) != text) {
     return {.status = 400,
             .code = 400,
             .message = "the body has a byte order mark or is in UTF-16; JSON has to be plain UTF-8"};
   }
-  const JsonFault fault = fault_in(text);
+  const json::JsonFault fault = json::fault_in(text);
   return {.status = 400,
           .code = 400,
           .message = fmt::format("the body cannot be read as JSON: {} ({})", fault.why,

@@ -8,15 +8,13 @@
 #include <string_view>
 #include <vector>
 
+#include "auth/session.h"
+#include "esc/async_client/kafka.h"
+#include "esc/json/json_view.h"
+#include "esc/json/line_place.h"
 #include "esc/ops/http_site.h"
 #include "fields.h"
-#include "json.h"
-#include "json_view.h"
-#include "kafka.h"
-#include "line_place.h"
-#include "session.h"
-#include "task.h"
-#include "trouble.h"
+#include "names.h"
 
 namespace esc::http {
 
@@ -32,16 +30,16 @@ struct Call {
   Visitor visitor;
 
   // The body, which has to be an object. The view is valid as long as the request.
-  [[nodiscard]] Outcome<JsonView> object() const;
+  [[nodiscard]] Outcome<json::JsonView> object() const;
 };
 
 // Why this text cannot be read as JSON, with its line and column.
-[[nodiscard]] Trouble no_json(std::string_view text, LinePlace begins = {});
+[[nodiscard]] Trouble no_json(std::string_view text, json::LinePlace begins = {});
 
 using Answer = Outcome<ops::HttpAnswer>;
 
 [[nodiscard]] inline ops::HttpAnswer json_answer(const Json& json, unsigned status = 200) {
-  return {.status = status, .content_type = "application/json", .body = text_of(json)};
+  return {.status = status, .content_type = "application/json", .body = json::text_of(json)};
 }
 [[nodiscard]] ops::HttpAnswer trouble_answer(const Trouble& trouble);
 [[nodiscard]] inline ops::HttpAnswer no_content() {

@@ -18,7 +18,7 @@ constexpr std::size_t kShownBytesMax = 100;  // of what is refused
 
 }  // namespace
 
-Fields::Fields(const JsonView& object, unsigned status, std::string place, LinePlace begins)
+Fields::Fields(const json::JsonView& object, unsigned status, std::string place, json::LinePlace begins)
     : status_(status), place_(std::move(place)), begins_(begins), object_(object) {
   if (!object.is_object()) {
     trouble_ = Trouble{
@@ -34,7 +34,7 @@ Fields::Fields(const std::map<std::string, std::string>& query) {
   for (const auto& [name, value] : query) fields_.push_back({name, std::nullopt, value});
 }
 
-Fields Fields::inner(const JsonView& object, const std::string& name) const {
+Fields Fields::inner(const json::JsonView& object, const std::string& name) const {
   return {object, status_, path_of(name), begins_};
 }
 
@@ -68,7 +68,7 @@ void Fields::pass_over(std::initializer_list<std::string_view> names) {
   known_.insert(known_.end(), names);
 }
 
-std::string Fields::line_of(const JsonView& json) const {
+std::string Fields::line_of(const json::JsonView& json) const {
   return fmt::format(" ({})", begins_.behind(json.before()).in_words());
 }
 
@@ -86,7 +86,7 @@ void Fields::take_trouble(const Fields& inner) {
   if (auto read = inner.check(); !read && !trouble_) trouble_ = std::move(read.error());
 }
 
-std::optional<JsonView> Fields::any(std::string_view name) {
+std::optional<json::JsonView> Fields::any(std::string_view name) {
   const Field* field = ask(name);
   return field == nullptr ? std::nullopt : field->json;
 }
@@ -120,7 +120,7 @@ std::optional<bool> Fields::truth(std::string_view name) {
   return text == "true";
 }
 
-std::vector<JsonView> Fields::list(std::string_view name) {
+std::vector<json::JsonView> Fields::list(std::string_view name) {
   const auto value = any(name);
   if (!value) return {};
   if (!value->is_array()) refuse_field(name, "has to be a list");
@@ -139,7 +139,7 @@ std::int64_t Fields::needed_number(std::string_view name, std::int64_t low, std:
   return number.value_or(low);
 }
 
-std::vector<JsonView> Fields::needed_list(std::string_view name) {
+std::vector<json::JsonView> Fields::needed_list(std::string_view name) {
   auto items = list(name);
   const Field* field = find(name);
   if (field == nullptr || field->null()) refuse_field(name, "is missing");

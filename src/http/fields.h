@@ -16,9 +16,9 @@
 #include <string_view>
 #include <vector>
 
-#include "json_view.h"
-#include "line_place.h"
-#include "trouble.h"
+#include "esc/json/json_view.h"
+#include "esc/json/line_place.h"
+#include "names.h"
 
 namespace esc::http {
 
@@ -26,25 +26,25 @@ class Fields {
  public:
   // Refuses with this status (trouble.h). `place` is where the object stands, "records[2]"; empty: it is all.
   // `begins`: where the text does that it was parsed from.
-  Fields(const JsonView& object, unsigned status, std::string place = {}, LinePlace begins = {});
+  Fields(const json::JsonView& object, unsigned status, std::string place = {}, json::LinePlace begins = {});
   // Proxies and browsers add parameters of their own: only what is nearly a known one is refused.
   explicit Fields(const std::map<std::string, std::string>& query);
   // An object in this one.
-  [[nodiscard]] Fields inner(const JsonView& object, const std::string& name) const;
+  [[nodiscard]] Fields inner(const json::JsonView& object, const std::string& name) const;
 
   // Names outlive this. Nothing: it is missing, null, or refused. Text and numbers may stand for each other,
   // as in Confluent's API.
-  [[nodiscard]] std::optional<JsonView> any(std::string_view name);
+  [[nodiscard]] std::optional<json::JsonView> any(std::string_view name);
   [[nodiscard]] std::optional<std::string> text(std::string_view name);
   [[nodiscard]] std::optional<std::int64_t> number(std::string_view name, std::int64_t low = 0,
                                                    std::int64_t high = INT64_MAX);
   [[nodiscard]] std::optional<bool> truth(std::string_view name);
-  [[nodiscard]] std::vector<JsonView> list(std::string_view name);
+  [[nodiscard]] std::vector<json::JsonView> list(std::string_view name);
   // Refused when they are missing.
   [[nodiscard]] std::string needed_text(std::string_view name);
   [[nodiscard]] std::int64_t needed_number(std::string_view name, std::int64_t low = 0,
                                            std::int64_t high = INT64_MAX);
-  [[nodiscard]] std::vector<JsonView> needed_list(std::string_view name);
+  [[nodiscard]] std::vector<json::JsonView> needed_list(std::string_view name);
 
   // There, if only as null.
   [[nodiscard]] bool has(std::string_view name) const;
@@ -63,8 +63,8 @@ class Fields {
  private:
   struct Field {
     std::string name;
-    std::optional<JsonView> json;  // of an object
-    std::string parameter{};       // of an address
+    std::optional<json::JsonView> json;  // of an object
+    std::string parameter{};             // of an address
     [[nodiscard]] bool null() const { return json && json->text() == "null"; }
     // Text, or what is written like it: a number, true, false.
     [[nodiscard]] std::optional<std::string> written() const;
@@ -73,12 +73,12 @@ class Fields {
   [[nodiscard]] const Field* ask(std::string_view name);
   [[nodiscard]] std::string path_of(std::string_view name) const;
   // " (line 1, column 40)"; nothing in an address.
-  [[nodiscard]] std::string line_of(const JsonView& json) const;
+  [[nodiscard]] std::string line_of(const json::JsonView& json) const;
 
   unsigned status_ = 400;
   std::string place_;
-  LinePlace begins_;
-  std::optional<JsonView> object_;  // nothing: these are parameters
+  json::LinePlace begins_;
+  std::optional<json::JsonView> object_;  // nothing: these are parameters
   std::vector<Field> fields_;
   std::vector<std::string_view> known_;
   std::optional<Trouble> trouble_;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "call.h"
-#include "task.h"
+#include "names.h"
 
 namespace esc::http {
 

@@ -85,7 +85,7 @@ def files(directory: Path, work: Path) -> dict[str, tuple[str, bytes]]:
 
 def main() -> None:
     output, depfile, directory = (Path(argument) for argument in sys.argv[1:4])
-    lines = ['#include "src/http/console.h"', "", "namespace esc::http {", "namespace {", ""]
+    lines = ['#include "src/http/console/console.h"', "", "namespace esc::http {", "namespace {", ""]
     rows = []
     for number, (path, (kind, content)) in enumerate(files(directory, output.parent / "console").items()):
         packed = gzip.compress(content, 9, mtime=0)

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "guard.h"
+#include "auth/guard.h"
 
 namespace esc::http {
 

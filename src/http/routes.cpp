@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-#include "guard.h"
+#include "auth/guard.h"
 #include "handlers.h"
 
 namespace esc::http {

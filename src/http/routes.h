@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "call.h"
-#include "task.h"
+#include "names.h"
 
 namespace esc::http {
 

@@ -16,15 +16,21 @@ std::vector<auth::NodeAccess> node_users_of(const SiteOptions& site) {
 
 House::House(boost::asio::io_context& context, const SiteOptions& site)
     : options(site),
+      local{.node = site.node,
+            .cluster_id = site.cluster_id,
+            .needs_login = site.needs_login,
+            .kafka_address = site.kafka_address,
+            .metrics = site.metrics,
+            .history = site.history},
       node_users(node_users_of(site)),
       nodes(context, site.kafka_address, node_users),
       gate(site, nodes, node_users.empty() ? std::string() : node_users.front().password),
       addresses(node_users.empty() ? std::string() : node_users.front().password),
       courtesy(site.metrics),
-      survey(nodes, site) {}
+      survey(nodes, local) {}
 
 Outcome<std::shared_ptr<Services>> ServicesByUser::of(const std::string& user, const std::string& host) {
-  const Caller caller{.user = user.empty() ? std::string(auth::kNobody) : user, .host = host};
+  const async_client::Caller caller{.user = user.empty() ? std::string(auth::kNobody) : user, .host = host};
   if (!users_.contains(caller.user)) {
     forget_idle();
     if (users_.size() >= kUsersMax) {
@@ -60,7 +66,7 @@ void ServicesByUser::forget_idle() {
     return entry.second.services.use_count() == 1 && entry.second.asked < since;
   });
   std::erase_if(users_, [&](const auto& entry) {
-    const auto caller = callers_.lower_bound(Caller{.user = entry.first});
+    const auto caller = callers_.lower_bound(async_client::Caller{.user = entry.first});
     return entry.second.asked < since && (caller == callers_.end() || caller->first.user != entry.first);
   });
   house_.links->close_idle_since(since);

@@ -9,22 +9,22 @@
 #include <string>
 #include <vector>
 
-#include "catalog.h"
-#include "changes.h"
-#include "client_address.h"
-#include "consumer.h"
-#include "courtesy.h"
+#include "auth/caller_permissions.h"
+#include "auth/client_address.h"
+#include "auth/gate.h"
+#include "console/shared.h"
+#include "esc/async_client/catalog.h"
+#include "esc/async_client/changes.h"
+#include "esc/async_client/kafka.h"
+#include "esc/async_client/producers.h"
 #include "esc/auth/node_access.h"
 #include "esc/http/site.h"
-#include "gate.h"
-#include "kafka.h"
-#include "permissions.h"
-#include "producers.h"
-#include "relay.h"
-#include "shared.h"
-#include "state.h"
-#include "survey.h"
-#include "task.h"
+#include "esc/monitor/state.h"
+#include "esc/monitor/survey.h"
+#include "esc/search/courtesy.h"
+#include "names.h"
+#include "rest/consumer.h"
+#include "rest/relay.h"
 
 namespace esc::http {
 
@@ -33,13 +33,15 @@ struct House {
   House(boost::asio::io_context& context, const SiteOptions& site);
 
   const SiteOptions& options;
+  const monitor::LocalNode local;
   const std::vector<auth::NodeAccess> node_users;
   Kafka nodes;  // as this node itself: no answer to a request comes from there
-  const std::shared_ptr<LinkPool> links = std::make_shared<LinkPool>();  // for the requests of clients
+  const std::shared_ptr<async_client::LinkPool> links =
+      std::make_shared<async_client::LinkPool>();  // for the requests of clients
   Gate gate;
   const ClientAddresses addresses;
-  Courtesy courtesy;
-  Survey survey;
+  search::Courtesy courtesy;
+  monitor::Survey survey;
   std::size_t streams = 0;  // answers without an end
   // Each page of events has it from its beginning until its client has it all: so they are counted.
   const std::shared_ptr<void> page = std::make_shared<char>();
@@ -50,10 +52,10 @@ struct UserServices {
   explicit UserServices(House& house)
       : consumers(house.nodes, house.options.consumer_idle), others(house.nodes, house.options.node) {}
 
-  Producers producers;
+  async_client::Producers producers;
   Consumers consumers;
   OtherNodes others;
-  Changes changes;
+  async_client::Changes changes;
 };
 
 // The services for one user at one client address.
@@ -62,7 +64,7 @@ class Services {
   static constexpr std::size_t kStreamsMax = 256;  // of the node
 
   // `everybody` and `user` outlive this object.
-  Services(House& everybody, UserServices& user, const Caller& caller)
+  Services(House& everybody, UserServices& user, const async_client::Caller& caller)
       : house(everybody),
         subject("user " + caller.user),
         options(house.options),
@@ -75,22 +77,22 @@ class Services {
         changes(user.changes),
         catalog(kafka, changes),
         shared(kafka, changes),
-        state(kafka, options) {}
+        state(kafka, house.local) {}
 
   House& house;
   const std::string subject;  // names the user in reports about limits
   const SiteOptions& options;
   const std::shared_ptr<Kafka> shared_kafka;  // for consumer instances, which can outlive this object
   Kafka& kafka;
-  Producers& producers;
+  async_client::Producers& producers;
   Consumers& consumers;
   OtherNodes& others;
-  Changes& changes;
-  Catalog catalog;
+  async_client::Changes& changes;
+  async_client::Catalog catalog;
   Shared shared;
-  State state;
+  monitor::State state;
   bool may_watch = false;  // the cluster, as a broker has said last
-  std::shared_ptr<const Permissions> last_permissions = std::make_shared<Permissions>();
+  std::shared_ptr<const monitor::Permissions> last_permissions = std::make_shared<monitor::Permissions>();
 };
 
 // Those of all users who have asked for something lately.
@@ -119,7 +121,7 @@ class ServicesByUser {
 
   House& house_;
   std::map<std::string, Kept<UserServices>> users_;
-  std::map<Caller, Kept<Services>> callers_;
+  std::map<async_client::Caller, Kept<Services>> callers_;
   Tasks measuring_;
 };
 

@@ -7,9 +7,9 @@
 #include <exception>
 #include <utility>
 
+#include "auth/guard.h"
 #include "esc/base/text.h"
 #include "esc/ops/pages.h"
-#include "guard.h"
 #include "proxy.h"
 #include "routes.h"
 #include "services.h"

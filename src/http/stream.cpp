@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "guard.h"
+#include "auth/guard.h"
 
 namespace esc::http {
 
@@ -25,7 +25,8 @@ std::string event_text(const Message& message) {
 std::string socket_text(const Message& message) {
   return fmt::format(R"({{"event":"{}","id":{},"data":{}}})",
                      message.event.empty() ? std::string_view("message") : message.event,
-                     message.id.empty() ? std::string("null") : text_of(Json(message.id)), message.data);
+                     message.id.empty() ? std::string("null") : json::text_of(Json(message.id)),
+                     message.data);
 }
 
 }  // namespace
@@ -42,10 +43,10 @@ Outcome<StreamPlace> StreamPlace::take(Services& services) {
 Task<bool> Stream::open() {
   socket_ = is_same_word(exchange_.request().field("Upgrade"), "websocket");  // Apache writes "WebSocket"
   if (socket_) {
-    gone_ = !co_await ended<bool>([&](auto done) { exchange_.open_socket(done); });
+    gone_ = !co_await async::ended<bool>([&](auto done) { exchange_.open_socket(done); });
     if (!gone_) reading_.run(take_credits());
   } else {
-    gone_ = !co_await ended<bool>([&](auto done) {
+    gone_ = !co_await async::ended<bool>([&](auto done) {
       exchange_.begin(
           {.content_type = "text/event-stream", .body = {}, .fields = {{"X-Accel-Buffering", "no"}}}, done);
     });
@@ -57,9 +58,9 @@ Task<bool> Stream::open() {
 Task<void> Stream::take_credits() {
   while (true) {
     const auto message =
-        co_await ended<std::optional<std::string>>([&](auto done) { exchange_.receive(done); });
+        co_await async::ended<std::optional<std::string>>([&](auto done) { exchange_.receive(done); });
     if (!message) break;
-    const auto json = JsonView::parse(*message);
+    const auto json = json::JsonView::parse(*message);
     const std::int64_t more = json ? json->integer("credits").value_or(0) : 0;
     credits_ =
         std::clamp<std::int64_t>(credits_ + std::clamp<std::int64_t>(more, 0, kCreditsMax), 0, kCreditsMax);
@@ -79,7 +80,7 @@ Task<bool> Stream::is_allowed() {
 }
 
 Task<bool> Stream::put(std::string text) {
-  const bool sent = co_await ended<bool>([&](auto done) { exchange_.send(std::move(text), done); });
+  const bool sent = co_await async::ended<bool>([&](auto done) { exchange_.send(std::move(text), done); });
   gone_ = gone_ || !sent;
   co_return !gone();
 }

@@ -7,10 +7,10 @@
 #include <string>
 #include <string_view>
 
-#include "alarm.h"
 #include "call.h"
+#include "esc/async/alarm.h"
+#include "names.h"
 #include "services.h"
-#include "task.h"
 
 namespace esc::http {
 
@@ -65,7 +65,7 @@ class Stream {
   bool socket_ = false;
   bool gone_ = false;
   std::int64_t credits_ = 0;
-  Alarm credited_;
+  async::Alarm credited_;
   Tasks reading_;
 };
 

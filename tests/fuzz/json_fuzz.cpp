@@ -4,11 +4,11 @@
 #include <map>
 #include <string_view>
 
-#include "../../src/http/json.h"
-#include "../../src/http/json_path.h"
-#include "../../src/http/json_view.h"
+#include "esc/json/json.h"
+#include "esc/json/json_path.h"
+#include "esc/json/json_view.h"
 
-namespace esc::http {
+namespace esc::json {
 namespace {
 
 void require(bool condition) {
@@ -58,4 +58,4 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   return 0;
 }
 
-}  // namespace esc::http
+}  // namespace esc::json

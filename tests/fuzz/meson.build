@@ -10,7 +10,7 @@ if get_option('fuzz')
     'coordinator_fuzz': 'coord',
     'event_id_fuzz': 'wire',
     'in_sync_fuzz': 'broker',
-    'json_fuzz': 'http',
+    'json_fuzz': 'json',
     'lane_fuzz': 'peer',
     'login_fuzz': 'auth',
     'peer_codec_fuzz': 'peer',

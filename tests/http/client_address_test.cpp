@@ -1,4 +1,4 @@
-#include "../../src/http/client_address.h"
+#include "../../src/http/auth/client_address.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // The files that the build has packed.
-#include "../../src/http/console.h"
+#include "../../src/http/console/console.h"
 
 #include <gtest/gtest.h>
 

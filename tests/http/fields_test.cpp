@@ -9,7 +9,7 @@ namespace esc::http {
 namespace {
 
 Fields fields_of(const char* json) {
-  return {*JsonView::parse(json), 422, "records[0]"};
+  return {*json::JsonView::parse(json), 422, "records[0]"};
 }
 
 std::string trouble_in(const Fields& fields) {
@@ -79,7 +79,7 @@ TEST(Fields, tell_of_what_is_missing_and_of_what_is_no_object) {
 TEST(Fields, say_in_which_line_of_the_body_something_is_wrong) {
   const std::string body =
       "\n{\n  \"records\": [\n    {\"value\": 1},\n    {\"value\": 1, \"partition\": \"two\"}\n  ]\n}";
-  const auto json = JsonView::parse(body);
+  const auto json = json::JsonView::parse(body);
   ASSERT_TRUE(json);
   Fields outer(*json, 422);
   const auto records = outer.list("records");

@@ -1,5 +1,5 @@
 // Who is let in where a login is needed, and for how long.
-#include "../../src/http/gate.h"
+#include "../../src/http/auth/gate.h"
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "../../src/http/base64.h"
-#include "door.h"
+#include "async_client/door.h"
+#include "esc/base/base64.h"
 
 namespace esc::http {
 namespace {

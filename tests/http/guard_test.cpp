@@ -1,4 +1,4 @@
-#include "../../src/http/guard.h"
+#include "../../src/http/auth/guard.h"
 
 #include <gtest/gtest.h>
 

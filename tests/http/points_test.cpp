@@ -1,4 +1,4 @@
-#include "../../src/http/points.h"
+#include "esc/async_client/points.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,8 @@
 #include <set>
 #include <string>
 
-#include "../../src/http/events.h"
+#include "../../src/http/parameters.h"
+#include "esc/search/events.h"
 
 namespace esc::http {
 namespace {
@@ -24,7 +25,7 @@ TEST(Point, that_is_none_is_refused_by_the_name_of_its_parameter) {
 TEST(Partitions, are_a_list_of_numbers_or_all) {
   const std::set<std::int32_t> refused = {-1};
   const auto wanted = [&refused](std::string_view text) {
-    const auto body = JsonView::parse(text);
+    const auto body = json::JsonView::parse(text);
     Fields fields(body.value(), 400);
     const std::set<std::int32_t> partitions = wanted_partitions(fields);
     return fields.check() ? partitions : refused;
@@ -36,29 +37,31 @@ TEST(Partitions, are_a_list_of_numbers_or_all) {
 }
 
 TEST(Position, is_what_an_answer_has_named) {
-  const Offsets begin = {{{"orders", 0}, 1}, {{"orders", 3}, 1}};
-  Offsets moved = begin;
-  EXPECT_TRUE(go_to("0:12,3:7,end", "orders", moved)) << "the word is for the stream";
-  EXPECT_EQ(moved, (Offsets{{{"orders", 0}, 12}, {{"orders", 3}, 7}}));
+  const async_client::Offsets begin = {{{"orders", 0}, 1}, {{"orders", 3}, 1}};
+  async_client::Offsets moved = begin;
+  EXPECT_TRUE(search::go_to("0:12,3:7,end", "orders", moved)) << "the word is for the stream";
+  EXPECT_EQ(moved, (async_client::Offsets{{{"orders", 0}, 12}, {{"orders", 3}, 7}}));
   for (const char* text : {"abc", "12", "end", "0:", "0:x", ":3", "x:3"}) {
-    Offsets untouched = begin;
-    EXPECT_FALSE(go_to(text, "orders", untouched)) << text;
+    async_client::Offsets untouched = begin;
+    EXPECT_FALSE(search::go_to(text, "orders", untouched)) << text;
   }
 }
 
 // Else all events of a partition would go where somebody deletes the old ones during an election.
 TEST(Point, is_known_only_where_a_leader_has_told_it) {
   using enum Point::Kind;
-  const Offsets ends = {{{"orders", 0}, 100}, {{"orders", 1}, 100}};
-  const Offsets found = {{{"orders", 0}, 40}, {{"orders", 1}, -1}};
-  EXPECT_EQ((offsets_within({time, 5}, found, ends)), (Offsets{{{"orders", 0}, 40}, {{"orders", 1}, 100}}));
-  const Offsets firsts = {{{"orders", 0}, 40}, {{"orders", 1}, 95}};
-  EXPECT_EQ((offsets_within({start}, firsts, ends)), firsts);
-  EXPECT_EQ((offsets_within({last, 10}, firsts, ends)), (Offsets{{{"orders", 0}, 90}, {{"orders", 1}, 95}}));
-  EXPECT_EQ((offsets_within({offset, 50}, firsts, ends)),
-            (Offsets{{{"orders", 0}, 50}, {{"orders", 1}, 95}}));
+  const async_client::Offsets ends = {{{"orders", 0}, 100}, {{"orders", 1}, 100}};
+  const async_client::Offsets found = {{{"orders", 0}, 40}, {{"orders", 1}, -1}};
+  EXPECT_EQ((async_client::offsets_within({time, 5}, found, ends)),
+            (async_client::Offsets{{{"orders", 0}, 40}, {{"orders", 1}, 100}}));
+  const async_client::Offsets firsts = {{{"orders", 0}, 40}, {{"orders", 1}, 95}};
+  EXPECT_EQ((async_client::offsets_within({start}, firsts, ends)), firsts);
+  EXPECT_EQ((async_client::offsets_within({last, 10}, firsts, ends)),
+            (async_client::Offsets{{{"orders", 0}, 90}, {{"orders", 1}, 95}}));
+  EXPECT_EQ((async_client::offsets_within({offset, 50}, firsts, ends)),
+            (async_client::Offsets{{{"orders", 0}, 50}, {{"orders", 1}, 95}}));
   for (const Point::Kind kind : {start, offset, time, last})
-    EXPECT_FALSE((offsets_within({kind, 5}, {{{"orders", 0}, 40}}, ends)));
+    EXPECT_FALSE((async_client::offsets_within({kind, 5}, {{{"orders", 0}, 40}}, ends)));
 }
 
 }  // namespace

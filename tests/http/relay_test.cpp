@@ -1,10 +1,10 @@
-#include "../../src/http/relay.h"
+#include "../../src/http/rest/relay.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "../../src/http/session.h"
+#include "../../src/http/auth/session.h"
 
 namespace esc::http {
 namespace {

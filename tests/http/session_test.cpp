@@ -1,11 +1,11 @@
-#include "../../src/http/session.h"
+#include "../../src/http/auth/session.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
-#include "../../src/http/base64.h"
+#include "esc/base/base64.h"
 
 namespace esc::http {
 namespace {

@@ -4,11 +4,11 @@
 #include <string>
 #include <vector>
 
-#include "../../src/http/base64.h"
 #include "../../src/http/call.h"
-#include "../../src/http/produce.h"
-#include "../../src/http/sorting.h"
-#include "../../src/http/times.h"
+#include "../../src/http/rest/times.h"
+#include "esc/async_client/produce.h"
+#include "esc/base/base64.h"
+#include "esc/base/sorting.h"
 
 namespace esc::http {
 namespace {
@@ -76,8 +76,8 @@ TEST(Partition, of_a_key_is_the_one_of_javas_producer) {
       {"lkjh234lh9fiuh90y23oiuhsafujhadof229phr9h19h89h8", -58897971},
       {"abc", 479470107}};
   for (const auto& [key, hash] : hashes) {
-    EXPECT_EQ(partition_of(key, 1000), (hash & 0x7fffffff) % 1000) << key;
-    EXPECT_EQ(partition_of(key, 1), 0);
+    EXPECT_EQ(client::partition_of(key, 1000), (hash & 0x7fffffff) % 1000) << key;
+    EXPECT_EQ(client::partition_of(key, 1), 0);
   }
 }
 

@@ -1,0 +1,87 @@
+// One connection to one broker, one request at a time: the `client` module's conversation over TCP.
+//
+// After a failure it is of no use any more. Threading: the server's thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "esc/async_client/kafka_call.h"
+#include "esc/async_client/names.h"
+#include "esc/auth/credential.h"
+#include "esc/base/result.h"
+#include "esc/base/units.h"
+#include "esc/client/dialogue.h"
+#include "esc/client/inbox.h"
+#include "esc/client/reply.h"
+#include "esc/ops/tcp_client.h"
+
+namespace esc::async_client {
+
+// As whom a connection logs in.
+struct KafkaLogin {
+  std::string user;
+  std::string password;
+  // Whose rights count; empty: the user's own. Only nodes may act for others.
+  std::string acts_for{};
+  auth::Hash hash = auth::Hash::sha_256;
+  // The address for host ACLs and the audit log. Brokers accept it only from nodes.
+  std::string client_host{};
+};
+
+class KafkaLink {
+ public:
+  // `address` is HOST:PORT or [IPV6]:PORT.
+  KafkaLink(boost::asio::io_context& context, std::string address);
+  KafkaLink(const KafkaLink&) = delete;
+  KafkaLink& operator=(const KafkaLink&) = delete;
+
+  // The broker knows no such user, or not with this password. The message is the broker's.
+  static constexpr Errc kLoginRefused = Errc::not_found;
+
+  // Connects, learns which versions the broker speaks, and logs in; null: it does not.
+  [[nodiscard]] Task<Status> open(Nanos patience, const KafkaLogin* login);
+  // Authenticates again on an open connection.
+  [[nodiscard]] Task<Status> log_in(Nanos patience, const KafkaLogin& login);
+  // False: nobody has looked at the password, as the broker is of a release without logins.
+  [[nodiscard]] bool logged_in() const { return logged_in_; }
+
+  // At the highest version both sides speak, `newest` at most.
+  [[nodiscard]] Task<Status> perform(KafkaCall& call, Nanos patience, std::int16_t newest);
+  // Does the same for a request of a known type.
+  template <class Response, class Request>
+  [[nodiscard]] Task<Result<client::Reply<Response>>> call(const Request& request, Nanos patience,
+                                                           std::int16_t newest = INT16_MAX) {
+    TypedKafkaCall<Request, Response> typed(request);
+    Status status = co_await perform(typed, patience, newest);
+    if (!status) co_return std::unexpected(std::move(status.error()));
+    co_return std::move(typed.reply);
+  }
+
+  [[nodiscard]] const std::string& address() const { return address_; }
+  // Nothing has failed, and the other side has not ended it meanwhile.
+  [[nodiscard]] bool usable() const;
+
+ private:
+  static constexpr std::size_t kRequestBytesMax = 4 * kMiB;
+
+  [[nodiscard]] Task<Status> connect(Nanos patience);
+  [[nodiscard]] Task<Status> learn_versions(Nanos patience);
+  // One word of a login, and the broker's.
+  [[nodiscard]] Task<Result<std::string>> say(std::string word, Nanos patience);
+  // The body of the answer, valid until the next call.
+  [[nodiscard]] Task<Result<ByteView>> exchange(ByteView request, Nanos patience);
+
+  std::string address_;
+  ops::TcpClient socket_;
+  client::Inbox inbox_;
+  bool usable_ = false;
+  bool logged_in_ = false;
+  client::Dialogue dialogue_;
+  client::Reply<wire::ApiVersionsResponse> versions_;
+  // A request while it is written and sent. Not cleared: most are short.
+  std::unique_ptr<std::byte[]> request_ = std::make_unique_for_overwrite<std::byte[]>(kRequestBytesMax);
+};
+
+}  // namespace esc::async_client

@@ -1,0 +1,49 @@
+// The connections to brokers that are idle, and the number that each user has in use. All users and client
+// addresses of a node share one pool, so the number of connections does not grow with the addresses.
+//
+// Threading: the server's thread.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "esc/async_client/kafka_link.h"
+
+namespace esc::async_client {
+
+// The identity under which brokers authorize and audit the requests of a connection.
+struct Caller {
+  std::string user{};  // empty: the node itself
+  std::string host{};  // the HTTP client's IP address; empty: the node's
+  auto operator<=>(const Caller&) const = default;
+};
+
+class LinkPool {
+ public:
+  static constexpr std::size_t kLentMax = 512;          // for each user
+  static constexpr std::size_t kIdleMax = 512;          // the least recently used connection is closed
+  static constexpr std::size_t kIdlePerCallerMax = 16;  // for each broker
+
+  // Removes and returns an idle connection that was opened for this caller, or null.
+  [[nodiscard]] std::unique_ptr<KafkaLink> take(const Caller& caller, const std::string& broker);
+  [[nodiscard]] bool is_exhausted(const Caller& caller) const;
+  // Each lend() is followed by one give_back().
+  void lend(const Caller& caller) { ++lent_[caller.user]; }
+  void give_back(const Caller& caller, std::unique_ptr<KafkaLink> link);
+  void close_idle_since(std::chrono::steady_clock::time_point time);
+
+ private:
+  struct Idle {
+    Caller caller;
+    std::unique_ptr<KafkaLink> link;
+    std::chrono::steady_clock::time_point since;
+  };
+  std::list<Idle> idle_;  // the most recently used first
+  std::map<std::string, std::size_t> lent_;
+};
+
+}  // namespace esc::async_client

@@ -1,0 +1,23 @@
+// What the monitor needs to know about the node on which it runs.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "esc/obs/metrics.h"
+#include "esc/ops/history.h"
+
+namespace esc::monitor {
+
+struct LocalNode {
+  std::int32_t node = 0;
+  std::string cluster_id{};
+  std::function<bool()> needs_login{};
+  std::function<std::string()> kafka_address{};
+  const obs::Registry* metrics = nullptr;
+  std::shared_ptr<ops::History> history{};  // null: the survey does not run
+};
+
+}  // namespace esc::monitor

@@ -1,0 +1,66 @@
+// Which events somebody wants to see, in words: status = PAID and total > 100. docs/HTTP.md describes them.
+// Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <expected>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "esc/async_client/event_view.h"
+#include "esc/base/units.h"
+#include "esc/json/json_path.h"
+
+namespace esc::search {
+
+class Condition {
+ public:
+  static constexpr std::size_t kLettersMax = 4096;
+  static constexpr int kDepthMax = 32;  // of parentheses
+
+  // The error says what cannot be read, and where. `now` is for times like 2h, which are ago.
+  [[nodiscard]] static std::expected<Condition, std::string> parse(std::string_view text, WallMs now);
+
+  [[nodiscard]] bool holds(const async_client::EventView& event) const {
+    return holds(parts_.size() - 1, event);
+  }
+
+ private:
+  friend class ConditionReader;
+
+  enum class Kind : std::uint8_t { both, either, opposite, has_text, compares };
+  enum class About : std::uint8_t { value, key, header, partition, offset, time, size, transaction };
+  enum class Sign : std::uint8_t { equal, less, at_most, more, at_least, contains };
+
+  // What a value is compared with.
+  struct Literal {
+    std::string text{};
+    bool is_null = false;
+    bool is_number = false;  // then numbers count, also those that an event has as text
+    std::int64_t whole = 0;
+    double number = 0;
+    bool is_whole = false;
+  };
+  struct Part {
+    Kind kind = Kind::has_text;
+    std::size_t left = 0;  // parts before this one
+    std::size_t right = 0;
+    About about = About::value;
+    Sign sign = Sign::equal;
+    json::JsonPath path{};  // within the value or the key
+    std::string header{};   // its name
+    Literal literal{};
+  };
+
+  [[nodiscard]] static Literal literal_of(std::string_view word, bool quoted);
+  [[nodiscard]] bool holds(std::size_t part, const async_client::EventView& event) const;
+  [[nodiscard]] static bool compare(const Part& part, const async_client::EventView& event);
+  [[nodiscard]] static bool compare_value(const Part& part, std::string_view value);
+  [[nodiscard]] static bool compare_json(const Part& part, const async_client::EventView::Bytes& json);
+
+  std::vector<Part> parts_;  // the last one is the whole
+};
+
+}  // namespace esc::search

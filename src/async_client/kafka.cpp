@@ -1,0 +1,191 @@
+#include "esc/async_client/kafka.h"
+
+#include <fmt/format.h>
+
+#include "esc/async/alarm.h"
+#include "esc/base/text.h"
+
+namespace esc::async_client {
+
+using wire::ErrorCode;
+
+namespace {
+
+constexpr Nanos kConnectPatience = 2 * kSecond;
+
+std::unexpected<Trouble> not_now(std::string message) {
+  return std::unexpected(
+      Trouble{.status = 503, .code = 50302, .message = std::move(message), .passes = true});
+}
+
+}  // namespace
+
+Kafka::Lease::Lease(Kafka& kafka, std::unique_ptr<KafkaLink> link) : kafka_(&kafka), link_(std::move(link)) {
+  kafka.pool_->lend(kafka.caller_);
+}
+
+Kafka::Lease::~Lease() {
+  if (link_ != nullptr) kafka_->pool_->give_back(kafka_->caller_, std::move(link_));
+}
+
+Kafka::Kafka(boost::asio::io_context& context, std::function<std::string()> own,
+             const std::vector<auth::NodeAccess>& users, Caller caller, std::shared_ptr<LinkPool> pool)
+    : context_(context), own_(std::move(own)), caller_(std::move(caller)), pool_(std::move(pool)) {
+  for (const auth::NodeAccess& node : users)
+    logins_.push_back({.user = node.user,
+                       .password = node.password,
+                       .acts_for = caller_.user,
+                       .client_host = caller_.host});
+}
+
+Trouble Kafka::broken(const Error& error) {
+  if (error.code == Errc::too_large) return {.status = 413, .code = 413, .message = error.message};
+  if (error.code == Errc::unsupported) return {.status = 501, .code = 501, .message = error.message};
+  return {.status = 503, .code = 50302, .message = error.message, .passes = true};
+}
+
+Task<Outcome<void>> Kafka::perform(const Place& place, KafkaCall& call, std::int16_t newest,
+                                   Nanos answer_within) {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::nanoseconds(kPatience);
+  bool maybe_done = false;
+  while (true) {
+    Outcome<Lease> lease = co_await find(place);
+    Trouble trouble;
+    if (lease) {
+      const Status replied = co_await (*lease)->perform(call, answer_within, newest);
+      const wire::ErrorCode code = replied ? call.error_code() : wire::ErrorCode::none;
+      if (!replied) trouble = broken(replied.error());
+      maybe_done = maybe_done || trouble.passes || may_be_done(code);
+      const bool elsewhere = !replied || client::remedy_for(code) == client::Remedy::another_node;
+      if (elsewhere && place.kind == Place::Kind::any) ask_others();
+      if (replied && (!client::passes(code) || std::chrono::steady_clock::now() >= end)) {
+        if (place.changes && maybe_done && code != wire::ErrorCode::none)
+          co_return std::unexpected(unknown(trouble_of(code, place.name)));
+        co_return Outcome<void>();
+      }
+    } else {
+      trouble = std::move(lease.error());
+    }
+    if ((!trouble.passes && trouble.code != 0) || std::chrono::steady_clock::now() >= end)
+      co_return std::unexpected(place.changes && maybe_done ? unknown(trouble) : std::move(trouble));
+    co_await pause(kRetryPause);
+  }
+}
+
+Task<Outcome<Kafka::Lease>> Kafka::connect(std::string address) {
+  if (auto link = pool_->take(caller_, address)) co_return Lease(*this, std::move(link));
+  if (pool_->is_exhausted(caller_)) co_return not_now("too many requests at a time");
+  // A refused login ends the connection.
+  for (std::size_t next = 0;; ++next) {
+    Lease lease(*this, std::make_unique<KafkaLink>(context_, address));
+    const Status opened =
+        co_await lease->open(kConnectPatience, next < logins_.size() ? &logins_[next] : nullptr);
+    if (opened) co_return std::move(lease);
+    if (opened.error().code != KafkaLink::kLoginRefused) co_return not_now(opened.error().message);
+    if (next + 1 < logins_.size()) continue;
+    const std::string whom = caller_.user.empty() ? "" : " for " + shown(caller_.user);
+    co_return refuse(
+        503, 50302,
+        fmt::format("{} does not let this node log in{} ({}): is cluster.secret another one there?", address,
+                    whom, opened.error().message));
+  }
+}
+
+void Kafka::ask_others() {
+  contacts_.avoid(asked_, std::chrono::steady_clock::now());
+}
+
+// This node; while it does not take clients, or is cut off, one of the others.
+Task<Outcome<Kafka::Lease>> Kafka::any() {
+  std::vector<std::string> first;
+  if (std::string own = own_(); !own.empty()) first.push_back(std::move(own));
+  const std::vector<std::string> addresses = contacts_.in_order(first, std::chrono::steady_clock::now());
+  Trouble last{.status = 503, .code = 50302, .message = "this node is still starting", .passes = true};
+  for (const std::string& address : addresses) {
+    Outcome<Lease> lease = co_await connect(address);
+    asked_ = address;
+    if (lease) co_return std::move(*lease);
+    ask_others();
+    last = std::move(lease.error());
+  }
+  co_return std::unexpected(std::move(last));
+}
+
+Task<Outcome<client::Reply<wire::MetadataResponse>>> Kafka::metadata(const std::vector<std::string>* topics,
+                                                                     bool may_create) {
+  std::vector<wire::MetadataRequest::Topic> wanted;
+  wire::MetadataRequest request;
+  request.allow_auto_topic_creation = may_create;
+  if (topics != nullptr) {
+    for (const std::string& topic : *topics) wanted.push_back({.name = topic});
+    request.topics = wire::Array<wire::MetadataRequest::Topic>(wanted.data(), wanted.size());
+    request.include_topic_authorized_operations = true;
+  }
+  auto reply = co_await ask<wire::MetadataResponse>(Place::any_node(), request);
+  if (!reply) co_return std::unexpected(std::move(reply.error()));
+  contacts_.learn(reply->message);
+  co_return std::move(*reply);
+}
+
+Task<Outcome<client::Reply<wire::MetadataResponse>>> Kafka::metadata_of(const std::string& topic,
+                                                                        bool may_create) {
+  const std::vector<std::string> one{topic};
+  auto reply = co_await metadata(&one, may_create);
+  if (!reply) co_return reply;
+  const auto& topics = reply->message.topics;
+  const ErrorCode code = code_of_one(topics);
+  // Leaders that are missing are told by their partitions.
+  if (code != ErrorCode::none && code != ErrorCode::leader_not_available)
+    co_return std::unexpected(trouble_of(code, "topic " + topic));
+  co_return std::move(*reply);
+}
+
+Task<Outcome<std::string>> Kafka::leader_of(const Place& place) {
+  const auto reply = co_await metadata_of(place.name);
+  if (!reply) co_return std::unexpected(reply.error());
+  const client::TopicMap map = client::map_of(reply->message, reply->message.topics[0]);
+  if (place.number < 0 || static_cast<std::size_t>(place.number) >= map.leaders.size())
+    co_return refuse(404, 40402, fmt::format("topic {} has no partition {}", place.name, place.number));
+  if (const client::Node* const leader = map.leader(place.number)) co_return leader->address;
+  ask_others();
+  co_return not_now(fmt::format("partition {} of topic {} has no leader", place.number, place.name));
+}
+
+Task<Outcome<std::string>> Kafka::coordinator_of(const Place& place) {
+  const wire::String group = place.name;
+  const wire::FindCoordinatorRequest request = client::ask_for_coordinator(group);
+  Outcome<Lease> lease = co_await any();
+  if (!lease) co_return std::unexpected(std::move(lease.error()));
+  const auto reply = co_await (*lease)->call<wire::FindCoordinatorResponse>(request, kPatience);
+  if (!reply) co_return not_now(reply.error().message);
+  client::Coordinator found = client::coordinator_in(reply->message);
+  if (found.error == ErrorCode::none) co_return std::move(found.address);
+  ask_others();
+  co_return std::unexpected(trouble_of(found.error, "group " + place.name));
+}
+
+Task<Outcome<std::string>> Kafka::address_of(const Place& place) {
+  if (!place.address.empty()) co_return place.address;
+  if (place.kind == Place::Kind::leader) co_return co_await leader_of(place);
+  if (place.kind == Place::Kind::coordinator) co_return co_await coordinator_of(place);
+  const std::vector<std::string> none;
+  const auto reply = co_await metadata(&none);
+  if (!reply) co_return std::unexpected(reply.error());
+  std::string address = client::address_in(reply->message, place.number);
+  if (address.empty()) co_return refuse(404, 40403, fmt::format("there is no node {}", place.number));
+  co_return std::move(address);
+}
+
+Task<Outcome<Kafka::Lease>> Kafka::find(const Place& place) {
+  if (place.kind == Place::Kind::any) co_return co_await any();
+  Outcome<std::string> address = co_await address_of(place);
+  if (!address) co_return std::unexpected(std::move(address.error()));
+  co_return co_await connect(std::move(*address));
+}
+
+Task<void> Kafka::pause(Nanos time) {
+  async::Alarm alarm(context_);
+  co_await alarm.wait(time);
+}
+
+}  // namespace esc::async_client

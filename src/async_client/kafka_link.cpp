@@ -1,0 +1,125 @@
+#include "esc/async_client/kafka_link.h"
+
+#include <utility>
+
+#include "esc/auth/scram.h"
+#include "esc/base/random_bytes.h"
+#include "esc/base/text.h"
+#include "esc/wire/api/sasl_authenticate.h"
+#include "esc/wire/api/sasl_handshake.h"
+
+namespace esc::async_client {
+namespace {
+
+constexpr std::string_view kClientId = "escd-http";
+
+using Transferred = Result<std::size_t>;
+
+}  // namespace
+
+KafkaLink::KafkaLink(boost::asio::io_context& context, std::string address)
+    : address_(std::move(address)), socket_(context, address_), dialogue_(kClientId) {}
+
+Task<Status> KafkaLink::connect(Nanos patience) {
+  if (!address_.contains(':')) co_return fail(Errc::invalid_argument, address_ + " is no address");
+  const auto connected =
+      co_await async::ended<Transferred>([&](auto done) { socket_.connect(patience, done); });
+  if (!connected) co_return std::unexpected(connected.error());
+  usable_ = true;
+  co_return Status{};
+}
+
+Task<Status> KafkaLink::open(Nanos patience, const KafkaLogin* login) {
+  Status status = co_await connect(patience);
+  if (status) status = co_await learn_versions(patience);
+  if (status && login != nullptr) status = co_await log_in(patience, *login);
+  usable_ = usable_ && status.has_value();
+  co_return status;
+}
+
+Task<Status> KafkaLink::learn_versions(Nanos patience) {
+  // Version 0 is understood by every broker, and says all that is needed.
+  const wire::ApiVersionsRequest request;
+  const ByteView message = dialogue_.ask(ByteSpan(request_.get(), kRequestBytesMax), request, 0);
+  const Result<ByteView> body = co_await exchange(message, patience);
+  if (!body) co_return std::unexpected(body.error());
+  versions_ = client::Reply<wire::ApiVersionsResponse>(*body, 0);
+  if (!versions_) co_return fail(Errc::corruption, address_ + " does not speak Kafka's protocol");
+  co_return Status{};
+}
+
+// A node of an older release knows no logins, and needs none: it does not offer them, or refuses the
+// mechanism.
+Task<Status> KafkaLink::log_in(Nanos patience, const KafkaLogin& login) {
+  logged_in_ = false;
+  const wire::SaslHandshakeRequest wish{.mechanism = auth::mechanism_name(login.hash)};
+  const auto offer = co_await call<wire::SaslHandshakeResponse>(wish, patience);
+  if (!offer && offer.error().code == Errc::unsupported) co_return Status{};
+  if (!offer) co_return std::unexpected(offer.error());
+  if (offer->message.error_code != wire::ErrorCode::none) co_return Status{};
+  auth::ScramClient scram(login.hash, login.user, login.password, in_hex(random_bytes(auth::kNonceBytes)),
+                          login.acts_for, {.client_host = login.client_host});
+  const Result<std::string> challenge = co_await say(scram.first(), patience);
+  if (!challenge) co_return std::unexpected(challenge.error());
+  const Result<std::string> proof = scram.answer(*challenge);
+  if (!proof) co_return fail(proof.error().code, address_ + ": " + proof.error().message);
+  const Result<std::string> last = co_await say(*proof, patience);
+  if (!last) co_return std::unexpected(last.error());
+  const Status known = scram.verify(*last);
+  if (!known) co_return fail(known.error().code, address_ + ": " + known.error().message);
+  logged_in_ = true;
+  co_return Status{};
+}
+
+Task<Result<std::string>> KafkaLink::say(std::string word, Nanos patience) {
+  const wire::SaslAuthenticateRequest request{.auth_bytes = as_bytes(word)};
+  const auto reply = co_await call<wire::SaslAuthenticateResponse>(request, patience);
+  if (!reply) co_return std::unexpected(reply.error());
+  if (reply->message.error_code != wire::ErrorCode::none) {
+    co_return fail(kLoginRefused, shown(reply->message.error_message.value_or("no reason")));
+  }
+  co_return std::string(as_text(reply->message.auth_bytes));
+}
+
+Task<Status> KafkaLink::perform(KafkaCall& call, Nanos patience, std::int16_t newest) {
+  const auto version = client::pick_version(versions_.message, call.api(), newest);
+  if (!version) co_return fail(Errc::unsupported, address_ + " does not offer what this needs");
+  const ByteView request = call.encode(dialogue_, ByteSpan(request_.get(), kRequestBytesMax), *version);
+  const Result<ByteView> body = co_await exchange(request, patience);
+  if (!body) co_return std::unexpected(body.error());
+  if (!call.decode(*body, *version))
+    co_return fail(Errc::corruption, address_ + " sent an answer that cannot be read");
+  co_return Status{};
+}
+
+Task<Result<ByteView>> KafkaLink::exchange(ByteView request, Nanos patience) {
+  if (request.empty()) co_return fail(Errc::too_large, "the request is too long");
+  if (!std::exchange(usable_, false)) co_return fail(Errc::closed, address_ + ": an earlier request failed");
+  socket_.expire_after(patience);
+  while (!request.empty()) {
+    const auto sent =
+        co_await async::ended<Transferred>([&](auto done) { socket_.write_some(request, done); });
+    if (!sent) co_return std::unexpected(sent.error());
+    request = request.subspan(*sent);
+  }
+  while (true) {
+    if (const auto message = inbox_.next()) {
+      const auto body = dialogue_.take(*message);
+      if (!body) co_return fail(Errc::corruption, address_ + " sent a foreign answer");
+      usable_ = true;
+      co_return *body;
+    }
+    if (inbox_.broken() != nullptr)
+      co_return fail(Errc::corruption, address_ + " does not speak Kafka's protocol");
+    const auto read =
+        co_await async::ended<Transferred>([&](auto done) { socket_.read_some(inbox_.room(), done); });
+    if (!read) co_return std::unexpected(read.error());
+    inbox_.filled(*read);
+  }
+}
+
+bool KafkaLink::usable() const {
+  return usable_ && socket_.idle();
+}
+
+}  // namespace esc::async_client

@@ -1,0 +1,90 @@
+#include "esc/async_client/look_back.h"
+
+#include <algorithm>
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <map>
+#include <utility>
+
+#include "esc/async_client/feed.h"
+#include "esc/async_client/sizes.h"
+#include "esc/wire/api/list_offsets.h"
+
+namespace esc::async_client {
+
+namespace {
+
+constexpr std::int64_t kWindowGrows = 4;  // times
+constexpr std::size_t kChunkAtOnce = 256 * 1024;
+constexpr Nanos kReadPause = 50 * kMillisecond;
+constexpr Nanos kSilenceBefore = 10 * kSecond;  // then a partition has no leader
+
+using Take = std::function<void(ReadRecord&)>;
+
+// All events of the partitions from one offset up to another.
+Task<Outcome<void>> read_between(Kafka& kafka, const Offsets& from, const Offsets& to, Isolation isolation,
+                                 const Take& take) {
+  Feed feed(kafka, from, {.isolation = isolation});
+  auto heard = std::chrono::steady_clock::now();
+  while (!feed.ended() && !feed.past(to)) {
+    std::vector<ReadRecord> records = co_await feed.next(kReadPause, kChunkAtOnce);
+    const auto now = std::chrono::steady_clock::now();
+    if (!records.empty()) heard = now;
+    if (now > heard + std::chrono::nanoseconds(kSilenceBefore))
+      co_return refuse(503, 50302, "some partitions cannot be read right now: ask again");
+    for (ReadRecord& record : records) {
+      const auto end = to.find({record.topic, record.partition});
+      if (end != to.end() && record.offset < end->second) take(record);
+    }
+  }
+  co_return Outcome<void>();
+}
+
+// Windows of this size before `to`, as far as the log goes. Empty: there is nothing before.
+Offsets window_before(const Offsets& to, const Offsets& firsts, std::int64_t size) {
+  Offsets from;
+  for (const auto& [spot, end] : to) {
+    const auto first = firsts.find(spot);
+    if (first != firsts.end() && first->second < end) from[spot] = std::max(first->second, end - size);
+  }
+  return from;
+}
+
+}  // namespace
+
+Task<Outcome<Offsets>> begin_of_last(Kafka& kafka, const std::string& topic, const Offsets& ends,
+                                     std::int64_t count, Isolation isolation) {
+  const auto firsts = co_await offsets_at(kafka, topic, wire::kEarliestTimestamp);
+  if (!firsts) co_return std::unexpected(firsts.error());
+  const auto has_first = [&](const auto& end) { return firsts->contains(end.first); };
+  if (!std::ranges::all_of(ends, has_first))
+    co_return refuse(503, 50302, "some partitions cannot be read right now: ask again");
+  Offsets begins = ends;
+  Offsets to = ends;
+  std::map<Spot, std::int64_t> left;  // events that are still wanted
+  for (const auto& [spot, end] : ends) left[spot] = count;
+  // Windows before what is known already, each larger than the one before it.
+  for (std::int64_t size = count; !to.empty(); size *= kWindowGrows) {
+    const Offsets from = window_before(to, *firsts, size);
+    std::map<Spot, std::deque<std::int64_t>> offsets;  // the last ones of each window
+    const Take take = [&](ReadRecord& record) {
+      const Spot spot{record.topic, record.partition};
+      auto& last = offsets[spot];
+      last.push_back(record.offset);
+      if (std::cmp_greater(last.size(), left[spot])) last.pop_front();
+    };
+    const auto read = co_await read_between(kafka, from, to, isolation, take);
+    if (!read) co_return std::unexpected(read.error());
+    to.clear();
+    for (const auto& [spot, offset] : from) {
+      const auto& last = offsets[spot];
+      left[spot] -= static_cast<std::int64_t>(last.size());
+      begins[spot] = left[spot] == 0 && !last.empty() ? last.front() : offset;
+      if (left[spot] > 0) to[spot] = offset;
+    }
+  }
+  co_return std::move(begins);
+}
+
+}  // namespace esc::async_client

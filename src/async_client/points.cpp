@@ -1,0 +1,75 @@
+#include "esc/async_client/points.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "esc/async_client/configs.h"
+#include "esc/async_client/look_back.h"
+#include "esc/async_client/sizes.h"
+#include "esc/wire/api/list_offsets.h"
+
+namespace esc::async_client {
+
+namespace {
+
+constexpr std::chrono::seconds kPointPatience{5};  // with elections
+constexpr Nanos kPointPause = 100 * kMillisecond;
+
+std::unexpected<Trouble> leaderless(const std::string& topic) {
+  return refuse(
+      503, 50302,
+      "topic " + topic + " has partitions without a leader: ask again when a majority of the nodes answers");
+}
+
+}  // namespace
+
+std::optional<Offsets> offsets_within(Point point, const Offsets& found, const Offsets& ends) {
+  Offsets offsets = ends;
+  for (auto& [spot, offset] : offsets) {
+    const auto first = found.find(spot);
+    if (first == found.end()) return std::nullopt;
+    offset = point.within(first->second, offset);
+  }
+  return offsets;
+}
+
+Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic,
+                               const std::set<std::int32_t>& partitions, Isolation isolation) {
+  const auto patience = std::chrono::steady_clock::now() + kPointPatience;
+  const auto wanted = [&partitions](std::int32_t partition) {
+    return partitions.empty() || partitions.contains(partition);
+  };
+  while (true) {
+    const auto metadata = co_await kafka.metadata_of(topic);
+    if (!metadata) co_return std::unexpected(metadata.error());
+    const auto count = std::ranges::count_if(metadata->message.topics[0].partitions, wanted,
+                                             &wire::MetadataResponse::Partition::partition_index);
+    if (count == 0) co_return refuse(404, 40402, "topic " + topic + " has no such partition");
+    auto ends = co_await offsets_at(kafka, topic, wire::kLatestTimestamp, isolation);
+    if (!ends) co_return std::unexpected(std::move(ends.error()));
+    std::erase_if(*ends, [&wanted](const auto& end) { return !wanted(end.first.partition); });
+    if (std::cmp_greater_equal(ends->size(), count)) co_return std::move(*ends);
+    if (std::chrono::steady_clock::now() >= patience) co_return leaderless(topic);
+    co_await kafka.pause(kPointPause);
+  }
+}
+
+// Events are deleted up to these offsets, and groups go on there: nobody guesses where a partition begins.
+Task<Outcome<Offsets>> offsets_of(Kafka& kafka, const std::string& topic, Point point, const Offsets& ends) {
+  if (point.kind == Point::Kind::end) co_return ends;
+  const bool has_gaps = point.kind == Point::Kind::last && co_await is_compacted(kafka, topic);
+  if (has_gaps) co_return co_await begin_of_last(kafka, topic, ends, point.value);
+  const std::int64_t timestamp = point.kind == Point::Kind::time ? point.value : wire::kEarliestTimestamp;
+  const auto patience = std::chrono::steady_clock::now() + kPointPatience;
+  while (true) {
+    const auto found = co_await offsets_at(kafka, topic, timestamp);
+    if (!found) co_return std::unexpected(found.error());
+    auto offsets = offsets_within(point, *found, ends);
+    if (offsets) co_return std::move(*offsets);
+    if (std::chrono::steady_clock::now() >= patience) co_return leaderless(topic);
+    co_await kafka.pause(kPointPause);
+  }
+}
+
+}  // namespace esc::async_client

@@ -1,0 +1,17 @@
+// The ACLs of the user and address that a request comes from.
+#pragma once
+
+#include <memory>
+
+#include "../names.h"
+#include "esc/monitor/permissions.h"
+
+namespace esc::http {
+
+class Services;
+
+// Reads the caller's permissions from this node's broker. While the broker does not respond, the previous
+// result applies, so that operators can still monitor the node. Never returns null.
+[[nodiscard]] Task<std::shared_ptr<const monitor::Permissions>> permissions_of(Services& services);
+
+}  // namespace esc::http

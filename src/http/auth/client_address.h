@@ -1,0 +1,38 @@
+// The IP address for which a request is authorized. It is the TCP peer's address, unless another node has
+// relayed the request: that node sends its own peer's address, signed with a key from the cluster's secret.
+// X-Forwarded-For and Forwarded are ignored, because any client can send them. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "../names.h"
+#include "esc/base/units.h"
+#include "esc/ops/http_site.h"
+
+namespace esc::http {
+
+inline constexpr std::string_view kClientField = "X-EventStreamCore-Client";
+
+class ClientAddresses {
+ public:
+  static constexpr WallMs kLifeMs = 60'000;
+
+  // With an empty key, no signature is valid.
+  explicit ClientAddresses(std::string key) : key_(std::move(key)) {}
+
+  // The value of kClientField for a relayed request. `user` is empty if the client is anonymous.
+  [[nodiscard]] std::string sign(std::string_view user, std::string_view host, WallMs now) const;
+  // Returns the address in the form that ACLs use.
+  [[nodiscard]] Outcome<std::string> of(const ops::HttpRequest& request, std::string_view user,
+                                        WallMs now) const;
+
+ private:
+  const std::string key_;
+};
+
+// The TCP peer's address in the form that ACLs use.
+[[nodiscard]] std::string peer_host(const ops::HttpRequest& request);
+
+}  // namespace esc::http

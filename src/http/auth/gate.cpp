@@ -1,0 +1,208 @@
+#include "gate.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "client_address.h"
+#include "esc/base/random_bytes.h"
+#include "esc/wire/api/alter_user.h"
+#include "esc/wire/api/describe_users.h"
+
+namespace esc::http {
+
+namespace {
+
+constexpr std::chrono::seconds kKnownFor{1};
+constexpr std::size_t kKnownMax = 1'000;
+constexpr std::size_t kEndedHereMax = 10'000;
+constexpr Nanos kUserWithin = 2 * kSecond;
+constexpr Nanos kLoginWithin = 5 * kSecond;
+constexpr Nanos kTurnWithin = 10 * kSecond;
+constexpr Nanos kRefusalAfter = 100 * kMillisecond;  // whoever guesses has to wait
+constexpr WallMs kPassMs = 60'000;
+constexpr std::size_t kKeyBytes = 32;
+
+std::unexpected<Trouble> log_in_again() {
+  return refuse(401, 40101, "the login is over, or the user has changed since: log in again");
+}
+
+}  // namespace
+
+Gate::Gate(const SiteOptions& options, Kafka& nodes, std::string key)
+    : options_(options),
+      nodes_(nodes),
+      sessions_(std::move(key), options.cluster_id, options.tls),
+      password_key_(random_bytes(kKeyBytes)),
+      checks_(nodes.context(), kChecksMax) {}
+
+std::optional<Trouble> Gate::objection(const ops::HttpRequest& request, Effect effect) const {
+  if (!options_.needs_login()) return std::nullopt;
+  const bool in_field = !Sessions::in_field(request).empty() || basic_login(request);
+  const bool in_cookie = !sessions_.in_cookie(request).empty();
+  return login_objection(options_.access, request, effect,
+                         in_field    ? Proof::field
+                         : in_cookie ? Proof::cookie
+                                     : Proof::none);
+}
+
+Task<Outcome<Visitor>> Gate::enter(const ops::HttpRequest& request) {
+  Visitor visitor;
+  if (!options_.needs_login()) co_return std::move(visitor);
+  const auto login = basic_login(request);
+  if (!login) {
+    const std::string_view from_node = Sessions::in_field(request);
+    std::string session(from_node.empty() ? sessions_.in_cookie(request) : from_node);
+    co_return co_await enter_by_session(std::move(session));
+  }
+  visitor.user = login->user;
+  visitor.until = options_.time() + Sessions::kLifeMs;
+  auto mark = co_await check(*login, request);
+  if (!mark) co_return std::unexpected(std::move(mark.error()));
+  visitor.mark = std::move(*mark);
+  co_return std::move(visitor);
+}
+
+bool Gate::Known::has_ended(const Visitor& visitor) const {
+  return std::ranges::find(ended_sessions, visitor.until) != ended_sessions.end();
+}
+
+Task<Outcome<Visitor>> Gate::enter_by_session(std::string session) {
+  auto visitor = co_await open_session(std::move(session));
+  if (visitor && ended_here_.contains(std::pair(visitor->until, visitor->user))) co_return log_in_again();
+  co_return std::move(visitor);
+}
+
+Task<Outcome<Visitor>> Gate::open_session(std::string session) {
+  auto visitor = Sessions::read(session);
+  if (!visitor || visitor->until <= options_.time()) co_return log_in_again();
+  auto known = co_await look_up(visitor->user);
+  if (!known) co_return std::unexpected(std::move(known.error()));
+  visitor->mark = known->mark;
+  if (!sessions_.is_genuine(session, *visitor) || known->has_ended(*visitor)) co_return log_in_again();
+  co_return std::move(*visitor);
+}
+
+// Whom nobody can ask for now stays: brokers judge whatever he does.
+Task<bool> Gate::knows(const Visitor& visitor) {
+  if (visitor.user.empty()) co_return !options_.needs_login();
+  if (visitor.until <= options_.time() || ended_here_.contains(std::pair(visitor.until, visitor.user)))
+    co_return false;
+  const auto known = co_await look_up(visitor.user);
+  co_return !known || (known->mark == visitor.mark && !known->has_ended(visitor));
+}
+
+// One try, at this node: others would be no quicker. While it does not answer, what was known last counts, so
+// that operators still see what is wrong.
+Task<Outcome<Gate::Known>> Gate::look_up(std::string user) {
+  if (user.size() > auth::kNameBytesMax) co_return log_in_again();
+  const auto before = known_.find(user);
+  if (before != known_.end() && Clock::now() < before->second.asked + kKnownFor) co_return before->second;
+  const auto asked = Clock::now();
+  const wire::String name = user;
+  wire::DescribeUsersRequest request;
+  request.users = wire::Array<wire::String>(&name, 1);
+  auto lease = co_await nodes_.connect(options_.kafka_address());
+  if (lease) {
+    const auto reply = co_await (*lease)->call<wire::DescribeUsersResponse>(request, kUserWithin);
+    if (reply && reply->message.users.size() == 1) {
+      const auto& told = reply->message.users[0];
+      Known found{.asked = asked};
+      found.ended_sessions.assign(told.ended_sessions.begin(), told.ended_sessions.end());
+      if (!told.credentials.empty()) found.hash = static_cast<auth::Hash>(told.credentials[0].mechanism);
+      const bool may_log_in = !told.locked && !told.credentials.empty();
+      if (may_log_in) found.mark = as_text(told.mark);
+      // Strangers ask for any name.
+      if (!may_log_in) known_.erase(user);
+      if (!may_log_in) co_return std::move(found);
+      if (known_.size() >= kKnownMax) known_.clear();
+      Known& kept = known_[user];
+      if (kept.mark == found.mark) found.password = kept.password;
+      kept = found;
+      co_return std::move(found);
+    }
+  }
+  if (const auto last = known_.find(user); last != known_.end()) co_return last->second;
+  Trouble trouble{
+      .status = 503,
+      .code = 50302,
+      .message = "this node does not know the users of the cluster now: ask again, or another node",
+      .passes = true};
+  co_return std::unexpected(std::move(trouble));
+}
+
+Task<Outcome<std::string>> Gate::check(const BasicLogin& login, const ops::HttpRequest& request) {
+  const auto known = co_await look_up(login.user);
+  if (!known) co_return std::unexpected(known.error());
+  // One iteration is the HMAC of the text.
+  const std::string hash = auth::salted_password(auth::Hash::sha_256, password_key_, login.password, 1);
+  if (!known->mark.empty() && hash == known->password) co_return known->mark;
+  // Whoever guesses takes turns with the others, and keeps nobody out.
+  async::Turns::Place place(checks_);
+  const bool has_come = co_await place.comes(kTurnWithin);
+  if (!has_come) co_return refuse(503, 50302, "too many log in at the same time");
+  const async_client::KafkaLogin asked{
+      .user = login.user, .password = login.password, .acts_for = {}, .hash = known->hash};
+  async_client::KafkaLink link(nodes_.context(), options_.kafka_address());
+  // The node authenticates first, so that the broker logs the attempt with the client's address.
+  std::optional<async_client::KafkaLogin> node = nodes_.login();
+  if (node) {
+    node->acts_for = auth::kNobody;
+    node->client_host = peer_host(request);
+  }
+  const Status connected = co_await link.open(kLoginWithin, node ? &*node : nullptr);
+  if (!connected) co_return refuse(503, 50302, connected.error().message);
+  const Status opened = co_await link.log_in(kLoginWithin, asked);
+  if (!opened && opened.error().code == async_client::KafkaLink::kLoginRefused) {
+    co_await nodes_.pause(kRefusalAfter);
+    co_return refuse(401, 40101, opened.error().message);
+  }
+  if (!opened) co_return refuse(503, 50302, opened.error().message);
+  if (!link.logged_in() || known->mark.empty()) co_return log_in_again();
+  const auto kept = known_.find(login.user);
+  if (kept != known_.end() && kept->second.mark == known->mark) kept->second.password = hash;
+  co_return known->mark;
+}
+
+Task<Outcome<ops::HttpField>> Gate::log_in(const ops::HttpRequest& request, const std::string& user,
+                                           const std::string& password) {
+  const BasicLogin login{.user = user, .password = password};
+  auto mark = co_await check(login, request);
+  if (!mark) co_return std::unexpected(std::move(mark.error()));
+  Visitor visitor{.user = user, .mark = std::move(*mark), .until = options_.time() + Sessions::kLifeMs};
+  // The expiry time identifies the session, so logins within one clock tick get different ones.
+  if (visitor.until <= last_expiry_ && last_expiry_ - visitor.until < kPassMs)
+    visitor.until = last_expiry_ + 1;
+  last_expiry_ = visitor.until;
+  co_return sessions_.cookie_field(request, sessions_.seal(visitor));
+}
+
+Task<Outcome<void>> Gate::log_out(const ops::HttpRequest& request) {
+  std::string session(sessions_.in_cookie(request));
+  const auto visitor = co_await open_session(std::move(session));
+  if (!visitor && visitor.error().status != 401) co_return std::unexpected(visitor.error());
+  if (!visitor) co_return Outcome<void>();
+  if (ended_here_.size() == kEndedHereMax) ended_here_.erase(ended_here_.begin());
+  ended_here_.emplace(visitor->until, visitor->user);
+  const wire::AlterUserRequest change{
+      .name = visitor->user, .action = wire::AlterUserRequest::kLogOut, .session = visitor->until};
+  const auto code_of = [](const wire::AlterUserResponse& response) { return response.error_code; };
+  const auto reply =
+      co_await nodes_.ask<wire::AlterUserResponse>(async_client::Place::any_node(), change, code_of);
+  // A node of an older release does not know the action.
+  const wire::ErrorCode code = reply ? reply->message.error_code : wire::ErrorCode::request_timed_out;
+  const bool is_too_old =
+      code == wire::ErrorCode::unsupported_version || code == wire::ErrorCode::invalid_request;
+  if (code == wire::ErrorCode::none || is_too_old) co_return Outcome<void>();
+  co_return refuse(503, 50302,
+                   "the session has ended only on this node, because the cluster could not store the logout. "
+                   "A new password ends all sessions of a user");
+}
+
+std::string Gate::pass_for(const Visitor& visitor) const {
+  if (visitor.user.empty()) return {};
+  Visitor passing = visitor;
+  passing.until = options_.time() + kPassMs;
+  return sessions_.seal(passing);
+}
+
+}  // namespace esc::http

@@ -1,0 +1,85 @@
+// Who asks, where a login is needed: a browser that has logged in, or a program with a name and a password.
+//
+// Brokers judge passwords, so failures count as those of Kafka's clients do, and the log has their causes.
+// What was right once is remembered until the user changes. Threading: the server's thread.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "../names.h"
+#include "esc/async/turns.h"
+#include "esc/async_client/kafka.h"
+#include "esc/auth/credential.h"
+#include "esc/http/site.h"
+#include "guard.h"
+#include "session.h"
+
+namespace esc::http {
+
+class Gate {
+ public:
+  static constexpr std::size_t kChecksMax = 16;  // of passwords, at a time; others wait for their turns
+
+  // `nodes` asks as this node itself. Both outlive this.
+  Gate(const SiteOptions& options, Kafka& nodes, std::string key);
+  Gate(const Gate&) = delete;
+  Gate& operator=(const Gate&) = delete;
+
+  // Trouble when the request needs a login, and brings none that could count.
+  [[nodiscard]] std::optional<Trouble> objection(const ops::HttpRequest& request, Effect effect) const;
+  // Who it is from. Trouble: nobody knows.
+  [[nodiscard]] Task<Outcome<Visitor>> enter(const ops::HttpRequest& request);
+  // The login of an earlier moment still counts.
+  [[nodiscard]] Task<bool> knows(const Visitor& visitor);
+
+  // The field that gives a browser its session, in answer to this request.
+  [[nodiscard]] Task<Outcome<ops::HttpField>> log_in(const ops::HttpRequest& request, const std::string& user,
+                                                     const std::string& password);
+  // Ends the session of the request's cookie, if there is one: on this node at once, and on the others
+  // through the catalog.
+  [[nodiscard]] Task<Outcome<void>> log_out(const ops::HttpRequest& request);
+  [[nodiscard]] ops::HttpField cookie_removal(const ops::HttpRequest& request) const {
+    return sessions_.cookie_field(request);
+  }
+  // By which another node knows the visitor, for a minute; empty: there is nobody to know.
+  [[nodiscard]] std::string pass_for(const Visitor& visitor) const;
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  // A user as the cluster knows him.
+  struct Known {
+    std::string mark{};  // empty: he may not log in
+    auth::Hash hash = auth::Hash::sha_256;
+    std::string password{};  // a keyed hash of the one that was right
+    Clock::time_point asked{};
+    std::vector<WallMs> ended_sessions{};
+    [[nodiscard]] bool has_ended(const Visitor& visitor) const;
+  };
+
+  [[nodiscard]] Task<Outcome<Known>> look_up(std::string user);
+  // The mark.
+  [[nodiscard]] Task<Outcome<std::string>> check(const BasicLogin& login, const ops::HttpRequest& request);
+  [[nodiscard]] Task<Outcome<Visitor>> enter_by_session(std::string session);
+  // Checks the seal and the expiry time, but not whether the session has ended on this node only.
+  [[nodiscard]] Task<Outcome<Visitor>> open_session(std::string session);
+
+  const SiteOptions& options_;
+  Kafka& nodes_;
+  const Sessions sessions_;
+  const std::string password_key_;  // of this process
+  std::map<std::string, Known> known_;
+  // Sessions that ended on this node, by expiry time and user. The catalog may not have them yet, and never
+  // has them below feature level 4.
+  std::set<std::pair<WallMs, std::string>> ended_here_;
+  WallMs last_expiry_ = 0;
+  async::Turns checks_;
+};
+
+}  // namespace esc::http

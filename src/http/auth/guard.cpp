@@ -1,0 +1,125 @@
+#include "guard.h"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+#include <strings.h>
+
+#include <algorithm>
+#include <string>
+
+#include "../proxy.h"
+
+namespace esc::http {
+
+namespace {
+
+bool is_address(std::string_view host) {
+  unsigned char bytes[16];
+  const std::string text(host);
+  return ::inet_pton(AF_INET, text.c_str(), bytes) == 1 || ::inet_pton(AF_INET6, text.c_str(), bytes) == 1;
+}
+
+// Of the page that makes the browser ask. Programs send none.
+//
+// A proxy may give the node another name than the browser knows. Then the browser's own word counts, which no
+// page can forge; without TLS it has none, and the proxy's counts: a page that wrote it would first have to
+// ask with OPTIONS, which is refused.
+bool own_origin(const Access& access, const ops::HttpRequest& request, bool tls) {
+  std::string_view origin = request.field("Origin");
+  const std::string_view site = request.field("Sec-Fetch-Site");
+  if (origin.empty()) {
+    const bool link = request.method == "GET" && request.field("Sec-Fetch-Mode") == "navigate";
+    return link || site.empty() || site == "same-origin" || site == "none";
+  }
+  if (site == "cross-site" || site == "same-site") return false;
+  // The scheme is part of the origin (RFC 6454, 5). An https origin on a plaintext port is a proxy that
+  // terminates TLS, which need not send X-Forwarded-Proto.
+  const bool plaintext = origin.starts_with("http://") && address_of(request, tls).starts_with("http://");
+  if (!plaintext && !origin.starts_with("https://")) return false;
+  origin.remove_prefix(origin.find("://") + 3);
+  if (origin.empty()) return false;
+  if (is_same_word(origin, request.field("Host"))) return true;
+  const bool forwarded = is_same_word(origin, first_of(request.field("X-Forwarded-Host")));
+  return (site == "same-origin" || forwarded) && goes_by(access, host_in(origin));
+}
+
+std::optional<Trouble> forbidden(std::string message) {
+  return Trouble{.status = 403, .code = 40301, .message = std::move(message)};
+}
+
+}  // namespace
+
+bool is_same_word(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && (a.empty() || ::strncasecmp(a.data(), b.data(), a.size()) == 0);
+}
+
+std::string_view host_in(std::string_view authority) {
+  if (authority.starts_with('[')) {
+    const std::size_t end = authority.find(']');
+    return end == std::string_view::npos ? std::string_view() : authority.substr(1, end - 1);
+  }
+  return authority.substr(0, authority.find(':'));
+}
+
+// A page of somebody else's can have its own name point here (DNS rebinding), but not an address, and no name
+// that the node goes by.
+bool goes_by(const Access& access, std::string_view host) {
+  const auto is_host = [host](const std::string& name) { return is_same_word(name, host); };
+  return is_address(host) || is_same_word(host, "localhost") ||
+         std::ranges::any_of(access.host_names, is_host);
+}
+
+std::optional<Trouble> objection(const Access& access, const ops::HttpRequest& request, Effect effect,
+                                 bool tls) {
+  if (effect == Effect::watches) return std::nullopt;
+  const std::string_view host = host_in(request.field("Host"));
+  if (!host.empty() && !goes_by(access, host)) {
+    return forbidden(
+        fmt::format("this node does not go by the name {}: use its address, or add the name to "
+                    "http.host_names",
+                    host));
+  }
+  if (!own_origin(access, request, tls)) {
+    return forbidden(
+        "pages of other origins may not ask this node. Behind a proxy it has to pass on the Host that the "
+        "browser sent, or X-Forwarded-Host, and X-Forwarded-Proto; the name has to be in http.host_names");
+  }
+  if (!access.read) {
+    return forbidden(
+        "only /metrics, /livez and /readyz are open on this address: http.allow_read = true in "
+        "the node's configuration opens the rest to whoever reaches it");
+  }
+  if (effect == Effect::changes && !access.changes) {
+    return forbidden(
+        "nothing can be changed by this address: http.allow_changes = true in the node's "
+        "configuration allows it to whoever reaches it");
+  }
+  return std::nullopt;
+}
+
+std::optional<Trouble> login_objection(const Access& access, const ops::HttpRequest& request, Effect effect,
+                                       Proof proof) {
+  if (effect == Effect::none) return std::nullopt;
+  if (!access.takes_passwords) {
+    return forbidden(fmt::format(
+        "this needs a login, and there is none here: passwords would pass for all to read. Set admin.tls = "
+        "true in the node's configuration, or let admin.listen be a loopback address{}",
+        effect == Effect::watches ? "; http.allow_metrics = true opens /metrics without a login" : ""));
+  }
+  const bool enters = effect == Effect::enters;
+  if (proof == Proof::none && !enters) {
+    return Trouble{.status = 401,
+                   .code = 40101,
+                   .message = "log in: by the console, or with a name and a password, by HTTP Basic"};
+  }
+  const bool needs_own_page = enters || (effect == Effect::changes && proof == Proof::cookie);
+  if (needs_own_page && request.field(kConsoleField).empty()) {
+    return forbidden(
+        fmt::format("only the console may do this by its cookie: it sends the field {}. Programs send a name "
+                    "and a password with each request, by HTTP Basic",
+                    kConsoleField));
+  }
+  return std::nullopt;
+}
+
+}  // namespace esc::http

@@ -1,0 +1,114 @@
+#include "session.h"
+
+#include <fmt/format.h>
+#include <openssl/crypto.h>
+#include <strings.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "../call.h"
+#include "esc/auth/credential.h"
+#include "esc/base/base64.h"
+#include "esc/base/quantity.h"
+
+namespace esc::http {
+
+namespace {
+
+constexpr WallMs kDayMs = 86'400'000;
+constexpr std::string_view kBasic = "Basic ";
+
+// What stands behind the scheme; empty: it is another one.
+std::string_view behind_scheme(std::string_view field, std::string_view scheme) {
+  const bool is_there =
+      field.size() > scheme.size() && ::strncasecmp(field.data(), scheme.data(), scheme.size()) == 0;
+  return is_there ? field.substr(scheme.size()) : std::string_view();
+}
+
+// One iteration is the HMAC of the text.
+std::string sealing_hash(std::string_view key, std::string_view text) {
+  return auth::salted_password(auth::Hash::sha_256, key, text, 1);
+}
+
+std::string_view take_word(std::string_view& text) {
+  const std::string_view word = text.substr(0, text.find('.'));
+  text.remove_prefix(std::min(word.size() + 1, text.size()));
+  return word;
+}
+
+}  // namespace
+
+bool is_same_secret(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && ::CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+}
+
+std::optional<BasicLogin> basic_login(const ops::HttpRequest& request) {
+  const auto text = from_base64(behind_scheme(request.field("Authorization"), kBasic));
+  if (!text) return std::nullopt;
+  const std::size_t colon = text->find(':');
+  if (colon == std::string::npos || colon == 0 || colon + 1 == text->size()) return std::nullopt;
+  return BasicLogin{.user = text->substr(0, colon), .password = text->substr(colon + 1)};
+}
+
+Sessions::Sessions(std::string key, std::string_view cluster_id, bool tls)
+    : key_(std::move(key)), tls_(tls), cookie_(fmt::format("escd-{}", percent_encoded(cluster_id))) {}
+
+// Browsers take a cookie with such a prefix only over TLS, and with the first one for the whole host only.
+std::string Sessions::cookie_name(const BrowserWay& way) const {
+  const std::string_view prefix = !way.is_encrypted ? "" : way.path.empty() ? "__Host-" : "__Secure-";
+  return fmt::format("{}{}", prefix, cookie_);
+}
+
+std::string Sessions::sum(const Visitor& visitor) const {
+  const std::string key_of_day =
+      sealing_hash(key_, fmt::format("sessions of day {}", visitor.until / kDayMs));
+  return to_base64(
+      sealing_hash(key_of_day, fmt::format("{} {}{}", visitor.until, visitor.mark, visitor.user)));
+}
+
+// UNTIL.SUM.USER
+std::string Sessions::seal(const Visitor& visitor) const {
+  return fmt::format("{}.{}.{}", visitor.until, sum(visitor), percent_encoded(visitor.user));
+}
+
+std::optional<Visitor> Sessions::read(std::string_view session) {
+  const auto until = parse_integer(take_word(session));
+  (void)take_word(session);
+  auto user = percent_decoded(session);
+  if (!until || !user || user->empty()) return std::nullopt;
+  return Visitor{.user = std::move(*user), .until = *until};
+}
+
+bool Sessions::is_genuine(std::string_view session, const Visitor& visitor) const {
+  if (key_.empty() || visitor.mark.empty()) return false;
+  return is_same_secret(session, seal(visitor));
+}
+
+std::string_view Sessions::in_cookie(const ops::HttpRequest& request) const {
+  const std::string name = cookie_name(browser_way(request, tls_));
+  std::string_view rest = request.field("Cookie");
+  while (!rest.empty()) {
+    std::string_view pair = rest.substr(0, rest.find(';'));
+    rest.remove_prefix(std::min(pair.size() + 1, rest.size()));
+    pair.remove_prefix(std::min(pair.find_first_not_of(' '), pair.size()));
+    const bool is_ours = pair.size() > name.size() && pair.starts_with(name) && pair[name.size()] == '=';
+    if (is_ours) return pair.substr(name.size() + 1);
+  }
+  return {};
+}
+
+std::string_view Sessions::in_field(const ops::HttpRequest& request) {
+  return behind_scheme(request.field("Authorization"), kScheme);
+}
+
+ops::HttpField Sessions::cookie_field(const ops::HttpRequest& request, std::string_view session) const {
+  const BrowserWay way = browser_way(request, tls_);
+  const WallMs life_ms = session.empty() ? 0 : kLifeMs;
+  return {.name = "Set-Cookie",
+          .value = fmt::format("{}={}; Path={}; Max-Age={}; HttpOnly; SameSite=Strict{}", cookie_name(way),
+                               session, way.path.empty() ? "/" : way.path, life_ms / 1000,
+                               way.is_encrypted ? "; Secure" : "")};
+}
+
+}  // namespace esc::http

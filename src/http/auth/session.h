@@ -1,0 +1,67 @@
+// From whom a request says that it is: a name and a password, or the session of a browser that has logged in.
+//
+// A session is text that the nodes of a cluster can seal and check, and nobody else. So any node takes it,
+// and none has to remember it. Pure. Threading: none of its own.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "../proxy.h"
+#include "esc/base/units.h"
+#include "esc/ops/http_site.h"
+
+namespace esc::http {
+
+// Who has shown that the request is his.
+struct Visitor {
+  std::string user{};  // empty: nobody has to log in
+  std::string mark{};  // of his passwords, as the cluster has told it (DescribeUsers)
+  WallMs until = 0;    // then the login is over
+};
+
+// Compares in constant time.
+[[nodiscard]] bool is_same_secret(std::string_view a, std::string_view b);
+
+// HTTP Basic (RFC 7617).
+struct BasicLogin {
+  std::string user;
+  std::string password;
+};
+[[nodiscard]] std::optional<BasicLogin> basic_login(const ops::HttpRequest& request);
+
+class Sessions {
+ public:
+  static constexpr WallMs kLifeMs = WallMs{12} * 3'600'000;
+
+  // All nodes have the same key, and nobody else. Without one no session is genuine.
+  Sessions(std::string key, std::string_view cluster_id, bool tls);
+
+  [[nodiscard]] std::string seal(const Visitor& visitor) const;
+  // Without a mark: is_genuine() needs it. Nothing: there is no session in the text.
+  [[nodiscard]] static std::optional<Visitor> read(std::string_view session);
+  // It was sealed for this visitor, with this mark.
+  [[nodiscard]] bool is_genuine(std::string_view session, const Visitor& visitor) const;
+
+  // That of the cookie, or, from another node, of the field Authorization; empty: there is none.
+  [[nodiscard]] std::string_view in_cookie(const ops::HttpRequest& request) const;
+  [[nodiscard]] static std::string_view in_field(const ops::HttpRequest& request);
+  static constexpr std::string_view kScheme = "Session ";  // in that field
+
+  // The field Set-Cookie that answers the request; without a session it takes the cookie away. A browser that
+  // came by https sends the cookie in no other way, and below a proxy's path to nobody else there.
+  [[nodiscard]] ops::HttpField cookie_field(const ops::HttpRequest& request,
+                                            std::string_view session = {}) const;
+
+ private:
+  [[nodiscard]] std::string sum(const Visitor& visitor) const;
+  [[nodiscard]] std::string cookie_name(const BrowserWay& way) const;
+
+  const std::string key_;
+  const bool tls_;
+  // The name ends so. Each cluster has another one, because browsers mix the ports of a host.
+  const std::string cookie_;
+};
+
+}  // namespace esc::http

@@ -1,0 +1,116 @@
+// What needs somebody, for the first screen.
+#include <algorithm>
+#include <utility>
+
+#include "../auth/watching.h"
+#include "../handlers.h"
+#include "../services.h"
+#include "esc/async_client/transactions.h"
+#include "esc/base/sorting.h"
+#include "esc/base/wall_clock.h"
+#include "esc/client/health.h"
+#include "esc/monitor/attention.h"
+
+namespace esc::http {
+
+namespace {
+
+constexpr std::size_t kNeedsMax = 100;
+constexpr std::size_t kLateTopicsTold = 10;  // of a group
+constexpr std::size_t kUnreadTold = 20;      // partitions of a topic
+constexpr std::int64_t kCurveMinutes = 360;
+constexpr std::int64_t kFollowerMinutes = 10;
+
+Json topics_json(const monitor::NeedsYou& need) {
+  Json list = Json::array();
+  for (const auto& [name, topic] : need.topics) {
+    if (list.size() == kLateTopicsTold) break;
+    const std::size_t unread = std::min(topic.unread.size(), kUnreadTold);
+    Json json = {{"topic", name}, {"lag_events", topic.lag_events}, {"lag_ms", json::or_null(topic.lag_ms)}};
+    json["unread"] =
+        std::vector(topic.unread.begin(), topic.unread.begin() + static_cast<std::ptrdiff_t>(unread));
+    json["unread_partitions"] = topic.unread.size();
+    list.push_back(std::move(json));
+  }
+  return list;
+}
+
+Json need_json(const monitor::NeedsYou& need) {
+  Json json = {{"level", word_of(need.level)}, {"kind", need.kind}, {"sentence", need.sentence}};
+  if (!need.group.empty()) json["group"] = need.group;
+  if (!need.transactional_id.empty()) json["transactional_id"] = need.transactional_id;
+  if (!need.topic.empty()) json["topic"] = need.topic;
+  if (need.node) json["node"] = *need.node;
+  if (!need.topics.empty()) json["topics"] = topics_json(need);
+  json["next"] = need.next;
+  json["commands"] = need.commands;
+  return json;
+}
+
+void add_need(std::vector<monitor::NeedsYou>& needs, std::optional<monitor::NeedsYou> need) {
+  if (need) needs.push_back(std::move(*need));
+}
+
+std::vector<double> of_late(const ops::History& history, std::int32_t node, std::string_view what,
+                            std::int64_t minutes) {
+  const std::int64_t now = wall_ms() / ops::History::kMinuteMs;
+  return history.read(monitor::Survey::of_node(node, what), now + 1 - minutes,
+                      static_cast<std::size_t>(minutes));
+}
+
+Task<void> add_cluster(Call& call, std::vector<monitor::NeedsYou>& needs) {
+  const bool may = co_await may_watch(call);
+  if (!may) co_return;
+  (void)co_await call.services.state.newest();
+  const client::Health health = client::judge_health(call.services.state.words());
+  for (const std::string& sentence : health.unhealthy)
+    needs.push_back(monitor::from_health(sentence, monitor::Level::bad));
+  for (const std::string& sentence : health.degraded)
+    needs.push_back(monitor::from_health(sentence, monitor::Level::warn));
+  const monitor::Survey& survey = call.services.house.survey;
+  if (survey.history() == nullptr) co_return;
+  for (const std::int32_t node : survey.nodes()) {
+    monitor::DiskCurve disk{.node = node};
+    disk.free_bytes = of_late(*survey.history(), node, "disk_free_bytes", kCurveMinutes);
+    for (const double total : of_late(*survey.history(), node, "disk_bytes", kCurveMinutes))
+      disk.total_bytes = std::max(disk.total_bytes, total);  // NaN is passed over
+    add_need(needs, monitor::judge_disk(disk));
+    add_need(needs,
+             monitor::judge_follower(node, of_late(*survey.history(), node, "behind_ms", kFollowerMinutes)));
+  }
+}
+
+Task<void> add_groups(Call& call, std::vector<monitor::NeedsYou>& needs) {
+  const auto permissions = co_await permissions_of(call.services);
+  const auto groups = call.services.house.survey.groups(*permissions);
+  for (const auto& [name, group] : groups) add_need(needs, monitor::judge_group(name, group, wall_ms()));
+}
+
+// Asked anew, with the rights of the user.
+Task<void> add_transactions(Call& call, std::vector<monitor::NeedsYou>& needs) {
+  if (!call.services.house.survey.has_long_transactions()) co_return;
+  const async_client::TransactionWish wish{.longer_than_ms = async_client::kLongTransactionMs};
+  const auto found = co_await async_client::open_transactions(call.kafka, wish);
+  for (const client::Transaction& one : found) add_need(needs, monitor::judge_transaction(one, wall_ms()));
+}
+
+Task<Answer> attention_page(Call& call) {
+  std::vector<monitor::NeedsYou> needs;
+  co_await add_cluster(call, needs);
+  co_await add_transactions(call, needs);
+  co_await add_groups(call, needs);
+  sort_by(needs, std::greater(), &monitor::NeedsYou::level);
+  if (needs.size() > kNeedsMax) needs.resize(kNeedsMax);
+  Json json = {{"at", wall_ms()}};
+  json["items"] = Json::array();
+  for (const monitor::NeedsYou& need : needs) json["items"].push_back(need_json(need));
+  co_return json_answer(json);
+}
+
+}  // namespace
+
+Task<Answer> api_attention(Call& call) {
+  return call.services.shared.answer(call, attention_page);
+}
+
+}  // namespace esc::http

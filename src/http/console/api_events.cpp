@@ -1,0 +1,124 @@
+// The events of a topic, page by page in both directions.
+#include <algorithm>
+
+#include "../handlers.h"
+#include "../parameters.h"
+#include "../services.h"
+#include "esc/async_client/points.h"
+#include "esc/async_client/sizes.h"
+#include "esc/search/events.h"
+#include "esc/search/walk.h"
+#include "esc/wire/api/list_offsets.h"
+
+namespace esc::http {
+
+namespace {
+
+constexpr std::int64_t kEventPage = 50;
+constexpr std::int64_t kEventPageMax = 200;
+constexpr std::chrono::seconds kPageWithin{2};
+constexpr std::size_t kPageBytesMax = 32 * kMiB;  // of one that is alone
+
+// Where a page is: before a position, behind one, or at a point.
+struct PageWish {
+  std::string before{};
+  std::string after{};
+  Point at{};
+  std::size_t limit = 0;
+  search::EventFilter filter{};
+  search::EventLook look{};
+
+  [[nodiscard]] static Outcome<PageWish> of(const Call& call) {
+    Fields query(call.query);
+    PageWish wish{.before = query.text("before").value_or(""),
+                  .after = query.text("after").value_or(""),
+                  .at = wanted_point(query, "at", Point()),
+                  .limit = static_cast<std::size_t>(
+                      std::min(query.number("limit", 1).value_or(kEventPage), kEventPageMax)),
+                  .filter = wanted_filter(query),
+                  .look = wanted_look(query)};
+    if (!wish.before.empty() && !wish.after.empty()) query.refuse_field("after", "excludes before");
+    if (const auto read = query.check(); !read) return std::unexpected(read.error());
+    return wish;
+  }
+  [[nodiscard]] bool newest_first() const {
+    return !before.empty() || (after.empty() && at.kind == Point::Kind::end);
+  }
+};
+
+// Offsets between two positions.
+std::int64_t between(const async_client::Offsets& from, const async_client::Offsets& to) {
+  std::int64_t count = 0;
+  for (const auto& [spot, end] : to) {
+    const auto begin = from.find(spot);
+    if (begin != from.end()) count += std::max<std::int64_t>(end - begin->second, 0);
+  }
+  return count;
+}
+
+// Where the page begins, within what there is.
+Task<Outcome<async_client::Offsets>> edge_of(Kafka& kafka, const std::string& topic, const PageWish& wish,
+                                             const async_client::Offsets& firsts,
+                                             const async_client::Offsets& ends) {
+  const std::string& position = wish.before.empty() ? wish.after : wish.before;
+  if (position.empty()) co_return co_await search::begins_of(kafka, topic, wish.at, ends);
+  async_client::Offsets edge = wish.before.empty() ? firsts : ends;
+  if (!search::go_to(position, topic, edge))
+    co_return refuse(400, "this is no position that an answer has named");
+  for (auto& [spot, offset] : edge) {
+    const std::int64_t first = std::min(firsts.at(spot), ends.at(spot));
+    offset = std::clamp(offset, first, ends.at(spot));
+  }
+  co_return std::move(edge);
+}
+
+}  // namespace
+
+Task<Answer> api_topic_events(Call& call) {
+  const std::string& topic = call.parts[0];
+  const auto wish = PageWish::of(call);
+  if (!wish) co_return std::unexpected(wish.error());
+  const auto ends = co_await ends_of(call.kafka, topic, wish->filter);
+  if (!ends) co_return std::unexpected(ends.error());
+  const auto known = co_await async_client::offsets_at(call.kafka, topic, wire::kEarliestTimestamp);
+  if (!known) co_return std::unexpected(known.error());
+  async_client::Offsets firsts = *ends;  // of partitions whose leader has gone meanwhile nothing is shown
+  for (auto& [spot, first] : firsts) {
+    if (const auto found = known->find(spot); found != known->end()) first = found->second;
+  }
+  const auto edge = co_await edge_of(call.kafka, topic, *wish, firsts, *ends);
+  if (!edge) co_return std::unexpected(edge.error());
+  const bool newest_first = wish->newest_first();
+  const std::shared_ptr<void> page = call.services.house.page;
+  const std::size_t bytes_max = kPageBytesMax / static_cast<std::size_t>(page.use_count() - 1);
+  search::WalkOptions options{
+      .newest_first = newest_first, .wanted = wish->limit, .look = wish->look, .held_max = bytes_max};
+  search::Walk walk(call.kafka, topic, newest_first ? firsts : *edge, newest_first ? *edge : *ends,
+                    wish->filter, std::move(options));
+  const auto until = search::Walk::Clock::now() + kPageWithin;
+  std::vector<Json> events;
+  std::size_t bytes = 0;
+  while (events.size() < wish->limit && bytes < bytes_max) {
+    auto next = co_await walk.next(until);
+    if (!next) co_return std::unexpected(next.error());
+    if (!*next) break;
+    bytes += (*next)->bytes;
+    events.push_back(std::move((*next)->json));
+  }
+  if (!newest_first) std::reverse(events.begin(), events.end());
+  const async_client::Offsets reached = walk.position();
+  const async_client::Offsets& before = newest_first ? reached : *edge;
+  const async_client::Offsets& after = newest_first ? *edge : reached;
+  const std::int64_t older = between(firsts, before);
+  Json json = {{"searched", walk.progress().searched}};
+  json["before"] = older > 0 ? Json(search::id_of(before)) : Json(nullptr);
+  json["after"] = search::id_of(after);
+  json["older"] = older;
+  json["newer"] = between(after, *ends);
+  json["events"] = std::move(events);
+  ops::HttpAnswer answer = json_answer(json);
+  answer.held = page;
+  co_return std::move(answer);
+}
+
+}  // namespace esc::http

@@ -1,0 +1,169 @@
+// Consumer groups as the console shows them.
+#include <algorithm>
+#include <set>
+#include <string_view>
+
+#include "../handlers.h"
+#include "../services.h"
+#include "esc/async_client/groups.h"
+#include "esc/base/text.h"
+#include "esc/base/wall_clock.h"
+#include "esc/monitor/attention.h"
+#include "page.h"
+
+namespace esc::http {
+
+namespace {
+
+using Lag = wire::GroupLagResponse::Partition;
+
+constexpr std::size_t kTopicsNamed = 10;
+
+// Of one topic, or of all without a name. Returns what is to be said of the group.
+std::optional<monitor::NeedsYou> add_lag(Json& json, const std::optional<monitor::GroupFacts>& known,
+                                         const wire::GroupLagResponse& lag, const std::string& group,
+                                         const async_client::DescribedGroup* described,
+                                         const std::string& topic = {}) {
+  monitor::GroupFacts now = known.value_or(monitor::GroupFacts());  // its looks tell whether the lag grows
+  now.state = lag.group_state;
+  now.take_lag(lag, described);
+  const bool is_one = now.topics.contains(topic);
+  json["lag_events"] = is_one ? now.topics[topic].lag_events : now.lag_events;
+  json["lag_ms"] = json::or_null(is_one ? now.topics[topic].lag_ms : now.lag_ms);
+  auto need = monitor::judge_group(group, now, wall_ms());
+  json["level"] = word_of(need ? need->level : monitor::Level::ok);
+  return need;
+}
+
+Json topics_of(const wire::GroupLagResponse& lag) {
+  std::set<std::string_view> topics;
+  for (const Lag& one : lag.partitions) topics.insert(one.topic);
+  Json list = Json::array();
+  for (const std::string_view topic : topics) {
+    if (list.size() < kTopicsNamed) list.push_back(topic);
+  }
+  return list;
+}
+
+// Those on the page, and what is to be said of all of them.
+void add_partitions(Json& json, const wire::GroupLagResponse& lag, const async_client::DescribedGroup& group,
+                    const Page& page) {
+  std::set<std::string_view> topics;
+  std::int64_t committed = 0;
+  std::int64_t row = 0;
+  Json list = Json::array();
+  for (const Lag& one : lag.partitions) {
+    topics.insert(one.topic);
+    committed += std::max<std::int64_t>(one.committed_offset, 0);
+    if (!page.has(row++)) continue;
+    const async_client::GroupMember* owner = group.owner(one.topic, one.partition_index);
+    list.push_back({{"topic", one.topic},
+                    {"partition", one.partition_index},
+                    {"committed", json::or_null(one.committed_offset)},
+                    {"end", json::or_null(one.log_end_offset)},
+                    {"lag_events", json::or_null(one.lag_events)},
+                    {"lag_ms", json::or_null(one.lag_ms)},
+                    {"member", owner == nullptr ? Json(nullptr) : Json(owner->id)}});
+  }
+  json["topics"] = topics;
+  json["committed"] = committed;  // stays while nobody reads
+  json["total"] = row;
+  json["partitions"] = std::move(list);
+}
+
+double sort_key_of(const std::map<std::string, monitor::GroupFacts>& measured,
+                   const async_client::ListedGroup& group, std::string_view by) {
+  const auto known = measured.find(group.id);
+  if (known == measured.end()) return -1;
+  return static_cast<double>(by == "lag_events" ? known->second.lag_events : known->second.lag_ms);
+}
+
+Task<Answer> groups_page(Call& call) {
+  Fields query(call.query);
+  Page page = Page::in(query);
+  const RowOrder order = RowOrder::in(query, {"name", "state", "lag_events", "lag_ms"});
+  const std::string topic = query.text("topic").value_or("");
+  if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
+  const auto groups = co_await async_client::list_groups(call.kafka, call.services.house.nodes);
+  if (!groups) co_return std::unexpected(groups.error());
+  const auto permissions = co_await permissions_of(call.services);
+  // Describe on the cluster lists all consumer groups, but does not allow describing them.
+  const auto is_hidden = [&](const async_client::ListedGroup& group) {
+    return !permissions->describes(auth::ResourceType::group, told(group.id));
+  };
+  const monitor::Survey& survey = call.services.house.survey;
+  std::vector<async_client::ListedGroup> all = *groups;
+  // A group that nobody has measured yet may read the topic, too.
+  if (!topic.empty()) {
+    std::erase_if(all, [&](const async_client::ListedGroup& group) {
+      const auto known = survey.group(group.id, *permissions);
+      return is_hidden(group) || (known && !known->topics.contains(topic));
+    });
+  }
+  if (order.by == "name" && order.falls) std::ranges::reverse(all);
+  if (order.by == "state") order.sort(all, &async_client::ListedGroup::state);
+  if (order.by.starts_with("lag")) {
+    const auto measured = survey.groups(*permissions);
+    order.sort(
+        all, [&](const async_client::ListedGroup& group) { return sort_key_of(measured, group, order.by); });
+  }
+  Json list = Json::array();
+  for (const async_client::ListedGroup* group : page.of(all, &async_client::ListedGroup::id)) {
+    Json json = {{"group", group->id}, {"state", group->state}, {"coordinator", group->coordinator}};
+    const auto known = survey.group(group->id, *permissions);
+    json["members"] = json::or_null(known ? known->members : -1);
+    if (is_hidden(*group)) {
+      list.push_back(std::move(json));
+      continue;
+    }
+    const auto lag = co_await async_client::lag_of(call.kafka, group->id);
+    if (lag) {
+      const auto reads = [&](const Lag& one) { return one.topic == topic; };
+      if (!topic.empty() && std::ranges::none_of(lag->message.partitions, reads)) continue;
+      (void)add_lag(json, known, lag->message, group->id, nullptr, topic);
+      json["topics"] = topics_of(lag->message);
+    }
+    list.push_back(std::move(json));
+  }
+  Json json = {{"total", groups->size()}, {"found", page.found}};
+  json["groups"] = std::move(list);
+  co_return json_answer(json);
+}
+
+Task<Answer> group_page(Call& call) {
+  const auto page = Page::wanted(call);
+  if (!page) co_return std::unexpected(page.error());
+  const auto lag = co_await async_client::lag_of(call.kafka, call.parts[0]);
+  if (!lag) co_return std::unexpected(lag.error());
+  const auto group = co_await async_client::describe_group(call.kafka, call.parts[0]);
+  if (!group) co_return std::unexpected(group.error());
+  Json json = {{"group", call.parts[0]}, {"state", group->state}, {"assignor", group->assignor}};
+  const auto permissions = co_await permissions_of(call.services);
+  const auto known = call.services.house.survey.group(call.parts[0], *permissions);
+  const auto need = add_lag(json, known, lag->message, call.parts[0], &*group);
+  json["sentence"] = need ? need->sentence : "";
+  json["members"] = Json::array();
+  for (const async_client::GroupMember& member : group->members) {
+    std::size_t partitions = 0;
+    for (const auto& [topic, indexes] : member.assignment) partitions += indexes.size();
+    json["members"].push_back({{"id", member.id},
+                               {"instance", member.instance ? Json(*member.instance) : Json(nullptr)},
+                               {"client_id", member.client_id},
+                               {"host", member.host},
+                               {"partitions", partitions}});
+  }
+  add_partitions(json, lag->message, *group, *page);
+  co_return json_answer(json);
+}
+
+}  // namespace
+
+Task<Answer> api_groups(Call& call) {
+  return call.services.shared.answer(call, groups_page);
+}
+
+Task<Answer> api_group(Call& call) {
+  return call.services.shared.answer(call, group_page);
+}
+
+}  // namespace esc::http

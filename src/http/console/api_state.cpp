@@ -1,0 +1,55 @@
+// The cluster as it is now, once or every second; and /metrics, where that needs authentication.
+#include "../auth/watching.h"
+#include "../handlers.h"
+#include "../services.h"
+#include "../stream.h"
+#include "esc/monitor/metrics_filter.h"
+
+namespace esc::http {
+
+namespace {
+
+constexpr Nanos kPause = 1 * kSecond;
+constexpr Nanos kTopicsAgeMax = 10 * kSecond;
+
+Task<Json> state_of(Call& call) {
+  Json state = co_await call.services.state.newest();
+  const auto topics = co_await call.services.catalog.topics(kTopicsAgeMax);
+  state["topics"] = topics ? Json((*topics)->rows.size()) : Json(nullptr);
+  state["kafka"] = call.services.options.kafka_address();
+  state["may_change"] = call.services.options.access.changes;
+  co_return std::move(state);
+}
+
+}  // namespace
+
+Task<Answer> api_state(Call& call) {
+  const Json state = co_await state_of(call);
+  co_return json_answer(state);
+}
+
+Task<Outcome<void>> stream_state(Call& call, ops::HttpExchange& exchange) {
+  const auto place = StreamPlace::take(call.services);
+  if (!place) co_return std::unexpected(place.error());
+  Stream stream(call, exchange);
+  bool open = co_await stream.open();
+  while (open) {
+    const Json state = co_await state_of(call);
+    std::vector<Message> messages;
+    messages.push_back({.event = "state", .data = json::text_of(state)});
+    open = co_await stream.send(messages);
+    co_await call.kafka.pause(kPause);
+  }
+  co_return Outcome<void>();
+}
+
+Task<Answer> metrics_page(Call& call) {
+  const auto allowed = co_await need_to_watch(call);
+  if (!allowed) co_return std::unexpected(allowed.error());
+  const auto permissions = co_await permissions_of(call.services);
+  ops::HttpAnswer page = call.services.options.metrics_page();
+  page.body = monitor::visible_metrics(page.body, *permissions);
+  co_return std::move(page);
+}
+
+}  // namespace esc::http

@@ -1,0 +1,202 @@
+// Topics as the console lists them: page by page, with sizes.
+#include <algorithm>
+#include <cmath>
+
+#include "../handlers.h"
+#include "../services.h"
+#include "esc/async_client/configs.h"
+#include "esc/async_client/sizes.h"
+#include "esc/auth/rule.h"
+#include "esc/base/moment.h"
+#include "esc/base/quantity.h"
+#include "esc/base/wall_clock.h"
+#include "page.h"
+
+namespace esc::http {
+
+namespace {
+
+constexpr Nanos kListAgeMax = 2 * kSecond;
+
+struct Total {
+  std::int64_t events = 0;
+  std::int64_t end = 0;
+  std::size_t partitions = 0;  // that have told it
+};
+
+Total total_of(const std::map<async_client::Spot, async_client::Size>& sizes, const std::string& topic) {
+  Total total;
+  for (auto size = sizes.lower_bound({topic, 0}); size != sizes.end() && size->first.topic == topic; ++size) {
+    const async_client::Size& one = size->second;
+    if (one.first < 0 || one.end < 0) continue;
+    total.events += one.end - one.first;
+    total.end += one.end;
+    ++total.partitions;
+  }
+  return total;
+}
+
+Json numbers(wire::Array<std::int32_t> nodes) {
+  Json list = Json::array();
+  for (const std::int32_t node : nodes) list.push_back(node);
+  return list;
+}
+
+// What the survey knows of a topic; null where it does not know.
+void add_facts(Json& json, const monitor::TopicFigures& topic) {
+  const auto known = [](double value) {
+    return value < 0 ? Json(nullptr) : Json(std::round(value * 10) / 10);
+  };
+  json["bytes"] = json::or_null(topic.bytes);
+  json["events_per_second"] = known(topic.events_per_second);
+  json["bytes_per_day"] = json::or_null(static_cast<std::int64_t>(topic.bytes_per_day));
+}
+
+Json partition_bytes(const monitor::TopicFigures& topic, std::int32_t partition) {
+  if (topic.partition_bytes == nullptr) return nullptr;
+  const auto found = topic.partition_bytes->find(partition);
+  return found == topic.partition_bytes->end() ? Json(nullptr) : Json(found->second);
+}
+
+double sort_key(const monitor::TopicFigures& topic, const async_client::TopicRow& row, std::string_view by) {
+  if (by == "partitions") return row.partitions;
+  if (by == "events") return static_cast<double>(topic.events);
+  if (by == "bytes") return static_cast<double>(topic.bytes);
+  return by == "events_per_second" ? topic.events_per_second : topic.bytes_per_day;
+}
+
+// `end` grows with every event: the difference of two looks is the rate.
+Task<Answer> topics_page(Call& call) {
+  Fields query(call.query);
+  Page page = Page::in(query);
+  const RowOrder order =
+      RowOrder::in(query, {"name", "partitions", "events", "bytes", "events_per_second", "bytes_per_day"});
+  const bool filled = query.truth("filled").value_or(false);
+  if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
+  const auto topics = co_await call.services.catalog.topics(kListAgeMax);
+  if (!topics) co_return std::unexpected(topics.error());
+  const auto permissions = co_await permissions_of(call.services);
+  const monitor::Survey& survey = call.services.house.survey;
+  std::vector<async_client::TopicRow> all = (*topics)->rows;
+  if (filled) {
+    std::erase_if(all, [&](const async_client::TopicRow& row) {
+      return survey.topic(row.name, *permissions).events == 0;
+    });
+  }
+  if (order.by == "name") {
+    if (order.falls) std::ranges::reverse(all);
+  } else {
+    std::map<std::string, double> keys;
+    for (const async_client::TopicRow& row : all)
+      keys[row.name] = sort_key(survey.topic(row.name, *permissions), row, order.by);
+    order.sort(all, [&](const async_client::TopicRow& row) { return keys.at(row.name); });
+  }
+  const auto rows = page.of(all, &async_client::TopicRow::name);
+  std::vector<std::string> names;
+  for (const async_client::TopicRow* row : rows) names.push_back(row->name);
+  std::map<async_client::Spot, async_client::Size> sizes;
+  if (!names.empty()) {
+    auto found = co_await async_client::sizes_of(call.kafka, names);
+    if (found) sizes = std::move(*found);
+  }
+  Json list = Json::array();
+  for (const async_client::TopicRow* row : rows) {
+    const Total total = total_of(sizes, row->name);
+    Json json = {{"name", row->name},         {"partitions", row->partitions},
+                 {"replicas", row->replicas}, {"without_leader", row->without_leader},
+                 {"behind", row->behind},     {"events", total.events},
+                 {"end", total.end}};
+    add_facts(json, survey.topic(row->name, *permissions));
+    list.push_back(std::move(json));
+  }
+  Json json = {{"at", wall_ms()},
+               {"total", (*topics)->rows.size()},
+               {"partitions", (*topics)->partitions},
+               {"found", page.found}};
+  json["topics"] = std::move(list);
+  co_return json_answer(json);
+}
+
+// How long events stay, for programs and in words.
+Task<Json> retention_of(Kafka& kafka, const std::string& topic) {
+  const async_client::ConfigOwner owner = async_client::ConfigOwner::topic(topic);
+  const auto reply = co_await async_client::describe_configs(kafka, owner);
+  if (!reply) co_return Json(nullptr);
+  std::int64_t ms = -1;
+  std::int64_t bytes = -1;
+  std::string policy;
+  for (const auto& config : reply->message.results[0].configs) {
+    const std::string_view value = config.value.value_or("");
+    if (config.name == "retention.ms") ms = parse_integer(value).value_or(-1);
+    if (config.name == "retention.bytes") bytes = parse_integer(value).value_or(-1);
+    if (config.name == "cleanup.policy") policy = value;
+  }
+  const bool deletes = policy.contains("delete");
+  const bool compacted = policy.contains("compact");
+  std::string words = deletes && ms >= 0 ? duration_text(ms) : "";
+  if (deletes && bytes >= 0) words += (words.empty() ? "" : " or ") + size_text(bytes) + " of each partition";
+  if (words.empty()) words = "for ever";
+  if (compacted) words = "the newest event of each key" + (deletes ? ", " + words : std::string());
+  Json json = Json::object();
+  json["ms"] = deletes ? json::or_null(ms) : Json(nullptr);
+  json["bytes"] = deletes ? json::or_null(bytes) : Json(nullptr);
+  json["compacted"] = compacted;
+  json["words"] = words;
+  co_return std::move(json);
+}
+
+Task<Answer> topic_page(Call& call) {
+  const auto page = Page::wanted(call);
+  if (!page) co_return std::unexpected(page.error());
+  const auto metadata = co_await call.kafka.metadata_of(call.parts[0]);
+  if (!metadata) co_return std::unexpected(metadata.error());
+  const std::vector<std::string> names{call.parts[0]};
+  const auto sizes = co_await async_client::sizes_of(call.kafka, names);
+  if (!sizes) co_return std::unexpected(sizes.error());
+  const auto& partitions = metadata->message.topics[0].partitions;
+  const auto permissions = co_await permissions_of(call.services);
+  const monitor::TopicFigures facts = call.services.house.survey.topic(call.parts[0], *permissions);
+  Json list = Json::array();
+  for (const auto& partition : partitions) {
+    if (!page->has(partition.partition_index)) continue;
+    const auto found = sizes->find({call.parts[0], partition.partition_index});
+    const async_client::Size size = found == sizes->end() ? async_client::Size() : found->second;
+    list.push_back({{"partition", partition.partition_index},
+                    {"leader", partition.leader_id},
+                    {"replicas", numbers(partition.replica_nodes)},
+                    {"in_sync", numbers(partition.isr_nodes)},
+                    {"first", size.first},
+                    {"end", size.end},
+                    {"bytes", partition_bytes(facts, partition.partition_index)}});
+  }
+  const Total total = total_of(*sizes, call.parts[0]);
+  Json json = {
+      {"name", call.parts[0]}, {"total", partitions.size()}, {"events", total.events}, {"end", total.end}};
+  json["known"] = total.partitions == partitions.size();
+  add_facts(json, facts);
+  json["retention"] = nullptr;
+  // Who only looks at the topic is not to be counted as refused.
+  const auto operations = static_cast<std::uint32_t>(metadata->message.topics[0].topic_authorized_operations);
+  if ((operations & auth::bit(auth::Operation::describe_configs)) != 0) {
+    Json retention = co_await retention_of(call.kafka, call.parts[0]);
+    json["retention"] = std::move(retention);
+  }
+  const auto newest = co_await async_client::newest_time(call.kafka, call.parts[0]);
+  json["newest_ms"] = json::or_null(newest.value_or(-1));
+  const bool known = json["retention"].is_object();
+  json["compacted"] = known && json["retention"]["compacted"] == true;  // `events` is then a limit
+  json["partitions"] = std::move(list);
+  co_return json_answer(json);
+}
+
+}  // namespace
+
+Task<Answer> api_topics(Call& call) {
+  return call.services.shared.answer(call, topics_page);
+}
+
+Task<Answer> api_topic(Call& call) {
+  return call.services.shared.answer(call, topic_page);
+}
+
+}  // namespace esc::http

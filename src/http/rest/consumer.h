@@ -1,0 +1,125 @@
+// A consumer instance of REST v2: a member of a group, or partitions of its own, kept between requests.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "../names.h"
+#include "delivery.h"
+#include "esc/async_client/feed.h"
+#include "esc/async_client/groups.h"
+#include "esc/async_client/membership.h"
+#include "esc/monitor/permissions.h"
+#include "v2.h"
+
+namespace esc::http {
+
+class Consumer {
+ public:
+  struct Options {
+    std::string group;
+    v2::Format format = v2::Format::binary;
+    bool from_first = false;  // where nothing is committed; else from the end
+    bool auto_commit = true;  // what the client has, when it asks for more
+    Nanos wait = kSecond;     // for records, unless a request says how long
+    client::Isolation isolation = client::Isolation::read_committed;
+  };
+  Consumer(std::shared_ptr<Kafka> kafka, Options options)
+      : kafka_(std::move(kafka)), options_(std::move(options)) {}
+  Consumer(const Consumer&) = delete;
+  Consumer& operator=(const Consumer&) = delete;
+
+  [[nodiscard]] const Options& options() const { return options_; }
+  [[nodiscard]] const async_client::Membership* membership() const { return membership_.get(); }
+  [[nodiscard]] const std::set<async_client::Spot>& partitions() const;
+
+  // The instance acts for the client address of its latest request.
+  [[nodiscard]] const async_client::Caller& caller() const { return kafka_->caller(); }
+  // True if a caller with these permissions may read the instance's consumer group and topics.
+  [[nodiscard]] bool is_readable_with(const monitor::Permissions& permissions) const;
+  // Switches to the caller of `kafka`, and drops the records that were fetched for another one. No other call
+  // may be in progress.
+  void use(const std::shared_ptr<Kafka>& kafka);
+
+  // Either one, not both. Trouble: the group does not take it.
+  [[nodiscard]] Task<Outcome<void>> subscribe(async_client::Subscription subscription);
+  [[nodiscard]] Task<void> assign(std::set<async_client::Spot> partitions);
+  [[nodiscard]] Task<void> unsubscribe();
+
+  // The next records come from there.
+  [[nodiscard]] Task<void> seek(const async_client::Offsets& offsets);
+  // Who asks for more has done what it got before.
+  [[nodiscard]] Task<Outcome<std::vector<async_client::ReadRecord>>> next(Nanos at_most,
+                                                                          std::size_t bytes_max);
+  // The client is being sent these, the first ones that next() has given. What does not reach it comes again.
+  void give(std::span<const async_client::ReadRecord> records, std::shared_ptr<Delivery> delivery);
+  // What the client has, or `offsets`. Returns where the group goes on.
+  [[nodiscard]] Task<Outcome<async_client::Offsets>> commit(const async_client::Offsets* offsets = nullptr);
+  // Who waits for records gets none, and soon.
+  void interrupt();
+  // The client has done what it has, and leaves.
+  [[nodiscard]] Task<void> close() { return unsubscribe(); }
+  // Nobody knows whether the client has done what it got last: the group's next member gets it again.
+  [[nodiscard]] Task<void> give_up();
+
+ private:
+  [[nodiscard]] Task<void> settle();
+  [[nodiscard]] Task<Outcome<void>> prepare(Nanos at_most);
+  [[nodiscard]] Task<Outcome<async_client::Offsets>> places(const std::set<async_client::Spot>& partitions);
+
+  std::shared_ptr<Kafka> kafka_;
+  const Options options_;
+  std::unique_ptr<async_client::Membership> membership_;
+  std::set<async_client::Spot> assigned_;
+  async_client::Offsets positions_;     // behind what the client has, and where seek() went
+  std::shared_ptr<Delivery> delivery_;  // of the last records
+  async_client::Offsets behind_delivery_;
+  std::size_t not_delivered_ = 0;  // of what next() has given
+  bool interrupted_ = false;
+  std::unique_ptr<async_client::Feed> feed_;
+  std::uint64_t feed_version_ = 0;  // of the membership's partitions
+};
+
+// All of a node. Those that nobody asks for a while end.
+class Consumers {
+ public:
+  static constexpr std::size_t kCountMax = 1'000;
+  // With these words find() refuses, in every release.
+  static constexpr std::string_view kNotHere = "this node has no consumer ";
+
+  Consumers(Kafka& kafka, Nanos idle_max) : kafka_(kafka), idle_max_(idle_max) { sweeping_.run(sweep()); }
+  Consumers(const Consumers&) = delete;
+  Consumers& operator=(const Consumers&) = delete;
+
+  struct Place {
+    Consumer consumer;
+    std::chrono::steady_clock::time_point asked;
+    bool busy = false;  // one request at a time
+  };
+  [[nodiscard]] Outcome<std::shared_ptr<Place>> add(const std::string& name, std::shared_ptr<Kafka> kafka,
+                                                    Consumer::Options options);
+  [[nodiscard]] Outcome<std::shared_ptr<Place>> find(const std::string& group, const std::string& name);
+  [[nodiscard]] bool has(const std::string& group, const std::string& name) const {
+    return places_.contains({group, name});
+  }
+  [[nodiscard]] std::size_t count() const { return places_.size(); }
+  void remove(const std::string& group, const std::string& name) { places_.erase({group, name}); }
+
+ private:
+  Task<void> sweep();
+
+  Kafka& kafka_;
+  const Nanos idle_max_;
+  std::map<std::pair<std::string, std::string>, std::shared_ptr<Place>> places_;
+  Tasks sweeping_;
+};
+
+}  // namespace esc::http

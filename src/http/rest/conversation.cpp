@@ -1,0 +1,96 @@
+#include "conversation.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "esc/async/busy.h"
+
+namespace esc::http {
+
+namespace {
+
+constexpr Nanos kEndComesWithin = 50 * kMillisecond;  // of a body with one object, behind it
+constexpr Nanos kWordsTakenWithin = 30 * kSecond;
+constexpr Nanos kLastWordTakenWithin = 1 * kSecond;
+
+}  // namespace
+
+Conversation::Conversation(Kafka& kafka, ops::HttpExchange& exchange)
+    : kafka_(kafka), exchange_(exchange), heard_(kafka.context()), said_(kafka.context()) {
+  reading_.run(read());
+}
+
+Task<void> Conversation::read() {
+  while (!objects_.broken() && !refuses_) {
+    while (objects_.any() && objects_.size() > kObjectBytesMax) co_await kafka_.pause(async::kOthersPause);
+    const auto part =
+        co_await async::ended<std::optional<std::string>>([&](auto done) { exchange_.receive(done); });
+    if (!part) break;
+    objects_.add(*part);
+    refuses_ = !objects_.any() && objects_.size() > kObjectBytesMax;
+    if (objects_.any()) heard_.ring();
+  }
+  refuses_ = refuses_ || objects_.broken();
+  heard_all_ = true;
+  heard_.ring();
+}
+
+Task<Outcome<std::string>> Conversation::hear() {
+  while (!objects_.any() && !heard_all_) co_await heard_.wait(kWordsTakenWithin);
+  if (objects_.any()) co_return objects_.take();
+  if (objects_.size() > kObjectBytesMax) {
+    (void)objects_.take_rest();
+    co_return refuse(413, fmt::format("an event has at most {} bytes here", kObjectBytesMax));
+  }
+  co_return objects_.take_rest();
+}
+
+Task<bool> Conversation::is_over() {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::nanoseconds(kEndComesWithin);
+  while (!heard_all_ && !objects_.any() && std::chrono::steady_clock::now() < end)
+    co_await heard_.wait(kEndComesWithin);
+  co_return heard_all_&& objects_.size() == 0 && !refuses_;
+}
+
+Task<void> Conversation::begin() {
+  ops::HttpAnswer head{.content_type = "application/json", .body = {}};
+  head.fields = {{"X-Accel-Buffering", "no"}};
+  gone_ = !co_await async::ended<bool>([&](auto done) { exchange_.begin(std::move(head), done); });
+}
+
+Task<void> Conversation::write() {
+  const async::Busy busy(writing_);
+  while (!answers_.empty() && !gone_) {
+    std::string text = std::exchange(answers_, {});
+    gone_ = !co_await async::ended<bool>([&](auto done) { exchange_.send(std::move(text), done); });
+    said_.ring();
+  }
+}
+
+Task<bool> Conversation::say(std::string answers) {
+  answers_ += answers;
+  if (!writing_) writing_now_.run(write());
+  while (answers_.size() > kAnswerBytesMax && !gone_) co_await said_.wait(kWordsTakenWithin);
+  co_return !gone_;
+}
+
+Task<void> Conversation::discard() {
+  (void)co_await async::ended<bool>([&](auto done) { exchange_.confirm(done); });
+  said_.ring();
+}
+
+// Unread bytes would make the kernel throw away what was said last.
+Task<void> Conversation::end() {
+  while (writing_ && !gone_) co_await said_.wait(kWordsTakenWithin);
+  if (heard_all_ && !refuses_) co_return;
+  if (heard_all_ && !gone_) {
+    writing_now_.run(discard());
+    co_await said_.wait(kLastWordTakenWithin);
+  }
+  exchange_.close();
+}
+
+}  // namespace esc::http

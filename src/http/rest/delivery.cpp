@@ -1,0 +1,48 @@
+#include "delivery.h"
+
+#include <utility>
+
+namespace esc::http {
+
+namespace {
+
+constexpr Nanos kReadWithin = 30 * kSecond;
+constexpr Nanos kEndWithin = 1 * kSecond;  // of who asks for more already
+
+}  // namespace
+
+void Delivery::decide(bool taken) {
+  if (taken_) return;
+  taken_ = taken;
+  known_.ring();
+  over_.ring();
+}
+
+Task<void> Delivery::send(ops::HttpAnswer answer) {
+  // A proxy that keeps the answer for a client that has left would count as one who has it.
+  answer.fields.push_back({"X-Accel-Buffering", "no"});
+  const bool written =
+      co_await async::ended<bool>([&](auto done) { exchange_.deliver(std::move(answer), done); });
+  if (!written) decide(false);
+}
+
+Task<void> Delivery::watch() {
+  if (taken_) co_return;
+  Tasks waiting;
+  waiting.run(confirm());
+  co_await over_.wait(kReadWithin);
+  decide(exchange_.arrived());
+  exchange_.close();
+}
+
+Task<void> Delivery::confirm() {
+  decide(co_await async::ended<bool>([&](auto done) { exchange_.confirm(done); }));
+}
+
+Task<bool> Delivery::taken() {
+  if (!taken_) co_await known_.wait(kEndWithin);
+  if (!taken_) decide(exchange_.arrived());
+  co_return *taken_;
+}
+
+}  // namespace esc::http

@@ -1,0 +1,171 @@
+#include "relay.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <utility>
+
+#include "../auth/guard.h"
+#include "../services.h"
+#include "delivery.h"
+#include "esc/async_client/configs.h"
+
+namespace esc::http {
+
+namespace {
+
+constexpr Nanos kRelayConnectWithin = 2 * kSecond;
+constexpr Nanos kRelayAnswerWithin = 90 * kSecond;  // longer than any request may wait for events
+constexpr std::size_t kRelayedBytesMax = 32 * kMiB;
+constexpr std::chrono::seconds kNodesKnownFor{30};
+constexpr Nanos kSettingsWithin = 2 * kSecond;
+constexpr unsigned kDone = 200;
+
+std::string host_of(const std::string& address) {
+  return address.substr(0, address.rfind(':'));
+}
+
+bool is_own_machine(std::string_view host) {
+  return host.starts_with("127.") || host == "localhost" || host == "[::1]";
+}
+
+// Where others reach what listens at `listen`, on a node that they call by `kafka`.
+std::string reachable(const std::string& listen, const std::string& kafka) {
+  if (!listen.contains(':')) return {};
+  const std::string host = host_of(listen);
+  if (host == "0.0.0.0" || host == "[::]" || host == "*")
+    return host_of(kafka) + listen.substr(listen.rfind(':'));
+  return is_own_machine(host) && !is_own_machine(host_of(kafka)) ? std::string() : listen;
+}
+
+// A node's certificate has the name that browsers use, and this node need not know its CA. So the relay does
+// not verify it: TLS protects against eavesdropping between the nodes, but not against impersonation.
+ops::HttpClientOptions relay_options(const std::string& address, bool tls) {
+  return {.authority = address,
+          .security = tls ? ops::HttpSecurity::unverified_tls : ops::HttpSecurity::plaintext,
+          .body_bytes_max = kRelayedBytesMax,
+          .connect_timeout = kRelayConnectWithin,
+          .total_timeout = kRelayAnswerWithin};
+}
+
+}  // namespace
+
+ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::string& pass,
+                                 const std::string& client) {
+  ops::HttpRequest request = given;
+  const auto remove = [&request](std::string_view name) {
+    std::erase_if(request.fields,
+                  [name](const ops::HttpField& field) { return is_same_word(field.name, name); });
+  };
+  remove("Origin");  // this node has checked it
+  remove(kRelayedField);
+  request.fields.push_back({std::string(kRelayedField), "1"});
+  remove(kClientField);
+  request.fields.push_back({std::string(kClientField), client});
+  if (pass.empty()) return request;
+  // A server that impersonates the other node gets no password or session, only a pass that expires soon.
+  remove("Cookie");
+  remove("Authorization");
+  request.fields.push_back({"Authorization", std::string(Sessions::kScheme) + pass});
+  return request;
+}
+
+// One try: a node that is away has no consumers. A release that does not know admin.tls says nothing of it.
+Task<OtherNodes::Node> OtherNodes::look_up(std::string kafka, std::int32_t id) {
+  Node found{.id = id};
+  auto lease = co_await kafka_.connect(kafka);
+  if (!lease) co_return found;
+  const std::string name = std::to_string(id);
+  const std::array<wire::String, 2> keys = {"admin.listen", "admin.tls"};
+  const wire::DescribeConfigsRequest::Resource node{
+      .resource_type = async_client::ConfigOwner::kBroker,
+      .resource_name = name,
+      .configuration_keys = wire::Array<wire::String>(keys.data(), keys.size())};
+  const wire::DescribeConfigsRequest request{.resources = {&node, 1}};
+  const auto reply = co_await (*lease)->call<wire::DescribeConfigsResponse>(request, kSettingsWithin);
+  if (!reply || reply->message.results.size() != 1) co_return found;
+  for (const auto& config : reply->message.results[0].configs) {
+    if (config.name == keys[0]) found.address = reachable(std::string(config.value.value_or("")), kafka);
+    if (config.name == keys[1]) found.tls = config.value == "true";
+  }
+  co_return found;
+}
+
+Task<Outcome<void>> OtherNodes::learn() {
+  if (std::chrono::steady_clock::now() < learnt_ + kNodesKnownFor) co_return Outcome<void>();
+  const std::vector<std::string> none;
+  const auto metadata = co_await kafka_.metadata(&none);
+  if (!metadata) co_return std::unexpected(metadata.error());
+  std::vector<Node> nodes;
+  for (const auto& broker : metadata->message.brokers) {
+    if (broker.node_id == own_) continue;
+    nodes.push_back(co_await look_up(client::address_text(broker.host, broker.port), broker.node_id));
+  }
+  nodes_ = std::move(nodes);
+  learnt_ = std::chrono::steady_clock::now();
+  co_return Outcome<void>();
+}
+
+Task<Outcome<RelayedAnswer>> OtherNodes::ask(const ops::HttpRequest& request, const Call& call) {
+  const auto learnt = co_await learn();
+  if (!learnt) co_return std::unexpected(learnt.error());
+  std::string silent;
+  const std::vector<Node> nodes = nodes_;
+  const House& house = call.services.house;
+  const std::string pass = house.gate.pass_for(call.visitor);
+  const ops::HttpRequest relayed = relayed_request(
+      request, pass, house.addresses.sign(call.visitor.user, call.kafka.caller().host, house.options.time()));
+  for (const Node& node : nodes) {
+    auto client = std::make_unique<ops::HttpClient>(kafka_.context());
+    const bool is_private = node.tls || is_own_machine(host_of(node.address));
+    Result<ops::HttpAnswer> response;
+    if (!node.address.empty() && (pass.empty() || is_private)) {
+      response = co_await async::ended<Result<ops::HttpAnswer>>(
+          [&](auto done) { client->send(relay_options(node.address, node.tls), relayed, done); });
+    }
+    if (!client->connected()) {
+      silent += fmt::format("{}{}", silent.empty() ? "" : ", ", node.id);
+      continue;
+    }
+    if (!response) {
+      learnt_ = {};
+      co_return refuse(503, 50302, fmt::format("node {} did not answer", node.id));
+    }
+    if (!response->body.contains(Consumers::kNotHere))
+      co_return RelayedAnswer(std::move(*response), std::move(client));
+    client->close();
+  }
+  learnt_ = {};
+  co_return refuse(404, 40403,
+                   silent.empty() ? "no node has this consumer"
+                                  : fmt::format("this node does not have this consumer, and cannot ask node "
+                                                "{}: admin.listen has to be an address that the nodes reach, "
+                                                "with admin.tls = true where a login is needed",
+                                                silent));
+}
+
+bool lives_elsewhere(const Call& call, const Route& route) {
+  // What a group has committed every node knows.
+  if (route.method == "GET" && route.path.ends_with("/offsets")) return false;
+  return route.path.starts_with("/consumers/*/instances/*") && call.request.field(kRelayedField).empty() &&
+         !call.services.consumers.has(call.parts[0], call.parts[1]);
+}
+
+Task<Outcome<void>> answer_from_elsewhere(Call& call, ops::HttpExchange& exchange) {
+  auto relayed = co_await call.services.others.ask(call.request, call);
+  if (!relayed) co_return std::unexpected(std::move(relayed.error()));
+  const bool has_events = call.request.method == "GET" && path_of(call.request.target).ends_with("/records");
+  if (!has_events || relayed->answer.status != kDone || relayed->answer.body == "[]") {
+    relayed->take();
+    exchange.answer(std::move(relayed->answer));
+    co_return Outcome<void>();
+  }
+  Delivery delivery(call.kafka, exchange);
+  co_await delivery.send(std::move(relayed->answer));
+  co_await delivery.watch();
+  const bool taken = co_await delivery.taken();
+  if (taken) relayed->take();
+  co_return Outcome<void>();
+}
+
+}  // namespace esc::http

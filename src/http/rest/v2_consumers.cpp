@@ -1,0 +1,356 @@
+// Consumer instances: they live on the node that has made them, and their address says so.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <span>
+
+#include "../handlers.h"
+#include "../parameters.h"
+#include "../services.h"
+#include "delivery.h"
+#include "esc/async/busy.h"
+#include "esc/base/random_bytes.h"
+#include "esc/base/text.h"
+#include "esc/wire/api/list_offsets.h"
+#include "times.h"
+#include "v2.h"
+
+namespace esc::http {
+
+namespace {
+
+constexpr std::int64_t kWaitMsMax = 60'000;
+constexpr std::int64_t kBytesMax = 16 * kMiB;
+constexpr unsigned kFound = 200;
+constexpr unsigned kBusy = 409;
+constexpr int kWrongOption = 42203;  // of a new consumer
+
+// The instance of a request, which has it for itself.
+class Claim {
+ public:
+  explicit Claim(std::shared_ptr<Consumers::Place> place) : place_(std::move(place)) { place_->busy = true; }
+  Claim(Claim&&) = default;
+  Claim& operator=(Claim&&) = delete;
+  ~Claim() {
+    if (place_ != nullptr) place_->busy = false;
+  }
+  Consumer* operator->() const { return &place_->consumer; }
+
+ private:
+  std::shared_ptr<Consumers::Place> place_;
+};
+
+// A client's address can change between requests, for example behind a load balancer. An address that the
+// ACLs deny must neither see the instance's topics nor disturb it.
+Task<Outcome<std::shared_ptr<Consumers::Place>>> find_instance(Call& call) {
+  auto place = call.services.consumers.find(call.parts[0], call.parts[1]);
+  if (!place || (*place)->consumer.caller() == call.kafka.caller()) co_return std::move(place);
+  const auto permissions = co_await permissions_of(call.services);
+  place = call.services.consumers.find(call.parts[0], call.parts[1]);  // it may have been deleted meanwhile
+  if (!place || (*place)->consumer.is_readable_with(*permissions)) co_return std::move(place);
+  co_return refuse(
+      403, 40301,
+      "the ACLs do not allow reading this consumer's group and topics from " + call.kafka.caller().host);
+}
+
+Task<Outcome<Claim>> claim(Call& call) {
+  auto place = co_await find_instance(call);
+  if (!place) co_return std::unexpected(std::move(place.error()));
+  if ((*place)->busy) co_return refuse(409, 40904, "this consumer is answering another request");
+  (*place)->consumer.use(call.services.shared_kafka);
+  co_return Claim(std::move(*place));
+}
+
+std::string new_name() {
+  return "rest-consumer-" + in_hex(random_bytes(8));
+}
+
+// A list of {"topic", "partition"}; in "offsets" and "timestamps" each has an offset or a time as well.
+async_client::Offsets spots_in(Fields& fields, std::string_view list) {
+  async_client::Offsets spots;
+  int index = 0;
+  for (const json::JsonView& item : fields.list(list)) {
+    Fields spot = fields.inner(item, fmt::format("{}[{}]", list, index++));
+    std::string topic = spot.needed_text("topic");
+    const auto partition = static_cast<std::int32_t>(spot.needed_number("partition", 0, INT32_MAX));
+    std::int64_t number = 0;
+    if (list == "offsets") number = spot.needed_number("offset", 0, INT64_MAX - 1);
+    if (list == "timestamps") number = needed_time(spot, "timestamp");
+    if (list != "partitions") spot.pass_over({"metadata"});
+    spots[{std::move(topic), partition}] = number;
+    fields.take_trouble(spot);
+  }
+  return spots;
+}
+
+// The one list that a body has.
+Outcome<async_client::Offsets> spots_of(const Call& call, std::string_view list) {
+  const auto body = call.object();
+  if (!body) return std::unexpected(body.error());
+  Fields fields(*body, 422);
+  (void)fields.needed_list(list);
+  async_client::Offsets spots = spots_in(fields, list);
+  if (const auto read = fields.check(); !read) return std::unexpected(read.error());
+  return spots;
+}
+
+Json spots_json(const std::set<async_client::Spot>& partitions) {
+  Json list = Json::array();
+  for (const async_client::Spot& spot : partitions)
+    list.push_back({{"topic", spot.topic}, {"partition", spot.partition}});
+  Json json = Json::object();
+  json["partitions"] = std::move(list);
+  return json;
+}
+
+// To the first record, or behind the last one.
+Task<Answer> seek_to(Call& call, std::int64_t timestamp) {
+  auto consumer = co_await claim(call);
+  if (!consumer) co_return std::unexpected(std::move(consumer.error()));
+  auto spots = spots_of(call, "partitions");
+  if (!spots) co_return std::unexpected(std::move(spots.error()));
+  for (auto& [spot, offset] : *spots) {
+    const auto found = co_await async_client::find_offset(call.kafka, spot.topic, spot.partition, timestamp,
+                                                          (*consumer)->options().isolation);
+    if (!found) co_return std::unexpected(found.error());
+    offset = *found;
+  }
+  co_await (*consumer)->seek(*spots);
+  co_return no_content();
+}
+
+// Nothing: there are no events, and that was said.
+Task<Outcome<std::shared_ptr<Delivery>>> give_records(Call& call, ops::HttpExchange& exchange) {
+  auto consumer = co_await claim(call);
+  if (!consumer) co_return std::unexpected(std::move(consumer.error()));
+  const Consumer::Options& options = (*consumer)->options();
+  const std::string_view accepted = call.request.field("Accept");
+  if (v2::format_in(accepted) && v2::format_in(accepted) != options.format)
+    co_return refuse(406, 40601, fmt::format("this consumer's format is {}", v2::name_of(options.format)));
+  Fields query(call.query);
+  const auto wait_ms = query.number("timeout");
+  const std::int64_t bytes = std::min(query.number("max_bytes", 1).value_or(kMiB), kBytesMax);
+  if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
+  const Nanos wait = wait_ms ? std::min(*wait_ms, kWaitMsMax) * kMillisecond : options.wait;
+  const auto records = co_await (*consumer)->next(wait, static_cast<std::size_t>(bytes));
+  if (!records) co_return std::unexpected(records.error());
+  const v2::Embedded embedded = v2::embed(*records, options.format);
+  if (embedded.trouble && embedded.count == 0) co_return std::unexpected(*embedded.trouble);
+  ops::HttpAnswer answer = v2::records_answer(embedded, options.format);
+  if (records->empty()) {
+    exchange.answer(std::move(answer));
+    co_return nullptr;
+  }
+  auto delivery = std::make_shared<Delivery>(call.kafka, exchange);
+  (*consumer)->give(std::span(*records).first(embedded.count), delivery);
+  co_await delivery->send(std::move(answer));
+  co_return std::move(delivery);
+}
+
+// Behind a balancer nobody chooses the node.
+Task<bool> is_elsewhere(Call& call, const std::string& name) {
+  ops::HttpRequest question{.method = "GET", .target = {}, .fields = {}, .body = {}};
+  question.target =
+      "/consumers/" + percent_encoded(call.parts[0]) + "/instances/" + percent_encoded(name) + "/assignments";
+  auto answer = co_await call.services.others.ask(question, call);
+  if (!answer) co_return false;
+  answer->take();
+  co_return answer->answer.status == kFound || answer->answer.status == kBusy;
+}
+
+}  // namespace
+
+Task<Answer> v2_create_consumer(Call& call) {
+  const auto body = call.object();
+  if (!body) co_return std::unexpected(body.error());
+  Fields fields(*body, 422);
+  // Events are never held back here.
+  fields.pass_over({"fetch.min.bytes", "responseMinBytes"});
+  const client::Isolation isolation = wanted_isolation(fields, "isolation.level", kWrongOption);
+  const std::string format = fields.text("format").value_or("binary");
+  const std::string reset = fields.text("auto.offset.reset").value_or("latest");
+  const auto commits = fields.truth("auto.commit.enable");
+  const auto also_commits = fields.truth("enable.auto.commit");  // in Strimzi's bridge
+  const auto wait_ms = fields.number("consumer.request.timeout.ms");
+  const auto old_wait_ms = fields.number("requestWaitMs");  // its older name
+  const auto given_name = fields.text("name");
+  const auto given_id = fields.text("id");
+  const std::string name = given_id.value_or(given_name.value_or(new_name()));
+  const auto known = v2::format_named(format);
+  if (!known) fields.refuse_field("format", "is binary, json or text, not " + format, kWrongOption);
+  if (reset != "earliest" && reset != "latest")
+    fields.refuse_field("auto.offset.reset", "is earliest or latest, not " + reset, kWrongOption);
+  if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
+  Consumer::Options options{.group = call.parts[0],
+                            .format = *known,
+                            .from_first = reset == "earliest",
+                            .auto_commit = commits.value_or(also_commits.value_or(true)),
+                            .isolation = isolation};
+  if (const auto given = wait_ms ? wait_ms : old_wait_ms)
+    options.wait = std::min(*given, kWaitMsMax) * kMillisecond;
+  const bool elsewhere = (given_id || given_name) && co_await is_elsewhere(call, name);
+  if (elsewhere)
+    co_return refuse(409, 40902, "there is a consumer " + name + " in this group already, on another node");
+  const auto place = call.services.consumers.add(name, call.services.shared_kafka, std::move(options));
+  if (!place && call.services.consumers.count() >= Consumers::kCountMax)
+    call.services.options.usage->reject(obs::HttpUsage::Limit::consumers, call.services.subject);
+  if (!place) co_return std::unexpected(place.error());
+  const std::string uri =
+      call.base + "/consumers/" + percent_encoded(call.parts[0]) + "/instances/" + percent_encoded(name);
+  co_return v2::answer(call, {{"instance_id", name}, {"base_uri", uri}});
+}
+
+Task<Answer> v2_delete_consumer(Call& call) {
+  // Clients end with a thread that waits for events.
+  const auto place = co_await find_instance(call);
+  if (!place) co_return std::unexpected(place.error());
+  call.services.consumers.remove(call.parts[0], call.parts[1]);
+  (*place)->consumer.interrupt();
+  while ((*place)->busy) co_await call.kafka.pause(async::kOthersPause);
+  (*place)->consumer.use(call.services.shared_kafka);
+  co_await (*place)->consumer.close();
+  co_return no_content();
+}
+
+Task<Answer> v2_subscribe(Call& call) {
+  auto consumer = co_await claim(call);
+  if (!consumer) co_return std::unexpected(std::move(consumer.error()));
+  const auto body = call.object();
+  if (!body) co_return std::unexpected(body.error());
+  Fields fields(*body, 422);
+  async_client::Subscription subscription{.topics = {}, .pattern = fields.text("topic_pattern").value_or("")};
+  for (const json::JsonView& topic : fields.list("topics")) {
+    subscription.topics.push_back(topic.string().value_or(""));
+    if (subscription.topics.back().empty()) fields.refuse_field("topics", "has to be a list of names");
+  }
+  if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
+  if (subscription.topics.empty() == subscription.pattern.empty())
+    co_return refuse(422, "either topics or topic_pattern has to be there");
+  if ((*consumer)->membership() == nullptr && !(*consumer)->partitions().empty())
+    co_return refuse(409, 40903, "this consumer has partitions of its own: it cannot subscribe as well");
+  const auto subscribed = co_await (*consumer)->subscribe(std::move(subscription));
+  if (!subscribed) co_return std::unexpected(subscribed.error());
+  co_return no_content();
+}
+
+Task<Answer> v2_subscription(Call& call) {
+  auto consumer = co_await claim(call);
+  if (!consumer) co_return std::unexpected(std::move(consumer.error()));
+  Json topics = Json::array();
+  if (const async_client::Membership* membership = (*consumer)->membership()) {
+    for (const std::string& topic : membership->subscription().topics) topics.push_back(topic);
+  }
+  Json json = Json::object();
+  json["topics"] = std::move(topics);
+  co_return v2::answer(call, json);
+}
+
+Task<Answer> v2_unsubscribe(Call& call) {
+  auto consumer = co_await claim(call);
+  if (!consumer) co_return std::unexpected(std::move(consumer.error()));
+  co_await (*consumer)->unsubscribe();
+  co_return no_content();
+}
+
+Task<Answer> v2_assign(Call& call) {
+  auto consumer = co_await claim(call);
+  if (!consumer) co_return std::unexpected(std::move(consumer.error()));
+  const auto spots = spots_of(call, "partitions");
+  if (!spots) co_return std::unexpected(spots.error());
+  if ((*consumer)->membership() != nullptr)
+    co_return refuse(409, 40903, "this consumer has a subscription: it cannot have partitions of its own");
+  std::set<async_client::Spot> partitions;
+  for (const auto& [spot, offset] : *spots) partitions.insert(spot);
+  co_await (*consumer)->assign(std::move(partitions));
+  co_return no_content();
+}
+
+Task<Answer> v2_assignment(Call& call) {
+  auto consumer = co_await claim(call);
+  if (!consumer) co_return std::unexpected(std::move(consumer.error()));
+  co_return v2::answer(call, spots_json((*consumer)->partitions()));
+}
+
+Task<Answer> v2_seek(Call& call) {
+  auto consumer = co_await claim(call);
+  if (!consumer) co_return std::unexpected(std::move(consumer.error()));
+  const auto body = call.object();
+  if (!body) co_return std::unexpected(body.error());
+  Fields fields(*body, 422);
+  async_client::Offsets places = spots_in(fields, "offsets");
+  const async_client::Offsets times = spots_in(fields, "timestamps");
+  if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
+  if (places.empty() && times.empty()) co_return refuse(422, "either offsets or timestamps has to be there");
+  const client::Isolation isolation = (*consumer)->options().isolation;
+  for (const auto& [spot, time] : times) {
+    auto found = co_await async_client::find_offset(call.kafka, spot.topic, spot.partition, time, isolation);
+    if (found && *found < 0)  // nothing is as young
+      found = co_await async_client::find_offset(call.kafka, spot.topic, spot.partition,
+                                                 wire::kLatestTimestamp, isolation);
+    if (!found) co_return std::unexpected(found.error());
+    places[spot] = *found;
+  }
+  co_await (*consumer)->seek(places);
+  co_return no_content();
+}
+
+Task<Answer> v2_seek_first(Call& call) {
+  co_return co_await seek_to(call, wire::kEarliestTimestamp);
+}
+
+Task<Answer> v2_seek_end(Call& call) {
+  co_return co_await seek_to(call, wire::kLatestTimestamp);
+}
+
+// The consumer is free for the next request while the client reads.
+Task<Outcome<void>> v2_consume(Call& call, ops::HttpExchange& exchange) {
+  const auto delivery = co_await give_records(call, exchange);
+  if (!delivery) co_return std::unexpected(delivery.error());
+  if (*delivery != nullptr) co_await (*delivery)->watch();
+  co_return Outcome<void>();
+}
+
+// An offset that a client names is that of the last record it has done, so the group goes on behind it.
+Task<Answer> v2_commit(Call& call) {
+  auto consumer = co_await claim(call);
+  if (!consumer) co_return std::unexpected(std::move(consumer.error()));
+  std::optional<async_client::Offsets> named;
+  if (!call.request.body.empty()) {
+    const auto body = call.object();
+    if (!body) co_return std::unexpected(body.error());
+    Fields fields(*body, 422);
+    async_client::Offsets offsets = spots_in(fields, "offsets");
+    if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
+    for (auto& [spot, offset] : offsets) ++offset;
+    if (body->member("offsets")) named = std::move(offsets);
+  }
+  const auto committed = co_await (*consumer)->commit(named ? &*named : nullptr);
+  if (!committed) co_return std::unexpected(committed.error());
+  Json list = Json::array();
+  for (const auto& [spot, offset] : *committed) {
+    if (offset == 0) continue;  // nothing is done yet
+    const std::int64_t done = offset - 1;
+    list.push_back(
+        {{"topic", spot.topic}, {"partition", spot.partition}, {"consumed", done}, {"committed", done}});
+  }
+  co_return v2::answer(call, list);
+}
+
+Task<Answer> v2_committed(Call& call) {
+  const auto spots = spots_of(call, "partitions");
+  if (!spots) co_return std::unexpected(spots.error());
+  const auto committed = co_await async_client::committed_offsets(call.kafka, call.parts[0]);
+  if (!committed) co_return std::unexpected(committed.error());
+  Json list = Json::array();
+  for (const auto& [spot, ignored] : *spots) {
+    const auto found = committed->find(spot);
+    if (found == committed->end()) continue;
+    list.push_back(
+        {{"topic", spot.topic}, {"partition", spot.partition}, {"offset", found->second}, {"metadata", ""}});
+  }
+  Json json = Json::object();
+  json["offsets"] = std::move(list);
+  co_return v2::answer(call, json);
+}
+
+}  // namespace esc::http

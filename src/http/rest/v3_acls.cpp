@@ -1,0 +1,219 @@
+// Rules through REST v3: who may do what.
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "../handlers.h"
+#include "../rule_words.h"
+#include "esc/auth/rule.h"
+#include "esc/wire/api/create_acls.h"
+#include "esc/wire/api/delete_acls.h"
+#include "esc/wire/api/describe_acls.h"
+#include "v3.h"
+
+namespace esc::http {
+
+namespace {
+
+using wire::ErrorCode;
+
+constexpr std::size_t kRulesMax = 1'000;  // in one request
+
+constexpr std::int8_t kAny = 1;
+
+constexpr std::array<std::string_view, 7> kRuleParameters = {
+    "resource_type", "resource_name", "pattern_type", "principal", "host", "operation", "permission"};
+
+// Numbers and names as rules and filters have them.
+struct RuleWords {
+  std::int8_t type = kAny;
+  std::int8_t pattern = kAny;
+  std::int8_t operation = kAny;
+  std::int8_t permission = kAny;
+  std::optional<std::string> resource{};
+  std::optional<std::string> principal{};
+  std::optional<std::string> host{};
+  bool all = true;  // nothing is said
+
+  // Trouble is kept by the fields.
+  static RuleWords in(Fields& fields) {
+    RuleWords said;
+    const auto number = [&](std::string_view name, std::span<const std::string_view> words) {
+      const auto word = fields.text(name);
+      if (!word) return kAny;
+      said.all = false;
+      const auto found = std::ranges::find(words.subspan(1), std::string_view(*word));
+      if (found == words.end())
+        fields.refuse_field(name, fmt::format("is one of {}", fmt::join(words.subspan(1), ", ")));
+      return found == words.end() ? kAny : static_cast<std::int8_t>(found - words.begin());
+    };
+    said.type = number("resource_type", kTypeWords);
+    said.pattern = number("pattern_type", kPatternWords);
+    said.operation = number("operation", kOperationWords);
+    said.permission = number("permission", kPermissionWords);
+    said.resource = fields.text("resource_name");
+    said.principal = fields.text("principal");
+    said.host = fields.text("host");
+    said.all = said.all && !said.resource && !said.principal && !said.host;
+    return said;
+  }
+
+  [[nodiscard]] wire::AclFilter filter() const {
+    const auto view = [](const std::optional<std::string>& text) {
+      return text ? wire::NullableString(*text) : wire::NullableString();
+    };
+    return {.resource_type_filter = type,
+            .resource_name_filter = view(resource),
+            .pattern_type_filter = pattern,
+            .principal_filter = view(principal),
+            .host_filter = view(host),
+            .operation = operation,
+            .permission_type = permission};
+  }
+};
+
+Trouble trouble_with_rules(ErrorCode code, const wire::NullableString& message) {
+  if (code == ErrorCode::security_disabled)
+    return {.status = 400, .code = 40002, .message = std::string(message.value_or("there are no rules"))};
+  return async_client::trouble_of(code, "rules", message.value_or(""));
+}
+
+// Both answers tell rules so; in one a rule is its own resource.
+Json rule_json(const Call& call, const auto& resource, const auto& acl) {
+  Json json = {{"kind", "KafkaAcl"}, {"metadata", {{"self", v3::Resource::here(call).url + "/acls"}}}};
+  json["cluster_id"] = call.parts[0];
+  json["resource_type"] = word_for(kTypeWords, resource.resource_type);
+  json["resource_name"] = resource.resource_name;
+  json["pattern_type"] = word_for(kPatternWords, resource.pattern_type);
+  json["principal"] = acl.principal;
+  json["host"] = acl.host;
+  json["operation"] = word_for(kOperationWords, acl.operation);
+  json["permission"] = word_for(kPermissionWords, acl.permission_type);
+  return json;
+}
+
+Task<Answer> create_rules(Call& call, const std::vector<RuleWords>& rules) {
+  std::vector<wire::CreateAclsRequest::Creation> creations;
+  for (const RuleWords& rule : rules) {
+    creations.push_back({.resource_type = rule.type,
+                         .resource_name = *rule.resource,
+                         .resource_pattern_type = rule.pattern,
+                         .principal = *rule.principal,
+                         .host = *rule.host,
+                         .operation = rule.operation,
+                         .permission_type = rule.permission});
+  }
+  const wire::CreateAclsRequest request{.creations = creations};
+  const auto failed = [](const wire::CreateAclsResponse& response) {
+    return std::ranges::find_if(response.results,
+                                [](const auto& result) { return result.error_code != ErrorCode::none; });
+  };
+  const auto code_of = [failed](const wire::CreateAclsResponse& response) {
+    const auto first = failed(response);
+    return first == response.results.end() ? ErrorCode::none : first->error_code;
+  };
+  const auto reply =
+      co_await call.kafka.ask<wire::CreateAclsResponse>(async_client::Place::any_node(), request, code_of);
+  if (!reply) co_return std::unexpected(reply.error());
+  if (const auto first = failed(reply->message); first != reply->message.results.end())
+    co_return std::unexpected(trouble_with_rules(first->error_code, first->error_message));
+  ops::HttpAnswer answer = no_content();
+  answer.status = 201;
+  co_return std::move(answer);
+}
+
+// A rule says everything; where it holds and from where may be left out.
+RuleWords whole_rule(Fields& fields) {
+  RuleWords rule = RuleWords::in(fields);
+  for (const std::string_view name : {"resource_type", "operation", "permission", "principal"})
+    if (!fields.has(name)) fields.refuse_field(name, "is missing");
+  if (rule.pattern == kAny) rule.pattern = static_cast<std::int8_t>(auth::PatternType::literal);
+  const bool of_cluster = rule.type == static_cast<std::int8_t>(auth::ResourceType::cluster);
+  if (!rule.resource && of_cluster) rule.resource = auth::kClusterName;
+  if (!rule.resource) fields.refuse_field("resource_name", "is missing");
+  if (!rule.host) rule.host = auth::kWildcard;
+  return rule;
+}
+
+}  // namespace
+
+Task<Answer> v3_acls(Call& call) {
+  Fields query(call.query);
+  const RuleWords wanted = RuleWords::in(query);
+  if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
+  const wire::DescribeAclsRequest request{wanted.filter()};
+  const auto code_of = [](const wire::DescribeAclsResponse& response) { return response.error_code; };
+  const auto reply =
+      co_await call.kafka.ask<wire::DescribeAclsResponse>(async_client::Place::any_node(), request, code_of);
+  if (!reply) co_return std::unexpected(reply.error());
+  if (const ErrorCode code = reply->message.error_code; code != ErrorCode::none)
+    co_return std::unexpected(trouble_with_rules(code, reply->message.error_message));
+  Json data = Json::array();
+  for (const auto& resource : reply->message.resources) {
+    for (const auto& acl : resource.acls) data.push_back(rule_json(call, resource, acl));
+  }
+  co_return v3::list(call, "KafkaAclList", std::move(data));
+}
+
+Task<Answer> v3_create_acl(Call& call) {
+  const auto body = call.object();
+  if (!body) co_return std::unexpected(body.error());
+  Fields fields(*body, 400);
+  const std::vector<RuleWords> rules = {whole_rule(fields)};
+  if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
+  co_return co_await create_rules(call, rules);
+}
+
+Task<Answer> v3_create_acls(Call& call) {
+  const auto body = call.object();
+  if (!body) co_return std::unexpected(body.error());
+  Fields fields(*body, 400);
+  std::vector<RuleWords> rules;
+  for (const json::JsonView& item : fields.needed_list("data")) {
+    Fields rule = fields.inner(item, fmt::format("data[{}]", rules.size()));
+    rules.push_back(whole_rule(rule));
+    if (const auto read = rule.check(); !read) co_return std::unexpected(read.error());
+    if (rules.size() <= kRulesMax) continue;
+    fields.refuse_field("data", fmt::format("has {} rules at most", kRulesMax));
+    break;
+  }
+  if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
+  co_return co_await create_rules(call, rules);
+}
+
+// A parameter that is passed over would let more rules go than are meant.
+Task<Answer> v3_delete_acls(Call& call) {
+  for (const auto& [name, value] : call.query) {
+    if (std::ranges::find(kRuleParameters, std::string_view(name)) == kRuleParameters.end())
+      co_return refuse(400, fmt::format("rules are chosen by {} only", fmt::join(kRuleParameters, ", ")));
+  }
+  Fields query(call.query);
+  const RuleWords wanted = RuleWords::in(query);
+  if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
+  if (wanted.all) co_return refuse(400, "say which rules: resource_type=TOPIC&resource_name=orders");
+  const wire::AclFilter filter = wanted.filter();
+  const wire::DeleteAclsRequest request{.filters = {&filter, 1}};
+  const auto code_of = [](const wire::DeleteAclsResponse& response) {
+    return async_client::code_of_one(response.filter_results);
+  };
+  const auto reply =
+      co_await call.kafka.ask<wire::DeleteAclsResponse>(async_client::Place::any_node(), request, code_of);
+  if (!reply) co_return std::unexpected(reply.error());
+  if (const ErrorCode code = code_of(reply->message); code != ErrorCode::none)
+    co_return std::unexpected(trouble_with_rules(code, reply->message.filter_results[0].error_message));
+  Json data = Json::array();
+  for (const auto& acl : reply->message.filter_results[0].matching_acls) {
+    if (acl.error_code != ErrorCode::none)
+      co_return std::unexpected(trouble_with_rules(acl.error_code, acl.error_message));
+    data.push_back(rule_json(call, acl, acl));
+  }
+  co_return json_answer({{"data", std::move(data)}});
+}
+
+}  // namespace esc::http

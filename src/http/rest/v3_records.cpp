@@ -1,0 +1,288 @@
+// Events through REST v3: one, several in one body, or a batch whose entries have ids.
+#include <fmt/format.h>
+
+#include <optional>
+#include <utility>
+
+#include "../handlers.h"
+#include "../parameters.h"
+#include "../services.h"
+#include "../stream.h"
+#include "conversation.h"
+#include "esc/async_client/produce.h"
+#include "esc/base/base64.h"
+#include "times.h"
+#include "v3.h"
+
+namespace esc::http {
+
+namespace {
+
+constexpr std::size_t kBatchEntriesMax = 1'000;
+constexpr std::size_t kBodyEventsMax = 100'000;  // of a body that ends
+constexpr std::size_t kEventsAtOnce = 1'000;
+
+// A key or a value as it came.
+struct Data {
+  std::string type;
+  async_client::Bytes bytes;
+};
+
+Data data_of(Fields& record, std::string_view name) {
+  const auto given = record.any(name);
+  if (!given) return {};
+  Fields fields = record.inner(*given, std::string(name));
+  for (const auto schema : {"subject", "subject_name_strategy", "schema_id", "schema_version", "schema"}) {
+    if (fields.any(schema)) fields.refuse_field(schema, "is for a schema registry, and there is none");
+  }
+  const std::string type = fields.text("type").value_or("JSON");
+  const auto data = fields.any("data");
+  std::optional<std::string> text = data ? data->string() : std::nullopt;
+  if (type != "JSON" && type != "STRING" && type != "BINARY")
+    fields.refuse_field("type", "is BINARY, JSON or STRING: there is no schema registry");
+  if (!fields.has("data")) fields.refuse_field("data", "is missing");
+  if (data && type == "JSON") text = data->text();
+  if (data && !text) fields.refuse_field("data", "has to be text");
+  if (text && type == "BINARY") {
+    text = from_base64(*text);
+    if (!text) fields.refuse_field("data", "is no base64");
+  }
+  record.take_trouble(fields);
+  return {type, std::move(text)};
+}
+
+struct Wanted {
+  async_client::NewRecord record;
+  Data key;
+  Data value;
+};
+
+Outcome<Wanted> wanted_of(Fields record) {
+  Data key = data_of(record, "key");
+  Data value = data_of(record, "value");
+  Wanted wanted{.record = {.partition = {}, .key = key.bytes, .value = value.bytes, .headers = {}},
+                .key = std::move(key),
+                .value = std::move(value)};
+  if (const auto partition = record.number("partition_id", 0, INT32_MAX))
+    wanted.record.partition = static_cast<std::int32_t>(*partition);
+  wanted.record.headers = headers_of(record, "name");
+  if (record.any("timestamp")) wanted.record.timestamp = needed_time(record, "timestamp");
+  if (const auto read = record.check(); !read) return std::unexpected(read.error());
+  return wanted;
+}
+
+Json data_json(const Data& data) {
+  if (!data.bytes) return nullptr;
+  return {{"type", data.type}, {"size", data.bytes->size()}};
+}
+
+Json stored_json(const Call& call, const Wanted& wanted, const async_client::Stored& stored) {
+  Json json = {{"error_code", 200},           {"cluster_id", call.parts[0]},
+               {"topic_name", call.parts[1]}, {"partition_id", stored.partition},
+               {"offset", stored.offset},     {"timestamp", time_text(stored.timestamp)}};
+  json["key"] = data_json(wanted.key);
+  json["value"] = data_json(wanted.value);
+  return json;
+}
+
+Json trouble_json(const Trouble& trouble) {
+  return {{"error_code", trouble.code}, {"message", trouble.message}};
+}
+
+// Those that can be stored are, and each has an answer of its own. Trouble as a whole: no such topic.
+Task<Outcome<std::vector<Outcome<Json>>>> store(Call& call, std::vector<Outcome<Wanted>> wanted) {
+  std::vector<async_client::NewRecord> records;
+  for (auto& one : wanted) {
+    if (one) records.push_back(std::move(one->record));
+  }
+  std::vector<async_client::Stored> stored;
+  if (!records.empty()) {
+    auto produced = co_await async_client::produce(
+        call.kafka, call.services.producers, call.services.options.time(), call.parts[1], std::move(records));
+    if (!produced) co_return std::unexpected(std::move(produced.error()));
+    stored = std::move(*produced);
+  }
+  std::vector<Outcome<Json>> answers;
+  auto next = stored.begin();
+  for (const auto& one : wanted) {
+    if (!one) {
+      answers.emplace_back(std::unexpected(one.error()));
+    } else if (next->trouble) {
+      answers.emplace_back(std::unexpected(*next++->trouble));
+    } else {
+      answers.emplace_back(stored_json(call, *one, *next++));
+    }
+  }
+  co_return std::move(answers);
+}
+
+// What values say that stand in a text one after the other. Each is counted from the one before it: many that
+// are wrong take no longer than one.
+class FieldsInOrder {
+ public:
+  explicit FieldsInOrder(json::LinePlace begins = {}) : at_(begins) {}
+  [[nodiscard]] Fields of(const json::JsonView& json) {
+    const std::string_view before = json.before();
+    at_ = at_.behind(before.substr(seen_));
+    seen_ = before.size();
+    return {json.alone(), 400, {}, at_};
+  }
+
+ private:
+  json::LinePlace at_;
+  std::size_t seen_ = 0;
+};
+
+// The events of a body, or of a part of one: JSON objects, one after the other. They are taken some at a
+// time, as they need much more memory than their text.
+class EventReader {
+ public:
+  // `begins`: where this part of the body does, and then the next one.
+  EventReader(Outcome<std::string> body, json::LinePlace& begins) : body_(std::move(body)), fields_(begins) {
+    if (!body_) {
+      fault_ = body_.error();
+      return;
+    }
+    const std::string_view text = *body_;
+    bool all_is_json = true;
+    values_ = json::JsonView::parse_many(text, all_is_json);
+    if (!all_is_json) {
+      const std::size_t read =
+          values_.empty() ? 0 : values_.back().before().size() + values_.back().text().size();
+      fault_ = no_json(text.substr(read), begins.behind(text.substr(0, read)));
+    }
+    begins = begins.behind(text);
+  }
+  EventReader(const EventReader&) = delete;
+  EventReader& operator=(const EventReader&) = delete;
+
+  // What is wrong behind the last one is one, too.
+  [[nodiscard]] std::size_t count() const { return values_.size() + (fault_ ? 1 : 0); }
+  // None: that was all.
+  [[nodiscard]] std::vector<Outcome<Wanted>> next() {
+    std::vector<Outcome<Wanted>> some;
+    for (; some.size() < kEventsAtOnce && read_ < count(); ++read_) {
+      if (read_ < values_.size()) {
+        some.push_back(wanted_of(fields_.of(values_[read_])));
+      } else {
+        some.emplace_back(std::unexpected(*fault_));
+      }
+    }
+    return some;
+  }
+
+ private:
+  const Outcome<std::string> body_;
+  FieldsInOrder fields_;
+  std::vector<json::JsonView> values_;
+  std::optional<Trouble> fault_;
+  std::size_t read_ = 0;
+};
+
+std::string event_answer(const Outcome<Json>& answer) {
+  return json::text_of(answer ? *answer : trouble_json(answer.error()));
+}
+
+// A line for each event.
+std::string lines_of(const Outcome<std::vector<Outcome<Json>>>& answers, std::size_t events) {
+  std::string lines;
+  for (std::size_t i = 0; i < events; ++i)
+    lines += (answers ? event_answer((*answers)[i]) : json::text_of(trouble_json(answers.error()))) + "\r\n";
+  return lines;
+}
+
+// Events of one body are answered in one body. A single one is answered with its status.
+Task<Answer> store_all(Call& call, EventReader& events) {
+  const bool alone = events.count() == 1;
+  if (events.count() > kBodyEventsMax)
+    co_return refuse(
+        413, fmt::format("a body has at most {} events, unless the request stays open", kBodyEventsMax));
+  ops::HttpAnswer answer{.content_type = "application/json", .body = {}};
+  while (true) {
+    std::vector<Outcome<Wanted>> some = events.next();
+    if (some.empty()) co_return std::move(answer);
+    const std::size_t count = some.size();
+    const auto stored = co_await store(call, std::move(some));
+    if (!stored && answer.body.empty()) co_return std::unexpected(stored.error());
+    if (alone && !stored->front()) co_return std::unexpected(stored->front().error());
+    answer.body += alone ? event_answer(stored->front()) : lines_of(stored, count);
+  }
+}
+
+// False: the client has gone.
+Task<bool> store_and_say(Call& call, EventReader& events, Conversation& talk) {
+  while (true) {
+    std::vector<Outcome<Wanted>> some = events.next();
+    if (some.empty()) co_return true;
+    const std::size_t count = some.size();
+    const auto stored = co_await store(call, std::move(some));
+    const bool heard = co_await talk.say(lines_of(stored, count));
+    if (!heard) co_return false;
+  }
+}
+
+}  // namespace
+
+Task<Answer> v3_produce(Call& call) {
+  json::LinePlace begins;
+  EventReader events(call.request.body, begins);
+  if (events.count() == 0) co_return refuse(400, "the body has no record");
+  co_return co_await store_all(call, events);
+}
+
+// Of a client that goes on sending, each is answered as soon as it is stored.
+Task<Outcome<void>> v3_produce_stream(Call& call, ops::HttpExchange& exchange) {
+  Conversation talk(call.kafka, exchange);
+  json::LinePlace begins;
+  std::optional<EventReader> events;
+  events.emplace(co_await talk.hear(), begins);
+  if (events->count() == 0) co_return refuse(400, "the body has no record");
+  const bool over = co_await talk.is_over();
+  if (over) {
+    Answer answer = co_await store_all(call, *events);
+    if (!answer) co_return std::unexpected(std::move(answer.error()));
+    exchange.answer(std::move(*answer));
+    co_return Outcome<void>();
+  }
+  const auto place = StreamPlace::take(call.services);
+  if (!place) co_return std::unexpected(place.error());
+  co_await talk.begin();
+  while (events->count() > 0) {
+    const bool goes_on = co_await store_and_say(call, *events, talk);
+    if (!goes_on) break;
+    events.emplace(co_await talk.hear(), begins);
+  }
+  co_await talk.end();
+  co_return Outcome<void>();
+}
+
+Task<Answer> v3_produce_batch(Call& call) {
+  const auto body = call.object();
+  if (!body) co_return std::unexpected(body.error());
+  Fields fields(*body, 400);
+  const std::vector<json::JsonView> entries = fields.needed_list("entries");
+  if (entries.empty() || entries.size() > kBatchEntriesMax)
+    fields.refuse_field("entries", fmt::format("are 1 to {} records", kBatchEntriesMax));
+  if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
+  std::vector<Outcome<Wanted>> wanted;
+  std::vector<std::string> ids;
+  FieldsInOrder records;
+  for (const json::JsonView& entry : entries) {
+    Fields record = records.of(entry);
+    ids.push_back(record.text("id").value_or(""));
+    wanted.push_back(wanted_of(std::move(record)));
+  }
+  auto answers = co_await store(call, std::move(wanted));
+  if (!answers) co_return std::unexpected(answers.error());
+  Json successes = Json::array();
+  Json failures = Json::array();
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    const Outcome<Json>& one = (*answers)[i];
+    Json json = one ? *one : trouble_json(one.error());
+    json["id"] = ids[i];
+    (one ? successes : failures).push_back(std::move(json));
+  }
+  co_return json_answer({{"successes", std::move(successes)}, {"failures", std::move(failures)}}, 207);
+}
+
+}  // namespace esc::http

@@ -1,0 +1,210 @@
+#include "esc/monitor/attention.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cmath>
+#include <functional>
+#include <utility>
+
+#include "esc/async_client/transactions.h"
+#include "esc/base/moment.h"
+#include "esc/base/sorting.h"
+#include "esc/base/text.h"
+#include "esc/client/growth.h"
+#include "esc/client/health.h"
+
+namespace esc::monitor {
+
+namespace {
+
+constexpr std::int64_t kUnreadMsMax = 300'000;  // consumers that are restarted are back by then
+constexpr std::int64_t kLateMsMin = 60'000;     // nobody minds less
+constexpr std::size_t kLooksMin = 6;
+constexpr std::size_t kCurveMinutesMin = 60;  // a burst tells nothing about a week
+constexpr double kDaysWarned = 7;
+constexpr double kDaysBad = 1;
+constexpr double kFreeShareBad = 0.05;
+constexpr double kBehindMsMax = 1'000;
+constexpr std::ptrdiff_t kSlowMinutes = 3;
+constexpr std::size_t kPartitionsNamed = 5;
+
+std::string waited(std::int64_t lag_ms) {
+  return lag_ms < 0 ? "" : ", the oldest for " + duration_text(lag_ms);
+}
+
+// Each look of the second half is above all of the first one: what only goes up and down is not counted.
+bool grows(const std::deque<GroupFacts::Look>& looks) {
+  if (looks.size() < kLooksMin) return false;
+  const auto middle = looks.begin() + static_cast<std::ptrdiff_t>(looks.size() / 2);
+  const auto highest = std::max_element(
+      looks.begin(), middle, [](const auto& a, const auto& b) { return a.lag_events < b.lag_events; });
+  return std::all_of(middle, looks.end(),
+                     [&](const GroupFacts::Look& look) { return look.lag_events > highest->lag_events; });
+}
+
+std::vector<std::pair<std::string, TopicLag>> late_topics(const GroupFacts& group) {
+  std::vector<std::pair<std::string, TopicLag>> late;
+  for (const auto& [name, topic] : group.topics) {
+    if (topic.lag_events > 0) late.emplace_back(name, topic);
+  }
+  sort_by(late, std::greater(),
+          [](const auto& entry) { return std::pair(!entry.second.unread.empty(), entry.second.lag_events); });
+  return late;
+}
+
+// " on orders and others"; nothing, when nobody may know.
+std::string on_topics(const NeedsYou& need) {
+  if (need.topics.empty()) return "";
+  return fmt::format(" on {}{}", shown(need.topics.front().first),
+                     need.topics.size() > 1 ? " and others" : "");
+}
+
+std::string partitions_text(const std::vector<std::int32_t>& partitions) {
+  if (partitions.size() > kPartitionsNamed) return fmt::format("{} partitions", partitions.size());
+  return fmt::format("partition{} {}", partitions.size() == 1 ? "" : "s", fmt::join(partitions, ", "));
+}
+
+// Some partitions have events, and no member has them, though the group has members.
+std::optional<NeedsYou> judge_unread(NeedsYou need) {
+  const auto found = std::ranges::find_if(need.topics, [](const auto& entry) {
+    const TopicLag& lag = entry.second;
+    return !lag.unread.empty() && (lag.unread_ms < 0 || lag.unread_ms >= kLateMsMin);
+  });
+  if (found == need.topics.end()) return std::nullopt;
+  const auto& [name, topic] = *found;
+  need.kind = "partitions_unread";
+  need.sentence = fmt::format("No member of {} reads {} of {}, where events wait{}.", shown(need.group),
+                              partitions_text(topic.unread), shown(name), waited(topic.unread_ms));
+  need.next = "Have its consumers read the topic, or let the group forget it when they are done with it.";
+  need.commands = {{"group", "describe", need.group}, {"group", "delete", need.group, "--topic", name}};
+  return need;
+}
+
+// The estimate for topics, with used bytes in the place of offsets. `curve` has minutes and free bytes.
+double growth_per_day(const std::vector<std::pair<double, double>>& curve, double total_bytes) {
+  const auto point = [&](const std::pair<double, double>& each) {
+    return client::GrowthEstimate::Found{.offset = std::llround(total_bytes - each.second),
+                                         .time_ms = std::llround(each.first * 60'000)};
+  };
+  const client::GrowthEstimate::Found now = point(curve.back());
+  client::GrowthEstimate::Partition disk{.first = point(curve.front()).offset, .end = now.offset};
+  for (std::size_t i = 0; i < disk.at_age.size(); ++i) {
+    const std::int64_t since_ms = now.time_ms - client::GrowthEstimate::kAgesMs[i];
+    disk.at_age[i] = point(
+        *std::ranges::find_if(curve, [&](const auto& each) { return point(each).time_ms >= since_ms; }));
+  }
+  client::GrowthEstimate estimate(now.time_ms);
+  estimate.add(disk);
+  return estimate.bytes_per_day(disk.end - disk.first);
+}
+
+std::string when_full(double days) {
+  return days < 2 ? fmt::format("{:.0f} hours", std::max(days * 24, 1.0)) : fmt::format("{:.0f} days", days);
+}
+
+}  // namespace
+
+std::optional<NeedsYou> judge_group(const std::string& name, const GroupFacts& group, WallMs now) {
+  if (group.lag_events <= 0) return std::nullopt;
+  NeedsYou need{.group = name, .topics = late_topics(group)};
+  if (!group.has_members()) {
+    // Without a time of the events it counts how long somebody has looked.
+    const std::int64_t since =
+        group.lag_ms >= 0 || group.looks.empty() ? group.lag_ms : now - group.looks.front().at;
+    need.level = since >= kUnreadMsMax ? Level::bad : Level::warn;
+    need.kind = "group_unread";
+    need.sentence = fmt::format("Nobody reads for {}, which is {} events behind{}{}.", shown(name),
+                                group.lag_events, on_topics(need), waited(group.lag_ms));
+    need.next = "Start its consumers, or delete the group when nobody needs it.";
+    need.commands = {{"group", "describe", name}, {"group", "delete", name}};
+    return need;
+  }
+  if (auto unread = judge_unread(need)) return unread;
+  if (!grows(group.looks) || (group.lag_ms >= 0 && group.lag_ms < kLateMsMin)) return std::nullopt;
+  need.kind = "group_falls_behind";
+  need.sentence =
+      fmt::format("{} falls further behind{}: {} events, {} more than {} ago{}.", shown(name),
+                  on_topics(need), group.lag_events, group.lag_events - group.looks.front().lag_events,
+                  duration_text(now - group.looks.front().at), waited(group.lag_ms));
+  need.next = "Start more consumers, up to one for each partition, or see what holds them up.";
+  need.commands = {{"group", "describe", name}};
+  return need;
+}
+
+std::optional<NeedsYou> judge_disk(const DiskCurve& disk) {
+  std::vector<std::pair<double, double>> known;  // minute, bytes
+  for (std::size_t i = 0; i < disk.free_bytes.size(); ++i) {
+    if (!std::isnan(disk.free_bytes[i])) known.emplace_back(static_cast<double>(i), disk.free_bytes[i]);
+  }
+  if (known.empty()) return std::nullopt;
+  const auto [last_minute, free] = known.back();
+  const double a_day =
+      last_minute - known.front().first < kCurveMinutesMin ? 0 : growth_per_day(known, disk.total_bytes);
+  const double days = a_day > 0 ? free / a_day : INFINITY;
+  const bool is_nearly_full = free < disk.total_bytes * kFreeShareBad;
+  if (days >= kDaysWarned && !is_nearly_full) return std::nullopt;
+  NeedsYou need{.level = is_nearly_full || days < kDaysBad ? Level::bad : Level::warn, .kind = "disk_fills"};
+  need.node = disk.node;
+  const std::string left = size_text(static_cast<std::int64_t>(free));
+  need.sentence = days < kDaysWarned
+                      ? fmt::format("The disk of node {} is full in {} if it goes on like this: {} are free.",
+                                    disk.node, when_full(days), left)
+                      : fmt::format("The disk of node {} is nearly full: {} are free.", disk.node, left);
+  need.next = "See which topics grow, and keep their events for a shorter time, or give the node more room.";
+  need.commands = {{"cluster", "disk"}};
+  return need;
+}
+
+std::optional<NeedsYou> judge_follower(std::int32_t node, const std::vector<double>& behind_ms) {
+  const auto slow = std::ranges::count_if(behind_ms, [](double ms) { return ms > kBehindMsMax; });  // NaN: no
+  if (slow < kSlowMinutes) return std::nullopt;
+  NeedsYou need{.kind = "follower_slow"};
+  need.node = node;
+  need.sentence = fmt::format("Node {} is slow: in {} of the last {} minutes it was behind the others.", node,
+                              slow, behind_ms.size());
+  need.next = "Measure whether its disk or its network holds it up.";
+  need.commands = {{"cluster", "slow"}};
+  return need;
+}
+
+std::optional<NeedsYou> judge_transaction(const client::Transaction& transaction, WallMs now) {
+  const std::int64_t open_ms = transaction.open_ms(now);
+  if (open_ms < async_client::kLongTransactionMs) return std::nullopt;
+  NeedsYou need{.kind = "transaction_open", .transactional_id = transaction.id};
+  std::string held_up;
+  if (!transaction.partitions.empty()) {
+    need.topic = transaction.partitions.begin()->first;
+    held_up = fmt::format(": consumers of {}{} that read what is committed wait for it", shown(need.topic),
+                          transaction.partitions.size() > 1 ? " and other topics" : "");
+  }
+  need.sentence = fmt::format("The transaction of {} has been open for {}{}.", shown(transaction.id),
+                              duration_text(open_ms), held_up);
+  const auto command = [&](const char* verb) {
+    std::vector<std::string> words{"transaction", verb};
+    if (transaction.id.starts_with('-')) words.emplace_back("--");
+    words.push_back(transaction.id);
+    return words;
+  };
+  if (transaction.state != "Ongoing") {
+    need.level = Level::bad;
+    need.next = "It is decided, and ends as soon as all Raft groups commit.";
+    need.commands = {command("describe"), {"cluster", "status"}};
+    return need;
+  }
+  need.next = fmt::format("See what holds its producer up, or abort it. Its timeout is {}.",
+                          duration_text(transaction.timeout_ms));
+  need.commands = {command("describe"), command("abort")};
+  return need;
+}
+
+NeedsYou from_health(const std::string& sentence, Level level) {
+  NeedsYou need{.level = level, .kind = "cluster"};
+  need.sentence = client::capitalized(sentence) + ".";
+  need.next = "The state of all nodes says more.";
+  need.commands = {{"cluster", "status"}};
+  return need;
+}
+
+}  // namespace esc::monitor

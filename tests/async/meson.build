@@ -1,0 +1,1 @@
+test_sources = files('task_test.cpp', 'turns_test.cpp')

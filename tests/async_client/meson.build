@@ -1,0 +1,1 @@
+test_sources = files('login_test.cpp')

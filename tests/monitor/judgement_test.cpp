@@ -1,0 +1,67 @@
+#include "esc/monitor/judgement.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+namespace esc::monitor {
+namespace {
+
+std::vector<NodeView> nodes(std::vector<std::int32_t> all, const std::vector<std::int32_t>& silent = {}) {
+  std::vector<NodeView> views;
+  for (const std::int32_t id : all) views.push_back({id, std::ranges::find(silent, id) == silent.end()});
+  return views;
+}
+
+TEST(Judgement, all_is_well_and_says_what_may_fail) {
+  const Judgement three = judge(nodes({1, 2, 3}), {{1, {1, 2, 3}}, {2, {1, 2, 3}}});
+  EXPECT_EQ(three.level, Level::ok);
+  EXPECT_EQ(three.sentence, "All well. 3 nodes answer; one may fail.");
+  EXPECT_EQ(judge(nodes({1, 2, 3, 4, 5}), {{1, {1, 2, 3, 4, 5}}}).sentence,
+            "All well. 5 nodes answer; 2 may fail.");
+  EXPECT_EQ(judge(nodes({1}), {{1, {1}}}).sentence,
+            "All well. There is one node, and none to take over from it.");
+}
+
+TEST(Judgement, a_lost_node_is_named_with_what_the_next_loss_does) {
+  const Judgement one = judge(nodes({1, 2, 3}, {3}), {{1, {1, 2, 3}}});
+  EXPECT_EQ(one.level, Level::warn);
+  EXPECT_EQ(one.sentence, "Node 3 does not answer. Writes go on; one more loss stops them.");
+  EXPECT_EQ(judge(nodes({1, 2, 3, 4, 5}, {4}), {{1, {1, 2, 3, 4, 5}}}).sentence,
+            "Node 4 does not answer. Writes go on; one more node may fail.");
+}
+
+TEST(Judgement, says_when_writes_have_stopped) {
+  const Judgement two = judge(nodes({1, 2, 3}, {1, 3}), {{-1, {1, 2, 3}}});
+  EXPECT_EQ(two.level, Level::bad);
+  EXPECT_EQ(two.sentence, "Nodes 1 and 3 do not answer. Writes have stopped until a majority is back.");
+  EXPECT_EQ(judge(nodes({1, 2, 3}, {1, 2, 3}), {}).level, Level::bad);
+  EXPECT_EQ(judge({}, {}).level, Level::bad);
+}
+
+TEST(Judgement, an_election_is_no_loss) {
+  const Judgement electing = judge(nodes({1, 2, 3}, {2}), {{1, {1, 2, 3}}, {-1, {1, 2, 3}}});
+  EXPECT_EQ(electing.level, Level::bad);
+  EXPECT_EQ(electing.sentence, "Node 2 does not answer. A leader is being elected; some writes wait for it.");
+}
+
+TEST(Judgement, what_is_wrong_with_nodes_that_answer_is_told_too) {
+  const client::Health full{.degraded = {"node 3: its disk is full"}, .may_stop = {3}};
+  const Judgement judgement = judge(nodes({1, 2, 3}), {{1, {1, 2, 3}}}, full);
+  EXPECT_EQ(judgement.level, Level::warn);
+  EXPECT_EQ(judgement.sentence, "Node 3: its disk is full. Writes go on; only node 3 may be stopped now.");
+  const client::Health lost{.unhealthy = {"group 0 has no leader: nodes 1 and 2 run and have no data of it"}};
+  EXPECT_EQ(judge(nodes({1, 2, 3}), {{-1, {1, 2, 3}}}, lost).sentence,
+            "Group 0 has no leader: nodes 1 and 2 run and have no data of it. Some writes have stopped.");
+}
+
+TEST(Judgement, the_group_with_the_fewest_voters_left_counts) {
+  // Node 4 has joined, and votes in one group only.
+  EXPECT_EQ(judge(nodes({1, 2, 3, 4}, {3}), {{1, {1, 2, 3}}, {1, {1, 2, 3, 4}}}).sentence,
+            "Node 3 does not answer. Writes go on; one more loss stops them.");
+}
+
+}  // namespace
+}  // namespace esc::monitor
