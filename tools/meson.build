@@ -7,7 +7,7 @@ esctl_sources = files(
   'esctl/group_client.cpp', 'esctl/group_delete.cpp', 'esctl/group_members.cpp', 'esctl/group_reset.cpp', 'esctl/group_view.cpp',
   'esctl/json.cpp', 'esctl/leader_admin.cpp', 'esctl/local_cluster.cpp', 'esctl/main.cpp', 'esctl/mistyped.cpp', 'esctl/node_admin.cpp', 'esctl/node_status.cpp', 'esctl/offsets_client.cpp',
   'esctl/pace_view.cpp', 'esctl/password.cpp', 'esctl/places.cpp', 'esctl/ports.cpp', 'esctl/process.cpp', 'esctl/quota_admin.cpp', 'esctl/quota_line.cpp', 'esctl/secure_files.cpp',
-  'esctl/secure_keys.cpp',
+  'esctl/secure_certificates.cpp', 'esctl/secure_clients.cpp', 'esctl/secure_keys.cpp', 'esctl/secure_nodes.cpp', 'esctl/secure_probe.cpp',
   'esctl/secure.cpp', 'esctl/secure_folder.cpp', 'esctl/secure_guide.cpp', 'esctl/secure_line.cpp', 'esctl/secure_plan.cpp',
   'esctl/table.cpp', 'esctl/terminal.cpp', 'esctl/topic_admin.cpp', 'esctl/topic_empty.cpp', 'esctl/topic_line.cpp', 'esctl/topic_send.cpp', 'esctl/topic_view.cpp',
   'esctl/transaction_admin.cpp', 'esctl/transaction_line.cpp', 'esctl/user_admin.cpp',

@@ -1,7 +1,7 @@
 module_sources = files(
   'settings/node_settings.cpp', 'settings/quota_keys.cpp', 'settings/topic_keys.cpp', 'settings/topic_settings.cpp',
   'core/access.cpp', 'core/audit.cpp', 'core/cluster_view.cpp', 'core/core_context.cpp', 'core/limits.cpp', 'core/metrics.cpp', 'core/refusals.cpp',
-  'requests/buffer_pool.cpp', 'requests/clients.cpp', 'requests/connection.cpp', 'requests/login.cpp', 'requests/memory_line.cpp', 'requests/quotas.cpp',
+  'requests/buffer_pool.cpp', 'requests/client_history.cpp', 'requests/clients.cpp', 'requests/connection.cpp', 'requests/login.cpp', 'requests/memory_line.cpp', 'requests/quotas.cpp',
   'requests/request_desk.cpp', 'requests/request_memory.cpp',
   'cluster/client_address.cpp', 'cluster/elsewhere.cpp', 'cluster/in_sync_message.cpp', 'cluster/late_catalog.cpp', 'cluster/leader_news.cpp',
   'cluster/limit_survey.cpp', 'cluster/node_watch.cpp', 'cluster/quorum_news.cpp', 'cluster/replica_lists.cpp', 'cluster/replica_watch.cpp',
@@ -16,7 +16,7 @@ module_sources = files(
   'broker.cpp', 'lifecycle.cpp', 'listener.cpp',
   'api/access_control.cpp', 'api/alter_configs.cpp', 'api/alter_nodes.cpp', 'api/client_quotas.cpp', 'api/cluster_denials.cpp', 'api/consumer_group_admin.cpp',
   'api/consumer_group_heartbeat.cpp', 'api/consumer_group_lag.cpp', 'api/consumer_group_members.cpp',
-  'api/consumer_group_offsets.cpp', 'api/delete_records.cpp', 'api/describe_configs.cpp',
+  'api/consumer_group_offsets.cpp', 'api/delete_records.cpp', 'api/describe_clients.cpp', 'api/describe_configs.cpp',
   'api/describe_log_dirs.cpp', 'api/describe_producers.cpp', 'api/describe_quorum.cpp',
   'api/describe_topic_partitions.cpp', 'api/dispatch.cpp', 'api/elect_leaders.cpp', 'api/features.cpp',
   'api/fetch.cpp', 'api/find_coordinator.cpp', 'api/init_producer_id.cpp', 'api/list_offsets.cpp',

@@ -154,6 +154,10 @@ bool Socket::sent_certificate() const {
   return tls_ != nullptr && tls_->sent_certificate();
 }
 
+std::string Socket::server_certificate() const {
+  return tls_ == nullptr ? std::string() : tls_->server_certificate();
+}
+
 bool Socket::pending() const {
   return out_head_ < out_.size() || (tls_ != nullptr && !tls_->output().empty());
 }

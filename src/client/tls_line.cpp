@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -88,6 +89,15 @@ int TlsLine::on_certificate_request(ssl_st* ssl, void* context) {
   const Status status = load_client_certificate(ssl, *line.certificate_);
   if (!status) line.key_store_error_ = status.error().message;
   return status ? 1 : 0;
+}
+
+std::string TlsLine::server_certificate() const {
+  X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
+  const std::unique_ptr<BIO, decltype(&BIO_free)> text(BIO_new(BIO_s_mem()), BIO_free);
+  if (certificate == nullptr || PEM_write_bio_X509(text.get(), certificate) != 1) return {};
+  char* data = nullptr;
+  const long bytes = BIO_get_mem_data(text.get(), &data);
+  return {data, static_cast<std::size_t>(bytes)};
 }
 
 bool TlsLine::is_open() const {

@@ -32,6 +32,7 @@ class TlsLine {
   [[nodiscard]] bool is_open() const;
   [[nodiscard]] bool has_failed() const { return !failure_.empty(); }
   [[nodiscard]] bool sent_certificate() const { return certificate_requested_ && certificate_.has_value(); }
+  [[nodiscard]] std::string server_certificate() const;
   // Why it never opened, or has failed.
   [[nodiscard]] Trouble trouble() const;
 

@@ -15,6 +15,7 @@
 #include "esc/wire/api/delete_topics.h"
 #include "esc/wire/api/describe_acls.h"
 #include "esc/wire/api/describe_client_quotas.h"
+#include "esc/wire/api/describe_clients.h"
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/describe_groups.h"
 #include "esc/wire/api/describe_log_dirs.h"
@@ -439,6 +440,8 @@ std::vector<Without> EachApi::of_cluster() {
   add(ApiKey::alter_nodes, alter, plain<wire::AlterNodesResponse>(wire::AlterNodesRequest{}, 0));
   add(ApiKey::alter_partition_reassignments, alter,
       plain<wire::AlterPartitionReassignmentsResponse>(wire::AlterPartitionReassignmentsRequest{}, 0));
+  add(ApiKey::describe_clients, alter,
+      plain<wire::DescribeClientsResponse>(wire::DescribeClientsRequest{}, 0));
   add(ApiKey::elect_leaders, alter, plain<wire::ElectLeadersResponse>(elect, 2));
   add(ApiKey::raise_groups, alter, plain<wire::RaiseGroupsResponse>(wire::RaiseGroupsRequest{}, 0));
   add(ApiKey::update_features, alter, plain<wire::UpdateFeaturesResponse>(wire::UpdateFeaturesRequest{}, 1));

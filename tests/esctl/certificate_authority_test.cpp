@@ -22,6 +22,13 @@ X509* read(const std::string& pem) {
   return certificate;
 }
 
+Result<Identity> make_server(const Identity& ca, std::span<const std::string> hosts,
+                             const std::string& key = *make_key()) {
+  const auto made = sign_server(ca, hosts, key);
+  if (!made) return std::unexpected(made.error());
+  return Identity{.certificate = *made, .key = key};
+}
+
 // As a client does that has this CA: empty when the server is whom the client has dialled.
 std::string objection(const Identity& ca, const Identity& server, const std::string& host) {
   X509* const root = read(ca.certificate);
@@ -55,9 +62,40 @@ TEST(CertificateAuthority, signs_servers_whom_clients_trust_by_each_of_their_nam
   const auto other = make_ca("escd CA of events");
   ASSERT_TRUE(other);
   EXPECT_NE(objection(*other, *server, "10.0.0.1"), "");
-  EXPECT_TRUE(is_signed_by(server->certificate, ca->certificate));
-  EXPECT_FALSE(is_signed_by(server->certificate, other->certificate)) << "they have the same name";
-  EXPECT_FALSE(is_signed_by("hello", ca->certificate));
+  EXPECT_TRUE(has_names(server->certificate, hosts));
+  EXPECT_FALSE(has_names(server->certificate, std::array<std::string, 2>{"10.0.0.1", "localhost"}));
+  EXPECT_FALSE(has_names("hello", hosts));
+}
+
+TEST(CertificateAuthority, checks_the_key_the_names_and_the_chain_of_a_certificate) {
+  const Identity ca = *make_ca("events");
+  const std::array<std::string, 2> hosts = {"events-1", "10.0.0.1"};
+  const Identity server = *make_server(ca, hosts);
+  const auto problem = [&](const std::string& file) {
+    const auto chain = check_server({.name = "signed.crt", .bytes = file}, server.key, hosts, ca.certificate);
+    return chain ? *chain : chain.error().message;
+  };
+  EXPECT_EQ(problem(ca.certificate + server.certificate), server.certificate) << "a server sends no root";
+  EXPECT_TRUE(problem("hello").starts_with("signed.crt has no certificate"));
+  EXPECT_TRUE(problem(make_server(ca, hosts)->certificate).contains("not for this node's key"));
+  EXPECT_TRUE(problem(*sign_server(ca, std::span(hosts).first(1), server.key)).contains("names 10.0.0.1."));
+  const Identity same_name = *make_ca("events");
+  EXPECT_TRUE(
+      problem(*sign_server(same_name, hosts, server.key) + same_name.certificate).contains("would reject"));
+}
+
+TEST(CertificateAuthority, accepts_only_ca_certificates_and_their_key) {
+  const Identity ca = *make_ca("events");
+  const Identity server = *make_server(ca, std::array<std::string, 1>{"events-1"});
+  const auto read_ca = [](const std::string& file) {
+    return read_ca_certificates(std::array{pki::KeyStore{.name = "ca", .bytes = file}});
+  };
+  EXPECT_EQ(read_ca(ca.certificate + ca.key + ca.certificate).value(), ca.certificate);
+  EXPECT_TRUE(read_ca(server.certificate + ca.certificate).error().message.contains("not a CA's"));
+  EXPECT_EQ(roots_in(server.certificate + ca.certificate), ca.certificate);
+  EXPECT_EQ(read_ca_key({.bytes = ca.key}, ca.certificate).value(), ca.key);
+  EXPECT_TRUE(
+      read_ca_key({.bytes = server.key}, ca.certificate).error().message.contains("not the key of any"));
 }
 
 TEST(CertificateAuthority, holds_for_ten_years_and_its_servers_for_two) {

@@ -62,10 +62,14 @@ class Typed : public testing::Test {
     write(directory_ + "/typed", "sudo() { \"$@\"; }\n" + command + "\n");
     EXPECT_EQ(std::system(("bash " + directory_ + "/typed").c_str()), 0) << command;
   }
+  void type_all(const std::vector<std::string>& commands) const {
+    for (const std::string& command : commands) {
+      if (!command.contains("install") && !command.contains("systemctl")) type(command);
+    }
+  }
   void open_and_close() const {
-    const std::vector<std::string> opening = commands_to_open(folder(), true);
-    for (std::size_t i = 1; i + 1 < opening.size(); ++i) type(opening[i]);
-    type(commands_to_close().front());
+    type_all(commands_to_open(folder(), true, false));
+    type_all(commands_to_close(true));
   }
   // Lines of the settings that have something.
   [[nodiscard]] std::vector<std::string> lines() const {
@@ -82,11 +86,12 @@ class Typed : public testing::Test {
 
 TEST_F(Typed, commands_fill_tables_that_are_there_and_may_be_repeated) {
   write(file(),
-        "[kafka]\nlogin = false\n[tls]\nkey_file = \"/own.pem\"\nclient_ca_file = \"/ca.pem\"\n"
-        "[peer]\ntls = \"off\"\n[admin]\ntls = true");
+        "[kafka]\ntls = false\nlogin = false\n[tls]\nkey_file = \"/own.pem\"\nclient_ca_file = \"/ca.pem\"\n"
+        "[peer]\ntls = \"off\"\n[admin]\ntls = false");
   for (int turn = 0; turn < 2; ++turn) {
     open_and_close();
     const std::vector<std::string> wanted = {"[kafka]",
+                                             "tls = true",
                                              "login = true",
                                              "[tls]",
                                              "certificate_file = \"/etc/escd/certificate.pem\"",
@@ -110,11 +115,61 @@ TEST_F(Typed, commands_make_the_tables_that_are_missing) {
   write(file(), "profile = \"latency\"\n");
   open_and_close();
   const std::vector<std::string> made = lines();
-  ASSERT_EQ(made.size(), 14U);
-  EXPECT_EQ(std::vector(made.begin(), made.begin() + 8),
-            (std::vector<std::string>{"profile = \"latency\"", "[kafka]", "login = true", "[tls]",
-                                      "certificate_file = \"/etc/escd/certificate.pem\"",
+  ASSERT_EQ(made.size(), 17U);
+  EXPECT_EQ(std::vector(made.begin(), made.begin() + 9),
+            (std::vector<std::string>{"profile = \"latency\"", "[kafka]", "tls = true", "login = true",
+                                      "[tls]", "certificate_file = \"/etc/escd/certificate.pem\"",
                                       "key_file = \"/etc/escd/key.pem\"", "[peer]", "tls = \"require\""}));
+  EXPECT_EQ(std::vector(made.end() - 2, made.end()), (std::vector<std::string>{"[admin]", "tls = true"}));
+}
+
+TEST_F(Typed, commands_close_a_new_node_in_one_step) {
+  write(file(), "[kafka]\n[admin]\n[peer]\ntls = \"require\"\n");
+  open_and_close();
+  const std::vector<std::string> in_two_steps = lines();
+  write(file(), "[kafka]\n[admin]\n[peer]\ntls = \"require\"\n");
+  type_all(commands_to_open(folder(), true, true));
+  EXPECT_EQ(lines(), in_two_steps);
+}
+
+TEST_F(Typed, commands_add_new_nodes_only_to_the_secure_listener) {
+  const std::string other = "advertise = { 1 = \"a:1\" }";
+  write(file(), "[[kafka.listeners]]\nname = \"other\"\n" + other + node_settings(kCluster, kCluster[0]));
+  const SecurePlan changed = {kCluster[0], {.id = 12, .open = "", .secure = "[fd00::c]:9093", .hosts = {}}};
+  for (int turn = 0; turn < 2; ++turn) {
+    type_all(commands_to_advertise(changed));
+    EXPECT_EQ(lines()[2], other);
+    EXPECT_EQ(
+        lines()[6],
+        R"(advertise = { 1 = "10.0.0.1:9093", 2 = "events-2.example.net:9193", 12 = "[fd00::c]:9093" })");
+  }
+}
+
+TEST(NodeSecurity, names_each_plaintext_port) {
+  NodeSecurity node;
+  node.take("cluster.nodes", R"([{ id = 1, peer = "10.0.0.1:9192", kafka = "10.0.0.1:9092" }])");
+  node.take("kafka.login", "true");
+  node.take("peer.tls", "prefer");
+  node.take("admin.listen", "127.0.0.1:9644");
+  node.take(
+      "kafka.listeners",
+      R"([{ name = "old", listen = "0.0.0.0:9094", advertise = { 1 = "a:1", 2 = "b:1" }, tls = false, )"
+      R"(login = true }, { name = "secure", listen = "0.0.0.0:9093", advertise = { 1 = "a:2", 12 = "c:2" }, )"
+      R"(tls = true, login = true }])");
+  const PlaintextPort old{"kafka.listeners.old", "0.0.0.0:9094"};
+  EXPECT_EQ(node.plaintext_ports(kCluster[0]),
+            (std::vector<PlaintextPort>{
+                {"kafka.listen", "10.0.0.1:9092"}, {"peer", ""}, {"admin.listen", "127.0.0.1:9644"}, old}));
+  EXPECT_TRUE(node.advertises(kCluster[0]));
+  EXPECT_FALSE(node.advertises(kCluster[1]));
+  EXPECT_FALSE(node.knows_kafka_tls);
+  node.take("kafka.tls", "true");
+  node.take("admin.tls", "true");
+  EXPECT_TRUE(node.knows_kafka_tls);
+  EXPECT_FALSE(node.is_locked_down());
+  node.take("peer.tls", "require");
+  EXPECT_TRUE(node.is_locked_down());
+  EXPECT_EQ(node.plaintext_ports(kCluster[0]), std::vector{old});
 }
 
 TEST(SecurePlan, of_a_single_node_has_no_links) {
@@ -122,7 +177,7 @@ TEST(SecurePlan, of_a_single_node_has_no_links) {
   const std::string settings = node_settings(alone, alone[0]);
   EXPECT_NE(settings.find("listen = \"[::]:9093\"\nadvertise = { 1 = \"[::1]:9093\" }\n"), std::string::npos)
       << settings;
-  for (const std::string& command : commands_to_open("node-1", false))
+  for (const std::string& command : commands_to_open("node-1", false, true))
     EXPECT_EQ(command.find("peer"), std::string::npos) << command;
   EXPECT_EQ(host_of(alone[0].secure), "::1");
   EXPECT_EQ(folder_of(alone[0]), "node-1");

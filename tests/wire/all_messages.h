@@ -23,6 +23,7 @@
 #include "esc/wire/api/delete_topics.h"
 #include "esc/wire/api/describe_acls.h"
 #include "esc/wire/api/describe_client_quotas.h"
+#include "esc/wire/api/describe_clients.h"
 #include "esc/wire/api/describe_cluster.h"
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/describe_groups.h"
@@ -115,10 +116,11 @@ template <class Visit>
 void for_each_own_message(Visit&& visit) {
   auto all = [&]<class... Message>() { (visit.template operator()<Message>(), ...); };
   all.template
-  operator()<AlterNodesRequest, AlterNodesResponse, AlterUserRequest, AlterUserResponse, DescribeNodesRequest,
-             DescribeNodesResponse, DescribeRefusalsRequest, DescribeRefusalsResponse, DescribeUsersRequest,
-             DescribeUsersResponse, GroupLagRequest, GroupLagResponse, NodeStatusRequest, NodeStatusResponse,
-             RaiseGroupsRequest, RaiseGroupsResponse, UpgradeRequest, UpgradeResponse>();
+  operator()<AlterNodesRequest, AlterNodesResponse, AlterUserRequest, AlterUserResponse,
+             DescribeClientsRequest, DescribeClientsResponse, DescribeNodesRequest, DescribeNodesResponse,
+             DescribeRefusalsRequest, DescribeRefusalsResponse, DescribeUsersRequest, DescribeUsersResponse,
+             GroupLagRequest, GroupLagResponse, NodeStatusRequest, NodeStatusResponse, RaiseGroupsRequest,
+             RaiseGroupsResponse, UpgradeRequest, UpgradeResponse>();
 }
 
 }  // namespace esc::wire::test

@@ -123,8 +123,13 @@ std::string explain(const client::Trouble& trouble) {
   return cause;
 }
 
+std::string_view& program_client_id() {
+  static std::string_view id = "esctl";
+  return id;
+}
+
 client::Speaker speaker() {
-  return {.client_id = "esctl", .explain = explain, .access = &client::program_access()};
+  return {.client_id = program_client_id(), .explain = explain, .access = &client::program_access()};
 }
 
 }  // namespace
@@ -134,6 +139,10 @@ AccessForNow::AccessForNow(client::Access access)
 
 AccessForNow::~AccessForNow() {
   client::program_access() = std::move(before_);
+}
+
+void set_client_id(std::string_view id) {
+  program_client_id() = id;
 }
 
 Result<Client> connect_to(const std::string& address, Deadline deadline) {

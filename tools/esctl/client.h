@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "esc/client/blocking_client.h"
@@ -25,6 +26,9 @@ class AccessForNow {
  private:
   client::Access before_;
 };
+
+// Sets the client id of all later connections. The text must outlive them.
+void set_client_id(std::string_view id);
 
 // `address` is HOST:PORT, [IPV6]:PORT, or the path of a Unix socket.
 [[nodiscard]] Result<Client> connect_to(const std::string& address, Deadline deadline);

@@ -131,13 +131,23 @@ struct QuotaOptions {
   std::string ip;
   std::vector<std::string> quotas;  // KEY=NUMBER, or keys
 };
+// The paths that the command line gives for a company's CA. Each may be empty.
+struct CompanyCa {
+  std::vector<std::string> certificates{};
+  std::string key{};
+  std::string password_file{};
+};
 struct SecureOptions {
   std::string directory = "escd-secure";
   std::string user = "admin";  // the first administrator
   std::map<std::int32_t, std::string>
-      addresses;          // HOST:PORT of nodes' new ports, where another one is wanted
-  bool closes = false;    // the first ports, too
-  bool finishes = false;  // all clients trust the next CA
+      addresses;  // HOST:PORT of nodes' new ports, where another one is wanted
+  std::multimap<std::int32_t, std::string> names;  // more names for certificates; the node 0 means all nodes
+  CompanyCa company;
+  std::int64_t since_ms = std::int64_t{7} * 24 * 3600 * 1000;  // how long a disconnected client counts
+  bool closes = false;                                         // the first ports, too
+  bool forces = false;                                         // even if clients still use them
+  bool finishes = false;                                       // all clients trust the next CA
   bool no_wait = false;
 };
 struct WalDumpOptions {

@@ -46,33 +46,6 @@ GroupReport group_report(const wire::NodeStatusResponse::Group& group) {
   return report;
 }
 
-NodeReport report_node(std::int32_t id, const std::string& address, Deadline deadline) {
-  NodeReport node{.id = id, .address = address};
-  auto client = connect_to(address, std::min(deadline, Clock::now() + kNodePatience));
-  if (!client) {
-    node.trouble = client.error().message;
-    return node;
-  }
-  auto reply = client->call<wire::NodeStatusResponse>(wire::NodeStatusRequest{});
-  if (!reply) {
-    node.trouble = reply.error().message;
-    return node;
-  }
-  node.heard_ms = wall_ms();
-  node.version = reply->message.version;
-  node.uptime_ms = reply->message.uptime_ms;
-  node.log_writes = reply->message.log_writes;
-  node.log_write_us = reply->message.log_write_us;
-  node.produces = reply->message.produces;
-  node.produce_us = reply->message.produce_us;
-  node.disk_bytes = reply->message.disk_bytes;
-  node.disk_free_bytes = reply->message.disk_free_bytes;
-  node.cluster_groups = reply->message.cluster_groups;
-  for (const auto& group : reply->message.groups) node.groups.push_back(group_report(group));
-  node.told = std::make_shared<const Reply<wire::NodeStatusResponse>>(std::move(*reply));
-  return node;
-}
-
 using Partitions = std::set<std::pair<std::string, std::int32_t>>;
 
 Partitions without_leader(const wire::MetadataResponse& metadata) {
@@ -176,6 +149,33 @@ bool counts(const GroupReport& group, std::int32_t node) {
 }
 
 }  // namespace
+
+NodeReport report_node(std::int32_t id, const std::string& address, Deadline deadline) {
+  NodeReport node{.id = id, .address = address};
+  auto client = connect_to(address, std::min(deadline, Clock::now() + kNodePatience));
+  if (!client) {
+    node.trouble = client.error().message;
+    return node;
+  }
+  auto reply = client->call<wire::NodeStatusResponse>(wire::NodeStatusRequest{});
+  if (!reply) {
+    node.trouble = reply.error().message;
+    return node;
+  }
+  node.heard_ms = wall_ms();
+  node.version = reply->message.version;
+  node.uptime_ms = reply->message.uptime_ms;
+  node.log_writes = reply->message.log_writes;
+  node.log_write_us = reply->message.log_write_us;
+  node.produces = reply->message.produces;
+  node.produce_us = reply->message.produce_us;
+  node.disk_bytes = reply->message.disk_bytes;
+  node.disk_free_bytes = reply->message.disk_free_bytes;
+  node.cluster_groups = reply->message.cluster_groups;
+  for (const auto& group : reply->message.groups) node.groups.push_back(group_report(group));
+  node.told = std::make_shared<const Reply<wire::NodeStatusResponse>>(std::move(*reply));
+  return node;
+}
 
 std::size_t ClusterReport::groups() const {
   std::size_t count = 0;

@@ -88,6 +88,8 @@ struct ClusterReport {
   [[nodiscard]] const NodeReport* newest_of(std::size_t group) const;
 };
 
+// Asks one node. The report has the cause if the node does not respond.
+[[nodiscard]] NodeReport report_node(std::int32_t id, const std::string& address, Deadline deadline);
 // Asks any node for the list, then every node. Fails only when no node answers. A node that was removed knows
 // the cluster as it was then: where it is asked, the leader of group 0 has the word.
 [[nodiscard]] Result<ClusterReport> report_cluster(const Bootstrap& bootstrap, Deadline deadline);

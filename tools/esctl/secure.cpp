@@ -5,97 +5,36 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 
 #include "administrator.h"
 #include "commands.h"
 #include "esc/client/access.h"
-#include "esc/client/cluster.h"
-#include "esc/wire/api/describe_nodes.h"
 #include "json.h"
 #include "password.h"
+#include "secure_certificates.h"
+#include "secure_clients.h"
 #include "secure_files.h"
 #include "secure_guide.h"
+#include "secure_nodes.h"
+#include "terminal.h"
 
 namespace esc::esctl {
 
 namespace {
 
-constexpr const char* kClientsFile = "clients.md";
-
 // --- what is made -------------------------------------------------------------------------------------
 
-Result<SecurePlan> ask_for_nodes(const Options& options, const SecureOptions& wish) {
-  auto connection = connect_as_administrator(options);
-  if (!connection) return std::unexpected(connection.error());
-  const auto told = connection->call<wire::DescribeNodesResponse>(wire::DescribeNodesRequest{});
-  if (!told) return std::unexpected(told.error());
-  if (told->message.error_code != wire::ErrorCode::none)
-    return std::unexpected(server_error("cannot ask for the nodes", told->message.error_code, ""));
-  SecurePlan plan;
-  for (const auto& node : told->message.nodes) {
-    if (node.leaving) continue;
-    SecureNode& made = plan.emplace_back();
-    made.id = node.node_id;
-    made.open = client::address_text(node.host, node.port);
-    const auto wished = wish.addresses.find(node.node_id);
-    made.secure =
-        wished != wish.addresses.end() ? wished->second : client::address_text(node.host, node.port + 1);
-    for (const std::string& host : {host_of(made.secure), host_of(made.open), std::string(node.peer_host)}) {
-      if (!host.empty() && std::ranges::find(made.hosts, host) == made.hosts.end())
-        made.hosts.push_back(host);
-    }
-  }
-  return plan;
-}
-
-Result<Identity> read_or_make_ca(const SecureFolder& folder, const SecurePlan& plan) {
-  if (folder.has(kCaFile) || folder.has(kCaKeyFile)) return read_ca(folder);
-  const auto made = make_ca(ca_name(plan));
-  if (!made) return made;
-  if (Status status = folder.add(kCaKeyFile, made->key); !status) return std::unexpected(status.error());
-  if (Status status = folder.add(kCaFile, made->certificate); !status) return std::unexpected(status.error());
-  return made;
-}
-
-// Makes what is missing. Nodes that have come since the last run are taken in, and the others stay as they
-// are.
-Result<SecurePlan> prepare_folder(const SecureFolder& folder, const Options& options,
-                                  const SecureOptions& wish) {
-  SecurePlan plan;
-  if (folder.has(kPlanFile)) {
-    auto known = read_plan(folder);
-    if (!known) return known;
-    plan = std::move(*known);
-  }
-  const auto told = ask_for_nodes(options, wish);
-  if (!told && plan.empty()) return told;
-  SecurePlan fresh;
-  for (const SecureNode& node : told.value_or(SecurePlan())) {
-    if (std::ranges::find(plan, node.id, &SecureNode::id) == plan.end()) fresh.push_back(node);
-  }
-  if (fresh.empty()) return plan;
-  const bool has_grown = !plan.empty();
-  plan.insert(plan.end(), fresh.begin(), fresh.end());
-  std::ranges::sort(plan, {}, &SecureNode::id);
-  const auto ca = read_or_make_ca(folder, plan);
+// Returns the nodes whose request is not signed yet.
+Result<SecurePlan> make_certificates(const SecureFolder& folder, const SecurePlan& plan,
+                                     const SecureOptions& wish) {
+  if (Status status = choose_ca(folder, plan, wish.company); !status) return std::unexpected(status.error());
+  const SecurePlan lacking = without_certificate(folder, plan);
+  if (lacking.empty()) return lacking;
+  const auto ca = read_ca(folder, wish.company);
   if (!ca) return std::unexpected(ca.error());
-  for (const SecureNode& node : fresh) {
-    if (Status status = certify(folder, *ca, node); !status) return std::unexpected(status.error());
-  }
-  for (const SecureNode& node : plan) {
-    const Status status = folder.replace(folder_of(node) + "/escd.toml", node_settings(plan, node));
-    if (!status) return std::unexpected(status.error());
-  }
-  if (Status status = folder.replace(kClientsFile, client_settings(plan)); !status)
-    return std::unexpected(status.error());
-  // Last: with it all the others are there.
-  if (Status status = folder.replace(kPlanFile, print_plan(plan)); !status)
-    return std::unexpected(status.error());
-  if (has_grown && options.output == Output::table)
-    say("The cluster has new nodes. In /etc/escd/escd.toml of the others this line has to name them, "
-        "too:\n\n  " +
-        advertise_line(plan));
-  return plan;
+  return certify(folder, *ca, lacking);
 }
 
 // The file comes first: a password that is nowhere written would be lost.
@@ -129,44 +68,123 @@ Result<client::Access> make_administrator(const SecureFolder& folder, const Opti
 
 // --- what is said -------------------------------------------------------------------------------------
 
+constexpr const char* kHttpChanges =
+    "\nHTTP (admin.listen) will need https and authentication:\n"
+    "- Prometheus needs scheme: https, ca.pem as ca_file, and a user or http.allow_metrics = true.\n"
+    "- Health probes need https. /livez and /readyz need no authentication.\n"
+    "- Browsers, proxies and REST clients need https and have to trust ca.pem.\n"
+    "Each of them has to use a name that the node's certificate has. --name [ID=]HOST adds one.";
+
 std::string overview(const SecureFolder& folder, const SecurePlan& plan) {
-  return fmt::format(
-      "All that a closed cluster needs is in {}, for you alone:\n\n"
-      "  {:<17} the key of your own CA. Whoever has it can pass for a node: it stays here\n"
-      "  {:<17} the CA's certificate, for every client. It holds for {} years\n"
-      "  {:<17} what each node needs. Its certificate holds for {} years\n"
-      "  {:<17} the login of the first administrator, for esctl and Kafka's own tools\n"
-      "  {:<17} settings for Java, Python, Go, Node.js and kcat\n\n"
-      "Nothing has changed for anybody yet. First each node gets a second port, where clients log in by "
-      "TLS.\n"
-      "The first port stays open meanwhile.",
-      shown(folder.path()), kCaKeyFile, kCaFile, kCaYears,
-      plan.size() == 1 ? folder_of(plan.front()) : folder_of(plan.front()) + ", ...", kNodeYears,
-      kAdministratorFile, kClientsFile);
+  const auto row = [](std::string_view file, const std::string& text) {
+    return fmt::format("  {:<17} {}\n", file, text);
+  };
+  const bool is_own = !folder.has(kCompanyCaFile);
+  return fmt::format("These files are in {}, which only you can read:\n\n", shown(folder.path())) +
+         (is_own ? row(kCaKeyFile, "the key of the new CA. It can sign for any node, so keep it here") : "") +
+         row(kCaFile, is_own ? fmt::format("the CA certificate for clients, valid for {} years", kCaYears)
+                             : "the root certificate of your CA, for clients") +
+         row(folder_of(plan.front()) + (plan.size() == 1 ? "" : ", ..."), "the files for each node") +
+         row(kAdministratorFile, "the first administrator's credentials, for esctl and Kafka's tools") +
+         row(kClientsFile, "settings for Java, Python, Go, Node.js and kcat") +
+         "\nFirst each node gets a second port with TLS and authentication. Its first port stays open.";
 }
 
-void say_what_clients_do(const SecureFolder& folder, const SecurePlan& plan) {
+void say_what_clients_do(const SecureGuide& guide, const SecurePlan& plan, const SecureOptions& wish) {
   say(fmt::format(
-      "\nEvery node serves clients who log in: {}\n\n"
-      "Now it is the clients' turn, each when it suits. {}/{} says how. When all of them\n"
-      "have moved, the first ports can be closed. HTTP needs a login from then on, too:\n"
-      "http.allow_metrics = true keeps the metrics open for Prometheus.\n\n  {}",
-      secure_bootstrap(plan), shown(folder.path()), kClientsFile, secure_command("--close", folder.path())));
+      "\nEvery node accepts clients with TLS and authentication: {}\n{}\n"
+      "Move the clients to these addresses, as {}/{} describes. Then close the plaintext ports:\n\n  {}",
+      secure_bootstrap(plan),
+      remaining_clients_text(find_remaining_clients(guide.probe(), plan, wish.since_ms)),
+      shown(wish.directory), kClientsFile, secure_command("--close", wish.directory)));
+  say(kHttpChanges);
 }
 
-void print_state(const SecureFolder& folder, const SecurePlan& plan, const SecureGuide& guide) {
-  Json nodes = Json::array();
-  bool all = true;
+// Returns nothing if the node does not respond, or fails the check of its TLS ports.
+std::optional<std::vector<PlaintextPort>> plaintext_ports(const SecureProbe& probe, const SecureNode& node) {
+  const auto settings = probe.settings(node);
+  if (!settings || !probe.verify(node, *settings)) return std::nullopt;
+  return settings->plaintext_ports(node);
+}
+
+void say_result(const SecureProbe& probe, const SecurePlan& plan) {
+  std::string remaining;
   for (const SecureNode& node : plan) {
-    const bool is_closed = guide.is_closed(node);
-    all = all && is_closed;
+    const auto ports = plaintext_ports(probe, node);
+    if (!ports) remaining += fmt::format("- node {} has not responded: run this command again\n", node.id);
+    for (const PlaintextPort& port : ports.value_or(std::vector<PlaintextPort>()))
+      remaining += fmt::format("- node {}: {} at {}\n", node.id, shown(port.name), shown(port.address));
+  }
+  say(remaining.empty()
+          ? "\nThe cluster is closed: no node has a plaintext port."
+          : "\nThe cluster is closed, except for these listeners without TLS. Remove each of them from\n"
+            "kafka.listeners, or give it tls = true and login = true:\n" +
+                remaining);
+  say("ACLs control what each client may do. esctl config set kafka.rights=observe logs what they would\n"
+      "deny, and esctl acl creates them.");
+}
+
+Json ports_json(const std::vector<PlaintextPort>& ports) {
+  Json all = Json::array();
+  for (const PlaintextPort& port : ports)
+    all.push(
+        Json::object().set("name", port.name).set("address", port.address.empty() ? Json() : port.address));
+  return all;
+}
+
+void print_state(const SecureFolder& folder, const SecurePlan& plan, const SecureProbe& probe,
+                 const SecureOptions& wish) {
+  const RemainingClients remaining = find_remaining_clients(probe, plan, wish.since_ms);
+  Json nodes = Json::array();
+  bool all_closed = true;
+  bool all_encrypted = true;
+  for (const SecureNode& node : plan) {
+    const bool is_closed = probe.is_closed(node);
+    const auto ports = plaintext_ports(probe, node);
+    const bool is_encrypted = ports && ports->empty();
+    all_closed = all_closed && is_closed;
+    all_encrypted = all_encrypted && is_encrypted;
+    const auto observed = remaining.observed_ms.find(node.id);
     Json json = Json::object();
-    json.set("node", node.id).set("address", node.secure).set("takes_logins", guide.takes_logins(node));
-    nodes.push(json.set("closed", is_closed));
+    json.set("node", node.id).set("address", node.secure).set("takes_logins", probe.takes_logins(node));
+    json.set("closed", is_closed).set("encrypted", is_encrypted);
+    json.set("plaintext_ports", ports ? ports_json(*ports) : Json());
+    nodes.push(
+        json.set("clients_observed_ms", observed == remaining.observed_ms.end() ? Json() : observed->second));
   }
   Json json = Json::object();
-  json.set("directory", folder.path()).set("closed", all).set("nodes", std::move(nodes));
-  fmt::print("{}\n", json.text());
+  json.set("directory", folder.path()).set("closed", all_closed).set("encrypted", all_encrypted);
+  json.set("nodes", std::move(nodes)).set("clients", remaining_clients_json(remaining));
+  json.set("clients_complete", remaining.complete && remaining.dropped == 0);
+  fmt::print("{}\n", json.set("signing_requests", requests_json(folder, plan)).text());
+}
+
+// --- closing ------------------------------------------------------------------------------------------
+
+// The list is read again before each node, until the operator has accepted that clients lose access.
+Status close_cluster(const SecureGuide& guide, const SecurePlan& plan, const SecureOptions& wish) {
+  bool is_first = true;
+  bool is_accepted = false;
+  const auto may_close = [&]() -> Status {
+    if (is_accepted) return {};
+    const RemainingClients remaining = find_remaining_clients(guide.probe(), plan, wish.since_ms);
+    if (!remaining.complete) return remaining.complete;
+    const bool is_used = !remaining.clients.empty();
+    if (std::exchange(is_first, false) || is_used) say(remaining_clients_text(remaining) + kHttpChanges);
+    is_accepted =
+        is_used && (wish.forces || confirm("\nThe listed clients will lose access. Close the ports?"));
+    if (!is_used || is_accepted) return {};
+    return fail(
+        Errc::busy,
+        fmt::format(
+            "the ports stay open because of the listed clients. Move them to {}. --since TIME ignores "
+            "clients that disconnected earlier, and --force closes the ports anyway",
+            secure_bootstrap(plan)));
+  };
+  const auto is_done = guide.close_ports(may_close);
+  if (!is_done) return std::unexpected(is_done.error());
+  if (*is_done) say_result(guide.probe(), plan);
+  return {};
 }
 
 }  // namespace
@@ -174,33 +192,45 @@ void print_state(const SecureFolder& folder, const SecurePlan& plan, const Secur
 Status secure(const Options& options, const SecureOptions& wish) {
   const auto folder = SecureFolder::open(wish.directory);
   if (!folder) return std::unexpected(folder.error());
-  const auto plan = prepare_folder(*folder, options, wish);
+  const auto plan = update_plan(*folder, options, wish);
   if (!plan) return std::unexpected(plan.error());
+  const auto unsigned_nodes = make_certificates(*folder, *plan, wish);
+  if (!unsigned_nodes) return std::unexpected(unsigned_nodes.error());
   const bool is_new = !folder->has(kAdministratorFile);
   auto administrator = is_new ? make_administrator(*folder, options, wish) : read_administrator(*folder);
   if (!administrator) return std::unexpected(administrator.error());
-  const SecureGuide guide(*plan, *administrator, folder->path(), !wish.no_wait);
+  const SecureGuide guide(*plan, *administrator, *folder, !wish.no_wait);
+  const SecureProbe& probe = guide.probe();
   // An earlier run may have ended before the administrator was there.
-  const auto takes_logins = [&guide](const SecureNode& node) { return guide.takes_logins(node); };
-  if (!is_new && std::ranges::none_of(*plan, takes_logins)) {
+  const auto takes_logins = [&probe](const SecureNode& node) { return probe.takes_logins(node); };
+  if (!is_new && std::ranges::none_of(*plan, takes_logins) && !probe.members(*plan)) {
     administrator = make_administrator(*folder, options, wish);
     if (!administrator) return std::unexpected(administrator.error());
   }
   if (options.output == Output::json) {
-    print_state(*folder, *plan, guide);
+    print_state(*folder, *plan, probe, wish);
     return {};
   }
   if (is_new) say(overview(*folder, *plan));
-  if (!guide.open_ports()) return {};
-  const bool is_closed =
-      std::ranges::all_of(*plan, [&guide](const SecureNode& node) { return guide.is_closed(node); });
-  if (!wish.closes && !is_closed) {
-    say_what_clients_do(*folder, *plan);
+  if (!unsigned_nodes->empty()) {
+    say(request_instructions(*folder, *unsigned_nodes));
     return {};
   }
-  if (!guide.close_ports()) return {};
-  say("\nThe cluster is closed: every client logs in. What each of them may do is next, when you like:\n"
-      "esctl config set kafka.rights=observe logs what rules would refuse, and esctl acl makes them.");
+  if (!guide.open_ports()) return {};
+  if (!guide.install_certificates(true)) {
+    say("When that is done, run the same command again.");
+    return {};
+  }
+  const auto is_locked_down = [&](const SecureNode& node) {
+    const auto settings = probe.settings(node);
+    return settings && settings->is_locked_down();
+  };
+  if (wish.closes) return close_cluster(guide, *plan, wish);
+  if (std::ranges::all_of(*plan, is_locked_down)) {
+    say_result(probe, *plan);
+  } else {
+    say_what_clients_do(guide, *plan, wish);
+  }
   return {};
 }
 

@@ -19,18 +19,6 @@ Result<SecurePlan> read_plan(const SecureFolder& folder) {
   return std::move(*plan);
 }
 
-Result<Identity> read_ca(const SecureFolder& folder) {
-  auto certificate = folder.read(kCaFile);
-  auto key = folder.read(kCaKeyFile);
-  if (!certificate || !key)
-    return fail(
-        Errc::not_found,
-        fmt::format("{} has not both {} and {}, which sign certificates. They are where esctl secure ran "
-                    "first: name that directory by --dir",
-                    shown(folder.path()), kCaFile, kCaKeyFile));
-  return Identity{.certificate = std::move(*certificate), .key = std::move(*key)};
-}
-
 Result<client::Access> read_administrator(const SecureFolder& folder) {
   const auto text = folder.read(kAdministratorFile);
   if (!text) return std::unexpected(text.error());
@@ -42,26 +30,12 @@ Result<client::Access> read_administrator(const SecureFolder& folder) {
   return access;
 }
 
-Status certify(const SecureFolder& folder, const Identity& ca, const SecureNode& node) {
-  const std::string key_file = folder_of(node) + "/key.pem";
-  std::string key;
-  if (folder.has(key_file)) {
-    auto read = folder.read(key_file);
-    if (!read) return std::unexpected(read.error());
-    key = std::move(*read);
-  }
-  const auto made = make_server(ca, node.hosts, key);
-  if (!made) return std::unexpected(made.error());
-  if (key.empty()) {
-    if (Status status = folder.add(key_file, made->key); !status) return status;
-  }
-  return folder.replace(folder_of(node) + "/certificate.pem", made->certificate);
-}
-
-Result<WallMs> end_for(const SecureFolder& folder, const SecureNode& node) {
-  const auto certificate = folder.read(folder_of(node) + "/certificate.pem");
-  if (!certificate) return std::unexpected(certificate.error());
-  return end_of_certificate(*certificate);
+Status let_trust(const SecureFolder& folder, const std::string& cas) {
+  if (Status status = folder.replace(kCaFile, cas); !status) return status;
+  if (!folder.has(kAdministratorFile)) return {};
+  const auto properties = folder.read(kAdministratorFile);
+  if (!properties) return std::unexpected(properties.error());
+  return folder.replace(kAdministratorFile, with_cas(*properties, cas));
 }
 
 Result<Secured> open_secured(const std::string& directory) {

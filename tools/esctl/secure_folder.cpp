@@ -60,6 +60,11 @@ Status make_directory(const std::string& path) {
   return status;
 }
 
+Status make_parent(const std::string& folder, const std::string& name) {
+  const std::size_t slash = name.find('/');
+  return slash == std::string::npos ? Status{} : make_directory(folder + "/" + name.substr(0, slash));
+}
+
 // Refused where the file exists.
 Status write_new(const std::string& path, std::string_view text) {
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, kFileMode);
@@ -81,6 +86,14 @@ Status write_new(const std::string& path, std::string_view text) {
 
 }  // namespace
 
+Result<std::string> read_whole_file(const std::string& path) {
+  errno = 0;
+  std::ifstream file(path, std::ios::binary);
+  const bool is_empty = file.peek() == std::ifstream::traits_type::eof();
+  if (is_empty && errno != 0) return std::unexpected(system_error("cannot read " + shown(path)));
+  return std::string{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+}
+
 Result<SecureFolder> SecureFolder::open(const std::string& path) {
   if (Status status = make_directory(path); !status) return std::unexpected(status.error());
   return SecureFolder(path);
@@ -91,21 +104,16 @@ bool SecureFolder::has(const std::string& name) const {
 }
 
 Result<std::string> SecureFolder::read(const std::string& name) const {
-  const std::string path = path_ + "/" + name;
-  errno = 0;
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return std::unexpected(system_error("cannot read " + shown(path)));
-  return std::string{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+  return read_whole_file(path_ + "/" + name);
 }
 
 Status SecureFolder::add(const std::string& name, std::string_view text) const {
-  if (const std::size_t slash = name.find('/'); slash != std::string::npos) {
-    if (Status status = make_directory(path_ + "/" + name.substr(0, slash)); !status) return status;
-  }
+  if (Status status = make_parent(path_, name); !status) return status;
   return write_new(path_ + "/" + name, text);
 }
 
 Status SecureFolder::replace(const std::string& name, std::string_view text) const {
+  if (Status status = make_parent(path_, name); !status) return status;
   const std::string path = path_ + "/" + name;
   const std::string fresh = path + ".new";
   ::unlink(fresh.c_str());  // left by a run that was killed

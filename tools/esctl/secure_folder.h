@@ -10,6 +10,8 @@
 
 namespace esc::esctl {
 
+[[nodiscard]] Result<std::string> read_whole_file(const std::string& path);
+
 class SecureFolder {
  public:
   // Makes it where it is missing. Who came by sudo owns it all the same, and can copy it to the nodes.
@@ -18,7 +20,7 @@ class SecureFolder {
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] bool has(const std::string& name) const;
   [[nodiscard]] Result<std::string> read(const std::string& name) const;
-  // Errc::already_exists: it is there, and stays. `name` may have one directory before it.
+  // Errc::already_exists: it is there, and stays. In both functions `name` may begin with a directory.
   [[nodiscard]] Status add(const std::string& name, std::string_view text) const;
   // At once: who reads meanwhile sees the old text or the new one.
   [[nodiscard]] Status replace(const std::string& name, std::string_view text) const;

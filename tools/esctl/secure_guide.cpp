@@ -8,36 +8,25 @@
 #include <thread>
 #include <utility>
 
-#include "cluster_client.h"
-#include "esc/auth/node_access.h"
+#include "commands.h"
 #include "esc/io/own_addresses.h"
-#include "node_status.h"
+#include "secure_certificates.h"
 #include "terminal.h"
 
 namespace esc::esctl {
 
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
-constexpr auto kAnswerPatience = std::chrono::seconds(3);
 constexpr auto kGuideLooksEvery = std::chrono::seconds(1);
 
 std::string label_of(const SecureNode& node) {
   return fmt::format("Node {} ({})", node.id, host_of(node.secure));
 }
 
-bool is_served(const std::string& address) {
-  auto connection = connect_to(address, Clock::now() + kAnswerPatience);
-  if (!connection) return false;
-  const auto metadata = client::metadata_of(*connection, {});
-  return metadata && metadata->message.controller_id >= 0;
-}
-
 }  // namespace
 
 std::string secure_command(std::string_view words, const std::string& directory) {
-  std::string command = fmt::format("esctl secure {}", words);
+  std::string command = fmt::format("esctl secure{}{}", words.empty() ? "" : " ", words);
   if (directory != SecureOptions().directory) command += " --dir " + shell_word(directory);
   return command;
 }
@@ -47,31 +36,8 @@ void say(const std::string& text) {
   std::fflush(stdout);
 }
 
-SecureGuide::SecureGuide(SecurePlan plan, client::Access administrator, std::string directory, bool waits)
-    : plan_(std::move(plan)),
-      administrator_(std::move(administrator)),
-      directory_(std::move(directory)),
-      waits_(waits) {}
-
-bool SecureGuide::takes_logins(const SecureNode& node) const {
-  const AccessForNow access(administrator_);
-  return is_served(node.secure);
-}
-
-bool SecureGuide::is_closed(const SecureNode& node) const {
-  if (!takes_logins(node)) return false;
-  const AccessForNow nobody{client::Access()};
-  return !is_served(node.open);
-}
-
-// By the first ports, which all nodes have. They take a login where they need none, too.
-bool SecureGuide::is_whole() const {
-  const AccessForNow access(client::Access{.tls = false, .login = administrator_.login});
-  Bootstrap bootstrap;
-  for (const SecureNode& node : plan_) bootstrap.push_back(node.open);
-  const auto report = report_cluster(bootstrap, Clock::now() + kAnswerPatience);
-  return report && report->nodes.size() >= plan_.size() && caught_up(*report);
-}
+SecureGuide::SecureGuide(SecurePlan plan, client::Access administrator, SecureFolder folder, bool waits)
+    : plan_(std::move(plan)), probe_(std::move(administrator)), folder_(std::move(folder)), waits_(waits) {}
 
 bool SecureGuide::await(const std::string& what, const std::function<bool()>& reached) const {
   Progress progress;
@@ -84,18 +50,11 @@ bool SecureGuide::await(const std::string& what, const std::function<bool()>& re
 }
 
 bool SecureGuide::await_whole() const {
-  if (await("Waiting until the nodes have caught up with each other.", [this] { return is_whole(); }))
+  if (await("Waiting until the nodes have caught up with each other.",
+            [this] { return probe_.is_whole(plan_); }))
     return true;
   say("The nodes are still catching up with each other. Run the same command again in a moment.");
   return false;
-}
-
-bool SecureGuide::await_node(const SecureNode& node, const std::function<bool()>& reached) const {
-  if (!waits_) say("When that is done, run the same command again.");
-  return waits_ &&
-         await(
-             fmt::format("Waiting for node {}. Ctrl-C does no harm: the same command goes on here.", node.id),
-             reached);
 }
 
 void SecureGuide::tell(const SecureNode& node, bool needs_files, const Commands& commands) const {
@@ -106,103 +65,162 @@ void SecureGuide::tell(const SecureNode& node, bool needs_files, const Commands&
   std::string text = fmt::format("\n{} is next.", label_of(node));
   if (needs_files && !is_here) {
     text += fmt::format(" Copy its files there:\n\n  scp -r {} {}:\n\nThen run on that machine:\n\n",
-                        shell_word(directory_ + "/" + own), host);
+                        shell_word(folder_.path() + "/" + own), host);
   } else {
     text += is_here ? " Run on this machine:\n\n" : " Run on that machine:\n\n";
   }
-  for (const std::string& command : commands(is_here ? directory_ + "/" + own : own))
+  for (const std::string& command : commands(node, is_here ? folder_.path() + "/" + own : own))
     text += "  " + command + "\n";
   say(text);
 }
 
-bool SecureGuide::open_ports() const {
+bool SecureGuide::run(const Step& step) const {
   for (const SecureNode& node : plan_) {
-    if (takes_logins(node)) continue;
+    const auto is_done = [&] { return step.is_done(node); };
+    if (is_done()) continue;
     if (!await_whole()) return false;
-    tell(node, true,
-         [this](const std::string& folder) { return commands_to_open(folder, plan_.size() > 1); });
-    if (!await_node(node, [&] { return takes_logins(node); })) return false;
-    say(fmt::format("{} serves clients who log in at {}.", label_of(node), node.secure));
-  }
-  return await_whole();
-}
-
-bool SecureGuide::close_ports() const {
-  for (const SecureNode& node : plan_) {
-    if (is_closed(node)) continue;
-    if (!await_whole()) return false;
-    tell(node, false, [](const std::string&) { return commands_to_close(); });
-    if (!await_node(node, [&] { return is_closed(node); })) return false;
-    say(fmt::format("{} serves only who logs in.", label_of(node)));
-  }
-  return await_whole();
-}
-
-Result<SecureGuide::NodeStatus> SecureGuide::ask(const SecureNode& node) const {
-  const AccessForNow access(administrator_);
-  auto connection = connect_to(node.secure, Clock::now() + kAnswerPatience);
-  if (!connection) return std::unexpected(connection.error());
-  return connection->call<wire::NodeStatusResponse>(wire::NodeStatusRequest{});
-}
-
-bool SecureGuide::shows(const SecureNode& node, WallMs end) const {
-  const auto status = ask(node);
-  return status && status->message.certificate_end_ms == end;
-}
-
-bool SecureGuide::all_show(const std::vector<WallMs>& ends) const {
-  for (std::size_t i = 0; i < plan_.size(); ++i) {
-    if (!shows(plan_[i], ends[i])) return false;
+    if (is_done()) continue;  // the node was restarting
+    if (!step.may_begin()) return false;
+    tell(node, step.needs_files, step.commands);
+    if (!waits_) {
+      say("When that is done, run the same command again.");
+      return false;
+    }
+    if (!await(fmt::format("Waiting for node {}. After Ctrl-C, the same command resumes here.", node.id),
+               [&] { return step.may_be_done(node) && is_done(); }))
+      return false;
+    say(fmt::format("{} {}.", label_of(node), step.result));
   }
   return true;
 }
 
-// Whoever has the secret can log in as a node.
-bool SecureGuide::knows(const SecureNode& node, const std::string& secret) const {
-  auto [user, password] = auth::node_access(secret);
-  client::Access as_node = administrator_;
-  as_node.login =
-      client::Login{.hash = auth::Hash::sha_256, .user = std::move(user), .password = std::move(password)};
-  const AccessForNow access(std::move(as_node));
-  return connect_to(node.secure, Clock::now() + kAnswerPatience).has_value();
+bool SecureGuide::has_setting(const SecureNode& node,
+                              const std::function<bool(const NodeSecurity&)>& holds) const {
+  const auto settings = probe_.settings(node);
+  return settings && holds(*settings);
 }
 
-bool SecureGuide::takes_one_secret(const SecureNode& node) const {
-  const auto status = ask(node);
-  return status && status->message.secrets == 1;
+// All nodes that have a secure listener are closed, and there is at least one.
+bool SecureGuide::joins_closed_cluster() const {
+  bool found = false;
+  for (const SecureNode& node : plan_) {
+    const auto settings = probe_.settings(node);
+    if (settings && !settings->is_locked_down()) return false;
+    found = found || settings.has_value();
+  }
+  return found;
+}
+
+bool SecureGuide::open_ports() const {
+  const bool has_peers = plan_.size() > 1;
+  const Step open{.is_done = [this](const SecureNode& node) { return probe_.takes_logins(node); },
+                  .commands =
+                      [&](const SecureNode& node, const std::string& folder) {
+                        const bool closes = joins_closed_cluster() && probe_.knows_kafka_tls(node);
+                        return commands_to_open(folder, has_peers, closes);
+                      },
+                  .result = "accepts clients with TLS and authentication",
+                  .needs_files = true};
+  const auto advertises_all = [this](const NodeSecurity& settings) {
+    return std::ranges::all_of(plan_, [&](const SecureNode& each) { return settings.advertises(each); });
+  };
+  const Step advertise{
+      .is_done = [&](const SecureNode& node) { return has_setting(node, advertises_all); },
+      .commands = [this](const SecureNode&, const std::string&) { return commands_to_advertise(plan_); },
+      .result = "advertises all nodes"};
+  return run(open) && run(advertise) && await_whole();
+}
+
+Status SecureGuide::verify_nodes() const {
+  for (const SecureNode& node : plan_) {
+    const auto settings = probe_.settings(node);
+    if (!settings) return std::unexpected(settings.error());
+    // An older node would not start with the key, and its HTTP server could not reach the closed nodes.
+    if (!settings->knows_kafka_tls)
+      return fail(
+          Errc::unsupported,
+          fmt::format("node {} runs a release without kafka.tls, so the plaintext ports stay. Upgrade "
+                      "all nodes, and run this command again",
+                      node.id));
+    if (Status status = probe_.verify(node, *settings); !status) return status;
+  }
+  return {};
+}
+
+Result<bool> SecureGuide::close_ports(const std::function<Status()>& may_close) const {
+  const bool has_peers = plan_.size() > 1;
+  Status status;
+  // A check also fails if a node restarts during it. It is then repeated.
+  const auto passes = [&](const std::function<Status()>& check) {
+    while (true) {
+      Status result = check();
+      if (result) return true;
+      if (probe_.is_whole(plan_)) {
+        status = std::move(result);
+        return false;
+      }
+      if (!await_whole()) return false;
+    }
+  };
+  const auto is_verified = [&] { return passes([this] { return verify_nodes(); }); };
+  // A node with peer.tls = "require" has no link to a node with "off".
+  const Step prefer{
+      .is_done =
+          [&](const SecureNode& node) {
+            return !has_peers ||
+                   has_setting(node, [](const NodeSecurity& own) { return own.peer_tls != "off"; });
+          },
+      .commands = [](const SecureNode&, const std::string&) { return commands_to_prefer_peer_tls(); },
+      .result = "encrypts its links to the other nodes"};
+  const Step close{
+      .is_done = [this](const SecureNode& node) { return has_setting(node, &NodeSecurity::is_locked_down); },
+      .commands =
+          [&](const SecureNode& node, const std::string&) {
+            return commands_to_close(has_peers || has_setting(node, &NodeSecurity::has_peer_port));
+          },
+      .result = "requires TLS and authentication",
+      .may_begin = [&] { return is_verified() && passes(may_close); }};
+  const bool is_done = run(prefer) && run(close) && await_whole() && is_verified();
+  if (!status) return std::unexpected(status.error());
+  return is_done;
 }
 
 bool SecureGuide::has_secret(const std::string& secret) const {
-  return std::ranges::all_of(
-      plan_, [&](const SecureNode& node) { return knows(node, secret) && takes_one_secret(node); });
+  return std::ranges::all_of(plan_, [&](const SecureNode& node) {
+    return probe_.knows_secret(node, secret) && probe_.takes_one_secret(node);
+  });
 }
 
 bool SecureGuide::change_secret(const std::string& secret) const {
-  for (const SecureNode& node : plan_) {
-    if (knows(node, secret)) continue;
-    if (!await_whole()) return false;
-    tell(node, true, commands_to_learn_secret);
-    // A login that fails would be in the node's log each time: before the restart there is none.
-    if (!await_node(node, [&] { return !takes_one_secret(node) && knows(node, secret); })) return false;
-    say(fmt::format("{} knows the new secret.", label_of(node)));
-  }
-  for (const SecureNode& node : plan_) {
-    if (takes_one_secret(node)) continue;
-    if (!await_whole()) return false;
-    tell(node, false, [](const std::string&) { return commands_to_forget_secret(); });
-    if (!await_node(node, [&] { return takes_one_secret(node); })) return false;
-    say(fmt::format("{} has forgotten the old secret.", label_of(node)));
-  }
-  return await_whole();
+  const auto knows = [&](const SecureNode& node) { return probe_.knows_secret(node, secret); };
+  const Step learn{.is_done = knows,
+                   .commands = [](const SecureNode&,
+                                  const std::string& folder) { return commands_to_learn_secret(folder); },
+                   .result = "knows the new secret",
+                   .needs_files = true,
+                   // Before the restart, each probe would leave a failed authentication in the server log.
+                   .may_be_done = [this](const SecureNode& node) { return !probe_.takes_one_secret(node); }};
+  const Step forget{
+      .is_done = [this](const SecureNode& node) { return probe_.takes_one_secret(node); },
+      .commands = [](const SecureNode&, const std::string&) { return commands_to_forget_secret(); },
+      .result = "has forgotten the old secret"};
+  return run(learn) && run(forget) && await_whole();
 }
 
-bool SecureGuide::renew(const std::vector<WallMs>& ends) const {
+bool SecureGuide::is_installed(const SecureNode& node) const {
+  if (!probe_.shows(node, folder_.read(file_of(node, kCertificateFile)).value_or(""))) return false;
+  folder_.remove(file_of(node, kPendingFile));
+  return true;
+}
+
+bool SecureGuide::install_certificates(bool guides) const {
   bool all = true;
-  for (std::size_t i = 0; i < plan_.size(); ++i) {
-    tell(plan_[i], true, commands_to_renew);
-    const bool done =
-        await(fmt::format("Waiting for node {}.", plan_[i].id), [&] { return shows(plan_[i], ends[i]); });
-    if (done) say(fmt::format("{} shows its new certificate.", label_of(plan_[i])));
+  for (const SecureNode& node : with_file(folder_, plan_, kPendingFile)) {
+    if (is_installed(node)) continue;
+    if (!guides) return false;
+    tell(node, true, [](const SecureNode&, const std::string& folder) { return commands_to_renew(folder); });
+    const bool done = await(fmt::format("Waiting for node {}.", node.id), [&] { return is_installed(node); });
+    if (done) say(fmt::format("{} presents its new certificate.", label_of(node)));
     all = all && done;
   }
   return all;

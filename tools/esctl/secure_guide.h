@@ -1,70 +1,68 @@
-// Leads a person through the nodes of a cluster: says what is to be typed at one, looks whether clients are
-// served there, and goes on to the next.
+// Guides the operator through the nodes of a cluster. It prints the commands for one node, waits for their
+// effect, and continues with the next node.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "commands.h"
-#include "esc/base/units.h"
-#include "esc/client/access.h"
-#include "esc/wire/api/node_status.h"
+#include "secure_folder.h"
 #include "secure_plan.h"
+#include "secure_probe.h"
 
 namespace esc::esctl {
 
 class SecureGuide {
  public:
-  // `directory`: where the files of the nodes are here. `waits`: for the person at the keyboard; otherwise
-  // the guide says one thing, and ends.
-  SecureGuide(SecurePlan plan, client::Access administrator, std::string directory, bool waits);
+  // Unless it `waits`, the guide prints the next step and returns.
+  SecureGuide(SecurePlan plan, client::Access administrator, SecureFolder folder, bool waits);
 
-  // Who logs in by the node's new port is served there.
-  [[nodiscard]] bool takes_logins(const SecureNode& node) const;
-  // ...and who does not is served nowhere.
-  [[nodiscard]] bool is_closed(const SecureNode& node) const;
+  [[nodiscard]] const SecureProbe& probe() const { return probe_; }
 
-  // Each true: every node has come so far. False: it has been said what is to be done before.
+  // Each of these returns true if all nodes are done, and otherwise has printed the next step.
   [[nodiscard]] bool open_ports() const;
-  [[nodiscard]] bool close_ports() const;
-  // `ends`: of the new certificates, in the order of the plan.
-  [[nodiscard]] bool renew(const std::vector<WallMs>& ends) const;
+  // `may_close` is called before each node, and its failure ends the command.
+  [[nodiscard]] Result<bool> close_ports(const std::function<Status()>& may_close) const;
   [[nodiscard]] bool change_secret(const std::string& secret) const;
-  // Nothing is left to do of renew(), of change_secret().
-  [[nodiscard]] bool all_show(const std::vector<WallMs>& ends) const;
+  // Unless it `guides`, it only checks that the nodes present their new certificates.
+  [[nodiscard]] bool install_certificates(bool guides) const;
+  // Checks the result of change_secret(), and prints nothing.
   [[nodiscard]] bool has_secret(const std::string& secret) const;
 
  private:
-  // What the node says of itself to the administrator.
-  using NodeStatus = client::Reply<wire::NodeStatusResponse>;
-  [[nodiscard]] Result<NodeStatus> ask(const SecureNode& node) const;
-  [[nodiscard]] bool shows(const SecureNode& node, WallMs end) const;
-  [[nodiscard]] bool knows(const SecureNode& node, const std::string& secret) const;
-  [[nodiscard]] bool takes_one_secret(const SecureNode& node) const;
-  // All nodes have what the others have: one may be restarted.
-  [[nodiscard]] bool is_whole() const;
-  // False: nobody waits for it.
+  // The argument `folder` is the directory with the node's files, on the node's machine.
+  using Commands = std::function<std::vector<std::string>(const SecureNode& node, const std::string& folder)>;
+  // A change that needs a restart of each node.
+  struct Step {
+    std::function<bool(const SecureNode&)> is_done;
+    Commands commands;
+    std::string_view result;  // follows the node's name in a sentence
+    bool needs_files = false;
+    std::function<bool()> may_begin = [] { return true; };
+    std::function<bool(const SecureNode&)> may_be_done = [](const SecureNode&) { return true; };
+  };
+  [[nodiscard]] bool run(const Step& step) const;
+  [[nodiscard]] bool has_setting(const SecureNode& node,
+                                 const std::function<bool(const NodeSecurity&)>& holds) const;
+  [[nodiscard]] bool joins_closed_cluster() const;
+  [[nodiscard]] Status verify_nodes() const;
+  [[nodiscard]] bool is_installed(const SecureNode& node) const;
+  // Returns false if the condition does not hold and the guide does not wait.
   [[nodiscard]] bool await(const std::string& what, const std::function<bool()>& reached) const;
   [[nodiscard]] bool await_whole() const;
-  // Until what was typed for the node has its effect.
-  [[nodiscard]] bool await_node(const SecureNode& node, const std::function<bool()>& reached) const;
-  // What is to be typed for a node. `needs_files`: those of its directory.
-  using Commands = std::function<std::vector<std::string>(const std::string& folder)>;
   void tell(const SecureNode& node, bool needs_files, const Commands& commands) const;
 
   const SecurePlan plan_;
-  const client::Access administrator_;
-  const std::string directory_;
+  const SecureProbe probe_;
+  const SecureFolder folder_;
   const bool waits_;
 };
 
-// "esctl secure --close", and the directory where it is not the usual one.
+// "esctl secure --close", with --dir unless the directory is the default.
 [[nodiscard]] std::string secure_command(std::string_view words, const std::string& directory);
 
-// A line for the person, at once.
+// Prints a line and flushes it.
 void say(const std::string& text);
 
 }  // namespace esc::esctl

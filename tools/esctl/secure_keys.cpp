@@ -4,14 +4,16 @@
 // one, and the old one goes. So does the secret: every node learns the new one before any forgets the old.
 #include <fmt/format.h>
 
-#include <algorithm>
+#include <utility>
 
 #include "commands.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
 #include "json.h"
+#include "secure_certificates.h"
 #include "secure_files.h"
 #include "secure_guide.h"
+#include "secure_nodes.h"
 
 namespace esc::esctl {
 
@@ -21,146 +23,174 @@ constexpr const char* kNextCaFile = "next-ca.pem";
 constexpr const char* kNextCaKeyFile = "next-ca-key.pem";
 constexpr const char* kSecretFile = "secret";
 
-// Clients are to trust these CAs. The administrator's file has them, too.
-Status let_trust(const SecureFolder& folder, const std::string& cas) {
-  if (Status status = folder.replace(kCaFile, cas); !status) return status;
-  const auto properties = folder.read(kAdministratorFile);
-  if (!properties) return std::unexpected(properties.error());
-  return folder.replace(kAdministratorFile, with_cas(*properties, cas));
+// Opens the directory, and fails if the cluster has gained or lost a node since the last esctl secure.
+Result<Secured> open_current(const SecureOptions& wish) {
+  auto known = open_secured(wish.directory);
+  if (!known || !has_other_nodes(known->plan, SecureProbe(known->administrator))) return known;
+  return fail(Errc::invalid_argument, "nodes were added or removed since esctl secure ran. First run: " +
+                                          secure_command("", wish.directory));
 }
 
-// Those that clients trust beside this one.
-Result<std::string> other_cas(const SecureFolder& folder, const std::string& ca) {
+// The certificates of ca.pem that are not among `roots`.
+Result<std::string> other_cas(const SecureFolder& folder, const std::string& roots) {
   const auto text = folder.read(kCaFile);
   if (!text) return std::unexpected(text.error());
   std::string others;
   for (const std::string& each : certificates_in(*text)) {
-    if (each != ca) others += each;
+    if (!roots.contains(each)) others += each;
   }
   return others;
 }
 
-// The certificate comes last: with it there is a new CA.
-Result<Identity> next_ca(const Secured& known) {
+// The certificate is written last: with it there is a next CA. A company's CA has no key file.
+Status choose_next_ca(const Secured& known, const CompanyCa& company) {
   const SecureFolder& folder = known.folder;
-  if (!folder.has(kNextCaFile)) {
+  if (company.certificates.empty()) {
+    if (folder.has(kNextCaFile)) return {};
     folder.remove(kNextCaKeyFile);
     const auto made = make_ca(ca_name(known.plan));
-    if (!made) return made;
-    if (Status status = folder.add(kNextCaKeyFile, made->key); !status)
-      return std::unexpected(status.error());
-    if (Status status = folder.add(kNextCaFile, made->certificate); !status)
-      return std::unexpected(status.error());
+    if (!made) return std::unexpected(made.error());
+    if (Status status = folder.add(kNextCaKeyFile, made->key); !status) return status;
+    return folder.add(kNextCaFile, made->certificate);
   }
-  auto certificate = folder.read(kNextCaFile);
-  if (!certificate) return std::unexpected(certificate.error());
-  auto key = folder.read(kNextCaKeyFile);
-  if (!key) return std::unexpected(key.error());
-  return Identity{.certificate = std::move(*certificate), .key = std::move(*key)};
+  const auto certificates = read_company_certificates(company);
+  if (!certificates) return std::unexpected(certificates.error());
+  if (folder.has(kNextCaFile)) {
+    if (folder.read(kNextCaFile).value_or("") == *certificates) return {};
+    return fail(
+        Errc::already_exists,
+        fmt::format("a change to another CA has begun. Complete it with --finish and without --ca-cert, or "
+                    "remove {}/{} if no node has a certificate of that CA",
+                    shown(folder.path()), kNextCaFile));
+  }
+  folder.remove(kNextCaKeyFile);
+  return folder.add(kNextCaFile, *certificates);
 }
 
-// When their certificates end, in the order of the plan.
-Result<std::vector<WallMs>> ends_of(const Secured& known) {
-  std::vector<WallMs> ends;
-  for (const SecureNode& node : known.plan) {
-    const auto end = end_for(known.folder, node);
-    if (!end) return std::unexpected(end.error());
-    ends.push_back(*end);
-  }
-  return ends;
-}
-
-Status begin_ca(const Options& options, const Secured& known) {
-  const auto next = next_ca(known);
+Status begin_ca(const Options& options, const SecureOptions& wish, const Secured& known) {
+  const SecureFolder& folder = known.folder;
+  if (Status status = choose_next_ca(known, wish.company); !status) return status;
+  const auto next = folder.read(kNextCaFile);
   if (!next) return std::unexpected(next.error());
-  auto cas = known.folder.read(kCaFile);
+  auto cas = folder.read(kCaFile);
   if (!cas) return std::unexpected(cas.error());
-  // It may be there already, and sign: then the order stays.
-  if (!cas->contains(next->certificate)) *cas += next->certificate;
-  if (Status status = let_trust(known.folder, *cas); !status) return status;
-  const std::string path = known.folder.path() + "/" + kCaFile;
+  for (const std::string& root : certificates_in(roots_in(*next))) {
+    if (!cas->contains(root)) *cas += root;
+  }
+  if (Status status = let_trust(folder, *cas); !status) return status;
+  const std::string path = folder.path() + "/" + kCaFile;
   if (options.output == Output::json) {
     fmt::print("{}\n", Json::object().set("trusted", path).set("changed", false).text());
     return {};
   }
-  say(fmt::format(
-      "{} has the CA that signs now, and the next one. Give it to every client in the place of the\n"
-      "old file, and let the client read it: most do when they start. Nothing changes for those "
-      "that wait.\nWhen all of them have it:\n\n  {}",
-      shown(path), secure_command("change-ca --finish", known.folder.path())));
+  say(
+      fmt::format("{} has the current CA and the next one. Replace the old file of every client with it.\n"
+                  "Most clients read it only when they start. When all of them have it:\n\n  {}",
+                  shown(path), secure_command("change-ca --finish", folder.path())));
   return {};
 }
 
-// May be ended and repeated at any point: as long as the next CA has a file of its own, there is something to
-// do.
+// Lets the next CA sign from now on, and returns it.
+Result<Identity> adopt_next_ca(const SecureFolder& folder, const CompanyCa& company) {
+  const auto next = folder.read(kNextCaFile);
+  if (!next) return std::unexpected(next.error());
+  const auto others = other_cas(folder, *next);
+  if (!others) return std::unexpected(others.error());
+  const bool is_own = folder.has(kNextCaKeyFile);
+  const auto own_key = is_own ? folder.read(kNextCaKeyFile) : std::string();
+  if (!own_key) return std::unexpected(own_key.error());
+  auto ca = is_own ? Identity{.certificate = *next, .key = *own_key} : with_company_key(*next, company);
+  if (!ca) return ca;
+  Status status = let_trust(folder, roots_in(*next) + *others);
+  if (status) status = is_own ? folder.replace(kCaKeyFile, ca->key) : folder.replace(kCompanyCaFile, *next);
+  if (!status) return std::unexpected(status.error());
+  folder.remove(is_own ? kCompanyCaFile : kCaKeyFile);
+  return ca;
+}
+
+// It may be interrupted and repeated at any point: the change is unfinished while next-ca.pem exists.
 Status finish_ca(const Options& options, const SecureOptions& wish, const Secured& known) {
   const SecureFolder& folder = known.folder;
   if (!folder.has(kNextCaFile))
-    return fail(Errc::not_found, "there is no new CA to go on with: esctl secure change-ca makes one");
-  const auto next = next_ca(known);
+    return fail(Errc::not_found, "no change of the CA has begun: run esctl secure change-ca first");
+  if (Status status = choose_next_ca(known, wish.company); !status) return status;
+  const auto next = adopt_next_ca(folder, wish.company);
   if (!next) return std::unexpected(next.error());
-  const auto others = other_cas(folder, next->certificate);
-  if (!others) return std::unexpected(others.error());
-  if (Status status = let_trust(folder, next->certificate + *others); !status) return status;
-  if (Status status = folder.replace(kCaKeyFile, next->key); !status) return status;
+  const auto waiting = certify(folder, *next, not_certified_by(folder, known.plan, *next));
+  if (!waiting) return std::unexpected(waiting.error());
+  // The old CA stays trusted until this run has seen the new certificate on every node.
   for (const SecureNode& node : known.plan) {
-    const auto shown_now = folder.read(folder_of(node) + "/certificate.pem");
-    if (shown_now && is_signed_by(*shown_now, next->certificate)) continue;
-    if (Status status = certify(folder, *next, node); !status) return status;
+    if (Status status = folder.replace(file_of(node, kPendingFile), ""); !status) return status;
   }
-  const auto ends = ends_of(known);
-  if (!ends) return std::unexpected(ends.error());
-  const SecureGuide guide(known.plan, known.administrator, folder.path(), !wish.no_wait);
-  const bool is_done = guide.all_show(*ends) || (options.output == Output::table && guide.renew(*ends));
+  const SecureGuide guide(known.plan, known.administrator, folder, !wish.no_wait);
+  const bool is_table = options.output == Output::table;
+  if (is_table && !waiting->empty()) say(request_instructions(folder, *waiting));
+  const bool is_done = waiting->empty() && guide.install_certificates(is_table);
   if (is_done) {
-    if (Status status = let_trust(folder, next->certificate); !status) return status;
+    if (Status status = let_trust(folder, roots_in(next->certificate)); !status) return status;
     folder.remove(kNextCaFile);
     folder.remove(kNextCaKeyFile);
   }
-  if (options.output == Output::json) {
-    fmt::print("{}\n",
-               Json::object().set("trusted", folder.path() + "/" + kCaFile).set("changed", is_done).text());
+  if (!is_table) {
+    Json json = Json::object();
+    json.set("trusted", folder.path() + "/" + kCaFile).set("changed", is_done);
+    fmt::print("{}\n", json.set("signing_requests", requests_json(folder, known.plan)).text());
   } else if (is_done) {
-    say(fmt::format(
-        "\nThe CA is changed. {}/{} has only the new one: clients that get it trust the old one no "
-        "more.",
-        shown(folder.path()), kCaFile));
+    say(fmt::format("\nThe CA is changed. {}/{} has only the new one now.", shown(folder.path()), kCaFile));
   }
   return {};
+}
+
+// A renewal by signing requests takes several runs. It has begun if a request or a new certificate waits.
+SecurePlan nodes_to_renew(const SecureFolder& folder, const SecurePlan& plan, const Identity& ca) {
+  const SecurePlan requested = with_file(folder, plan, kRequestFile);
+  const bool has_begun = !requested.empty() || !with_file(folder, plan, kPendingFile).empty();
+  return ca.key.empty() && has_begun ? requested : plan;
 }
 
 }  // namespace
 
 Status secure_renew(const Options& options, const SecureOptions& wish) {
-  const auto known = open_secured(wish.directory);
+  auto known = open_current(wish);
   if (!known) return std::unexpected(known.error());
-  const auto ca = read_ca(known->folder);
+  const SecureFolder& folder = known->folder;
+  if (Status status = add_names(known->plan, wish); !status) return status;
+  if (Status status = folder.replace(kPlanFile, print_plan(known->plan)); !status) return status;
+  const SecurePlan& plan = known->plan;
+  if (Status status = choose_ca(folder, plan, wish.company); !status) return status;
+  const auto ca = read_ca(folder, wish.company);
   if (!ca) return std::unexpected(ca.error());
-  for (const SecureNode& node : known->plan) {
-    if (Status status = certify(known->folder, *ca, node); !status) return status;
-  }
-  const auto ends = ends_of(*known);
-  if (!ends) return std::unexpected(ends.error());
-  const std::string& path = known->folder.path();
+  const auto waiting = certify(folder, *ca, nodes_to_renew(folder, plan, *ca));
+  if (!waiting) return std::unexpected(waiting.error());
+  const SecureGuide guide(plan, known->administrator, folder, !wish.no_wait);
   if (options.output == Output::json) {
-    fmt::print("{}\n", Json::object().set("directory", path).set("renewed", known->plan.size()).text());
+    // The check lets the next run begin another renewal once the nodes have installed this one.
+    const bool is_installed = waiting->empty() && guide.install_certificates(false);
+    Json json = Json::object();
+    json.set("directory", folder.path()).set("renewed", plan.size() - waiting->size());
+    fmt::print(
+        "{}\n",
+        json.set("installed", is_installed).set("signing_requests", requests_json(folder, plan)).text());
+    return {};
+  }
+  if (!waiting->empty()) {
+    say(request_instructions(folder, *waiting));
     return {};
   }
   say(fmt::format("The new certificates are in {}. Nodes keep their keys, and need no restart.",
-                  shown(path)));
-  const SecureGuide guide(known->plan, known->administrator, path, !wish.no_wait);
-  if (guide.renew(*ends)) say("\nAll nodes show their new certificates.");
+                  shown(folder.path())));
+  if (guide.install_certificates(true)) say("\nAll nodes show their new certificates.");
   return {};
 }
 
 Status secure_change_ca(const Options& options, const SecureOptions& wish) {
-  const auto known = open_secured(wish.directory);
+  const auto known = open_current(wish);
   if (!known) return std::unexpected(known.error());
-  return wish.finishes ? finish_ca(options, wish, *known) : begin_ca(options, *known);
+  return wish.finishes ? finish_ca(options, wish, *known) : begin_ca(options, wish, *known);
 }
 
 Status secure_change_secret(const Options& options, const SecureOptions& wish) {
-  const auto known = open_secured(wish.directory);
+  const auto known = open_current(wish);
   if (!known) return std::unexpected(known.error());
   const SecureFolder& folder = known->folder;
   if (known->plan.size() == 1)
@@ -174,7 +204,7 @@ Status secure_change_secret(const Options& options, const SecureOptions& wish) {
   for (const SecureNode& node : known->plan) {
     if (Status status = folder.replace(copy_for(node), *secret + "\n"); !status) return status;
   }
-  const SecureGuide guide(known->plan, known->administrator, folder.path(), !wish.no_wait);
+  const SecureGuide guide(known->plan, known->administrator, folder, !wish.no_wait);
   const bool is_done =
       options.output == Output::json ? guide.has_secret(*secret) : guide.change_secret(*secret);
   if (options.output == Output::json)

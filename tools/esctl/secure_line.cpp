@@ -2,26 +2,88 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 
 #include "command_line.h"
+#include "esc/base/moment.h"
+#include "secure_probe.h"
 
 namespace esc::esctl {
 
 namespace {
 
+constexpr std::string_view kDigits = "0123456789";
+constexpr std::string_view kHostCharacters =
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:";
+
 // Refused while parsing, so that it is a usage error.
 std::string check_new_port(const std::string& text) {
-  constexpr std::string_view kDigits = "0123456789";
   const std::size_t equals = text.find('=');
   const std::size_t colon = text.rfind(':');
   const auto is_number = [&](std::size_t begin, std::size_t end) {
     return begin < end && end - begin <= 9 && text.find_first_not_of(kDigits, begin) >= end;
   };
-  const bool is_whole = equals != std::string::npos && colon != std::string::npos && equals + 1 < colon &&
-                        is_number(0, equals) && is_number(colon + 1, text.size());
+  const bool is_whole =
+      equals != std::string::npos && colon != std::string::npos && equals + 1 < colon &&
+      is_number(0, equals) && is_number(colon + 1, text.size()) &&
+      host_of(text.substr(equals + 1)).find_first_not_of(kHostCharacters) == std::string::npos;
   return is_whole ? std::string()
                   : fmt::format("'{}' is not ID=HOST:PORT, for instance 1=events-1.example.net:9093", text);
+}
+
+std::string check_certificate_name(const std::string& text) {
+  const std::size_t equals = text.find('=');
+  const std::string host = equals == std::string::npos ? text : text.substr(equals + 1);
+  const bool has_node = equals > 0 && equals <= 9 && text.find_first_not_of(kDigits) == equals;
+  const bool is_whole = (equals == std::string::npos || has_node) && !host.empty() && host.front() != '.' &&
+                        host.find_first_not_of(kHostCharacters) == std::string::npos &&
+                        std::ranges::count(host, ':') != 1;
+  return is_whole
+             ? std::string()
+             : fmt::format("'{}' is not HOST or ID=HOST, for instance 1=events-1.example.net", shown(text));
+}
+
+std::string check_since(const std::string& text) {
+  return parse_length(text).value_or(-1) >= 0 ? ""
+                                              : fmt::format("'{}' is not a time such as 2h", shown(text));
+}
+
+void add_certificate_options(CLI::App& app, const std::shared_ptr<SecureOptions>& wish) {
+  const auto take_names = [wish](const std::vector<std::string>& names) {
+    for (const std::string& name : names) {
+      const std::size_t equals = name.find('=');
+      const bool for_all = equals == std::string::npos;
+      wish->names.emplace(for_all ? 0 : std::stoi(name), for_all ? name : name.substr(equals + 1));
+    }
+  };
+  app.add_option_function<std::vector<std::string>>(
+         "--name", take_names,
+         "Another name or address for the certificate of one node or of all nodes; may be repeated")
+      ->type_name("[ID=]HOST")
+      ->check(check_certificate_name)
+      ->allow_extra_args(false);
+  app.add_option("--ca-cert", wish->company.certificates,
+                 "Use your own CA: its certificate and those above it, up to the root; may be repeated")
+      ->type_name("FILE")
+      ->allow_extra_args(false);
+  app.add_option("--ca-key", wish->company.key,
+                 "The key of that CA, which is never copied. Without it, esctl writes signing requests")
+      ->type_name("FILE");
+  app.add_option("--ca-password-file", wish->company.password_file,
+                 "The password of an encrypted CA key or PKCS#12 store")
+      ->type_name("FILE");
+}
+
+void add_closing_options(CLI::App& app, const std::shared_ptr<SecureOptions>& wish) {
+  auto* close =
+      app.add_flag("--close", wish->closes, "Require TLS and authentication on the remaining ports");
+  app.add_flag("--force", wish->forces, "Close them even if clients still use them")->needs(close);
+  app.add_option_function<std::string>(
+         "--since", [wish](const std::string& time) { wish->since_ms = parse_length(time).value_or(0); },
+         "List disconnected clients that were active within this time (default: 7d)")
+      ->type_name("TIME")
+      ->check(check_since);
 }
 
 std::string check_user(const std::string& name) {
@@ -33,7 +95,7 @@ std::string check_user(const std::string& name) {
 }  // namespace
 
 void add_secure(CLI::App& root, Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("secure", "Lead an open cluster to one where everybody logs in, by TLS.");
+  auto* app = root.add_subcommand("secure", "Enable TLS and SASL authentication without downtime.");
   auto wish = std::make_shared<SecureOptions>();
   app->add_option("--dir", wish->directory, "Where keys, certificates and settings are kept")
       ->capture_default_str();
@@ -48,16 +110,16 @@ void add_secure(CLI::App& root, Options& options, Command& chosen) {
       ->type_name("ID=HOST:PORT")
       ->check(check_new_port)
       ->allow_extra_args(false);
-  app->add_flag("--close", wish->closes, "All clients use the new ports: close the first ones to strangers");
-  app->add_flag("--no-wait", wish->no_wait,
-                "Say what comes next, and return; the same command goes on there");
+  add_closing_options(*app, wish);
+  add_certificate_options(*app, wish);
+  app->add_flag("--no-wait", wish->no_wait, "Print the next step and return; the same command resumes there");
   add_socket(*app, options);
   app->footer(
-      "\nRun it on a machine of a node: sudo esctl secure. It makes a CA, a certificate for each node, the\n"
-      "first administrator and settings for clients. It changes no node: it says what is to be typed there,\n"
-      "one node after the other, and looks whether clients are served. The CA's key stays in --dir."
-      "\n\nEXAMPLES\n  sudo esctl secure\n  esctl secure --close\n  esctl secure renew\n  esctl secure "
-      "change-ca");
+      "\nRun it on a node's machine, with sudo. It makes a certificate for each node, the first\n"
+      "administrator and settings for clients, and a CA unless you name yours. It changes no node:\n"
+      "it prints the commands for one node after the other, and checks their effect."
+      "\n\nEXAMPLES\n  sudo esctl secure\n  sudo esctl secure --ca-cert chain.pem --ca-key issuing.key\n"
+      "  esctl secure --close\n  esctl secure renew\n  esctl secure change-ca");
   auto* renew = app->add_subcommand("renew", "Make new certificates for the nodes, by the same CA.");
   renew->footer("\nNodes keep their keys, and take new certificates within ten seconds, without a restart.");
   auto* ca = app->add_subcommand("change-ca", "Put another CA in the place of the one that signs.");
@@ -76,7 +138,10 @@ void add_secure(CLI::App& root, Options& options, Command& chosen) {
                      : ca->parsed()     ? &secure_change_ca
                      : secret->parsed() ? &secure_change_secret
                                         : &secure;
-    chosen = [&options, wish, run] { return plain(run(options, *wish)); };
+    chosen = [&options, wish, run] {
+      set_client_id(kProbeClientId);
+      return plain(run(options, *wish));
+    };
   });
 }
 

@@ -90,7 +90,86 @@ std::string replaced(std::string_view text, std::string_view word, std::string_v
   return out.append(text);
 }
 
+// Prints the headers of those tables that the file lacks.
+std::string missing_tables(std::string_view tables) {
+  return fmt::format(
+      R"(echo; for table in {}; do sudo grep -q "^\[$table]" /etc/escd/escd.toml || echo "[$table]"; done)",
+      tables);
+}
+
+std::string append_output(const std::string& commands) {
+  return "(" + commands + ") | sudo tee -a /etc/escd/escd.toml >/dev/null";
+}
+
+std::string edit_settings(const std::string& expressions) {
+  return "sudo sed -i" + expressions + " /etc/escd/escd.toml";
+}
+
+std::string closing_keys(bool has_peers) {
+  return set_key("kafka", "tls", "true") + set_key("kafka", "login", "true") +
+         set_key("admin", "tls", "true") + (has_peers ? set_key("peer", "tls", R"("require")") : "");
+}
+
+// The entries of kafka.listeners, as DescribeConfigs prints them. Each begins with the listener's name.
+std::vector<std::string_view> listener_entries(std::string_view listeners) {
+  constexpr std::string_view kBegin = "{ name = \"";
+  std::vector<std::string_view> entries;
+  for (std::size_t at = listeners.find(kBegin); at != std::string_view::npos;) {
+    listeners.remove_prefix(at + kBegin.size());
+    at = listeners.find(kBegin);
+    entries.push_back(listeners.substr(0, at));
+  }
+  return entries;
+}
+
+std::string up_to_quote(std::string_view text) {
+  return std::string(text.substr(0, text.find('"')));
+}
+
 }  // namespace
+
+void add_host(SecureNode& node, const std::string& host) {
+  if (!host.empty() && std::ranges::find(node.hosts, host) == node.hosts.end()) node.hosts.push_back(host);
+}
+
+void NodeSecurity::take(std::string_view key, std::string_view value) {
+  if (key == "kafka.tls") knows_kafka_tls = true;
+  if (key == "kafka.tls") kafka_tls = value == "true";
+  if (key == "kafka.login") kafka_login = value == "true";
+  if (key == "admin.tls") admin_tls = value == "true";
+  if (key == "admin.listen") admin_listen = value;
+  if (key == "cluster.nodes") has_peer_port = value.contains("peer");
+  if (key == "peer.tls") peer_tls = value;
+  if (key == "kafka.listeners") listeners = value;
+}
+
+bool NodeSecurity::is_locked_down() const {
+  return kafka_tls && kafka_login && (admin_tls || admin_listen.empty()) &&
+         (!has_peer_port || peer_tls == "require");
+}
+
+std::vector<PlaintextPort> NodeSecurity::plaintext_ports(const SecureNode& node) const {
+  constexpr std::string_view kListen = "listen = \"";
+  std::vector<PlaintextPort> ports;
+  if (!kafka_tls) ports.push_back({"kafka.listen", node.open});
+  if (has_peer_port && peer_tls != "require") ports.push_back({"peer", ""});
+  if (!admin_tls && !admin_listen.empty()) ports.push_back({"admin.listen", admin_listen});
+  for (const std::string_view entry : listener_entries(listeners)) {
+    if (entry.contains(", tls = true")) continue;
+    const std::size_t listen = entry.find(kListen);
+    ports.push_back(
+        {"kafka.listeners." + up_to_quote(entry),
+         listen == std::string_view::npos ? "" : up_to_quote(entry.substr(listen + kListen.size()))});
+  }
+  return ports;
+}
+
+bool NodeSecurity::advertises(const SecureNode& node) const {
+  return std::ranges::all_of(listener_entries(listeners), [&node](std::string_view entry) {
+    return up_to_quote(entry) != "secure" || !entry.contains("advertise = {") ||
+           entry.contains(fmt::format(" {} = \"", node.id));
+  });
+}
 
 std::string print_plan(const SecurePlan& plan) {
   std::string text;
@@ -129,6 +208,10 @@ std::string secure_bootstrap(const SecurePlan& plan) {
 
 std::string folder_of(const SecureNode& node) {
   return fmt::format("node-{}", node.id);
+}
+
+std::string file_of(const SecureNode& node, std::string_view name) {
+  return fmt::format("{}/{}", folder_of(node), name);
 }
 
 std::string advertise_line(const SecurePlan& plan) {
@@ -198,24 +281,41 @@ std::string shell_word(std::string_view text) {
 }
 
 // First the tables and the listener that are missing, then the keys in their tables.
-std::vector<std::string> commands_to_open(const std::string& folder, bool has_peers) {
+std::vector<std::string> commands_to_open(const std::string& folder, bool has_peers, bool closes) {
   const std::string files = shell_word(folder);
+  std::string keys = set_key("tls", "certificate_file", R"("/etc/escd/certificate.pem")") +
+                     set_key("tls", "key_file", R"("/etc/escd/key.pem")");
+  if (closes) keys += closing_keys(has_peers);
+  if (!closes && has_peers) keys += set_key("peer", "tls", R"("prefer")");
   return {fmt::format("sudo install -m 640 -g escd {}/*.pem /etc/escd/", files),
-          fmt::format(R"((echo; for table in kafka tls{}; do )"
-                      R"(sudo grep -q "^\[$table]" /etc/escd/escd.toml || echo "[$table]"; done; )"
-                      R"(sudo grep -q '^name = "secure"' /etc/escd/escd.toml || )"
-                      R"(cat {}/escd.toml) | sudo tee -a /etc/escd/escd.toml >/dev/null)",
-                      has_peers ? " peer" : "", files),
-          "sudo sed -i" + set_key("tls", "certificate_file", R"("/etc/escd/certificate.pem")") +
-              set_key("tls", "key_file", R"("/etc/escd/key.pem")") +
-              (has_peers ? set_key("peer", "tls", R"("prefer")") : "") + " /etc/escd/escd.toml",
+          append_output(fmt::format(
+              R"({}; sudo grep -q '^name = "secure"' /etc/escd/escd.toml || cat {}/escd.toml)",
+              missing_tables(fmt::format("kafka tls{}{}", has_peers ? " peer" : "", closes ? " admin" : "")),
+              files)),
+          edit_settings(keys), std::string(kRestart)};
+}
+
+// The addresses of removed nodes stay, because the file's cluster.nodes may still name those nodes.
+std::vector<std::string> commands_to_advertise(const SecurePlan& plan) {
+  std::string expressions;
+  for (const SecureNode& node : plan) {
+    expressions +=
+        " -e " +
+        shell_word(fmt::format(
+            R"(/^name = "secure"/,/^advertise/{{/^advertise/{{/[{{, ]{0} *=/!s| *}}|, {0} = "{1}" }}|}}}})",
+            node.id, node.secure));
+  }
+  return {edit_settings(expressions), std::string(kRestart)};
+}
+
+std::vector<std::string> commands_to_prefer_peer_tls() {
+  return {append_output(missing_tables("peer")), edit_settings(set_key("peer", "tls", R"("prefer")")),
           std::string(kRestart)};
 }
 
-std::vector<std::string> commands_to_close() {
-  return {"sudo sed -i" + set_key("kafka", "login", "true") +
-              R"( -e 's/^tls = "prefer"$/tls = "require"/' /etc/escd/escd.toml)",
-          std::string(kRestart)};
+std::vector<std::string> commands_to_close(bool has_peers) {
+  return {append_output(missing_tables(has_peers ? "kafka admin peer" : "kafka admin")),
+          edit_settings(closing_keys(has_peers)), std::string(kRestart)};
 }
 
 std::vector<std::string> commands_to_renew(const std::string& folder) {

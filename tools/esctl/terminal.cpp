@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <iostream>
 
 namespace esc::esctl {
 
@@ -33,6 +34,15 @@ std::string paint(std::string_view text, Tone tone) {
   if (tone == Tone::plain || !has_colours()) return std::string(text);
   const int colour = tone == Tone::good ? 32 : tone == Tone::doubtful ? 33 : 31;
   return fmt::format("\x1b[{}m{}\x1b[0m", colour, text);
+}
+
+bool confirm(std::string_view question) {
+  if (::isatty(STDIN_FILENO) == 0) return false;
+  fmt::print(stderr, "{} [y/N] ", question);
+  std::fflush(stderr);
+  std::string reply;
+  std::getline(std::cin, reply);
+  return reply == "y" || reply == "Y" || reply == "yes";
 }
 
 void Progress::say(const std::string& text) {

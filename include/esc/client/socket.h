@@ -99,6 +99,8 @@ class Socket {
   // client certificate only after the client has finished its handshake.
   [[nodiscard]] std::optional<Trouble> tls_failure() const;
   [[nodiscard]] bool sent_certificate() const;
+  // The server's own certificate in PEM; empty without TLS.
+  [[nodiscard]] std::string server_certificate() const;
   // Blocks until bytes arrive, or there is room for what is pending. False: the deadline came first.
   [[nodiscard]] bool wait(Deadline deadline) const;
 

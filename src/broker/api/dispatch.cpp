@@ -16,6 +16,7 @@
 #include "esc/wire/api/api_versions.h"
 #include "esc/wire/api/describe_acls.h"
 #include "esc/wire/api/describe_client_quotas.h"
+#include "esc/wire/api/describe_clients.h"
 #include "esc/wire/api/describe_log_dirs.h"
 #include "esc/wire/api/describe_nodes.h"
 #include "esc/wire/api/describe_quorum.h"
@@ -127,6 +128,7 @@ constexpr std::optional<Need> need_of(wire::ApiKey key) {
 
     case alter_nodes: return cluster<wire::AlterNodesResponse>(Operation::alter);
     case alter_partition_reassignments: return Need{Operation::alter, &deny_alter_partition_reassignments};
+    case describe_clients: return cluster<wire::DescribeClientsResponse>(Operation::alter);
     case elect_leaders: return Need{Operation::alter, &deny_elect_leaders};
     case raise_groups: return cluster<wire::RaiseGroupsResponse>(Operation::alter);
     case update_features: return cluster<wire::UpdateFeaturesResponse>(Operation::alter);
@@ -178,6 +180,7 @@ wire::ErrorCode judge(const CoreContext& context, std::int16_t version,
 }  // namespace
 
 void handle_request(Broker& broker, Request& request) {
+  if (request.connection != nullptr) request.connection->note_client_id(request.header.client_id);
   const bool stranger = request.connection != nullptr && request.connection->login().missing;
   if (stranger && !comes_before_login(request.header.api->key)) {
     const bool was_here = request.connection->login().done != nullptr;

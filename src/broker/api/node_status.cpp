@@ -21,16 +21,16 @@
 namespace esc::broker {
 namespace {
 
-using Status = wire::NodeStatusResponse;
+using StatusResponse = wire::NodeStatusResponse;
 
 constexpr std::int32_t kCanaryMsMax = 5000;
 constexpr std::size_t kMembersMax = raft::kVotersMax + raft::kLearnersMax;
 
 // Each core fills in its own groups.
 struct StatusRoom {
-  std::span<Status::Group> groups;  // by id, of the whole node
-  std::span<Status::Peer> peers;    // raft::kPeersMax per group
-  std::span<std::int32_t> members;  // twice kMembersMax per group: members, and who is linked
+  std::span<StatusResponse::Group> groups;  // by id, of the whole node
+  std::span<StatusResponse::Peer> peers;    // raft::kPeersMax per group
+  std::span<std::int32_t> members;          // twice kMembersMax per group: members, and who is linked
 };
 
 // What a core measures apart from its Raft groups. The counts are since its start.
@@ -45,22 +45,22 @@ struct Pace {
 
 bool may_still_be_told(Broker& broker, Request& request, Index rights_known);
 void tell_status(Broker& broker, Request& request, CanaryOutcomes canaries);
-void describe_canaries(const CanaryOutcomes& canaries, std::span<Status::Group> groups);
-void describe_topics(ClusterView& cluster, std::span<Status::Group> groups, Status& response);
+void describe_canaries(const CanaryOutcomes& canaries, std::span<StatusResponse::Group> groups);
+void describe_topics(ClusterView& cluster, std::span<StatusResponse::Group> groups, StatusResponse& response);
 Pace measure(CoreContext& context);
-void describe_pace(const Pace& total, Status& response);
-void answer(Broker& broker, Request& request, std::span<Status::Group> groups, const Pace& total);
+void describe_pace(const Pace& total, StatusResponse& response);
+void answer(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total);
 std::size_t describe_disks(const BrokerOptions& options, const io::DiskReport& disk,
-                           std::span<Status::Disk> out);
+                           std::span<StatusResponse::Disk> out);
 void describe_groups(Broker& broker, const StatusRoom& room);
-void describe_group(Broker& broker, const replica::Group& group, std::span<Status::Peer> room,
-                    Status::Group& answer);
+void describe_group(Broker& broker, const replica::Group& group, std::span<StatusResponse::Peer> room,
+                    StatusResponse::Group& answer);
 void describe_members(const raft::Configuration& members, std::span<std::int32_t> room,
-                      Status::Group& answer);
+                      StatusResponse::Group& answer);
 void describe_links(const CoreContext& context, const replica::Group& group, std::span<std::int32_t> room,
-                    Status::Group& answer);
-void describe_peers(Broker& broker, const replica::Group& group, std::span<Status::Peer> room,
-                    Status::Group& answer);
+                    StatusResponse::Group& answer);
+void describe_peers(Broker& broker, const replica::Group& group, std::span<StatusResponse::Peer> room,
+                    StatusResponse::Group& answer);
 std::int8_t describe_disk(Broker& broker, const replica::Group& group);
 std::int64_t number(Index index);
 
@@ -109,7 +109,7 @@ bool may_still_be_told(Broker& broker, Request& request, Index rights_known) {
   CoreContext& context = broker.context();
   if (!still_knows(context, broker.desk(), request)) return false;
   if (context.cluster().rights_changed_at() == rights_known) return true;
-  Status refused;
+  StatusResponse refused;
   refused.error_code = Access(context, request).check_cluster(auth::Operation::describe);
   if (refused.error_code == wire::ErrorCode::none) return true;
   broker.desk().respond(request, refused);
@@ -118,8 +118,8 @@ bool may_still_be_told(Broker& broker, Request& request, Index rights_known) {
 
 void tell_status(Broker& broker, Request& request, CanaryOutcomes canaries) {
   const std::size_t groups = broker.context().options().groups;
-  const StatusRoom room{.groups = request.memory.allocate<Status::Group>(groups),
-                        .peers = request.memory.allocate<Status::Peer>(groups * raft::kPeersMax),
+  const StatusRoom room{.groups = request.memory.allocate<StatusResponse::Group>(groups),
+                        .peers = request.memory.allocate<StatusResponse::Peer>(groups * raft::kPeersMax),
                         .members = request.memory.allocate<std::int32_t>(2 * groups * kMembersMax)};
   if (room.groups.data() == nullptr || room.peers.data() == nullptr || room.members.data() == nullptr) {
     broker.desk().protocol_error(request, "no memory for the status");
@@ -148,7 +148,7 @@ void tell_status(Broker& broker, Request& request, CanaryOutcomes canaries) {
       });
 }
 
-void describe_canaries(const CanaryOutcomes& canaries, std::span<Status::Group> groups) {
+void describe_canaries(const CanaryOutcomes& canaries, std::span<StatusResponse::Group> groups) {
   for (std::size_t id = 0; id < canaries.size(); ++id) {
     if (!canaries[id].wanted) continue;
     groups[id].canary_us = canaries[id].took / kMicrosecond;
@@ -157,7 +157,8 @@ void describe_canaries(const CanaryOutcomes& canaries, std::span<Status::Group> 
   }
 }
 
-void describe_topics(ClusterView& cluster, std::span<Status::Group> groups, Status& response) {
+void describe_topics(ClusterView& cluster, std::span<StatusResponse::Group> groups,
+                     StatusResponse& response) {
   if (!cluster.current()) return;
   const TopicCount& count = cluster.count_topics();
   response.topics = count.topics;
@@ -177,7 +178,7 @@ Pace measure(CoreContext& context) {
   return pace;
 }
 
-void describe_pace(const Pace& total, Status& response) {
+void describe_pace(const Pace& total, StatusResponse& response) {
   if (total.disk.space.data.total_bytes == 0) return;  // a simulated disk
   response.log_writes = static_cast<std::int64_t>(total.disk.direct_writes);
   response.log_write_us = static_cast<std::int64_t>(total.disk.direct_write_ns) / kMicrosecond;
@@ -188,9 +189,9 @@ void describe_pace(const Pace& total, Status& response) {
   response.disk_free_bytes = static_cast<std::int64_t>(total.disk.space.data.free_bytes);
 }
 
-void answer(Broker& broker, Request& request, std::span<Status::Group> groups, const Pace& total) {
+void answer(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total) {
   const BrokerOptions& options = broker.context().options();
-  Status response;
+  StatusResponse response;
   response.node_id = to_wire(options.node);
   response.cluster_id = options.cluster_id;
   response.version = ESC_VERSION;
@@ -206,13 +207,13 @@ void answer(Broker& broker, Request& request, std::span<Status::Group> groups, c
   // Where rights hold, who has not logged in may do what a rule says, and nothing else.
   if (options.rights != RightsMode::on)
     response.open_addresses = static_cast<std::int32_t>(options.open_addresses);
-  std::array<Status::Disk, 2> disks;
+  std::array<StatusResponse::Disk, 2> disks;
   response.disks = std::span(disks).first(describe_disks(options, total.disk, disks));
   describe_pace(total, response);
   if (const std::string_view lane = options.of_file("tuning.net.lane"); lane != "off") response.lane = lane;
   response.lane_links = static_cast<std::int32_t>(total.lane_links);
   const Access access(broker.context(), request);
-  std::vector<Status::Limit> limits;
+  std::vector<StatusResponse::Limit> limits;
   for (const LimitUse& use : total.limits) {
     limits.push_back({.name = use.name,
                       .used = static_cast<std::int64_t>(use.used),
@@ -226,7 +227,7 @@ void answer(Broker& broker, Request& request, std::span<Status::Group> groups, c
 }
 
 std::size_t describe_disks(const BrokerOptions& options, const io::DiskReport& disk,
-                           std::span<Status::Disk> out) {
+                           std::span<StatusResponse::Disk> out) {
   std::size_t count = 0;
   const auto add = [&](std::string_view key, const io::DiskSpace& space) {
     if (space.total_bytes == 0) return;
@@ -253,8 +254,8 @@ void describe_groups(Broker& broker, const StatusRoom& room) {
   }
 }
 
-void describe_group(Broker& broker, const replica::Group& group, std::span<Status::Peer> room,
-                    Status::Group& answer) {
+void describe_group(Broker& broker, const replica::Group& group, std::span<StatusResponse::Peer> room,
+                    StatusResponse::Group& answer) {
   const raft::Core& core = group.core();
   const GroupView& view = broker.context().cluster().group(group.id());
   const Nanos now = broker.context().env().clock.now();
@@ -278,7 +279,7 @@ void describe_group(Broker& broker, const replica::Group& group, std::span<Statu
 }
 
 void describe_members(const raft::Configuration& members, std::span<std::int32_t> room,
-                      Status::Group& answer) {
+                      StatusResponse::Group& answer) {
   std::size_t count = 0;
   for (const NodeId voter : members.voters) room[count++] = to_wire(voter);
   answer.voters = room.first(count);
@@ -289,7 +290,7 @@ void describe_members(const raft::Configuration& members, std::span<std::int32_t
 }
 
 void describe_links(const CoreContext& context, const replica::Group& group, std::span<std::int32_t> room,
-                    Status::Group& answer) {
+                    StatusResponse::Group& answer) {
   std::size_t count = 0;
   for (const NodeView& node : context.cluster().nodes()) {
     if (count < room.size() && group.linked(node.record.node)) room[count++] = to_wire(node.record.node);
@@ -298,16 +299,17 @@ void describe_links(const CoreContext& context, const replica::Group& group, std
 }
 
 std::int8_t describe_disk(Broker& broker, const replica::Group& group) {
-  if (group.disk_full()) return Status::kDiskFull;
-  return broker.replica_watch().disk_hangs(group.id()) ? Status::kDiskHangs : Status::kDiskFine;
+  if (group.disk_full()) return StatusResponse::kDiskFull;
+  return broker.replica_watch().disk_hangs(group.id()) ? StatusResponse::kDiskHangs
+                                                       : StatusResponse::kDiskFine;
 }
 
-void describe_peers(Broker& broker, const replica::Group& group, std::span<Status::Peer> room,
-                    Status::Group& answer) {
+void describe_peers(Broker& broker, const replica::Group& group, std::span<StatusResponse::Peer> room,
+                    StatusResponse::Group& answer) {
   const Nanos now = broker.context().env().clock.now();
   std::size_t count = 0;
   for (const raft::Progress& progress : group.core().peers()) {
-    Status::Peer& peer = room[count++];
+    StatusResponse::Peer& peer = room[count++];
     peer.node_id = to_wire(progress.node);
     peer.state = static_cast<std::int8_t>(progress.state);
     peer.match_index = number(progress.match);

@@ -80,6 +80,7 @@ bool asks_for_topics(wire::ApiKey api) {
     case wire::ApiKey::node_status:
     case wire::ApiKey::describe_nodes:
     case wire::ApiKey::describe_refusals:
+    case wire::ApiKey::describe_clients:
     case wire::ApiKey::alter_nodes:
     case wire::ApiKey::upgrade:
     case wire::ApiKey::raise_groups: return false;
@@ -113,6 +114,7 @@ bool still_knows(CoreContext& context, RequestDesk& desk, Request& request) {
 // Libraries that wrap it give a name of their own. Most of them have its name in theirs, or in their version.
 void note_software(Request& request, std::string_view name, std::string_view version) {
   if (request.connection == nullptr) return;
+  request.connection->note_software(name, version);
   request.connection->is_librdkafka =
       name.contains("rdkafka") || version.contains("rdkafka") || name.starts_with("confluent-kafka-");
 }

@@ -81,6 +81,7 @@ void ProduceStream::read_fields(ByteView& bytes) {
 bool ProduceStream::begin_request(const wire::ProduceFields& fields) {
   request_.header = fields.header;
   request_.header.client_id = request_.memory.keep(fields.header.client_id.value_or(""));
+  request_.connection->note_client_id(request_.header.client_id);
   if (broker_.quotas().any())
     broker_.quotas().recognize(*request_.connection, request_.header.client_id.value_or(""));
   terms_ = make_terms(broker_.context(), request_, fields.acks, fields.timeout_ms, fields.transactional_id);

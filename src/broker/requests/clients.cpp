@@ -48,7 +48,14 @@ std::map<std::string, std::size_t> Clients::count_by_host() {
   return counts;
 }
 
+ClientHistory Clients::history() {
+  ClientHistory all = closed_;
+  connections_.for_each([&](const Connection& connection) { connection.add_to(all, true); });
+  return all;
+}
+
 void Clients::forget(Connection& connection) {
+  connection.add_to(closed_, false);
   connection.ListNode<Connection>::unlink();
   free_.push_back(&connection);
   --open_;

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "client_history.h"
 #include "esc/base/intrusive_list.h"
 #include "esc/broker/broker.h"
 
@@ -25,6 +26,8 @@ class Clients {
   void forget(Connection& connection);  // by the connection, when it is closed and quiet
   [[nodiscard]] std::size_t count() const { return open_; }
   [[nodiscard]] std::map<std::string, std::size_t> count_by_host();
+  // The open and the closed connections of kafka.listen.
+  [[nodiscard]] ClientHistory history();
   void close_all();
   // Ends the wait of requests that are parked.
   void hurry();
@@ -45,6 +48,7 @@ class Clients {
   std::vector<std::unique_ptr<Connection>> store_;
   std::vector<Connection*> free_;
   IntrusiveList<Connection> connections_;
+  ClientHistory closed_;
   std::size_t open_ = 0;
   Nanos next_relief_ = 0;
   std::uint64_t quotas_version_ = 0;

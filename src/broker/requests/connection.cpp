@@ -7,6 +7,7 @@
 #include "../produce/produce_stream.h"
 #include "clients.h"
 #include "esc/auth/rule.h"
+#include "esc/base/text.h"
 
 namespace esc::broker {
 namespace {
@@ -18,7 +19,8 @@ constexpr std::size_t kPartialBytesLeast = 1024;
 // arrives. Any other request must fit the latter.
 constexpr std::uint32_t kWholeBytesMax = 1024 * 1024;
 constexpr std::uint32_t kStreamedBytesMax = 256 * 1024 * 1024;
-constexpr Nanos kLastWords = 100 * kMillisecond;  // that the client reads before the end
+constexpr Nanos kLastWords = 100 * kMillisecond;             // that the client reads before the end
+constexpr std::string_view kInternalClientId = "escd-http";  // see src/http/kafka_link.cpp
 
 // What people point at this port by mistake. All of them begin with what would be a request of over 256 MiB.
 struct Foreign {
@@ -91,6 +93,8 @@ void Connection::open(io::ConnectionId id, ListenerId listener, Nanos now) {
   sending_bytes_ = 0;
   search_since = end_at_ = held_until_ = 0;
   quotas.reset();
+  labels_.reset();
+  has_sent_request_ = false;
   opened_at_ = last_progress_ = now;
   watch_idle();
 }
@@ -136,6 +140,25 @@ void Connection::on_received(ByteView bytes, io::ReceiveLoan loan) {
   } else {
     stall(rest, loan);
   }
+}
+
+void Connection::note_first_request(std::string_view client_id) {
+  has_sent_request_ = true;
+  if (listener_ != ListenerId(0) || client_id == kInternalClientId) return;
+  labels_ = std::make_unique<ClientHistory::Labels>();
+  labels_->client_id = cut(client_id, ClientHistory::kLabelBytesMax);
+}
+
+void Connection::note_software(std::string_view name, std::string_view version) {
+  if (labels_ == nullptr || name.empty()) return;
+  labels_->software_name = cut(name, ClientHistory::kLabelBytesMax);
+  labels_->software_version = cut(version, ClientHistory::kLabelBytesMax);
+}
+
+void Connection::add_to(ClientHistory& history, bool is_open) const {
+  if (labels_ == nullptr) return;
+  history.add({.host = client_.host, .principal = client_.principal, .labels = *labels_},
+              {.open = is_open ? 1U : 0U, .closed = is_open ? 0U : 1U, .last_active = last_progress_});
 }
 
 void Connection::log_in_by_certificate() {

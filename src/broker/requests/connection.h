@@ -8,7 +8,10 @@
 
 #include <array>
 #include <memory>
+#include <optional>
+#include <string_view>
 
+#include "client_history.h"
 #include "esc/base/fixed_vector.h"
 #include "esc/base/intrusive_list.h"
 #include "esc/broker/broker.h"
@@ -63,6 +66,15 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   [[nodiscard]] Login& login() { return login_; }
   // The client has logged in.
   void admit(Claim claim);
+  // The client id of the first request names the connection in the history.
+  void note_client_id(const std::optional<std::string_view>& client_id) {
+    if (!has_sent_request_) [[unlikely]]
+      note_first_request(client_id.value_or(""));
+  }
+  void note_software(std::string_view name, std::string_view version);
+  // Does nothing unless a client of kafka.listen has sent a request. The nodes' internal clients are left
+  // out.
+  void add_to(ClientHistory& history, bool is_open) const;
   // No earlier request of this connection is unanswered.
   [[nodiscard]] bool is_first(const Request& request) { return &requests_.front() == &request; }
   [[nodiscard]] MemoryWaiter& memory_waiter() { return memory_waiter_; }
@@ -99,6 +111,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   [[nodiscard]] bool begin_frame(ByteView& bytes);
   void refuse_frame(const wire::DecodeError& error);
   void refuse_stranger(std::uint32_t frame_bytes);
+  void note_first_request(std::string_view client_id);
   void log_in_by_certificate();
   void report_rejected_certificate();
   void close_after_responses();
@@ -120,6 +133,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   ListenerId listener_;
   ClientIdentity client_;
   Login login_;
+  std::unique_ptr<ClientHistory::Labels> labels_;  // null: the history omits this connection
+  bool has_sent_request_ = false;
   bool may_show_certificate_ = false;  // nothing has been received: it is not known yet
   MemoryWaiter memory_waiter_;
   IntrusiveList<Request> requests_;  // unanswered, in order

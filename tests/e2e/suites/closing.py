@@ -1,15 +1,23 @@
 """An open cluster becomes a closed one by `esctl secure`, while clients work: what it says is done as it stands there."""
 
 import json
+import os
 import re
+import socket
+import ssl
+import struct
 import subprocess
 from pathlib import Path
 from typing import Any
 
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import SECRET, STEADY, Cluster, Load, Node
+from harness.programs import released
+from harness.protocol import request_bytes
+from harness.records import crc32c
 from harness.server import free_ports, run_to_end
-from suites.secure import kcat
+from harness.web import Web, web_port
+from suites.secure import kcat, openssl
 
 COMMAND = re.compile(r"^  (\S.*)$", re.MULTILINE)
 
@@ -20,27 +28,34 @@ class Operator:
     def __init__(self, context: Context, cluster: Cluster) -> None:
         self.context, self.cluster, self.directory = context, cluster, context.dir / "own keys"
         self.addresses = [f"127.0.0.1:{port}" for port in free_ports(len(cluster.nodes))]
+        self.esctl = str(context.esctl)
+
+    def run(self, *arguments: str, output: str = "table") -> tuple[int, str]:
+        addresses = [word for number, address in enumerate(self.addresses, 1) for word in ("--address", f"{number}={address}")]
+        code, out, errors = run_to_end(self.esctl, "--output", output, "secure", "--dir", str(self.directory), "--socket",
+                                       self.cluster.nodes[0].own_socket, "--no-wait", *addresses, *arguments)
+        return code, out + errors
 
     def secure(self, *arguments: str, output: str = "table") -> str:
-        addresses = [word for number, address in enumerate(self.addresses, 1) for word in ("--address", f"{number}={address}")]
-        code, out, errors = run_to_end(self.context.esctl, "--output", output, "secure", "--dir", str(self.directory), "--socket",
-                                       self.cluster.nodes[0].own_socket, "--no-wait", *addresses, *arguments)
-        check_equal(code, 0, f"esctl secure {' '.join(arguments)}: {out}{errors}")
-        return str(out)
+        code, said = self.run(*arguments, output=output)
+        check_equal(code, 0, f"esctl secure {' '.join(arguments)}: {said}")
+        return said
 
-    def state(self) -> dict[str, Any]:
-        return dict(json.loads(self.secure(output="json")))
+    def says(self, text: str, *arguments: str) -> str:
+        return str(eventually(lambda: text in (said := self.secure(*arguments)) and said, 60, what=f"esctl secure says {text!r}"))
+
+    def fails(self, text: str, *arguments: str) -> str:
+        code, said = eventually(lambda: "still catching up" not in (done := self.run(*arguments))[1] and done, 60, what="the nodes catch up")
+        check(code == 1 and text in said and "is next" not in said, f"expected exit code 1 and {text!r}, got {code}: {said}")
+        return str(said)
+
+    def state(self, *arguments: str) -> dict[str, Any]:
+        return dict(json.loads(self.secure(*arguments, output="json")))
 
     def is_told(self, node: Node, *arguments: str) -> list[str]:
         """The commands for this node, once it is its turn."""
         turn = f"Node {node.number} (127.0.0.1) is next"
-
-        def ask() -> str | None:
-            said = self.secure(*arguments)
-            return said if turn in said else None
-
-        told = str(eventually(ask, 60, what=f"node {node.number} is next"))
-        return COMMAND.findall(told.split(turn, 1)[1].split("is next", 1)[0])
+        return COMMAND.findall(self.says(turn, *arguments).split(turn, 1)[1].split("is next", 1)[0])
 
     def enter(self, node: Node, commands: list[str]) -> None:
         """There is no sudo here, no service, and each node has a directory of its own for /etc/escd."""
@@ -49,7 +64,7 @@ class Operator:
         for command in commands:
             own = (command.replace("sudo ", "").replace(" -g escd", "").replace("/etc/escd/escd.toml", str(node.config))
                    .replace("/etc/escd/", f"{place}/").replace("systemctl restart --no-block escd", "true")
-                   .replace("escd --config", f"{self.context.escd} --data {node.data_dir} --config"))
+                   .replace("escd --config", f"{node.binary} --data {node.data_dir} --config"))
             done = subprocess.run(["bash", "-c", own], capture_output=True, text=True, check=False)
             check_equal(done.returncode, 0, f"{own}: {done.stdout}{done.stderr}")
         node.config.write_text(node.config.read_text().replace("/etc/escd/", f"{place}/"))
@@ -58,7 +73,10 @@ class Operator:
         self.enter(node, commands)
         check_equal(node.stop(), 0, "exit code")
         node.spawn()
-        node.wait_ready(30)
+        check(node.wait_log(" ready "), f"node {node.number} has not started: {node.log_tail()}")
+
+    def follow(self, node: Node, *arguments: str) -> None:
+        self.carry_out(node, self.is_told(node, *arguments))
 
 
 def login_of(directory: Path) -> dict[str, str]:
@@ -72,14 +90,74 @@ def login_of(directory: Path) -> dict[str, str]:
 
 
 class ClusterWithSecretFiles(Cluster):
-    """As docs/OPERATE.md has them."""
+    """As docs/OPERATE.md has them. Each node has an HTTP port of its own."""
 
     def configure(self, node: Node, *arguments: Any, **options: Any) -> None:
         super().configure(node, *arguments, **options)
         file = node.config.parent / f"etc-{node.number}" / "secret"
         file.parent.mkdir(exist_ok=True)
         file.write_text(SECRET + "\n")
-        node.config.write_text(node.config.read_text().replace(f"secret = '{SECRET}'", f"secret_file = '{file}'"))
+        node.config.write_text(node.config.read_text().replace(f"secret = '{SECRET}'", f"secret_file = '{file}'")
+                               + f"[admin]\nlisten = '127.0.0.1:{free_ports(1)[0]}'\n")
+
+
+def listening_ports(node: Node) -> set[int]:
+    sockets = {os.path.realpath(link).rpartition("/")[2] for link in Path(f"/proc/{node.pid}/fd").iterdir()}
+    tables = [Path(f"/proc/{node.pid}/net/{name}") for name in ("tcp", "tcp6")]
+    rows = [line.split() for table in tables if table.exists() for line in table.read_text().splitlines()[1:]]
+    return {int(row[1].rpartition(":")[2], 16) for row in rows if row[3] == "0A" and f"socket:[{row[9]}]" in sockets}
+
+
+def plaintext_ports(node: Node) -> set[int]:
+    """The node's TCP ports that serve a Kafka request, an HTTP request or a peer handshake without TLS."""
+    hello = struct.pack("<HHIIIQQ", 1, 100, 99, node.number, 0, 1, 1) + bytes(24)
+    greetings = {b"\0\0": request_bytes("ApiVersions", 0, {}, 1), b"HTTP/1.1 200": b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n",
+                 b"ESC": b"ESCH" + struct.pack("<I", crc32c(hello)) + hello}
+
+    def response(port: int, greeting: bytes) -> bytes:
+        with socket.create_connection(("127.0.0.1", port), 10) as connection:
+            connection.sendall(greeting)
+            connection.settimeout(1)  # a port of another protocol may wait for more
+            try:
+                return connection.recv(100)
+            except (ConnectionError, TimeoutError):
+                return b""
+
+    return {port for port in listening_ports(node) if any(response(port, sent).startswith(served) for served, sent in greetings.items())}
+
+
+def check_no_plaintext(operator: Operator) -> None:
+    state = operator.state()
+    check(state["closed"] and state["encrypted"], f"the state: {state}")
+    login = login_of(operator.directory)
+    for node in operator.cluster.nodes:
+        check_equal(len(listening_ports(node)), 4, f"TCP ports of node {node.number}")
+        check_equal(plaintext_ports(node), set(), f"plaintext ports of node {node.number}")
+        web = Web(web_port(node), ca=login["ssl.ca.location"], login=(login["sasl.username"], login["sasl.password"]))
+        eventually(lambda web=web: web.ask("GET", "/api/topics").status == 200, 60, what="REST works over https")
+    settings = [word for key, value in login.items() for word in ("-X", f"{key}={value}")]
+    done = kcat("-L", "-b", operator.cluster.bootstrap, *settings)
+    check_equal(done.returncode, 0, f"kcat with TLS at kafka.listen: {done.stderr.decode()}")
+
+
+class CompanyCa:
+    """A root CA and an issuing CA below it, made by openssl."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self.root, root_key, self.certificate, self.key = (str(directory / name) for name in ("root.pem", "root.key", "issuing.pem", "issuing.key"))
+        openssl("req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", root_key, "-out", self.root, "-days", "3650", "-subj", "/CN=Root")
+        openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", self.key, "-out", self.certificate, "-days", "400", "-subj", "/CN=Issuing",
+                "-CA", self.root, "-CAkey", root_key)
+        self.options = ("--ca-cert", self.certificate, "--ca-cert", self.root)
+
+    def sign(self, folder: Path, extensions: str = "", days: int = 90) -> None:
+        """Signs the node's request, and delivers the certificate as PKCS#7 in DER. `extensions` replace those of the request."""
+        made, more = str(self.directory / "made.pem"), self.directory / "extensions"
+        more.write_text(extensions + "\n")
+        openssl("x509", "-req", "-in", str(folder / "request.csr"), "-CA", self.certificate, "-CAkey", self.key, "-days", str(days), "-out", made,
+                "-copy_extensions", "copy", "-extfile", str(more))
+        openssl("crl2pkcs7", "-nocrl", "-certfile", made, "-outform", "DER", "-out", str(folder / "signed.crt"))
 
 
 def change_ca(operator: Operator, load: Load) -> Load:
@@ -101,7 +179,7 @@ def change_ca(operator: Operator, load: Load) -> Load:
 def change_secret(operator: Operator, load: Load) -> None:
     for _ in ("all learn the new one", "all forget the old one"):
         for node in operator.cluster.nodes:
-            operator.carry_out(node, operator.is_told(node, "change-secret"))
+            operator.follow(node, "change-secret")
             load.wait_progress()
     eventually(lambda: "The secret is changed" in operator.secure("change-secret"), 60, what="no node takes the old secret")
     secrets = {(operator.context.dir / f"etc-{node.number}" / "secret").read_text() for node in operator.cluster.nodes}
@@ -126,13 +204,14 @@ def an_open_cluster_is_closed_and_gets_other_keys_while_clients_work(context: Co
     after = Load(cluster, "after", retries=True, settings=login, bootstrap=",".join(operator.addresses))
     before.stop()
     check_equal(before.errors, [], "what clients without a login were told")
+    check_equal(plaintext_ports(cluster[1]), {cluster[1].port, cluster[1].peer_port, web_port(cluster[1])}, "plaintext ports before")
     for node in cluster.nodes:
-        operator.carry_out(node, operator.is_told(node, "--close"))
+        operator.follow(node, "--close", "--force")
         node.needs_login = True
         eventually(lambda node=node: operator.state()["nodes"][node.number - 1]["closed"], 60, what=f"node {node.number} is closed")
         after.wait_progress()
-    eventually(lambda: "The cluster is closed" in operator.secure("--close"), 60, what="the last word")
-    check(kcat("-L", "-b", cluster.bootstrap, "-m", "5").returncode != 0, "a client without a login is served")
+    operator.says("no node has a plaintext port", "--close")
+    check_no_plaintext(operator)
     patient = change_ca(operator, after)
     check_equal(after.errors, [], "what clients with a login were told")
     change_secret(operator, patient)
@@ -146,10 +225,10 @@ def an_open_cluster_is_closed_and_gets_other_keys_while_clients_work(context: Co
 
 @test(timeout=300)
 def certificates_are_renewed_without_a_restart(context: Context) -> None:
-    cluster = Cluster(context, nodes=1, tuning=STEADY).start()
+    cluster = ClusterWithSecretFiles(context, nodes=1, tuning=STEADY).start()
     operator = Operator(context, cluster)
     (node,) = cluster.nodes
-    operator.carry_out(node, operator.is_told(node))
+    operator.follow(node)
     eventually(lambda: operator.state()["nodes"][0]["takes_logins"], 60, what="the node takes logins")
     ca_key, key = ((operator.directory / name).read_bytes() for name in ("ca-key.pem", "node-1/key.pem"))
     certificate = (operator.directory / "node-1/certificate.pem").read_bytes()
@@ -160,3 +239,127 @@ def certificates_are_renewed_without_a_restart(context: Context) -> None:
     operator.enter(node, commands)
     check(node.wait_log("certificate_changed", 60), "the new certificate is not taken")
     check(operator.state()["nodes"][0]["takes_logins"], "clients do not trust the new certificate")
+
+
+@test(timeout=300)
+def remaining_clients_and_listeners_are_named(context: Context) -> None:
+    cluster = ClusterWithSecretFiles(context, nodes=1, tuning=STEADY.replace("cores = 1", "cores = 2"))
+    node, (other_port,) = cluster[1], free_ports(1)
+    other = f"127.0.0.1:{other_port}"
+    node.config.write_text(node.config.read_text() + f"[[kafka.listeners]]\nname = 'old'\nlisten = '{other}'\nadvertise = {{ 1 = '{other}' }}\n")
+    cluster.start()
+    operator = Operator(context, cluster)
+    operator.follow(node)
+    operator.says("No client has used")
+    check_equal(Web(web_port(node)).ask("GET", "/api/topics").status, 200, "a request that uses the internal client")
+    check_equal(operator.state()["clients"], [], "clients while only esctl and the node itself connect")
+
+    name = "nightly\x1b[2J\"job"
+    check_equal(kcat("-L", "-b", node.bootstrap, "-X", f"client.id={name}").returncode, 0, "kcat")
+    with node.connect() as first, node.connect() as second:
+        for client in (first, second):
+            client.metadata(None)
+        said = operator.fails("--force closes the ports anyway", "--close")
+        check("nightly" in said and "raw-e2e" in said and "\x1b" not in said, f"the list: {said!r}")
+        listed = {client["client_id"]: client for client in operator.state()["clients"]}
+        check_equal([listed[name][key] for key in ("node", "address", "software_name", "principal")],
+                    [1, "127.0.0.1", "librdkafka", "User:ANONYMOUS"], "the client that has gone")
+        check_equal(listed["raw-e2e"]["open_connections"], 2, "open connections")
+        eventually(lambda: [client["client_id"] for client in operator.state("--since", "0")["clients"]] == ["raw-e2e"], what="--since omits kcat")
+    eventually(lambda: not operator.state("--since", "0")["clients"], what="the connections are closed")
+    operator.follow(node, "--close", "--since", "0")
+    operator.says(f"node 1: kafka.listeners.old at {other}", "--close")
+    state = operator.state()
+    check_equal((state["closed"], state["encrypted"]), (True, False), "closed and encrypted")
+    check_equal(plaintext_ports(node), {other_port}, "plaintext ports")
+
+
+@test(timeout=300)
+def a_company_ca_signs_requests_for_the_first_node_a_renewal_and_a_new_node(context: Context) -> None:
+    cluster = ClusterWithSecretFiles(context, nodes=1, tuning=STEADY).start()
+    operator, ca, node = Operator(context, cluster), CompanyCa(context.dir), cluster[1]
+    folder = operator.directory / "node-1"
+    operator.fails("the certificate of the CA CN=Root is missing", "--ca-cert", ca.certificate)
+    operator.says("node-1/request.csr", *ca.options, "--name", "1=events.example.net")
+    check_equal(operator.state()["signing_requests"], [str(folder / "request.csr")], "requests")
+    check_equal((operator.directory / "ca.pem").read_text(), Path(ca.root).read_text(), "the CA for clients")
+    for problem, extensions, days in (("lacks the subject alternative names events.example.net", "subjectAltName=IP:127.0.0.1", 90),
+                                      ("request one with serverAuth", "extendedKeyUsage=clientAuth", 90), ("expired at", "", 0)):
+        ca.sign(folder, extensions, days)
+        operator.fails(problem)
+    ca.sign(folder)
+    operator.follow(node)
+    operator.follow(node, "--close")
+    operator.says("no node has a plaintext port", "--close")
+
+    operator.says("node-1/request.csr", "renew")
+    ca.sign(folder)
+    operator.enter(node, operator.is_told(node, "renew"))
+    operator.says("All nodes show their new certificates", "renew")
+
+    new = cluster.grow()
+    new.config.write_text(new.config.read_text() + '[kafka]\nlogin = true\n[peer]\ntls = "require"\n')
+    new.spawn()
+    code, out, errors = run_to_end(context.esctl, "--bootstrap", operator.addresses[0], "--command-config", str(operator.directory / "admin.properties"),
+                                   "--timeout", "50", "node", "add", "--id", "2", "--peer", f"127.0.0.1:{new.peer_port}", "--kafka", new.bootstrap)
+    check_equal(code, 0, f"esctl node add: {out}{errors}")
+    operator.addresses.append(f"127.0.0.1:{free_ports(1)[0]}")
+    operator.fails("nodes were added or removed", "renew")
+    operator.says("node-2/request.csr")
+    ca.sign(operator.directory / "node-2")
+    operator.follow(new)
+    operator.follow(node)  # advertises the new node
+    operator.says("no node has a plaintext port")
+    check_no_plaintext(operator)
+
+
+@test(timeout=300)
+def a_company_ca_with_its_key_replaces_the_own_one(context: Context) -> None:
+    cluster = ClusterWithSecretFiles(context, nodes=1, tuning=STEADY).start()
+    operator, ca, node = Operator(context, cluster), CompanyCa(context.dir), cluster[1]
+    store, password = str(context.dir / "issuing.p12"), context.dir / "password"
+    password.write_text("secret\n")
+    openssl("pkcs12", "-export", "-in", ca.certificate, "-inkey", ca.key, "-certfile", ca.root, "-passout", f"file:{password}", "-out", store)
+    unlock = ("--ca-password-file", str(password))
+    operator.follow(node)
+    operator.says("No client has used")
+    operator.fails("esctl secure change-ca --ca-cert", *ca.options)
+    operator.fails("set --ca-password-file", "change-ca", "--ca-cert", store)
+    operator.secure("change-ca", "--ca-cert", store, *unlock)
+    operator.fails("is not the key of any CA certificate", "change-ca", "--finish", "--ca-key", str(operator.directory / "ca-key.pem"))
+    operator.enter(node, operator.is_told(node, "change-ca", "--finish", "--ca-key", store, *unlock))
+    operator.says("The CA is changed", "change-ca", "--finish")
+    check_equal((operator.directory / "ca.pem").read_text(), Path(ca.root).read_text(), "the CA for clients")
+
+    # This certificate ends with the CA, as the one before does.
+    operator.enter(node, operator.is_told(node, "renew", "--ca-key", ca.key, "--name", "events.example.net"))
+    operator.says("No client has used")
+    with socket.create_connection(("127.0.0.1", int(operator.addresses[0].rpartition(":")[2]))) as connection:
+        ssl.create_default_context(cafile=ca.root).wrap_socket(connection, server_hostname="events.example.net").close()
+    keys = [str(file.relative_to(operator.directory)) for file in operator.directory.rglob("*") if file.is_file() and b"PRIVATE KEY" in file.read_bytes()]
+    check_equal(keys, ["node-1/key.pem"], "private keys in the directory")
+
+
+@test(timeout=300)
+def a_cluster_that_the_release_before_has_closed_loses_its_plaintext_ports(context: Context) -> None:
+    old = released("78fc34fb")
+    cluster = ClusterWithSecretFiles(context, nodes=1, tuning=STEADY)
+    operator, node = Operator(context, cluster), cluster[1]
+    operator.esctl, node.binary = str(old / "esctl"), str(old / "escd")
+    cluster.start()
+    operator.follow(node)
+    operator.follow(node, "--close")
+    operator.says("The cluster is closed", "--close")
+
+    operator.esctl = str(context.esctl)
+    state = operator.state()
+    check_equal((state["closed"], state["encrypted"], state["clients_complete"]), (True, False, False), "the state")
+    operator.enter(node, operator.is_told(node, "--close"))  # the certificate gets the loopback names
+    eventually(lambda: "is next" not in operator.run("--close")[1], 60, what="the node takes the certificate")
+    operator.fails("runs a release without kafka.tls", "--close", "--force")
+    node.binary = str(context.escd)
+    operator.carry_out(node, [])
+    operator.follow(node, "--close")
+    operator.says("no node has a plaintext port", "--close")
+    check_no_plaintext(operator)
+    check_equal(Web(web_port(node), "localhost", str(operator.directory / "ca.pem")).ask("GET", "/livez").status, 200, "a probe on the node")

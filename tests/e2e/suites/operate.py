@@ -287,4 +287,7 @@ def everybody_logs_in_after_the_page_about_security(context: Context) -> None:
             operator.does_what_he_is_told(block.text.splitlines()[-1])
     for port in (9092, 9093):
         servers.up[2].run(f"! kcat -L -b 10.0.0.1:{port} -m 5")
+    state = json.loads(servers.up[1].run("esctl --output json secure"))
+    check(state["closed"] and state["encrypted"], f"the state: {state}")
+    servers.up[1].run("esctl --bootstrap 10.0.0.2:9092 node list")
     check("admin" in servers.up[1].run("esctl user list"), "the administrator still logs in")

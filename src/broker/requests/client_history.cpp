@@ -1,0 +1,44 @@
+#include "client_history.h"
+
+#include <algorithm>
+#include <functional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace esc::broker {
+
+void ClientHistory::add(Key key, const Use& use) {
+  Use& total = entries_[std::move(key)];
+  total.open += use.open;
+  total.closed += use.closed;
+  total.last_active = std::max(total.last_active, use.last_active);
+  if (entries_.size() > kEntriesMax) drop_one();
+}
+
+void ClientHistory::add(const ClientHistory& other) {
+  for (const auto& [key, use] : other.entries_) add(key, use);
+  dropped_ += other.dropped_;
+}
+
+// An entry's rank is the number of more recent entries of its host. The highest ranks go, and the oldest
+// entries within a rank. A tenth of the table goes at once, so that sorting is rare.
+void ClientHistory::drop_one() {
+  struct Ranked {
+    std::size_t rank = 0;
+    std::map<Key, Use>::iterator entry{};
+  };
+  std::vector<Ranked> all;
+  for (auto entry = entries_.begin(); entry != entries_.end(); ++entry) all.push_back({.entry = entry});
+  std::ranges::stable_sort(all, std::ranges::greater(),
+                           [](const Ranked& each) { return each.entry->second.last_active; });
+  std::map<std::string_view, std::size_t> counts;
+  for (Ranked& each : all) each.rank = counts[each.entry->first.host]++;
+  std::ranges::stable_sort(all, {}, &Ranked::rank);
+  for (std::size_t i = kEntriesMax - kEntriesMax / 10; i < all.size(); ++i) {
+    entries_.erase(all[i].entry);
+    ++dropped_;
+  }
+}
+
+}  // namespace esc::broker

@@ -1,0 +1,55 @@
+// A bounded table of clients and their connections, for DescribeClients.
+//
+// A full table drops the least recently active entry of the host that has the most entries. So a host that
+// makes up a client id for each connection cannot displace the other hosts.
+//
+// Threading: one core. Memory: at most 1 KiB for each entry.
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "esc/base/units.h"
+
+namespace esc::broker {
+
+class ClientHistory {
+ public:
+  static constexpr std::size_t kEntriesMax = 1000;
+  static constexpr std::size_t kLabelBytesMax = 100;
+
+  // The names that a client has sent, each cut to kLabelBytesMax.
+  struct Labels {
+    std::string client_id{};
+    std::string software_name{};
+    std::string software_version{};
+    auto operator<=>(const Labels&) const = default;
+  };
+  struct Key {
+    std::string host{};
+    std::string principal{};
+    Labels labels{};
+    auto operator<=>(const Key&) const = default;
+  };
+  struct Use {
+    std::uint64_t open = 0;
+    std::uint64_t closed = 0;
+    Nanos last_active = 0;
+  };
+
+  void add(Key key, const Use& use);
+  void add(const ClientHistory& other);
+  [[nodiscard]] const std::map<Key, Use>& entries() const { return entries_; }
+  [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
+
+ private:
+  void drop_one();
+
+  std::map<Key, Use> entries_;
+  std::uint64_t dropped_ = 0;
+};
+
+}  // namespace esc::broker
