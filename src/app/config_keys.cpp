@@ -20,6 +20,7 @@ constexpr std::array<std::string_view, 3> kPolicyChoices = {"off", "prefer", "re
 constexpr std::array<std::string_view, 3> kIdleChoices = {"park", "adaptive", "spin"};
 constexpr std::array<std::string_view, 4> kLevelChoices = {"error", "warn", "info", "debug"};
 constexpr std::array<std::string_view, 2> kFormatChoices = {"text", "json"};
+constexpr std::array<std::string_view, 3> kAuthorizationChoices = {"off", "observe", "on"};
 constexpr std::array<std::string_view, 2> kOffOrAuto = {"off", "auto"};
 
 constexpr std::int64_t kKi = 1024;
@@ -315,6 +316,9 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(number(ESC_KEY(kafka.login), KeyKind::boolean, 0, 1,
                         "Clients of kafka.listen have to log in, as users that esctl user creates."));
   keys.push_back(listeners_key());
+  keys.push_back(choice(ESC_KEY(kafka.rights), kAuthorizationChoices,
+                        "Authorization by ACLs on this node. observe only logs what would be denied. The "
+                        "stricter of this value and the dynamic setting kafka.rights applies."));
   add_tls_keys(keys);
   add_login_keys(keys);
   keys.push_back(peer_listen_key());
@@ -682,8 +686,8 @@ std::string_view shown(const ConfigKey& key, std::string_view printed) {
 std::string unknown_key_message(std::string_view path) {
   std::vector<std::string_view> names;
   for (const ConfigKey& key : config_keys()) names.push_back(key.path);
-  if (path == "kafka.rights")
-    return "unknown key; the cluster stores this setting: esctl config set kafka.rights=on";
+  if (path == "kafka.cut_off")
+    return "unknown key; the cluster stores this setting: esctl config set kafka.cut_off=serve";
   const std::string near = did_you_mean(lower_case(path), names);
   if (path != lower_case(path))
     return fmt::format("unknown key; keys and sections are in lower case: {}", lower_case(path));

@@ -32,6 +32,7 @@ std::vector<broker::ListenerRules> listener_rules(const Config& config) {
 
 std::vector<std::string> open_addresses(const Config& config) {
   std::vector<std::string> open;
+  if (config.kafka.rights == Authorization::on) return open;
   const auto add = [&open](const HostPort& address) {
     if (!io::is_loopback(listening_host(address.host))) open.push_back(to_string(address));
   };

@@ -13,7 +13,8 @@ namespace esc::app {
 // By ListenerId: kafka.listen, kafka.listeners, the node's own socket.
 [[nodiscard]] std::vector<broker::ListenerRules> listener_rules(const Config& config);
 
-// Where clients of other machines come in without a login, by Kafka's protocol or by HTTP.
+// Where clients of other machines come in without a login, by Kafka's protocol or by HTTP, and no ACL
+// limits them.
 [[nodiscard]] std::vector<std::string> open_addresses(const Config& config);
 
 // What the node's own HTTP services prove who they are by: the secret of the cluster. A single node has

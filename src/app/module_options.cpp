@@ -36,6 +36,15 @@ shard::Idle to_idle(topo::IdleStrategy strategy) {
   ESC_UNREACHABLE("idle strategy");
 }
 
+broker::RightsMode to_rights_mode(Authorization authorization) {
+  switch (authorization) {
+    case Authorization::off: return broker::RightsMode::off;
+    case Authorization::observe: return broker::RightsMode::observe;
+    case Authorization::on: return broker::RightsMode::on;
+  }
+  ESC_UNREACHABLE("authorization mode");
+}
+
 coord::Options coordinator_options(const TuningConfig& tuning) {
   const ConsumerGroupTuning& groups = tuning.consumer_groups;
   coord::Options options;
@@ -147,6 +156,7 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   for (const ListenerConfig& listener : config.kafka.listeners)
     broker.more_listeners.push_back(more_listener(listener, config.node.id));
   broker.listener_rules = listener_rules(config);
+  broker.rights = to_rights_mode(config.kafka.rights);
   broker.audit = config.audit.log || config.audit.topic;
   broker.audit_topic = config.audit.topic;
   broker.principal_rules = config.tls.principal_rules;

@@ -223,7 +223,8 @@ Status NodeParts::open() {
   if (!opened) return std::unexpected(std::move(opened.error()));
   const NodeIdentity& identity = directory.emplace(std::move(*opened)).identity();
   if (directory->is_new()) tell_new_data();
-  control.rights_hold.store(directory->rights_held(), std::memory_order_relaxed);
+  control.rights_hold.store(config.kafka.rights == Authorization::on || directory->rights_held(),
+                            std::memory_order_relaxed);
   log_warnings();
   tell_open_addresses(identity);
   if (Status status = read_certificate(identity); !status) return status;

@@ -489,14 +489,14 @@ void Shard::look_for_users() {
   const std::optional<bool> present = broker::has_users(broker_);
   if (!present) return;
   looked_for_users_ = true;
-  const bool needed =
-      std::ranges::any_of(options_.broker.listener_rules, &broker::ListenerRules::needs_login);
+  const bool needed = options_.broker.rights == broker::RightsMode::on ||
+                      std::ranges::any_of(options_.broker.listener_rules, &broker::ListenerRules::needs_login);
   if (!needed || *present) return;
   const bool too_early = broker_.context().cluster().level() < Level(3);
   const std::string fix =
       too_early
           ? "first esctl cluster upgrade --finalize, which has to reach every node without a login: set "
-            "kafka.login = false until then"
+            "kafka.login = false and kafka.rights = off until then"
           : "on this machine, as the user that runs escd or as root: esctl user --socket " +
                 options_.own_socket + " create NAME --administrator";
   log_.warn("no_users", {{"cause", "clients have to log in, and there is no user yet"}, {"fix", fix}});

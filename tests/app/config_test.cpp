@@ -162,7 +162,7 @@ TEST(ConfigText, a_rejection_says_why_a_likely_form_is_not_possible) {
   EXPECT_TRUE(contains(refusal_of_text("cluster.nodes = '0=a:1/a:2'"), "0 means \"no node\""));
   EXPECT_TRUE(contains(refusal_of_text("DATA_DIR = '/x'"), "lower case: data_dir"));
   EXPECT_TRUE(contains(refusal_of_text("[Kafka]\nlogin = true"), "lower case: kafka"));
-  EXPECT_TRUE(contains(refusal_of_text("kafka.rights = 'on'"), "esctl config set kafka.rights=on"));
+  EXPECT_TRUE(contains(refusal_of_text("kafka.cut_off = 'serve'"), "esctl config set kafka.cut_off="));
 }
 
 TEST_F(ConfigFile, a_secret_keeps_hidden_bytes_and_gets_a_warning) {

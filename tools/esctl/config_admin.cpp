@@ -84,9 +84,18 @@ void add_changed(const wire::DescribeConfigsResponse::Config& config, std::int32
       break;
     }
   }
-  bool first = true;
+  // Only kafka.rights can have a file that overrides a dynamic value.
+  bool first = config.config_source != kOfFile;
+  const auto is_dynamic = [](const auto& layer) { return layer.source == kOfNode || layer.source == kOfAllNodes; };
+  if (!first && std::ranges::any_of(config.synonyms, is_dynamic)) {
+    shown.push_back({.name = std::string(config.name),
+                     .node = node,
+                     .value = file,
+                     .file = file,
+                     .source = source_text(kOfFile)});
+  }
   for (const auto& layer : config.synonyms) {
-    if (layer.source != kOfNode && layer.source != kOfAllNodes) continue;
+    if (!is_dynamic(layer)) continue;
     shown.push_back({.name = std::string(config.name),
                      .node = layer.source == kOfNode ? node : -1,
                      .value = value_text(layer.value, config.is_sensitive),

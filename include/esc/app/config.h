@@ -86,6 +86,9 @@ struct ListenerConfig {
 // cluster: "name=listen/1@advertise/2@advertise/tls/login,...".
 [[nodiscard]] Result<std::vector<ListenerConfig>> parse_listeners(std::string_view text);
 
+// Whether ACLs are ignored, only evaluated for the log, or enforced.
+enum class Authorization : std::uint8_t { off, observe, on };
+
 // [kafka]
 struct KafkaConfig {
   HostPort listen{"127.0.0.1", 9092};  // of a cluster, unless set: the node's own in cluster.nodes
@@ -94,6 +97,7 @@ struct KafkaConfig {
   bool tls = false;                   // clients of `listen` use TLS
   bool login = false;                 // clients of `listen` need one
   std::vector<ListenerConfig> listeners;
+  Authorization rights = Authorization::off;  // the dynamic setting can only be stricter
   [[nodiscard]] bool has_tls() const;
 };
 

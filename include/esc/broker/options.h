@@ -94,7 +94,7 @@ struct BrokerOptions {
   std::vector<replica::User> node_users;
   std::string nonce_entropy;            // random bytes for SCRAM nonces; empty in the simulator
   TokenJudge* tokens = nullptr;         // null: nobody logs in by a token
-  RightsMode rights = RightsMode::off;  // of the cluster, like the next one: no file has it
+  RightsMode rights = RightsMode::off;  // the stricter of the file's value and the cluster's
   bool serves_cut_off = false;          // goes by users and rules also when they may be out of date
   bool audit = false;                   // see audit.h
   bool audit_topic = false;             // its lines go into a topic, too

@@ -24,7 +24,8 @@ std::uint32_t RightsWatch::do_work() {
     given_.begin_term(context_.env().clock.since_boot());
   }
   // While rights are only observed, too: when they begin to count nobody has to wait.
-  if (context_.is_secured() || context_.options().rights == RightsMode::observe) ask(group);
+  const bool needs_lease = context_.is_secured() || context_.options().rights == RightsMode::observe;
+  if (needs_lease && context_.cluster().level() >= Level(3)) ask(group);
   confirm(group);
   if (lease_.extend(master_.applied())) {
     tell_every_core(context_.router(), [until = lease_.until()](Broker& target) {

@@ -50,6 +50,7 @@ using Named = std::map<std::pair<std::int8_t, std::string_view>, std::size_t>;
 struct Draft {
   CatalogOrder& order;
   SettingsChange& wanted;  // of that order
+  const BrokerOptions& of_file;
   bool may_change_access = false;
   std::set<std::string_view> keys{};
 
@@ -110,6 +111,11 @@ void Draft::add(Operation operation, std::string_view key, wire::NullableString 
                      ": log in as one, or run esctl config set with --socket DATA_DIR/admin.sock on a node");
   }
   const bool with_value = value && operation != Operation::remove;
+  // The controller checks its own file, which may differ from this node's.
+  if (with_value && may_change_access) {
+    if (const Status status = check_against_file(of_file, key, *value); !status)
+      order.refuse(wire::ErrorCode::invalid_config, status.error().message);
+  }
   wanted.changes.push_back(
       {.operation = operation, .key = std::string(key), .value = std::string(with_value ? *value : "")});
 }
@@ -133,7 +139,7 @@ Draft add_order(CoreContext& context, AdminCall& call, Named& named, std::int8_t
   if (type == kResourceTopic) {
     CatalogOrder& order = call.orders.emplace_back(ConfigureTopic{.topic = std::string(name)});
     if (refusal != wire::ErrorCode::none) order.refuse(refusal, std::string(kNoRight));
-    return {order, std::get<ConfigureTopic>(order.asked).wanted};
+    return {order, std::get<ConfigureTopic>(order.asked).wanted, context.file_options()};
   }
   CatalogOrder& order =
       call.orders.emplace_back(ConfigureOwner{.owner = {.type = type, .name = std::string(name)}});
@@ -148,7 +154,7 @@ Draft add_order(CoreContext& context, AdminCall& call, Named& named, std::int8_t
         "settings of nodes and groups wait until every node runs this release and esctl cluster upgrade "
         "--finalize has been run; until then those of a node are in its configuration file");
   }
-  return {order, std::get<ConfigureOwner>(order.asked).wanted,
+  return {order, std::get<ConfigureOwner>(order.asked).wanted, context.file_options(),
           request.client().administrator && is_person(request.client())};
 }
 

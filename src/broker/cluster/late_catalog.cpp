@@ -35,8 +35,10 @@ bool LateCatalog::holds_up(const Request& request) const {
 
 void LateCatalog::hold(Request& request) {
   if (!desk_.detach_frame(request)) return;
-  // Another node would name the addresses of the first listener, and does not know who asks.
-  if (asks_where(request.header.api->key) && came_first_way(request) && knows_client(context_, request))
+  // Another node would name the addresses of the first listener, and does not know who asks. It may not
+  // enforce ACLs either, because its configuration file can differ.
+  if (asks_where(request.header.api->key) && came_first_way(request) && knows_client(context_, request) &&
+      context_.options().rights != RightsMode::on)
     return pass_on(request);
   waiting_.push_back(&request);
 }

@@ -48,10 +48,12 @@ void CoreContext::set_catalog_current(bool current) {
   }
 }
 
-// Below that level the cluster has neither.
+// A cluster below feature level 3 has no users and no ACLs. The file can enforce ACLs before the node knows the
+// feature level; clients then wait, because they take a denial as final.
 bool CoreContext::is_secured() const {
-  return (knows_clients_ || options_.rights == RightsMode::on) && cluster_.level() >= Level(3) &&
-         !options_.serves_cut_off;
+  const bool enforces = options_.rights == RightsMode::on;
+  if (cluster_.level() < Level(3)) return enforces && !cluster_.current();
+  return (knows_clients_ || enforces) && !options_.serves_cut_off;
 }
 
 bool CoreContext::adopt_settings() {

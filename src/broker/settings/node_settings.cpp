@@ -61,7 +61,7 @@ constexpr std::array kNodeKeys = {
                "group 0 for 5 seconds; serve: also by users and rules that no longer hold"},
           [](BrokerOptions& options) -> auto& { return options.serves_cut_off; }),
     field({.name = kRightsKey,
-           .file_key = {},
+           .file_key = kRightsKey,
            .type = ConfigType::string,
            .words = kRightsModes,
            .documentation =
@@ -238,6 +238,8 @@ Result<std::string> changed_node_value(const BrokerOptions& of_file, BrokerOptio
     if (change.operation != Operation::set) return std::unexpected(no_list(change).error());
     std::string value(trimmed(change.value));
     if (Status status = set(*key, options, value); !status) return std::unexpected(std::move(status.error()));
+    if (Status status = check_against_file(of_file, key->name, value); !status)
+      return std::unexpected(std::move(status.error()));
     return value;
   }
   if (is_throttle(change.key)) {
@@ -265,6 +267,17 @@ coord::ConsumerTimes with_own(const BrokerOptions& options, const replica::Setti
 }
 
 }  // namespace
+
+Status check_against_file(const BrokerOptions& of_file, std::string_view name, std::string_view value) {
+  if (name != kRightsKey) return {};
+  const NodeKey& key = *find_key(kNodeKeys, name);
+  const auto wanted = parse(key, trimmed(value));
+  if (!wanted || *wanted >= key.get(of_file)) return {};
+  return fail(Errc::invalid_argument,
+              "the configuration file of node " + std::to_string(of_file.node.value()) +
+                  " has kafka.rights = \"" + value_of(key, of_file) +
+                  "\", and a dynamic setting can only be stricter: change the file and restart the node");
+}
 
 std::span<const NodeKey> node_keys() {
   return kNodeKeys;
@@ -307,6 +320,7 @@ void take_settings(const BrokerOptions& of_file, const replica::Catalog& catalog
       }
     }
   }
+  options.rights = std::max(options.rights, of_file.rights);
 }
 
 void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const replica::Catalog& catalog,
@@ -317,6 +331,12 @@ void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const repli
   }
   for (const auto& [name, value] : now) {
     if (std::ranges::find(told, std::pair(name, value)) != told.end()) continue;
+    if (const Status status = check_against_file(of_file, name, value); !status) {
+      log.info("setting_overridden", {{"name", std::string_view(name)},
+                                      {"value", std::string_view(value)},
+                                      {"cause", std::string_view(status.error().message)}});
+      continue;
+    }
     log.info("setting_holds",
              {{"name", std::string_view(name)},
               {"value", std::string_view(value)},

@@ -1,6 +1,6 @@
 // The settings of nodes and of consumer groups that change while the cluster runs. They are in group 0's log:
 // of one node, of all nodes, of a group. What holds for a node, strongest first: its own, those of all nodes,
-// its configuration file.
+// its configuration file. The exception is kafka.rights, which is never weaker than in the file.
 //
 // A node's settings have Kafka's names; where Kafka has none, that of the configuration file. Defaults of
 // topics are among them, by the names that topic_keys.h gives them.
@@ -40,6 +40,9 @@ inline constexpr std::string_view kCutOffKey = "kafka.cut_off";
 [[nodiscard]] constexpr bool is_about_access(std::string_view key) {
   return key == kRightsKey || key == kCutOffKey;
 }
+// Fails if the configuration file overrides this dynamic value.
+[[nodiscard]] Status check_against_file(const BrokerOptions& of_file, std::string_view name,
+                                        std::string_view value);
 // Ascending by name.
 [[nodiscard]] std::span<const NodeKey> node_keys();
 [[nodiscard]] std::string value_of(const NodeKey& key, const BrokerOptions& options);
