@@ -14,7 +14,6 @@ constexpr std::uint64_t kKeyStoreBytesMax = kMiB;
 constexpr Nanos kCertificatePollInterval = 4 * kSecond;
 constexpr Nanos kWarnEvery = 24 * 3600 * kSecond;
 constexpr WallMs kDay = 24 * 3600 * 1000;
-constexpr WallMs kWarnDays = 60;
 
 // Reads the files that configuration keys name, and keeps the first error.
 struct TlsFileReader {
@@ -60,38 +59,46 @@ bool has_valid_certificate(const pki::Certificates& certificates, WallMs time) {
 
 }  // namespace
 
-CertificateFiles::CertificateFiles(const TlsConfig& config, io::Files& files, obs::LogSource log,
-                                   obs::Gauge& end, std::shared_ptr<const tls::LinkKeys> node_keys)
-    : config_(config), files_(files), log_(log), end_(end), credentials_(std::move(node_keys)) {}
+CertificateFiles::CertificateFiles(TlsFiles config, io::Files& files, obs::LogSource log, obs::Gauge* end,
+                                   std::shared_ptr<const tls::LinkKeys> node_keys, tls::Version min_version)
+    : config_(std::move(config)),
+      files_(files),
+      log_(log),
+      end_(end),
+      credentials_(std::move(node_keys), min_version) {}
 
 CertificateFiles::Content CertificateFiles::load_identity() {
   TlsFileReader reader{files_};
+  const std::string& prefix = config_.identity_prefix;
+  const std::string password_key = prefix + "key_password_file";
   const pki::KeyStore certificates{
       .name = config_.certificate_file,
-      .bytes = reader.read("tls.certificate_file", config_.certificate_file),
-      .password = reader.read_password("tls.key_password_file", config_.key_password_file),
-      .password_setting = "tls.key_password_file"};
+      .bytes = reader.read(prefix + "certificate_file", config_.certificate_file),
+      .password = reader.read_password(password_key, config_.key_password_file),
+      .password_setting = password_key};
   pki::KeyStore key = certificates;
   if (!config_.key_file.empty()) {
     key.name = config_.key_file;
-    key.bytes = reader.read("tls.key_file", config_.key_file);
+    key.bytes = reader.read(prefix + "key_file", config_.key_file);
   }
   return {.certificates = certificates, .key = std::move(key), .error = reader.error};
 }
 
 CertificateFiles::Content CertificateFiles::load_client_cas() {
   TlsFileReader reader{files_};
+  const std::string password_key = config_.client_ca_prefix + "client_ca_password_file";
   pki::KeyStore certificates{
       .name = config_.client_ca_file,
-      .bytes = reader.read("tls.client_ca_file", config_.client_ca_file),
-      .password = reader.read_password("tls.client_ca_password_file", config_.client_ca_password_file),
-      .password_setting = "tls.client_ca_password_file"};
+      .bytes = reader.read(config_.client_ca_prefix + "client_ca_file", config_.client_ca_file),
+      .password = reader.read_password(password_key, config_.client_ca_password_file),
+      .password_setting = password_key};
   return {.certificates = std::move(certificates), .error = reader.error};
 }
 
 Status CertificateFiles::use_identity(const Content& content, WallMs time) {
   if (!content.error.empty()) return fail(Errc::invalid_argument, content.error);
-  const std::string keys = "tls.certificate_file, tls.key_file";
+  const std::string keys =
+      config_.identity_prefix + "certificate_file, " + config_.identity_prefix + "key_file";
   auto identity = pki::read_identity(content.certificates, content.key, time);
   if (!identity) return tls_file_error(keys, identity.error());
   if (!identity_.chain.empty()) {
@@ -101,7 +108,7 @@ Status CertificateFiles::use_identity(const Content& content, WallMs time) {
   if (const Status status = credentials_.use(*identity, client_cas_); !status)
     return tls_file_error(keys, status.error());
   identity_ = std::move(*identity);
-  end_.set(credentials_.ends() / 1000);
+  if (end_ != nullptr) end_->set(credentials_.ends() / 1000);
   next_warning_ = 0;
   return {};
 }
@@ -110,7 +117,7 @@ Status CertificateFiles::use_client_cas(const Content& content, WallMs time) {
   if (!content.error.empty()) return fail(Errc::invalid_argument, content.error);
   if (client_cas_.empty() && decode_saved_text(content.certificates.bytes).value_or("binary").empty())
     return {};
-  const std::string key = "tls.client_ca_file";
+  const std::string key = config_.client_ca_prefix + "client_ca_file";
   auto cas = pki::read_certificates(content.certificates);
   if (!cas) return tls_file_error(key, cas.error());
   if (has_valid_certificate(client_cas_, time) && !has_valid_certificate(*cas, time))
@@ -159,15 +166,20 @@ void CertificateFiles::finish_reload(Watched& watched, const Status& status) {
              {"fix", "correct the file; the node uses the previous content until then"}});
 }
 
+WallMs CertificateFiles::days_left(WallMs time) const {
+  return (credentials_.ends() - time) / kDay;
+}
+
 void CertificateFiles::warn_of_end(Nanos now, WallMs time) {
-  if (now < next_warning_) return;
-  const WallMs days = (credentials_.ends() - time) / kDay;
-  const Status valid = pki::check_for_server(identity_, time);
-  if (days >= kWarnDays && valid) return;
+  if (end_ == nullptr || now < next_warning_) return;
+  const WallMs days = days_left(time);
+  const Status valid = check(time);
+  if (days >= kCertificateWarnDays && valid) return;
   next_warning_ = now + kWarnEvery;
   const std::string_view file = config_.certificate_file;
   const std::string_view fix = "put a new certificate and its key there; no restart is needed";
-  if (days < kWarnDays) log_.warn("certificate_ends", {{"file", file}, {"days_left", days}, {"fix", fix}});
+  if (days < kCertificateWarnDays)
+    log_.warn("certificate_ends", {{"file", file}, {"days_left", days}, {"fix", fix}});
   if (!valid)
     log_.warn("certificate_not_valid",
               {{"file", file}, {"cause", std::string_view(valid.error().message)}, {"fix", fix}});

@@ -1,22 +1,27 @@
-// Reads the node's certificate, its key and the client CAs at the start, and reloads them when they change.
+// Reads one certificate, its key and the client CAs at the start, and reloads them when they change.
 #pragma once
 
 #include <string>
 
-#include "esc/app/config.h"
 #include "esc/io/disk.h"
 #include "esc/obs/log.h"
 #include "esc/obs/metrics.h"
 #include "esc/pki/identity.h"
 #include "esc/tls/credentials.h"
+#include "listener_security.h"
 
 namespace esc::app {
 
+// The node warns of a certificate that expires in fewer days.
+inline constexpr WallMs kCertificateWarnDays = 60;
+
 class CertificateFiles {
  public:
-  // `end`: when the certificate ends, in seconds since 1970.
-  CertificateFiles(const TlsConfig& config, io::Files& files, obs::LogSource log, obs::Gauge& end,
-                   std::shared_ptr<const tls::LinkKeys> node_keys = nullptr);
+  // `end` gets the certificate's expiry, in seconds since 1970. It is null if another object has the same
+  // certificate and reports that.
+  CertificateFiles(TlsFiles config, io::Files& files, obs::LogSource log, obs::Gauge* end,
+                   std::shared_ptr<const tls::LinkKeys> node_keys = nullptr,
+                   tls::Version min_version = tls::Version::tls_1_2);
 
   // An expired certificate causes only a warning here, because the other listeners and replication work.
   [[nodiscard]] Status read();
@@ -26,6 +31,10 @@ class CertificateFiles {
   void watch(Nanos now, WallMs time);
 
   [[nodiscard]] const tls::Credentials& credentials() const { return credentials_; }
+  [[nodiscard]] const TlsFiles& config() const { return config_; }
+  [[nodiscard]] WallMs days_left(WallMs time) const;
+  // Fails if clients would reject the certificate at that time.
+  [[nodiscard]] Status check(WallMs time) const { return pki::check_for_server(identity_, time); }
 
  private:
   struct Content {
@@ -48,10 +57,10 @@ class CertificateFiles {
   void finish_reload(Watched& watched, const Status& status);
   void warn_of_end(Nanos now, WallMs time);
 
-  const TlsConfig config_;
+  const TlsFiles config_;
   io::Files& files_;
   obs::LogSource log_;
-  obs::Gauge& end_;
+  obs::Gauge* end_;
   tls::Credentials credentials_;
   pki::Identity identity_;
   pki::Certificates client_cas_;

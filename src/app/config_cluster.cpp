@@ -9,6 +9,7 @@
 
 #include "config_value.h"
 #include "esc/base/saved_text.h"
+#include "listener_security.h"
 #include "own_address.h"
 
 namespace esc::app {
@@ -225,10 +226,7 @@ void check_cluster(const Config& config, Problems& problems) {
 
 std::vector<std::string> config_warnings(const Config& config) {
   std::vector<std::string> warnings;
-  if (!config.tls.certificate_file.empty() && !config.kafka.has_tls() && !config.admin.tls)
-    warnings.push_back(
-        "tls.certificate_file is set, and no listener has tls = true: clients are not encrypted; see "
-        "kafka.listeners");
+  warn_of_listener_security(config, warnings);
   const ClusterConfig& cluster = config.cluster;
   if (!cluster.configured()) return warnings;
   warn_of_hidden_bytes(cluster.secret_file.empty() ? "cluster.secret" : "cluster.secret_file", cluster.secret,

@@ -21,6 +21,7 @@ constexpr std::array<std::string_view, 3> kIdleChoices = {"park", "adaptive", "s
 constexpr std::array<std::string_view, 4> kLevelChoices = {"error", "warn", "info", "debug"};
 constexpr std::array<std::string_view, 2> kFormatChoices = {"text", "json"};
 constexpr std::array<std::string_view, 3> kAuthorizationChoices = {"off", "observe", "on"};
+constexpr std::array<std::string_view, 2> kTlsVersionChoices = {"1.2", "1.3"};
 constexpr std::array<std::string_view, 2> kOffOrAuto = {"off", "auto"};
 
 constexpr std::int64_t kKi = 1024;
@@ -212,7 +213,12 @@ ConfigKey listeners_key() {
           "More addresses for clients, such as one with TLS. Who comes by one of them is told where the "
           "nodes are by its advertise: the address of this node, or in a cluster a table with that of each, "
           "{ 1 = \"HOST:PORT\", 2 = ... }. With login = true they have to log in. certificates = \"accept\" "
-          "takes a certificate of the client as its login, \"require\" nobody without one."};
+          "takes a certificate of the client as its login, \"require\" nobody without one. An entry can also "
+          "have "
+          "mechanisms, certificate_file, key_file, key_password_file, client_ca_file, "
+          "client_ca_password_file, "
+          "principal_from and principal_rules, which mean the same as those keys of [kafka]. On the command "
+          "line, each of them is /KEY=\"VALUE\"."};
   key.get_text = [](const Config& config) { return print_listeners(config.kafka.listeners); };
   key.set_text = [](Config& config, std::string_view value) -> Status {
     auto listeners = parse_listeners(value);
@@ -269,11 +275,63 @@ void add_tls_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(
       text(ESC_KEY(tls.client_ca_password_file),
            "File whose first line is the password of a PKCS#12 trust store in tls.client_ca_file."));
+  keys.push_back(
+      text(ESC_KEY(tls.principal_from),
+           "Part of a client certificate to which the principal rules apply: subject, uri (such as a "
+           "SPIFFE ID) or dns. The last two are subject alternative names. Empty: subject."));
   keys.push_back(text(
       ESC_KEY(tls.principal_rules),
       "Which user the certificate of a client stands for, as Kafka's ssl.principal.mapping.rules say it: "
       "RULE:^CN=([^,]+),.*$/$1/L, DEFAULT. The first rule counts whose expression fits the whole subject; "
       "DEFAULT is the subject as it is, and so is an empty text. Who fits none is refused."));
+  keys.push_back(choice(ESC_KEY(tls.min_version), kTlsVersionChoices,
+                        "Oldest TLS version that the Kafka listeners and HTTP accept."));
+}
+
+void add_first_listener_keys(std::vector<ConfigKey>& keys) {
+  keys.push_back(number(ESC_KEY(kafka.tls), KeyKind::boolean, 0, 1,
+                        "Clients of kafka.listen use TLS. The nodes authenticate each other there by the "
+                        "cluster's secret."));
+  keys.push_back(number(ESC_KEY(kafka.login), KeyKind::boolean, 0, 1,
+                        "Clients of kafka.listen have to log in, as users that esctl user creates."));
+  keys.push_back(
+      text(ESC_KEY(kafka.mechanisms),
+           "SASL mechanisms that kafka.listen offers, as an array or separated by commas: "
+           "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER; or none. Empty: both SCRAM mechanisms, "
+           "and with TLS or on loopback also PLAIN and, if [oauth] is set, OAUTHBEARER."));
+  keys.push_back(
+      choice(ESC_KEY(kafka.certificates), kCertificatePolicies,
+             "Client certificates on kafka.listen. accept: a certificate authenticates the client; "
+             "require: the node also rejects clients without one, and HTTP needs a login."));
+  keys.push_back(text(ESC_KEY(kafka.certificate_file),
+                      "Certificate of kafka.listen, in the formats of tls.certificate_file. Empty: the "
+                      "certificate and key of [tls]."));
+  keys.push_back(
+      text(ESC_KEY(kafka.key_file), "Private key of kafka.certificate_file. Empty: that file has the key."));
+  keys.push_back(
+      text(ESC_KEY(kafka.key_password_file), "File whose first line is the password of that key."));
+  keys.push_back(text(ESC_KEY(kafka.client_ca_file),
+                      "Client CAs that kafka.listen trusts instead of those in tls.client_ca_file."));
+  keys.push_back(
+      text(ESC_KEY(kafka.client_ca_password_file),
+           "File whose first line is the password of a PKCS#12 trust store in kafka.client_ca_file."));
+  keys.push_back(
+      text(ESC_KEY(kafka.principal_from), "Replaces tls.principal_from for kafka.listen, unless empty."));
+  keys.push_back(
+      text(ESC_KEY(kafka.principal_rules), "Replaces tls.principal_rules for kafka.listen, unless empty."));
+}
+
+void add_admin_keys(std::vector<ConfigKey>& keys) {
+  keys.push_back(admin_key());
+  keys.push_back(number(ESC_KEY(admin.tls), KeyKind::boolean, 0, 1,
+                        "What admin.listen serves is encrypted: its addresses begin with https."));
+  keys.push_back(text(ESC_KEY(admin.certificate_file),
+                      "Certificate of admin.listen, in the formats of tls.certificate_file. Empty: the "
+                      "certificate and key of [tls]."));
+  keys.push_back(
+      text(ESC_KEY(admin.key_file), "Private key of admin.certificate_file. Empty: that file has the key."));
+  keys.push_back(
+      text(ESC_KEY(admin.key_password_file), "File whose first line is the password of that key."));
 }
 
 void add_node_keys(std::vector<ConfigKey>& keys) {
@@ -309,12 +367,7 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
              "once it has."));
   keys.push_back(listen_key());
   keys.push_back(advertise_key());
-  keys.push_back(
-      number(ESC_KEY(kafka.tls), KeyKind::boolean, 0, 1,
-             "Clients of kafka.listen use TLS, with the certificate of tls.certificate_file. The nodes "
-             "authenticate each other there by the cluster's secret."));
-  keys.push_back(number(ESC_KEY(kafka.login), KeyKind::boolean, 0, 1,
-                        "Clients of kafka.listen have to log in, as users that esctl user creates."));
+  add_first_listener_keys(keys);
   keys.push_back(listeners_key());
   keys.push_back(choice(ESC_KEY(kafka.rights), kAuthorizationChoices,
                         "Authorization by ACLs on this node. observe only logs what would be denied. The "
@@ -326,11 +379,7 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
       choice(ESC_KEY(peer.tls), kPolicyChoices,
              "Encryption between the nodes of a cluster, by its secret. prefer: where the other node can; "
              "require: no link without. Set prefer on all nodes first, then require."));
-  keys.push_back(admin_key());
-  keys.push_back(
-      number(ESC_KEY(admin.tls), KeyKind::boolean, 0, 1,
-             "What admin.listen serves is encrypted, with the certificate of tls.certificate_file: "
-             "its addresses begin with https."));
+  add_admin_keys(keys);
   keys.push_back(
       number(ESC_KEY(http.allow_read), KeyKind::boolean, 0, 1,
              "Everybody who reaches admin.listen may read: topics, events, groups, the console. Without "

@@ -5,10 +5,12 @@
 #include <algorithm>
 #include <array>
 #include <limits>
+#include <optional>
 #include <span>
 
 #include "config_value.h"
-#include "esc/auth/principal_rules.h"
+#include "esc/base/saved_text.h"
+#include "listener_security.h"
 #include "own_address.h"
 
 namespace esc::app {
@@ -18,23 +20,65 @@ constexpr std::size_t kListenersMax = 8;
 constexpr std::string_view kNameCharacters =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-";
 
-// Cuts `text` behind its first part.
+// Cuts `text` behind its first part. A separator between double quotes is part of a value.
 std::string_view next_part(std::string_view& text, char separator) {
-  const std::size_t end = std::min(text.find(separator), text.size());
+  std::size_t end = 0;
+  for (bool quoted = false; end < text.size() && (quoted || text[end] != separator); ++end)
+    quoted = quoted != (text[end] == '"');
   const std::string_view part = text.substr(0, end);
   text.remove_prefix(std::min(end + 1, text.size()));
   return part;
 }
 
-constexpr std::string_view kCertificates = "certificates=";
-constexpr std::array<std::string_view, 3> kPolicies = {"off", "accept", "require"};  // tls::CertificatePolicy
+// Returns nothing if the quotes do not pair.
+std::optional<std::string> without_quotes(std::string_view text) {
+  if (!text.contains('"')) return std::string(text);
+  if (text.size() < 2 || text.front() != '"' || text.back() != '"') return std::nullopt;
+  text = text.substr(1, text.size() - 2);
+  std::string value;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '"' && (++i == text.size() || text[i] != '"')) return std::nullopt;
+    value += text[i];
+  }
+  return value;
+}
+
+struct ListenerTextKey {
+  std::string_view name;
+  std::string ListenerSecurity::* field;
+};
+constexpr std::array kListenerTextKeys = {
+    ListenerTextKey{"mechanisms", &ListenerSecurity::mechanisms},
+    ListenerTextKey{"certificate_file", &ListenerSecurity::certificate_file},
+    ListenerTextKey{"key_file", &ListenerSecurity::key_file},
+    ListenerTextKey{"key_password_file", &ListenerSecurity::key_password_file},
+    ListenerTextKey{"client_ca_file", &ListenerSecurity::client_ca_file},
+    ListenerTextKey{"client_ca_password_file", &ListenerSecurity::client_ca_password_file},
+    ListenerTextKey{"principal_from", &ListenerSecurity::principal_from},
+    ListenerTextKey{"principal_rules", &ListenerSecurity::principal_rules}};
 
 Status take_policy(ListenerConfig& listener, std::string_view name) {
-  const auto found = std::ranges::find(kPolicies, name);
-  if (found == kPolicies.end())
+  const auto found = std::ranges::find(kCertificatePolicies, lower_case(name));
+  if (found == kCertificatePolicies.end())
     return fail(Errc::invalid_argument, fmt::format("{}: certificates = {}: off, accept or require",
                                                     listener.name, toml_quoted(name)));
-  listener.certificates = static_cast<tls::CertificatePolicy>(found - kPolicies.begin());
+  listener.certificates = static_cast<tls::CertificatePolicy>(found - kCertificatePolicies.begin());
+  return {};
+}
+
+// Takes "key=value".
+Status take_setting(ListenerConfig& listener, std::string_view text) {
+  const std::string_view name = next_part(text, '=');
+  if (!is_listener_text_key(name))
+    return fail(Errc::invalid_argument, fmt::format("{}: unknown key {}", listener.name, toml_quoted(name)));
+  auto value = without_quotes(text);
+  if (!value || text.empty()) {
+    return fail(
+        Errc::invalid_argument,
+        fmt::format("{0}: write {1}=\"VALUE\", and double each quote in the value", listener.name, name));
+  }
+  if (name == "certificates") return take_policy(listener, *value);
+  listener.*std::ranges::find(kListenerTextKeys, name, &ListenerTextKey::name)->field = std::move(*value);
   return {};
 }
 
@@ -70,9 +114,8 @@ Result<ListenerConfig> parse_listener(std::string_view text) {
       (part == "tls" ? listener.tls : listener.login) = true;
       continue;
     }
-    if (part.starts_with(kCertificates)) {
-      if (Status status = take_policy(listener, part.substr(kCertificates.size())); !status)
-        return std::unexpected(status.error());
+    if (part.contains('=')) {
+      if (Status status = take_setting(listener, part); !status) return std::unexpected(status.error());
       continue;
     }
     auto told = parse_told(part);
@@ -110,27 +153,17 @@ void check_advertised(const Config& config, const ListenerConfig& listener, Prob
   }
 }
 
-void check_certificates(const Config& config, Problems& problems) {
-  for (const ListenerConfig& listener : config.kafka.listeners) {
-    if (listener.certificates == tls::CertificatePolicy::off) continue;
-    if (!listener.tls)
-      problems.push_back(
-          fmt::format("kafka.listeners: {}: certificates: clients can show them by TLS only: set tls = true",
-                      listener.name));
-    if (config.tls.client_ca_file.empty())
-      problems.push_back(
-          fmt::format("kafka.listeners: {}: certificates: name the PEM file of the CAs that they come from, "
-                      "tls.client_ca_file",
-                      listener.name));
-  }
-  if (const auto rules = auth::PrincipalRules::parse(config.tls.principal_rules); !rules)
-    problems.push_back("tls.principal_rules: " + rules.error().message);
-}
-
 }  // namespace
 
-bool KafkaConfig::has_tls() const {
-  return tls || std::ranges::any_of(listeners, &ListenerConfig::tls);
+bool is_listener_text_key(std::string_view name) {
+  return name == "certificates" ||
+         std::ranges::find(kListenerTextKeys, name, &ListenerTextKey::name) != kListenerTextKeys.end();
+}
+
+std::string listener_setting(std::string_view name, std::string_view value) {
+  std::string text = fmt::format("/{}=\"", name);
+  for (const char each : value) text.append(each == '"' ? 2 : 1, each);
+  return text + '"';
 }
 
 Result<std::vector<ListenerConfig>> parse_listeners(std::string_view text) {
@@ -159,7 +192,10 @@ std::string print_listeners(const std::vector<ListenerConfig>& listeners) {
     text += fmt::format(", tls = {}, login = {}", listener.tls, listener.login);
     if (listener.certificates != tls::CertificatePolicy::off)
       text += fmt::format(", certificates = {}",
-                          toml_quoted(kPolicies[static_cast<std::size_t>(listener.certificates)]));
+                          toml_quoted(kCertificatePolicies[static_cast<std::size_t>(listener.certificates)]));
+    for (const auto& [name, field] : kListenerTextKeys) {
+      if (!(listener.*field).empty()) text += fmt::format(", {} = {}", name, toml_quoted(listener.*field));
+    }
     text += " }";
   }
   return "[" + text + "]";
@@ -185,17 +221,7 @@ void check_listeners(const Config& config, Problems& problems) {
                                            : "its clients have to be told a port: choose one"));
     check_advertised(config, listener, problems);
   }
-  check_certificates(config, problems);
-  const bool has_certificate = !config.tls.certificate_file.empty();
-  if (config.admin.tls && !has_certificate)
-    problems.push_back(
-        "admin.tls = true: name the PEM files of the node's certificate and key, tls.certificate_file and "
-        "tls.key_file, or a PKCS#12 key store in tls.certificate_file");
-  if (config.kafka.has_tls() && !has_certificate)
-    problems.push_back(
-        fmt::format("{} = true: name the PEM files of the node's certificate and key, "
-                    "tls.certificate_file and tls.key_file, or a PKCS#12 key store in tls.certificate_file",
-                    config.kafka.tls ? "kafka.tls" : "kafka.listeners has one with tls"));
+  check_listener_security(config, problems);
 }
 
 }  // namespace esc::app

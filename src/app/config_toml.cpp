@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "config_key.h"
+#include "config_listeners.h"
 #include "esc/base/saved_text.h"
 
 namespace esc::app {
@@ -48,6 +49,19 @@ RawValue raw_value(const toml::node& node) {
     raw.boolean = boolean->get();
   }
   return raw;
+}
+
+// Mechanisms may be an array of names. Returns them as one text, or nothing if `node` is no such array.
+std::optional<std::string> mechanisms_in_one_line(const toml::node& node) {
+  const auto* names = node.as_array();
+  if (names == nullptr) return std::nullopt;
+  if (names->empty()) return "none";
+  std::string text;
+  for (const toml::node& name : *names) {
+    if (!name.is_string() || name.as_string()->get().empty()) return std::nullopt;
+    text += (text.empty() ? "" : ",") + name.as_string()->get();
+  }
+  return text;
 }
 
 // cluster.nodes as an array of tables, turned into its one-line form. Unset with a problem when an entry is
@@ -97,8 +111,10 @@ std::optional<std::string> listeners_in_one_line(const toml::array& listeners, s
       const bool is_word = key.str() == "tls" || key.str() == "login";
       if (is_word && node.is_boolean()) {
         if (node.as_boolean()->get()) text += "/" + std::string(key.str());
-      } else if (key.str() == "certificates" && node.is_string()) {
-        text += "/certificates=" + lower_case(node.as_string()->get());
+      } else if (is_listener_text_key(key.str()) && node.is_string()) {
+        text += listener_setting(key.str(), node.as_string()->get());
+      } else if (const auto names = mechanisms_in_one_line(node); names && key.str() == "mechanisms") {
+        text += listener_setting(key.str(), *names);
       } else if (key.str() == "advertise" && node.is_string()) {
         text += "/" + node.as_string()->get();
       } else if (key.str() == "advertise" && node.is_table()) {
@@ -108,7 +124,7 @@ std::optional<std::string> listeners_in_one_line(const toml::array& listeners, s
           text += fmt::format("/{}@{}", id.str(), address.as_string()->get());
         }
       } else {
-        const bool known = is_word || key.str() == "advertise" || key.str() == "certificates";
+        const bool known = is_word || key.str() == "advertise" || is_listener_text_key(key.str());
         return refuse((known ? "not understood: " : "unknown key ") + std::string(key.str()));
       }
     }
@@ -201,6 +217,10 @@ class Reader {
       }
       value.type = RawValue::Type::text;
       value.text = std::move(*text);
+    }
+    if (auto names = mechanisms_in_one_line(node); names && path == "kafka.mechanisms") {
+      value.type = RawValue::Type::text;
+      value.text = std::move(*names);
     }
     if (auto status = set_key(config_, *key, value); !status) {
       problem(node, fmt::format("{} = {}: {}", path, shown(*key, value.printed), status.error().message));

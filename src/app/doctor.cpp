@@ -123,6 +123,7 @@ int examine(const Config& config, const topo::Topology& topology, const Result<t
   const std::size_t cores = plan ? plan->cores.size() : 1;
   std::vector<Finding> findings = check_start(config, topology, cores);
   check_access_of_owner(config, findings);
+  std::ranges::move(check_certificate_expiry(config), std::back_inserter(findings));
   findings.push_back(judge_cpus(plan));
   if (plan) judge_lane(config, *plan, findings);
   judge_names(config, findings);

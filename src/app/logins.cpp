@@ -7,6 +7,7 @@
 #include "esc/auth/node_access.h"
 #include "esc/base/random_bytes.h"
 #include "esc/io/own_addresses.h"
+#include "listener_security.h"
 #include "listening.h"
 
 namespace esc::app {
@@ -17,17 +18,29 @@ constexpr std::size_t kSecretBytes = 32;
 }  // namespace
 
 std::vector<broker::ListenerRules> listener_rules(const Config& config) {
-  std::vector<broker::ListenerRules> rules{
-      {.needs_login = config.kafka.login,
-       .is_private = config.kafka.tls || io::is_loopback(config.kafka.listen.host),
-       .accepts_plaintext_nodes = !config.kafka.tls}};
-  for (const ListenerConfig& listener : config.kafka.listeners) {
-    rules.push_back({.needs_login = listener.login,
-                     .is_private = listener.tls || io::is_loopback(listener.listen.host),
-                     .takes_certificates = listener.certificates != tls::CertificatePolicy::off});
+  std::vector<broker::ListenerRules> rules;
+  for (const NamedListener& listener : kafka_listeners(config)) {
+    const ListenerSecurity& security = listener.security;
+    rules.push_back({.needs_login = security.login,
+                     .is_private = security.tls || io::is_loopback(listener.listen.host),
+                     .takes_certificates = security.certificates != tls::CertificatePolicy::off,
+                     .mechanisms = *auth::MechanismSet::parse(security.mechanisms)});
   }
+  rules.front().accepts_plaintext_nodes = !config.kafka.tls;
   rules.push_back({.is_private = true, .of_administrators = true});
   return rules;
+}
+
+std::vector<broker::PrincipalMapping> principal_mappings(const Config& config) {
+  std::vector<broker::PrincipalMapping> mappings;
+  for (const NamedListener& listener : kafka_listeners(config)) {
+    const ListenerSecurity& own = listener.security;
+    const std::string& from = own.principal_from.empty() ? config.tls.principal_from : own.principal_from;
+    mappings.push_back(
+        {.source = *auth::parse_principal_source(from),
+         .rules = own.principal_rules.empty() ? config.tls.principal_rules : own.principal_rules});
+  }
+  return mappings;
 }
 
 std::vector<std::string> open_addresses(const Config& config) {
@@ -36,12 +49,11 @@ std::vector<std::string> open_addresses(const Config& config) {
   const auto add = [&open](const HostPort& address) {
     if (!io::is_loopback(listening_host(address.host))) open.push_back(to_string(address));
   };
-  if (!config.kafka.login) add(config.kafka.listen);
-  for (const ListenerConfig& listener : config.kafka.listeners) {
-    if (!listener.login && listener.certificates != tls::CertificatePolicy::require) add(listener.listen);
+  for (const NamedListener& listener : kafka_listeners(config)) {
+    if (listener.security.accepts_anonymous()) add(listener.listen);
   }
   const bool serves_others = config.http.allow_read || config.http.allow_changes;
-  if (config.admin.listen && serves_others && !config.kafka.login) add(*config.admin.listen);
+  if (config.admin.listen && serves_others && config.kafka.accepts_anonymous()) add(*config.admin.listen);
   return open;
 }
 

@@ -12,6 +12,8 @@ namespace esc::app {
 
 // By ListenerId: kafka.listen, kafka.listeners, the node's own socket.
 [[nodiscard]] std::vector<broker::ListenerRules> listener_rules(const Config& config);
+// By ListenerId, with the defaults from [tls].
+[[nodiscard]] std::vector<broker::PrincipalMapping> principal_mappings(const Config& config);
 
 // Where clients of other machines come in without a login, by Kafka's protocol or by HTTP, and no ACL
 // limits them.

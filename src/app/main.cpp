@@ -77,6 +77,10 @@ int run(int argc, char** argv) {
   if (command->action == app::Action::check_config) {
     for (const std::string& warning : app::config_warnings(*config))
       print(stderr, "escd: warning: " + warning);
+    for (const app::Finding& finding : app::check_certificate_expiry(*config)) {
+      if (finding.grade != app::Grade::good)
+        print(stderr, "escd: warning: " + finding.says + "; " + finding.fix);
+    }
     if (!start_would_succeed(*config, *topology, *plan)) return 2;
     print(stdout, "escd: the configuration is valid");
     return 0;

@@ -159,7 +159,7 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   broker.rights = to_rights_mode(config.kafka.rights);
   broker.audit = config.audit.log || config.audit.topic;
   broker.audit_topic = config.audit.topic;
-  broker.principal_rules = config.tls.principal_rules;
+  broker.principal_mappings = principal_mappings(config);
   broker.auto_create_topics = config.topics.auto_create;
   broker.default_partitions = static_cast<std::int32_t>(config.topics.default_partitions);
   broker.topic_defaults = {config.topics.retention_ms, config.topics.retention_bytes,
@@ -242,12 +242,9 @@ shard::ShardOptions shard_options(const Config& config, const NodeIdentity& iden
   options.frame_arena_bytes = tuning.memory.frame_arena_bytes;
   options.listen_host = listening_host(config.kafka.listen.host);
   options.listen_port = config.kafka.listen.port;
-  options.listen_tls = config.kafka.tls;
   for (const ListenerConfig& listener : config.kafka.listeners)
-    options.more_listeners.push_back({.host = listening_host(listener.listen.host),
-                                      .port = listener.listen.port,
-                                      .tls = listener.tls,
-                                      .certificates = listener.certificates});
+    options.more_listeners.push_back(
+        {.host = listening_host(listener.listen.host), .port = listener.listen.port});
   options.own_socket = own_socket(config);
   options.data_directory = config.data_dir;
   options.wal_directory = config.wal_dir;

@@ -178,7 +178,7 @@ void Node::supervise() {
     if (dpdk::take_reset())
       log_.error("lane_reset", {{"cause", "the network card was reset, so replication uses TCP"},
                                 {"fix", "restart the node to use the lane again"}});
-    if (parts_.certificate) parts_.certificate->watch(steady_now(), wall_ms());
+    parts_.certificates->watch(steady_now(), wall_ms());
   }
 }
 

@@ -32,6 +32,17 @@ void prepare_housekeeping_thread(const char* name, const topo::CpuSet& cpus) {
   use_own_arena();
 }
 
+void add_certificates(const Config& config, const ListenerCertificates& certificates,
+                      shard::ShardOptions& options) {
+  for (const NamedListener& listener : kafka_listeners(config)) {
+    options.listener_tls.push_back({.credentials = certificates.credentials_of(listener.name),
+                                    .certificates = listener.security.certificates});
+  }
+  for (const CertificateFiles* each : certificates.in_use())
+    options.certificates.push_back(
+        {.listener = each->config().listener, .credentials = &each->credentials()});
+}
+
 }  // namespace
 
 Nanos steady_now() {
@@ -64,7 +75,7 @@ Status NodeParts::start_issuer_keys(const NodeIdentity& identity) {
 
 // HTTP is as closed as Kafka's first listener is.
 bool NodeParts::needs_login() const {
-  return config.kafka.login || control.rights_hold.load(std::memory_order_relaxed);
+  return !config.kafka.accepts_anonymous() || control.rights_hold.load(std::memory_order_relaxed);
 }
 
 // What the console shows of the last day.
@@ -84,7 +95,7 @@ Status NodeParts::start_admin(const NodeIdentity& identity) {
   ops::HttpOptions options{
       .host = address.host,
       .port = address.port,
-      .credentials = config.admin.tls ? &certificate->credentials() : nullptr,
+      .credentials = certificates->credentials_of(kHttpListener),
       .limits = {.connections_max = kHttpConnectionsMax},
       .prepare_thread = [this] { prepare_housekeeping_thread("esc-admin", plan.housekeeping_cpus); },
       .usage = http_usage.get()};
@@ -148,7 +159,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     if (core == 0) options.broker.http_usage = http_usage.get();
     options.broker.node_users = users;
     if (issuer_keys) options.broker.tokens = &*issuer_keys;
-    if (certificate) options.credentials = &certificate->credentials();
+    add_certificates(config, *certificates, options);
     shards.push_back(std::make_unique<shard::Shard>(options, *loops.back(), files, *mesh, logger.source(name),
                                                     metrics, control));
   }
@@ -158,7 +169,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
   };
   side_thread = thread_beside("esc-side");
   control.side_thread = side_thread.get();
-  if (certificate) {
+  if (!certificates->in_use().empty()) {
     handshake_thread = thread_beside("esc-tls");
     control.handshake_thread = handshake_thread.get();
   }
@@ -205,16 +216,11 @@ void NodeParts::log_warnings() {
                                                "\"; set the address that clients should use"}});
 }
 
-Status NodeParts::read_certificate(const NodeIdentity& identity) {
-  obs::Gauge& certificate_end =
-      registry.scope({{"cluster", identity.cluster_id}})
-          .gauge("esc_certificate_end_seconds",
-                 "When the certificate of listeners with TLS ends, in seconds since 1970; 0: there is none.");
-  if (!config.kafka.has_tls() && !config.admin.tls) return {};
-  certificate.emplace(
-      config.tls, files, log, certificate_end,
+Status NodeParts::read_certificates(const NodeIdentity& identity) {
+  certificates.emplace(
+      config, files, log, registry.scope({{"cluster", identity.cluster_id}}),
       std::make_shared<tls::LinkKeys>(secret, config.cluster.previous_secret, tls::KeyUse::internal_clients));
-  return certificate->read();
+  return certificates->read();
 }
 
 Status NodeParts::open() {
@@ -227,7 +233,7 @@ Status NodeParts::open() {
                             std::memory_order_relaxed);
   log_warnings();
   tell_open_addresses(identity);
-  if (Status status = read_certificate(identity); !status) return status;
+  if (Status status = read_certificates(identity); !status) return status;
   if (Status status = start_issuer_keys(identity); !status) return status;
   if (Status status = start_admin(identity); !status) return status;
   return create_cores(identity);

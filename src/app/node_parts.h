@@ -12,7 +12,6 @@
 #include <string>
 #include <vector>
 
-#include "certificate_files.h"
 #include "data_directory.h"
 #include "esc/app/config.h"
 #include "esc/io/loop_waker.h"
@@ -29,6 +28,7 @@
 #include "esc/shard/side_thread.h"
 #include "esc/topo/placement.h"
 #include "issuer_keys.h"
+#include "listener_certificates.h"
 
 namespace esc::app {
 
@@ -60,9 +60,9 @@ struct NodeParts {
   shard::NodeControl control;
   io::PosixFiles files;
   io::LoopWaker waker;
-  std::optional<CertificateFiles> certificate;  // where a listener, or HTTP, has TLS
-  std::optional<IssuerKeys> issuer_keys;        // if clients authenticate with OAuth tokens
-  io::Ports ports;                              // of the first cores, for their lanes
+  std::optional<ListenerCertificates> certificates;  // set by open()
+  std::optional<IssuerKeys> issuer_keys;             // if clients authenticate with OAuth tokens
+  io::Ports ports;                                   // of the first cores, for their lanes
   std::vector<std::unique_ptr<io::UringLoop>> loops;
   std::unique_ptr<shard::Mesh> mesh;
   std::vector<std::unique_ptr<shard::Shard>> shards;
@@ -76,7 +76,7 @@ struct NodeParts {
   void tell_new_data();
   void log_warnings();
   void tell_open_addresses(const NodeIdentity& identity);
-  [[nodiscard]] Status read_certificate(const NodeIdentity& identity);
+  [[nodiscard]] Status read_certificates(const NodeIdentity& identity);
   [[nodiscard]] Status start_issuer_keys(const NodeIdentity& identity);
   [[nodiscard]] Status start_admin(const NodeIdentity& identity);
   [[nodiscard]] Status create_cores(const NodeIdentity& identity);

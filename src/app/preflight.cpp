@@ -9,18 +9,21 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
+#include <set>
 #include <tuple>
 
-#include "certificate_files.h"
 #include "data_directory.h"
+#include "esc/base/wall_clock.h"
 #include "esc/io/posix_files.h"
 #include "issuer_keys.h"
+#include "listener_certificates.h"
 #include "listening.h"
 
 namespace esc::app {
 namespace {
+
+constexpr WallMs kCertificateRiskDays = 7;
 
 bool add_failure(std::vector<Finding>& findings, std::string_view subject, const Status& status) {
   if (status) return false;
@@ -36,8 +39,9 @@ void check_files(const Config& config, std::vector<Finding>& findings) {
   io::PosixFiles files;
   obs::Logger logger({.level = obs::Level::error});
   obs::Gauge unused;
-  if (config.kafka.has_tls() || config.admin.tls)
-    add_failure(findings, "TLS", CertificateFiles(config.tls, files, logger.source("main"), unused).read());
+  obs::Registry registry;
+  add_failure(findings, "TLS",
+              ListenerCertificates(config, files, logger.source("main"), registry.scope()).read());
   if (config.oauth.configured())
     add_failure(findings, "OAuth", IssuerKeys(config, files, logger.source("main"), unused).open());
 }
@@ -91,6 +95,28 @@ std::vector<Finding> check_start(const Config& config, const topo::Topology& top
   return findings;
 }
 
+std::vector<Finding> check_certificate_expiry(const Config& config) {
+  io::PosixFiles files;
+  obs::Registry registry;
+  ListenerCertificates certificates(config, files, obs::LogSource(), registry.scope());
+  std::vector<Finding> findings;
+  if (!certificates.read()) return findings;
+  const WallMs time = wall_ms();
+  for (const CertificateFiles* each : certificates.in_use()) {
+    const WallMs days = each->days_left(time);
+    const Status valid = each->check(time);
+    Finding finding{.subject = "certificate", .event = "", .says = each->config().certificate_file};
+    finding.says += valid ? fmt::format(" expires in {} day{}", days, days == 1 ? "" : "s")
+                          : ": " + valid.error().message;
+    if (!valid || days < kCertificateWarnDays) {
+      finding.grade = !valid || days < kCertificateRiskDays ? Grade::risk : Grade::advice;
+      finding.fix = "replace the certificate and its key; no restart is needed";
+    }
+    findings.push_back(std::move(finding));
+  }
+  return findings;
+}
+
 void check_access_of_owner(const Config& config, std::vector<Finding>& findings) {
   struct stat directory{};
   if (::geteuid() != 0 || ::stat(config.data_dir.c_str(), &directory) != 0 || directory.st_uid == 0) return;
@@ -98,17 +124,19 @@ void check_access_of_owner(const Config& config, std::vector<Finding>& findings)
   if (owner == nullptr) return;
   const std::string user = owner->pw_name;
   const FileIdentity identity(*owner);
-  const bool uses_tls = config.kafka.has_tls() || config.admin.tls;
-  const std::array needs = {
-      std::tuple("wal_dir", config.wal_dir, W_OK),
-      std::tuple("cluster.secret_file", config.cluster.secret_file, R_OK),
-      std::tuple("cluster.previous_secret_file", config.cluster.previous_secret_file, R_OK),
-      std::tuple("tls.certificate_file", uses_tls ? config.tls.certificate_file : "", R_OK),
-      std::tuple("tls.key_file", uses_tls ? config.tls.key_file : "", R_OK),
-      std::tuple("tls.client_ca_file", uses_tls ? config.tls.client_ca_file : "", R_OK),
-      std::tuple("tls.key_password_file", uses_tls ? config.tls.key_password_file : "", R_OK),
-      std::tuple("tls.client_ca_password_file", uses_tls ? config.tls.client_ca_password_file : "", R_OK),
-      std::tuple("oauth.jwks_file", config.oauth.jwks_file, R_OK)};
+  std::set<std::tuple<std::string, std::string, int>> needs = {
+      {"wal_dir", config.wal_dir, W_OK},
+      {"cluster.secret_file", config.cluster.secret_file, R_OK},
+      {"cluster.previous_secret_file", config.cluster.previous_secret_file, R_OK},
+      {"oauth.jwks_file", config.oauth.jwks_file, R_OK}};
+  for (const NamedListener& listener : tls_listeners(config)) {
+    const TlsFiles files = tls_files(config.tls, listener);
+    needs.insert({{files.identity_prefix + "certificate_file", files.certificate_file, R_OK},
+                  {files.identity_prefix + "key_file", files.key_file, R_OK},
+                  {files.identity_prefix + "key_password_file", files.key_password_file, R_OK},
+                  {files.client_ca_prefix + "client_ca_file", files.client_ca_file, R_OK},
+                  {files.client_ca_prefix + "client_ca_password_file", files.client_ca_password_file, R_OK}});
+  }
   for (const auto& [key, path, mode] : needs) {
     if (::faccessat(AT_FDCWD, path.c_str(), mode, AT_EACCESS) == 0 || errno != EACCES) continue;
     findings.push_back({.grade = Grade::failure,

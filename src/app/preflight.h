@@ -22,4 +22,8 @@ inline constexpr std::string_view kWaitsForName = "waiting_for_own_name";
 // For a preview by root: the service runs as the owner of data_dir, which needs access to the other files.
 void check_access_of_owner(const Config& config, std::vector<Finding>& findings);
 
+// Returns a finding for each certificate in use, and none if check_start() fails for their files. A running
+// node reports the same in its log.
+[[nodiscard]] std::vector<Finding> check_certificate_expiry(const Config& config);
+
 }  // namespace esc::app

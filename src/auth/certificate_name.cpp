@@ -6,6 +6,7 @@
 #include <limits>
 #include <vector>
 
+#include "esc/base/saved_text.h"
 #include "esc/base/text.h"
 
 namespace esc::auth {
@@ -139,6 +140,14 @@ std::string part_text(std::string_view part) {
   return text;
 }
 
+bool is_well_formed(std::string_view name, AlternativeName kind) {
+  if (name.empty() || !std::ranges::all_of(name, [](char each) { return each > ' ' && each <= '~'; }))
+    return false;
+  // The colon keeps the two kinds apart: a DNS name cannot pass for a URI, and a URI not for a plain user
+  // name.
+  return kind == AlternativeName::uri ? name.contains(':') && name.front() != ':' : !name.contains(':');
+}
+
 }  // namespace
 
 std::optional<std::string> subject_text(std::string_view der) {
@@ -155,6 +164,21 @@ std::optional<std::string> subject_text(std::string_view der) {
   for (auto part = parts.rbegin(); part != parts.rend(); ++part) text += (text.empty() ? "" : ",") + *part;
   if (!is_text(text)) return std::nullopt;
   return text;
+}
+
+std::optional<std::vector<std::string>> alternative_names(std::string_view der, AlternativeName kind) {
+  std::vector<std::string> names;
+  if (der.empty()) return names;
+  const auto all = take_element(der, kSequence);
+  if (!all || !der.empty()) return std::nullopt;
+  for (std::string_view rest = all->content; !rest.empty();) {
+    const auto name = take_element(rest);
+    if (!name) return std::nullopt;
+    if (name->type != static_cast<unsigned char>(kind)) continue;
+    if (!is_well_formed(name->content, kind)) return std::nullopt;
+    names.push_back(kind == AlternativeName::dns ? lower_case(name->content) : std::string(name->content));
+  }
+  return names;
 }
 
 }  // namespace esc::auth

@@ -126,9 +126,12 @@ Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {
   return parsed;
 }
 
-std::optional<std::string> PrincipalRules::name_of(std::string_view subject) const {
+std::optional<std::string> PrincipalRules::name_of(std::string_view subject, bool by_default) const {
   for (const Rule& rule : *rules_) {
-    if (rule.expression == nullptr) return std::string(subject);
+    if (rule.expression == nullptr) {
+      if (by_default) return std::string(subject);
+      continue;
+    }
     const int count = 1 + rule.expression->NumberOfCapturingGroups();
     std::vector<re2::StringPiece> groups(static_cast<std::size_t>(count));
     if (rule.expression->Match(as_piece(subject), 0, subject.size(), RE2::ANCHOR_BOTH, groups.data(), count))

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include "esc/auth/node_access.h"
 #include "esc/auth/scram.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
@@ -71,6 +72,8 @@ Status BlockingClient::log_in(const Login& login) {
   const std::string mechanism(login.tokens != nullptr ? "OAUTHBEARER"
                               : login.hash            ? auth::mechanism_name(*login.hash)
                                                       : "PLAIN");
+  // With this client id, a node can authenticate whatever mechanisms the listener offers.
+  if (login.user.starts_with(auth::kNodeUserPrefix)) dialogue_ = Dialogue(auth::kNodeClientId);
   const auto begun =
       call<wire::SaslHandshakeResponse>(wire::SaslHandshakeRequest{.mechanism = mechanism}, /*newest=*/1);
   if (!begun) return std::unexpected(begun.error());

@@ -314,16 +314,22 @@ class Judge {
     }
   }
 
+  void judge_certificate(const NodeWord& node, const std::string& name, std::int64_t end_ms) {
+    const std::int64_t left = end_ms - node.heard_ms;
+    if (end_ms == 0 || left >= kCertificateDaysNoted * kDayMs) return;
+    const std::string what =
+        left <= 0 ? " has ended, and clients with TLS refuse the node" : " ends in " + time_text(left);
+    (left < kCertificateDaysLeast * kDayMs ? health_.degraded : health_.notes)
+        .push_back(counted("node", Numbers{node.id}) + ": " + name + what +
+                   ": renew it, see \"certificate_ends\" in the manual");
+  }
+
   void judge_certificates() {
     for (const NodeWord& node : nodes_) {
-      if (node.status == nullptr || node.status->certificate_end_ms == 0) continue;
-      const std::int64_t left = node.status->certificate_end_ms - node.heard_ms;
-      if (left >= kCertificateDaysNoted * kDayMs) continue;
-      const std::string what =
-          left <= 0 ? "has ended, and clients with TLS refuse the node" : "ends in " + time_text(left);
-      (left < kCertificateDaysLeast * kDayMs ? health_.degraded : health_.notes)
-          .push_back(counted("node", Numbers{node.id}) + ": its certificate " + what +
-                     ": renew it, see \"certificate_ends\" in the manual");
+      if (node.status == nullptr) continue;
+      judge_certificate(node, "its certificate", node.status->certificate_end_ms);
+      for (const auto& own : node.status->listener_certificates)
+        judge_certificate(node, "the certificate of listener " + shown(own.listener), own.end_ms);
     }
   }
 

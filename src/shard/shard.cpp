@@ -138,17 +138,10 @@ std::uint32_t Shard::take_side_calls() {
 
 // Clients go through TLS where a listener has it.
 io::Env Shard::env_of_clients() {
-  if (options_.credentials == nullptr) return env_;
-  std::vector<bool> secured{options_.listen_tls};
-  std::vector certificates{tls::CertificatePolicy::off};
-  for (const ListenAddress& listener : options_.more_listeners) {
-    secured.push_back(listener.tls);
-    certificates.push_back(listener.certificates);
-  }
+  if (options_.certificates.empty()) return env_;
   tls_ = std::make_unique<tls::TlsNet>(loop_, loop_, log_,
-                                       tls::TlsNetOptions{.credentials = options_.credentials,
-                                                          .secured = std::move(secured),
-                                                          .certificates = std::move(certificates),
+                                       tls::TlsNetOptions{.listeners = options_.listener_tls,
+                                                          .reported = options_.certificates,
                                                           .give_away = [this](tls::Step& step) {
                                                             give_away(control_.handshake_thread, step);
                                                           }});
@@ -489,8 +482,9 @@ void Shard::look_for_users() {
   const std::optional<bool> present = broker::has_users(broker_);
   if (!present) return;
   looked_for_users_ = true;
-  const bool needed = options_.broker.rights == broker::RightsMode::on ||
-                      std::ranges::any_of(options_.broker.listener_rules, &broker::ListenerRules::needs_login);
+  const bool needed =
+      options_.broker.rights == broker::RightsMode::on ||
+      std::ranges::any_of(options_.broker.listener_rules, &broker::ListenerRules::needs_login);
   if (!needed || *present) return;
   const bool too_early = broker_.context().cluster().level() < Level(3);
   const std::string fix =

@@ -44,21 +44,21 @@ Connection::~Connection() {
   net_.clock_.disarm(timer_);
 }
 
-std::expected<io::ConnectionId, Errc> Connection::open(io::AcceptedSocket socket,
+std::expected<io::ConnectionId, Errc> Connection::open(io::AcceptedSocket socket, const ListenerTls& listener,
                                                        io::ConnectionHandler& handler) {
   const auto inner = net_.inner_.adopt(socket, *this);
   if (!inner) return inner;
   inner_ = *inner;
   ++id_.generation;
   handler_ = &handler;
-  certificate_by_ = net_.options_.credentials->context();  // read once: another thread may change it
+  credentials_ = listener.credentials;
+  certificate_by_ = credentials_->context();  // read once: another thread may change it
   session_.emplace(certificate_by_);
-  const std::uint32_t listener = socket.listener.value();
-  if (listener < net_.options_.certificates.size())
-    session_->ask_for_certificate(net_.options_.certificates[listener], net_.clock_.wall_ms());
+  session_->ask_for_certificate(listener.certificates, net_.clock_.wall_ms());
   handshake_.begin(inner_, *session_);
   certificate_ends_ = 0;
   peer_subject_.clear();
+  peer_alternative_names_.clear();
   client_address_.reset();
   is_new_ = true;
   owner_sends_ = sending_ = closing_ = abrupt_ = false;
@@ -109,6 +109,7 @@ void Connection::begin_records() {
 void Connection::take_certificate() {
   peer_subject_ = session_->peer_subject();
   if (peer_subject_.empty()) return;
+  peer_alternative_names_ = session_->peer_alternative_names();
   certificate_ends_ = session_->peer_ends();
   watch_certificate();
 }
@@ -116,7 +117,7 @@ void Connection::take_certificate() {
 // The certificate is the client's login: when it ends, or its CA is trusted no more, so does the connection.
 void Connection::watch_certificate() {
   const WallMs now = net_.clock_.wall_ms();
-  ssl_ctx_st* const context = net_.options_.credentials->context();
+  ssl_ctx_st* const context = credentials_->context();
   const bool same_cas = std::exchange(certificate_by_, context) == context;
   if (now < certificate_ends_ && (same_cas || session_->peer_holds(context, now))) {
     const Nanos left =
@@ -124,7 +125,8 @@ void Connection::watch_certificate() {
     return net_.clock_.arm(timer_, net_.clock_.now() + left);
   }
   refuse("the client's certificate holds no longer",
-         "give the client a new one, of a CA that is in tls.client_ca_file");
+         "give the client a new one, of a CA that is in tls.client_ca_file or the listener's own "
+         "client_ca_file");
   part();
 }
 
@@ -203,7 +205,12 @@ void Connection::log_failure() {
   } else if (failure.reason == SSL_R_CERTIFICATE_VERIFY_FAILED ||
              failure.reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) {
     refuse("the client's certificate is refused: " + std::string(failure.text),
-           "give the client a certificate of a CA that is in tls.client_ca_file, and its key");
+           "give the client a certificate of a CA that is in tls.client_ca_file or the listener's own "
+           "client_ca_file, and its key");
+  } else if (failure.reason == SSL_R_UNSUPPORTED_PROTOCOL &&
+             credentials_->min_version() == Version::tls_1_3) {
+    refuse("the client does not offer TLS 1.3, which tls.min_version requires",
+           "enable TLS 1.3 in the client (Java: ssl.enabled.protocols), or set tls.min_version to 1.2");
   } else {
     refuse("TLS failed: " + std::string(failure.text),
            "clients need TLS 1.2 or 1.3 with AES-GCM or ChaCha20");

@@ -24,6 +24,7 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   ~Connection() override;
 
   [[nodiscard]] std::expected<io::ConnectionId, Errc> open(io::AcceptedSocket socket,
+                                                           const ListenerTls& listener,
                                                            io::ConnectionHandler& handler);
   [[nodiscard]] bool is(io::ConnectionId id) const { return handler_ != nullptr && id_ == id; }
   [[nodiscard]] io::ConnectionId inner() const { return inner_; }
@@ -32,6 +33,7 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   void reset_on_close();
   // As Session's; the session may be another thread's until the owner has received something.
   [[nodiscard]] const std::string& peer_subject() const { return peer_subject_; }
+  [[nodiscard]] const std::string& peer_alternative_names() const { return peer_alternative_names_; }
 
   // io::ConnectionHandler, of the inner Net
   void on_received(ByteView bytes, io::ReceiveLoan loan) override;
@@ -56,13 +58,15 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   io::ConnectionId id_;
   io::ConnectionId inner_;
   io::ConnectionHandler* handler_ = nullptr;  // null: nobody's
+  const Credentials* credentials_ = nullptr;  // of the client's listener
   std::optional<Session> session_;
   Handshake handshake_;
   io::Timer timer_;  // of the handshake, of the client's certificate, of the last words
 
   // Set when the node sends its first handshake message, because a closed socket has no address.
   std::optional<std::string> client_address_;
-  std::string peer_subject_;              // empty: the client has shown no certificate
+  std::string peer_subject_;  // empty: the client has shown no certificate
+  std::string peer_alternative_names_;
   WallMs certificate_ends_ = 0;           // of the client's; 0: there is none to watch
   ssl_ctx_st* certificate_by_ = nullptr;  // whose CAs it holds by
 

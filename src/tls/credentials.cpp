@@ -28,7 +28,8 @@ void Credentials::Free::operator()(ssl_ctx_st* context) const {
   SSL_CTX_free(context);
 }
 
-Credentials::Credentials(std::shared_ptr<const LinkKeys> node_keys) : node_keys_(std::move(node_keys)) {}
+Credentials::Credentials(std::shared_ptr<const LinkKeys> node_keys, Version min_version)
+    : node_keys_(std::move(node_keys)), min_version_(min_version) {}
 Credentials::~Credentials() = default;
 
 Status Credentials::use(std::string_view certificate, std::string_view key, std::string_view client_cas) {
@@ -46,7 +47,8 @@ Status Credentials::use(std::string_view certificate, std::string_view key, std:
 Status Credentials::use(const pki::Identity& identity, const pki::Certificates& client_cas) {
   ERR_clear_error();
   std::unique_ptr<ssl_ctx_st, Free> context(SSL_CTX_new(TLS_server_method()));
-  if (context == nullptr || SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION) != 1 ||
+  const int oldest = min_version_ == Version::tls_1_3 ? TLS1_3_VERSION : TLS1_2_VERSION;
+  if (context == nullptr || SSL_CTX_set_min_proto_version(context.get(), oldest) != 1 ||
       SSL_CTX_set_cipher_list(context.get(), kCiphers) != 1)
     return refuse("OpenSSL has no TLS 1.2 with AES-GCM here");
   SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET |

@@ -96,6 +96,15 @@ std::string Session::peer_subject() const {
   return {reinterpret_cast<const char*>(subject), bytes};
 }
 
+std::string Session::peer_alternative_names() const {
+  const X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
+  const int index = certificate == nullptr ? -1 : X509_get_ext_by_NID(certificate, NID_subject_alt_name, -1);
+  if (index < 0) return {};
+  const ASN1_OCTET_STRING* const names = X509_EXTENSION_get_data(X509_get_ext(certificate, index));
+  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(names)),
+          static_cast<std::size_t>(ASN1_STRING_length(names))};
+}
+
 WallMs Session::peer_ends() const {
   WallMs ends = 0;
   const STACK_OF(X509)* const chain = SSL_get0_verified_chain(ssl_.get());

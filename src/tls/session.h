@@ -68,6 +68,8 @@ class Session {
   // --- the other side's certificate, once the session is open ---
   // Its subject, an X.501 Name in DER; empty: it has shown none.
   [[nodiscard]] std::string peer_subject() const;
+  // The DER of its subjectAltName extension; empty if it has none.
+  [[nodiscard]] std::string peer_alternative_names() const;
   // When it, or one of those between it and its CA, is valid no more; 0: it has shown none.
   [[nodiscard]] WallMs peer_ends() const;
   // Whether it holds by the CAs of this context. Some 0.1 ms.

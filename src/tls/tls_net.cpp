@@ -22,7 +22,7 @@ TlsNet::~TlsNet() = default;
 std::expected<io::ConnectionId, Errc> TlsNet::adopt(io::AcceptedSocket socket,
                                                     io::ConnectionHandler& handler) {
   const std::uint32_t listener = socket.listener.value();
-  if (listener >= options_.secured.size() || !options_.secured[listener])
+  if (listener >= options_.listeners.size() || options_.listeners[listener].credentials == nullptr)
     return inner_.adopt(socket, handler);
   if (free_.empty()) {
     const auto slot = kOwnSlots | static_cast<std::uint32_t>(connections_.size());
@@ -30,7 +30,7 @@ std::expected<io::ConnectionId, Errc> TlsNet::adopt(io::AcceptedSocket socket,
     free_.push_back(connections_.back().get());
   }
   Connection& connection = *free_.back();
-  const auto id = connection.open(socket, handler);
+  const auto id = connection.open(socket, options_.listeners[listener], handler);
   if (id) free_.pop_back();
   return id;
 }
@@ -70,6 +70,19 @@ void TlsNet::reset_on_close(io::ConnectionId id) {
 std::string TlsNet::peer_subject(io::ConnectionId id) {
   const Connection* const connection = find(id);
   return connection == nullptr ? std::string() : connection->peer_subject();
+}
+
+std::string TlsNet::peer_alternative_names(io::ConnectionId id) {
+  const Connection* const connection = find(id);
+  return connection == nullptr ? std::string() : connection->peer_alternative_names();
+}
+
+std::vector<io::Net::CertificateEnd> TlsNet::certificate_ends() {
+  std::vector<CertificateEnd> ends;
+  ends.reserve(options_.reported.size());
+  for (const ReportedCertificate& each : options_.reported)
+    ends.push_back({.listener = each.listener, .end = each.credentials->ends()});
+  return ends;
 }
 
 void TlsNet::keep(io::ReceiveLoan loan, std::unique_ptr<std::byte[]> plain) {

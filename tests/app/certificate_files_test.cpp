@@ -60,7 +60,7 @@ struct CertificateReload : ::testing::Test {
   void TearDown() override { std::filesystem::remove_all(directory); }
 
   Status start() {
-    watcher = std::make_unique<CertificateFiles>(config, files, obs::LogSource(), end);
+    watcher = std::make_unique<CertificateFiles>(config, files, obs::LogSource(), &end);
     return watcher->read();
   }
   void write(const std::string& chain, const std::string& key) const {
@@ -99,7 +99,7 @@ struct CertificateReload : ::testing::Test {
   const IssuedCertificate second{"second", &middle};
   const IssuedCertificate expired{"expired", &middle, -9, -2};
   std::string directory = (std::filesystem::temp_directory_path() / "esc-certificates-XXXXXX").string();
-  TlsConfig config;
+  TlsFiles config;
   io::PosixFiles files;
   obs::Gauge end;
   std::unique_ptr<CertificateFiles> watcher;

@@ -13,6 +13,7 @@
 #include "../../src/broker/groups/coordinators.h"
 #include "../../src/broker/requests/login.h"
 #include "../../src/broker/transactions/transactions.h"
+#include "auth/der.h"
 #include "auth/issuer.h"
 #include "io/peer.h"
 #include "ops/client.h"
@@ -147,13 +148,14 @@ std::string common_name(const X509_NAME* name) {
 }
 
 // What a client learns in a TLS handshake on {port0}: the node's name, and the CAs that the node asks for.
-Observed observe_handshake(TestNode& node) {
+Observed handshake_up_to(TestNode& node, int newest_version) {
   node.serve();
   const io::test::Peer client(node.sandbox().port(0));
   (void)::fcntl(client.fd(), F_SETFL, O_NONBLOCK);
   const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_client_method()),
                                                                   &SSL_CTX_free);
   const std::unique_ptr<SSL, decltype(&SSL_free)> session(SSL_new(context.get()), &SSL_free);
+  SSL_set_max_proto_version(session.get(), newest_version);
   SSL_set_fd(session.get(), client.fd());
   int result = 0;
   const auto ended = [&] {
@@ -167,6 +169,10 @@ Observed observe_handshake(TestNode& node) {
   return names;
 }
 
+Observed observe_handshake(TestNode& node) {
+  return handshake_up_to(node, TLS1_3_VERSION);
+}
+
 Observed observe_listener(TestNode& node) {
   const broker::MoreListener::Address advertised = broker_of(node).more_listeners.at(0).addresses.at(0);
   const broker::ListenerRules rules = broker_of(node).rules_of(ListenerId(1));
@@ -174,14 +180,11 @@ Observed observe_listener(TestNode& node) {
           observe_handshake(node).text};
 }
 
-// The user for a client that shows the certificate with the subject CN=a.
+// The user for a client certificate with the subject CN=a and the URI urn:b, on the last listener.
 Observed observe_principal(TestNode& node) {
-  const X509_NAME* const subject =
-      X509_get_subject_name(SSL_CTX_get0_certificate(node.parts().certificate->credentials().context()));
-  const unsigned char* der = nullptr;
-  std::size_t size = 0;
-  X509_NAME_get0_der(subject, &der, &size);
-  const auto claim = node.broker().logins().examine_certificate({reinterpret_cast<const char*>(der), size});
+  const ListenerId listener(static_cast<std::uint32_t>(node.config().kafka.listeners.size()));
+  const auto claim = node.broker().logins().examine_certificate(
+      listener, auth::test::subject_of("a"), auth::test::alternatives(auth::test::uri_name("urn:b")));
   return claim ? claim->name : claim.error().message;
 }
 
@@ -342,6 +345,52 @@ Checks listener_checks() {
        with_oauth({{"oauth.jwks_file", "{dir}/none"}})},
       {"oauth.jwks_url", "https://127.0.0.1:{port1}/keys", "{port1}", observe_key_request,
        with_oauth({{"oauth.jwks_file", ""}, {"oauth.jwks_url", "https://127.0.0.1:{port0}/keys"}})},
+  };
+}
+
+// The listener of [kafka] or [admin] has TLS on {port0}.
+Settings with_tls_in(const std::string& section, Settings more = {}) {
+  more.insert(
+      {{"kafka.listeners", ""}, {section + ".listen", "127.0.0.1:{port0}"}, {section + ".tls", "true"}});
+  return with_tls(more);
+}
+
+Checks listener_security_checks() {
+  const Settings accepting =
+      with_tls_in("kafka", {{"kafka.certificates", "accept"}, {"tls.client_ca_file", "{dir}/a.crt"}});
+  return {
+      {"kafka.rights",
+       "on",
+       {broker::RightsMode::on, 401},
+       ESC_OBSERVE(broker_of(node).rights, http_status(node, "/metrics")),
+       with_http()},
+      {"kafka.mechanisms", "SCRAM-SHA-512", "SCRAM-SHA-512",
+       ESC_OBSERVE(broker::mechanisms_of(broker_of(node), ListenerId(0)).names().at(0))},
+      {"kafka.certificates",
+       "require",
+       {"a CA:b", 401},
+       ESC_OBSERVE(observe_handshake(node).text, http_status(node, "/metrics")),
+       with_http(with_tls_in("kafka", {{"tls.client_ca_file", "{dir}/b.crt"}}))},
+      {"kafka.certificate_file", "{dir}/b.crt", "b", observe_handshake,
+       with_tls_in("kafka", {{"kafka.key_file", "{dir}/b.key"}})},
+      {"kafka.key_file", "{dir}/b.key", "b", observe_handshake,
+       with_tls_in("kafka", {{"kafka.certificate_file", "{dir}/b.crt"}})},
+      {"kafka.key_password_file", "{dir}/secret", "b", observe_handshake,
+       with_tls_in("kafka", {{"kafka.certificate_file", "{dir}/b.p12"}})},
+      {"kafka.client_ca_file", "{dir}/b.crt", "a CA:b", observe_handshake, accepting},
+      {"kafka.client_ca_password_file", "{dir}/secret", "a CA:b", observe_handshake,
+       with_tls_in("kafka", {{"kafka.certificates", "accept"}, {"kafka.client_ca_file", "{dir}/b.p12"}})},
+      {"kafka.principal_from", "uri", "urn:b", observe_principal, accepting},
+      {"kafka.principal_rules", "RULE:^CN=(.*)$/user-$1/", "user-a", observe_principal, accepting},
+      {"tls.principal_from", "uri", "urn:b", observe_principal, accepting},
+      {"tls.min_version", "1.3", "no handshake", ESC_OBSERVE(handshake_up_to(node, TLS1_2_VERSION).text),
+       with_tls()},
+      {"admin.certificate_file", "{dir}/b.crt", "b", observe_handshake,
+       with_tls_in("admin", {{"admin.key_file", "{dir}/b.key"}})},
+      {"admin.key_file", "{dir}/b.key", "b", observe_handshake,
+       with_tls_in("admin", {{"admin.certificate_file", "{dir}/b.crt"}})},
+      {"admin.key_password_file", "{dir}/secret", "b", observe_handshake,
+       with_tls_in("admin", {{"admin.certificate_file", "{dir}/b.p12"}})},
   };
 }
 
@@ -546,9 +595,9 @@ void write_config_files(const Sandbox& sandbox) {
 
 std::vector<WiringCheck> config_checks() {
   Checks all;
-  for (const Checks& some :
-       {identity_checks(), cluster_checks(), listener_checks(), http_checks(), topic_default_checks(),
-        core_checks(), raft_group_checks(), network_checks(), coordinator_checks(), limit_checks()})
+  for (const Checks& some : {identity_checks(), cluster_checks(), listener_checks(),
+                             listener_security_checks(), http_checks(), topic_default_checks(), core_checks(),
+                             raft_group_checks(), network_checks(), coordinator_checks(), limit_checks()})
     all.insert(all.end(), some.begin(), some.end());
   return all;
 }

@@ -548,6 +548,51 @@ TEST_F(ConfigFile, more_listeners_come_from_tables_and_from_one_line) {
   EXPECT_EQ(again->kafka.listeners, one->kafka.listeners);
 }
 
+TEST_F(ConfigFile, the_security_settings_of_a_listener_keep_every_character) {
+  const auto tables = load_config({.config_file = write("escd.toml", R"(data_dir = "/d"
+[[kafka.listeners]]
+name = "a"
+listen = "127.0.0.1:9093"
+tls = true
+certificate_file = '/x, "y"=z/tls '
+mechanisms = ["PLAIN", "SCRAM-SHA-512"]
+principal_rules = 'RULE:^a:\/(.*)$/$1/, DEFAULT'
+[[kafka.listeners]]
+name = "b"
+listen = "127.0.0.1:9094"
+mechanisms = []
+)")});
+  ASSERT_TRUE(tables.has_value()) << tables.error().message;
+  EXPECT_EQ(tables->kafka.listeners.at(0).certificate_file, R"(/x, "y"=z/tls )");
+  EXPECT_EQ(
+      parse_listeners(R"(a=127.0.0.1:9093/certificate_file="/x, ""y""=z/tls "/tls)"
+                      R"(/mechanisms="PLAIN,SCRAM-SHA-512"/principal_rules="RULE:^a:\/(.*)$/$1/, DEFAULT",)"
+                      "b=127.0.0.1:9094/mechanisms=none")
+          .value(),
+      tables->kafka.listeners);
+  const auto again = load_config({.config_file = write("printed.toml", format_config(*tables))});
+  ASSERT_TRUE(again.has_value()) << again.error().message;
+  EXPECT_EQ(again->kafka.listeners, tables->kafka.listeners);
+}
+
+TEST_F(ConfigFile, wrong_security_settings_name_their_listener) {
+  for (const auto& [settings, problem] : std::vector<std::pair<std::string, std::string>>{
+           {"key_file=/etc/a.key", R"(a: write key_file="VALUE")"},
+           {R"(key_file="/etc/a.key)", R"(a: write key_file="VALUE")"},
+           {"keyfile=k", "a: unknown key"},
+           {"key_file=k", "a: certificate_file is missing"},
+           {"client_ca_password_file=p", "a: client_ca_file is missing"},
+           {"mechanisms=GSSAPI", "a: mechanisms: unknown SASL mechanism"},
+           {"mechanisms=PLAIN", "a: mechanisms: PLAIN and OAUTHBEARER would send secrets unencrypted"},
+           {"mechanisms=OAUTHBEARER/tls/certificate_file=c", "a: mechanisms: OAUTHBEARER needs an issuer"},
+           {"principal_from=email", "a: principal_from: unknown source"},
+           {"principal_rules=CN", "a: principal_rules: rules begin with RULE:"}}) {
+    const std::string found =
+        refusal_of(with({{"kafka.listeners", "a=192.0.2.1:9093/" + settings, "--set"}}));
+    EXPECT_TRUE(contains(found, problem)) << found;
+  }
+}
+
 TEST_F(ConfigFile, a_listener_takes_certificates_of_clients_whose_cas_are_named) {
   constexpr std::string_view kBegin = R"(data_dir = "/d"
 [kafka]

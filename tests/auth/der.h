@@ -37,4 +37,15 @@ inline std::string subject_of(std::string_view common_name) {
   return subject(part(attribute(kCommonName, common_name)));
 }
 
+inline std::string dns_name(std::string_view name) {
+  return der(static_cast<char>(0x82), name);
+}
+inline std::string uri_name(std::string_view name) {
+  return der(static_cast<char>(0x86), name);
+}
+// Returns the value of a subjectAltName extension.
+inline std::string alternatives(const std::string& names) {
+  return der(0x30, names);
+}
+
 }  // namespace esc::auth::test

@@ -318,9 +318,13 @@ TEST(NodeStatus, tells_role_indexes_and_who_led_before) {
   World world(1);
   world.lead();
   ASSERT_EQ(world.create_topic("orders", -1, 3), ErrorCode::none);
-  world.net.own_certificate_end = 1'900'000'000'000;
+  world.net.own_certificates = {{.listener = "partners", .end = 7},
+                                {.listener = "", .end = 1'900'000'000'000}};
   const auto status = world.call<wire::NodeStatusResponse>(wire::NodeStatusRequest{}, 0);
   EXPECT_EQ(status.certificate_end_ms, 1'900'000'000'000);
+  ASSERT_EQ(status.listener_certificates.size(), 1u);
+  EXPECT_EQ(status.listener_certificates[0].listener, "partners");
+  EXPECT_EQ(status.listener_certificates[0].end_ms, 7);
   EXPECT_EQ(status.node_id, 1);
   EXPECT_EQ(status.cluster_id, "test");
   ASSERT_EQ(status.groups.size(), kGroups);

@@ -23,7 +23,8 @@ constexpr ListenerId kOpen{0};
 constexpr ListenerId kPublic{1};   // needs a login, and others may read what passes
 constexpr ListenerId kPrivate{2};  // needs a login
 constexpr ListenerId kSocket{3};
-constexpr ListenerId kCertified{4};  // needs a login, and takes certificates
+constexpr ListenerId kCertified{4};   // needs a login, and takes certificates
+constexpr ListenerId kRestricted{5};  // offers only PLAIN, and takes the URI of a certificate
 
 replica::User user(std::string_view name, std::string_view password = kPassword) {
   replica::User made{.name = std::string(name), .administrator = false, .locked = false, .credentials = {}};
@@ -38,8 +39,14 @@ BrokerOptions with_logins() {
                             {.needs_login = true},
                             {.needs_login = true, .is_private = true},
                             {.is_private = true, .of_administrators = true},
-                            {.needs_login = true, .is_private = true, .takes_certificates = true}};
-  options.principal_rules = "RULE:^CN=([^,]+)$/$1/L";
+                            {.needs_login = true, .is_private = true, .takes_certificates = true},
+                            {.needs_login = true,
+                             .is_private = true,
+                             .takes_certificates = true,
+                             .mechanisms = *auth::MechanismSet::parse("PLAIN")}};
+  options.principal_mappings.resize(options.listener_rules.size());
+  options.principal_mappings[kCertified.value()].rules = "RULE:^CN=([^,]+)$/$1/L";
+  options.principal_mappings[kRestricted.value()].source = auth::PrincipalSource::uri;
   options.more_listeners.resize(3);
   options.node_users = {user(kNode)};
   return options;
@@ -506,6 +513,40 @@ TEST_F(LoggingIn, fails_for_certificates_that_stand_for_nobody) {
     world.net.handler(connection).on_closed(Errc::closed);
   }
   EXPECT_EQ(world.broker->context().metrics().login_failures.value(), 5u) << "only those without a password";
+}
+
+TEST_F(LoggingIn, uses_the_principal_mapping_of_the_listener) {
+  world.net.alternative_names = auth::test::alternatives(auth::test::uri_name("spiffe://example.org/a"));
+  for (const ListenerId listener : {kCertified, kRestricted}) {
+    dial(listener);
+    world.net.subjects[connection] = auth::test::subject_of("ann");
+    EXPECT_EQ(choose("PLAIN").error_code, ErrorCode::none);
+    EXPECT_EQ(client().principal, listener == kCertified ? "User:ann" : "User:spiffe://example.org/a");
+  }
+}
+
+TEST_F(LoggingIn, is_limited_to_the_mechanisms_of_the_listener) {
+  dial(kRestricted);
+  const auto rejected = choose("SCRAM-SHA-256");
+  EXPECT_EQ(rejected.error_code, ErrorCode::unsupported_sasl_mechanism);
+  ASSERT_EQ(rejected.mechanisms.size(), 1u);
+  EXPECT_EQ(rejected.mechanisms[0], "PLAIN");
+  EXPECT_EQ(log_in("PLAIN", "ann"), ErrorCode::none);
+}
+
+TEST_F(LoggingIn, by_another_mechanism_works_only_for_nodes) {
+  world.client_id = auth::kNodeClientId;
+  for (const std::string_view name : {"ann", "__node-other"}) {
+    dial(kRestricted);
+    EXPECT_EQ(log_in("SCRAM-SHA-256", name), ErrorCode::sasl_authentication_failed);
+  }
+  dial(kRestricted);
+  world.net.subjects[connection] = auth::test::subject_of("ann");
+  world.net.alternative_names = auth::test::alternatives(auth::test::uri_name("urn:a"));
+  EXPECT_EQ(log_in("SCRAM-SHA-256", "ann"), ErrorCode::sasl_authentication_failed) << "after a certificate";
+  dial(kRestricted);
+  EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, auth::kNobody), ErrorCode::none);
+  EXPECT_EQ(log_in("SCRAM-SHA-512", "ann"), ErrorCode::none) << "the node checks a console password";
 }
 
 TEST_F(LoggingIn, by_a_certificate_ends_with_what_the_user_may_do) {

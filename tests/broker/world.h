@@ -70,7 +70,8 @@ class FakeNet final : public io::Net {
     const auto found = subjects.find(id.slot);
     return found == subjects.end() ? std::string() : found->second;
   }
-  [[nodiscard]] WallMs certificate_end() override { return own_certificate_end; }
+  [[nodiscard]] std::string peer_alternative_names(io::ConnectionId) override { return alternative_names; }
+  [[nodiscard]] std::vector<CertificateEnd> certificate_ends() override { return own_certificates; }
   [[nodiscard]] io::ConnectionHandler& handler(std::size_t connection) { return *handlers_[connection]; }
 
   [[nodiscard]] std::size_t connections() const { return handlers_.size(); }
@@ -80,7 +81,8 @@ class FakeNet final : public io::Net {
   std::set<std::uint32_t> closed;
   std::set<std::uint32_t> reset;
   std::map<std::uint32_t, std::string> subjects;  // of the certificates that clients show
-  WallMs own_certificate_end = 0;
+  std::string alternative_names;                  // in each of these certificates
+  std::vector<CertificateEnd> own_certificates;
   bool paused = false;
   std::uint32_t silent_from = UINT32_MAX;  // these connections read nothing
 
@@ -209,7 +211,7 @@ struct World final : replica::GroupOwner, Router {
     std::vector<std::byte> room(64 * kKiB);
     while (true) {
       wire::Writer writer(room);
-      wire::encode_request(writer, message, version, 1, std::nullopt);
+      wire::encode_request(writer, message, version, 1, client_id);
       if (!writer.overflowed()) {
         room.resize(writer.total_bytes());
         break;
@@ -323,9 +325,10 @@ struct World final : replica::GroupOwner, Router {
   std::byte* memory;
   std::unique_ptr<Broker> broker;
   std::vector<std::unique_ptr<replica::Group>> groups;
-  std::vector<SideCall*> aside;  // runs in the next turn
-  WallMs clock_behind_ms = 0;    // what the other nodes' clocks say of this one's
-  std::uint32_t core_count = 1;  // 2: group 1 is the second core's
+  std::vector<SideCall*> aside;    // runs in the next turn
+  WallMs clock_behind_ms = 0;      // what the other nodes' clocks say of this one's
+  wire::NullableString client_id;  // in each request
+  std::uint32_t core_count = 1;    // 2: group 1 is the second core's
   struct Journey {
     Call* call;
     void (*arrive)(Call&, Broker&);

@@ -251,6 +251,15 @@ TEST(Health, a_clock_that_is_off_is_told) {
   EXPECT_EQ(text_of(health.degraded), "");
 }
 
+TEST(Health, names_the_listener_whose_certificate_expires) {
+  Cluster cluster;
+  const std::array own = {
+      wire::NodeStatusResponse::ListenerCertificate{.listener = "partners", .end_ms = 999'999}};
+  cluster.status(2).listener_certificates = own;
+  EXPECT_TRUE(text_of(cluster.judge().degraded)
+                  .starts_with("node 2: the certificate of listener partners has ended"));
+}
+
 TEST(Health, a_certificate_that_ends_is_told_in_time) {
   constexpr std::int64_t kDay = 24 * 3600 * 1000;
   const std::string to_do = ": renew it, see \"certificate_ends\" in the manual\n";

@@ -20,9 +20,7 @@ class ClientCertificates : public ::testing::TestWithParam<int> {
   void dial(CertificatePolicy policy, const Pem* shown) {
     trust(ann);
     net.emplace(near.loop, near.loop, obs::LogSource(),
-                TlsNetOptions{.credentials = &credentials,
-                              .secured = {false, true},
-                              .certificates = {CertificatePolicy::off, policy},
+                TlsNetOptions{.listeners = {{}, {.credentials = &credentials, .certificates = policy}},
                               .give_away = [](Step& step) {
                                 step.run();
                                 step.done();

@@ -128,10 +128,9 @@ TEST(TlsOverSockets, a_client_is_served_while_another_thread_shakes_hands) {
   auto loop = io::UringLoop::create({});
   ASSERT_TRUE(loop) << loop.error().message;
   Aside aside(**loop);
-  TlsNet net(**loop, **loop, {},
-             {.credentials = &credentials(), .secured = {true}, .give_away = [&](Step& step) {
-                aside.give(&step);
-              }});
+  TlsNet net(
+      **loop, **loop, {},
+      {.listeners = {{.credentials = &credentials()}}, .give_away = [&](Step& step) { aside.give(&step); }});
   Echo echo(net);
   const auto port = net.listen("127.0.0.1", 0, kTlsListener, echo);
   ASSERT_TRUE(port);

@@ -61,7 +61,7 @@ class TlsNetTest : public ::testing::TestWithParam<int> {
   TlsNet net{near.loop,
              near.loop,
              logger.source("core0"),
-             {.credentials = &credentials(), .secured = {false, true}, .give_away = [this](Step& step) {
+             {.listeners = {{}, {.credentials = &credentials()}}, .give_away = [this](Step& step) {
                 steps.push_back(&step);
                 if (!steps_wait) do_steps();
               }}};

@@ -194,6 +194,14 @@ bool may_be_stopped(const Health& health, std::int32_t node) {
   return std::ranges::find(health.told.may_stop, node) != health.told.may_stop.end();
 }
 
+Json listener_certificates_json(const NodeReport& node) {
+  Json certificates = Json::array();
+  if (node.told == nullptr) return certificates;
+  for (const auto& own : node.told->message.listener_certificates)
+    certificates.push(Json::object().set("listener", std::string(own.listener)).set("end_ms", own.end_ms));
+  return certificates;
+}
+
 Json status_json(const Health& health) {
   Json nodes = Json::array();
   for (const NodeReport& node : health.report.nodes) {
@@ -208,6 +216,7 @@ Json status_json(const Health& health) {
     json.set("disks", disks_json(node)).set("may_be_stopped", may_be_stopped(health, node.id));
     const std::int64_t end = node.told == nullptr ? 0 : node.told->message.certificate_end_ms;
     json.set("certificate_end_ms", end == 0 ? Json() : Json(end));
+    json.set("listener_certificates", listener_certificates_json(node));
     json.set("open_addresses", node.told == nullptr ? Json() : Json(node.told->message.open_addresses));
     json.set("near_limits", limits_json(node));
     nodes.push(std::move(json));

@@ -86,7 +86,9 @@ void add_changed(const wire::DescribeConfigsResponse::Config& config, std::int32
   }
   // Only kafka.rights can have a file that overrides a dynamic value.
   bool first = config.config_source != kOfFile;
-  const auto is_dynamic = [](const auto& layer) { return layer.source == kOfNode || layer.source == kOfAllNodes; };
+  const auto is_dynamic = [](const auto& layer) {
+    return layer.source == kOfNode || layer.source == kOfAllNodes;
+  };
   if (!first && std::ranges::any_of(config.synonyms, is_dynamic)) {
     shown.push_back({.name = std::string(config.name),
                      .node = node,

@@ -21,6 +21,7 @@
 #include "esc/base/units.h"
 #include "esc/tls/certificate_policy.h"
 #include "esc/tls/link_policy.h"
+#include "esc/tls/version.h"
 #include "esc/topo/placement.h"
 
 namespace esc::app {
@@ -67,8 +68,43 @@ struct ClusterConfig {
   [[nodiscard]] const ClusterNode* find(NodeId node) const;
 };
 
+// The files of a server certificate.
+struct IdentityFiles {
+  std::string certificate_file;
+  std::string key_file;  // empty: certificate_file has the key
+  std::string key_password_file;
+  friend bool operator==(const IdentityFiles&, const IdentityFiles&) = default;
+};
+
+// The files of the CAs that issue client certificates.
+struct ClientCaFiles {
+  std::string client_ca_file;
+  std::string client_ca_password_file;
+  friend bool operator==(const ClientCaFiles&, const ClientCaFiles&) = default;
+};
+
+// The settings for which [tls] has the defaults, and which a listener can override.
+struct CertificateSettings : IdentityFiles, ClientCaFiles {
+  std::string principal_from;   // for auth::parse_principal_source()
+  std::string principal_rules;  // for auth::PrincipalRules::parse()
+  friend bool operator==(const CertificateSettings&, const CertificateSettings&) = default;
+};
+
+// How a Kafka listener encrypts and authenticates.
+struct ListenerSecurity : CertificateSettings {
+  bool tls = false;
+  bool login = false;  // clients must authenticate before any other request
+  tls::CertificatePolicy certificates =
+      tls::CertificatePolicy::off;  // a client certificate authenticates, too
+  std::string mechanisms;           // for auth::MechanismSet::parse()
+  [[nodiscard]] bool accepts_anonymous() const {
+    return !login && certificates != tls::CertificatePolicy::require;
+  }
+  friend bool operator==(const ListenerSecurity&, const ListenerSecurity&) = default;
+};
+
 // One entry of kafka.listeners: where clients come in beside kafka.listen.
-struct ListenerConfig {
+struct ListenerConfig : ListenerSecurity {
   struct Told {
     NodeId node{};  // 0: this one
     HostPort address;
@@ -77,38 +113,28 @@ struct ListenerConfig {
   std::string name;
   HostPort listen;
   std::vector<Told> advertise;  // what its clients are told: in a cluster of every node
-  bool tls = false;
-  bool login = false;                                                 // nothing is answered before it
-  tls::CertificatePolicy certificates = tls::CertificatePolicy::off;  // of clients: a login, too
   friend bool operator==(const ListenerConfig&, const ListenerConfig&) = default;
 };
 // "name=listen/advertise/tls/login/certificates=accept,...": the list in one line, as --set takes it. Of a
-// cluster: "name=listen/1@advertise/2@advertise/tls/login,...".
+// cluster: "name=listen/1@advertise/2@advertise/tls/login,...". A value with '/' or ',' is in double quotes,
+// and a quote in it is doubled: key_file="/etc/escd/a.key".
 [[nodiscard]] Result<std::vector<ListenerConfig>> parse_listeners(std::string_view text);
 
 // Whether ACLs are ignored, only evaluated for the log, or enforced.
 enum class Authorization : std::uint8_t { off, observe, on };
 
-// [kafka]
-struct KafkaConfig {
+// [kafka]. The security settings apply to `listen`.
+struct KafkaConfig : ListenerSecurity {
   HostPort listen{"127.0.0.1", 9092};  // of a cluster, unless set: the node's own in cluster.nodes
   bool listen_is_set = false;
   std::optional<HostPort> advertise;  // what clients are told; unset = `listen` with the bound port
-  bool tls = false;                   // clients of `listen` use TLS
-  bool login = false;                 // clients of `listen` need one
   std::vector<ListenerConfig> listeners;
   Authorization rights = Authorization::off;  // the dynamic setting can only be stricter
-  [[nodiscard]] bool has_tls() const;
 };
 
 // [tls]: files that prove to clients who this node is, and to the node who they are.
-struct TlsConfig {
-  std::string certificate_file;
-  std::string key_file;  // empty: certificate_file has the key
-  std::string key_password_file;
-  std::string client_ca_file;  // whose certificates clients may show
-  std::string client_ca_password_file;
-  std::string principal_rules;  // as whom they come then; empty: by the whole subject
+struct TlsConfig : CertificateSettings {
+  tls::Version min_version = tls::Version::tls_1_2;
 };
 
 // [oauth]: whose tokens clients log in by. Without any of its keys: nobody's.
@@ -136,7 +162,7 @@ struct PeerConfig {
 };
 
 // [admin]: where HTTP is served.
-struct AdminConfig {
+struct AdminConfig : IdentityFiles {
   std::optional<HostPort> listen = HostPort{"127.0.0.1", 9644};  // nothing = off
   bool listen_is_set = false;                                    // else another port will do
   bool tls = false;

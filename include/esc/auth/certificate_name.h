@@ -1,11 +1,13 @@
-// The subject of a certificate as text: what rules for principals read, and what Kafka's brokers see.
+// The subject and the alternative names of a certificate as text, which principal rules read.
 //
 // Pure. Threading: none of its own.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace esc::auth {
 
@@ -15,5 +17,14 @@ inline constexpr std::size_t kSubjectBytesMax = 4096;
 // ST, O, OU, C, STREET, DC and UID only. Other parts are numbers: 2.5.4.5=#13023432.
 // Nothing: it is damaged, longer than kSubjectBytesMax, or no text.
 [[nodiscard]] std::optional<std::string> subject_text(std::string_view der);
+
+// The values are the DER tags of GeneralName (RFC 5280, 4.2.1.6).
+enum class AlternativeName : std::uint8_t { dns = 0x82, uri = 0x86 };
+
+// Returns the names of one kind from the DER of a subjectAltName extension, which may be empty. DNS names are
+// in lower case. Returns nothing if the DER is damaged, if a name of that kind is not printable ASCII without
+// blanks, if a URI has no scheme, or if a DNS name has one.
+[[nodiscard]] std::optional<std::vector<std::string>> alternative_names(std::string_view der,
+                                                                        AlternativeName kind);
 
 }  // namespace esc::auth

@@ -14,6 +14,9 @@ struct NodeAccess {
   std::string password;
 };
 inline constexpr std::string_view kNodeUserPrefix = "__node-";
+// A client with this id may begin SCRAM on any listener. If the listener does not offer that mechanism, only
+// a node can complete it.
+inline constexpr std::string_view kNodeClientId = "escd-http";
 // For whom such a service acts when its own client has not logged in. No user has this name.
 inline constexpr std::string_view kNobody = "ANONYMOUS";
 

@@ -23,8 +23,8 @@ class PrincipalRules {
   // Expressions are RE2's. An empty text is DEFAULT. The message is for who wrote the text.
   [[nodiscard]] static Result<PrincipalRules> parse(std::string_view text);
 
-  // The name of the user; nothing: no rule fits.
-  [[nodiscard]] std::optional<std::string> name_of(std::string_view subject) const;
+  // The name of the user; nothing: no rule fits. Without `by_default`, DEFAULT fits nothing.
+  [[nodiscard]] std::optional<std::string> name_of(std::string_view subject, bool by_default = true) const;
 
  private:
   struct Rule;

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "esc/auth/certificate_user.h"
+#include "esc/auth/mechanism.h"
 #include "esc/base/ids.h"
 #include "esc/base/planted.h"
 #include "esc/base/units.h"
@@ -75,6 +77,13 @@ struct ListenerRules {
   bool takes_certificates = false;  // who shows one has logged in
   bool of_administrators = false;   // whoever comes in may administer: the node's own socket
   bool accepts_plaintext_nodes = false;  // only kafka.listen without TLS: see auth::NodeExtensions
+  auth::MechanismSet mechanisms{};       // that the configuration allows
+};
+
+// How a listener finds the user of a client certificate.
+struct PrincipalMapping {
+  auth::PrincipalSource source = auth::PrincipalSource::subject;
+  std::string rules{};  // valid for auth::PrincipalRules::parse()
 };
 
 // Whether clients need rights: no; no, but the log says what they lack; yes.
@@ -86,10 +95,10 @@ struct BrokerOptions {
   std::string cluster_id;                  // as clients see it
   std::string advertised_host;
   std::uint16_t advertised_port = 0;
-  std::vector<MoreListener> more_listeners;   // by ListenerId, from 1 on
-  std::vector<ListenerRules> listener_rules;  // by ListenerId; without: open to everybody
-  std::uint32_t open_addresses = 0;           // where clients of other machines need no login
-  std::string principal_rules;                // whose certificate is whose: esc/auth/principal_rules.h
+  std::vector<MoreListener> more_listeners;          // by ListenerId, from 1 on
+  std::vector<ListenerRules> listener_rules;         // by ListenerId; without: open to everybody
+  std::uint32_t open_addresses = 0;                  // where clients of other machines need no login
+  std::vector<PrincipalMapping> principal_mappings;  // by ListenerId; without: the whole subject
   // As whom the nodes' own HTTP services log in; see esc/auth/node_access.h. They are in no catalog.
   std::vector<replica::User> node_users;
   std::string nonce_entropy;            // random bytes for SCRAM nonces; empty in the simulator

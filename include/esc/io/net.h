@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "esc/base/units.h"
 #include "esc/io/streams.h"
@@ -43,8 +45,15 @@ class Net : public Streams {
   // Who the other side is by a certificate that this one trusts: its subject, an X.501 Name in DER. Known
   // from the first byte that is received on; empty: it has shown none.
   [[nodiscard]] virtual std::string peer_subject(ConnectionId) { return {}; }
-  // When the certificate ends that clients are shown; 0: there is none.
-  [[nodiscard]] virtual WallMs certificate_end() { return 0; }
+  // The DER of that certificate's subjectAltName extension; empty if it has none.
+  [[nodiscard]] virtual std::string peer_alternative_names(ConnectionId) { return {}; }
+
+  struct CertificateEnd {
+    std::string_view listener;  // empty for the node's default certificate; lives as long as this Net
+    WallMs end = 0;
+  };
+  // Returns when each certificate expires that the node presents to clients.
+  [[nodiscard]] virtual std::vector<CertificateEnd> certificate_ends() { return {}; }
 };
 
 }  // namespace esc::io

@@ -93,8 +93,6 @@ enum class Idle : std::uint8_t { park, adaptive, spin };
 struct ListenAddress {
   std::string host;
   std::uint16_t port = 0;
-  bool tls = false;
-  tls::CertificatePolicy certificates = tls::CertificatePolicy::off;  // of clients, where there is TLS
 };
 
 using PeerAddress = peer::PeerAddress;  // of another node's peer port
@@ -110,11 +108,11 @@ struct ShardOptions {
   std::uint64_t frame_arena_bytes = 24 * kMiB;  // shared by the core's groups; mapped by start()
   std::string listen_host;
   std::uint16_t listen_port = 0;
-  bool listen_tls = false;
-  std::vector<ListenAddress> more_listeners;      // by ListenerId, from 1 on
-  std::string own_socket;                         // a path, for the node's administrators; empty: none
-  const tls::Credentials* credentials = nullptr;  // where one of the listeners has TLS
-  std::vector<PeerAddress> peers;                 // the other nodes; empty: a single node
+  std::vector<ListenAddress> more_listeners;           // by ListenerId, from 1 on
+  std::string own_socket;                              // a path, for the node's administrators; empty: none
+  std::vector<tls::ListenerTls> listener_tls;          // by ListenerId
+  std::vector<tls::ReportedCertificate> certificates;  // all that the node uses; empty: no TLS
+  std::vector<PeerAddress> peers;                      // the other nodes; empty: a single node
   std::string peer_listen_host;
   std::uint16_t peer_listen_port = 0;
   std::string cluster_secret;           // shared by all nodes, proves membership in the handshake

@@ -15,6 +15,7 @@
 #include "esc/base/units.h"
 #include "esc/pki/identity.h"
 #include "esc/tls/link_keys.h"
+#include "esc/tls/version.h"
 
 struct ssl_ctx_st;
 
@@ -23,7 +24,8 @@ namespace esc::tls {
 class Credentials {
  public:
   // A client that has one of `node_keys` gets a session without any certificate.
-  explicit Credentials(std::shared_ptr<const LinkKeys> node_keys = nullptr);
+  explicit Credentials(std::shared_ptr<const LinkKeys> node_keys = nullptr,
+                       Version min_version = Version::tls_1_2);
   ~Credentials();
   Credentials(const Credentials&) = delete;
   Credentials& operator=(const Credentials&) = delete;
@@ -37,6 +39,8 @@ class Credentials {
   // When the certificate in use is valid no more.
   [[nodiscard]] WallMs ends() const { return ends_.load(std::memory_order_relaxed); }
 
+  [[nodiscard]] Version min_version() const { return min_version_; }
+
   // Of the newest pair; null before the first one.
   [[nodiscard]] ssl_ctx_st* context() const { return current_.load(std::memory_order_acquire); }
 
@@ -45,6 +49,7 @@ class Credentials {
     void operator()(ssl_ctx_st* context) const;
   };
   const std::shared_ptr<const LinkKeys> node_keys_;
+  const Version min_version_;
   std::vector<std::unique_ptr<ssl_ctx_st, Free>> contexts_;
   std::atomic<ssl_ctx_st*> current_ = nullptr;
   std::atomic<WallMs> ends_ = 0;

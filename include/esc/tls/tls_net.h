@@ -7,6 +7,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "esc/io/clock.h"
@@ -20,10 +21,20 @@ namespace esc::tls {
 
 class Connection;
 
-struct TlsNetOptions {
+struct ListenerTls {
+  const Credentials* credentials = nullptr;  // null: the listener has no TLS
+  CertificatePolicy certificates = CertificatePolicy::off;
+};
+
+// A certificate whose expiry the node reports: see io::Net::CertificateEnd.
+struct ReportedCertificate {
+  std::string listener;
   const Credentials* credentials = nullptr;
-  std::vector<bool> secured;                      // by listener: its clients speak TLS...
-  std::vector<CertificatePolicy> certificates{};  // ...and show these; without: off
+};
+
+struct TlsNetOptions {
+  std::vector<ListenerTls> listeners;  // by ListenerId; further listeners have no TLS
+  std::vector<ReportedCertificate> reported{};
   GiveAway give_away;
   Nanos handshake_max = 30 * kSecond;
 };
@@ -63,7 +74,8 @@ class TlsNet final : public io::Net {
     return inner_.peer_address(inner_of(id));
   }
   [[nodiscard]] std::string peer_subject(io::ConnectionId id) override;
-  [[nodiscard]] WallMs certificate_end() override { return options_.credentials->ends(); }
+  [[nodiscard]] std::string peer_alternative_names(io::ConnectionId id) override;
+  [[nodiscard]] std::vector<CertificateEnd> certificate_ends() override;
 
  private:
   friend class Connection;

@@ -233,7 +233,8 @@ std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
     add_log(context, key.name, own, setting);
     setting.add_file(key.name, value_of(key, context.file_options()), value_of(key, built_in));
     if (!check_against_file(context.file_options(), key.name, setting.layers.front().value))
-      std::ranges::stable_partition(setting.layers, [](const auto& each) { return each.source == Source::file; });
+      std::ranges::stable_partition(setting.layers,
+                                    [](const auto& each) { return each.source == Source::file; });
   }
   for (const std::string_view throttle : throttle_keys()) {
     Setting setting{.key = throttle, .type = ConfigType::int64, .documentation = "Without effect"};

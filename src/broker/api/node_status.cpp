@@ -202,7 +202,15 @@ void answer(Broker& broker, Request& request, std::span<StatusResponse::Group> g
   response.cluster_groups =
       static_cast<std::int32_t>(group_count(broker.context().cluster().catalog(), options).groups);
   response.wall_ms = broker.context().env().clock.wall_ms();
-  response.certificate_end_ms = broker.context().env().net.certificate_end();
+  std::vector<Status::ListenerCertificate> certificates;
+  for (const auto& [listener, end] : broker.context().env().net.certificate_ends()) {
+    if (listener.empty()) {
+      response.certificate_end_ms = end;
+    } else {
+      certificates.push_back({.listener = listener, .end_ms = end});
+    }
+  }
+  response.listener_certificates = certificates;
   response.secrets = static_cast<std::int32_t>(options.node_users.size());
   // Where rights hold, who has not logged in may do what a rule says, and nothing else.
   if (options.rights != RightsMode::on)

@@ -7,11 +7,13 @@
 #include <algorithm>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "../cluster/late_catalog.h"
 #include "../handlers.h"
 #include "../requests/connection.h"
 #include "../requests/respond.h"
+#include "esc/auth/node_access.h"
 #include "esc/auth/plain.h"
 #include "esc/base/text.h"
 #include "esc/broker/token_judge.h"
@@ -65,7 +67,9 @@ void handle_sasl_handshake(Broker& broker, Request& request) {
   if (asked == nullptr) return;
   Login& login = request.connection->login();
   wire::SaslHandshakeResponse response;
-  response.mechanisms = mechanisms_of(broker.context().options(), request.connection->listener());
+  const std::vector<std::string_view> offered =
+      mechanisms_of(broker.context().options(), request.connection->listener()).names();
+  response.mechanisms = offered;
   login.challenge.reset();
   login.certificate_problem.clear();
   login.chosen = choose(broker, request, asked->mechanism);
@@ -106,24 +110,36 @@ std::string_view mechanism_text(Mechanism mechanism) {
   return kMechanismNames[static_cast<std::size_t>(mechanism)];
 }
 
-// Nothing: this listener does not offer it.
+std::string fix_for_mechanism(const BrokerOptions& options, ListenerId listener,
+                              std::optional<Mechanism> wanted) {
+  const std::vector<std::string_view> offered = mechanisms_of(options, listener).names();
+  if (offered.empty()) return "this listener has no SASL: use a client certificate or another listener";
+  std::string fix = "set sasl.mechanism=" + std::string(offered.front()) + " in the client";
+  if (!wanted) return fix;
+  if (!options.rules_of(listener).mechanisms.contains(*wanted))
+    return fix + ", or add the mechanism to the listener's mechanisms";
+  return wanted == Mechanism::plain
+             ? fix + ", or connect it to a listener with TLS"
+             : "connect the client to a listener with TLS, and set oauth.issuer and what belongs to it";
+}
+
+// Nothing: this listener does not offer it. may_use_scram() limits the exception for the nodes' client id.
 std::optional<Mechanism> choose(Broker& broker, const Request& request, std::string_view name) {
   CoreContext& context = broker.context();
-  const auto offered = mechanisms_of(context.options(), request.connection->listener());
-  const auto found = std::ranges::find(offered, name);
-  if (found != offered.end()) return static_cast<Mechanism>(found - offered.begin());
-  const std::string_view fix =
-      name == mechanism_text(Mechanism::oauthbearer)
-          ? "connect the client to a listener with TLS, and set oauth.issuer and what belongs to it"
-      : name == mechanism_text(Mechanism::plain)
-          ? "set sasl.mechanism=SCRAM-SHA-256 in the client, or connect it to a listener with TLS"
-          : "set sasl.mechanism=SCRAM-SHA-256 in the client";
+  const ListenerId listener = request.connection->listener();
+  std::optional<Mechanism> wanted;
+  if (const auto found = std::ranges::find(kMechanismNames, name); found != kMechanismNames.end())
+    wanted = static_cast<Mechanism>(found - kMechanismNames.begin());
+  if (wanted && mechanisms_of(context.options(), listener).contains(*wanted)) return wanted;
+  const bool is_scram = wanted == Mechanism::scram_sha_256 || wanted == Mechanism::scram_sha_512;
+  if (is_scram && request.header.client_id == auth::kNodeClientId) return wanted;
+  const std::string fix = fix_for_mechanism(context.options(), listener, wanted);
   context.log().log_limited(broker.logins().limiter(), obs::Level::warn, "login_impossible",
                             {{"reason", "the mechanism is not offered"},
                              {"mechanism", cut(name, kUserBytesShown)},
                              {"client", request.client().address},
                              {"client_id", request.header.client_id.value_or("")},
-                             {"fix", fix}});
+                             {"fix", std::string_view(fix)}});
   return std::nullopt;
 }
 
@@ -147,6 +163,14 @@ void send_message(Broker& broker, Request& request, std::string_view message, Na
   broker.desk().respond(request, response);
 }
 
+// The listener's mechanisms do not restrict a node, which also checks the passwords of its HTTP clients here.
+bool may_use_scram(const BrokerOptions& options, Connection& connection, const Claim& claim) {
+  const Claim* const before = connection.login().done.get();
+  return mechanisms_of(options, connection.listener()).contains(claim.mechanism) ||
+         claim.name.starts_with(auth::kNodeUserPrefix) ||
+         (before != nullptr && before->known_by == KnownBy::node);
+}
+
 void authenticate_scram(Broker& broker, Request& request, std::string_view message) {
   Login& login = request.connection->login();
   const bool planted = broker.context().options().plant == Plant::nonce_by_suffix;
@@ -159,6 +183,8 @@ void authenticate_scram(Broker& broker, Request& request, std::string_view messa
   const ListenerRules rules = broker.context().options().rules_of(request.connection->listener());
   if (asker->extensions.plaintext && !rules.accepts_plaintext_nodes)
     claim->objection = "a node sent this authentication in plaintext, and another program has forwarded it";
+  if (!may_use_scram(broker.context().options(), *request.connection, *claim))
+    claim->objection = "the listener does not offer this mechanism";
   const std::string challenge =
       scram.challenge(claim->credential, broker.logins().new_nonce(), claim->former);
   login.challenge = std::make_unique<Login::Challenge>(std::move(scram), std::move(*claim));

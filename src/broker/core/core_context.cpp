@@ -48,8 +48,8 @@ void CoreContext::set_catalog_current(bool current) {
   }
 }
 
-// A cluster below feature level 3 has no users and no ACLs. The file can enforce ACLs before the node knows the
-// feature level; clients then wait, because they take a denial as final.
+// A cluster below feature level 3 has no users and no ACLs. The file can enforce ACLs before the node knows
+// the feature level; clients then wait, because they take a denial as final.
 bool CoreContext::is_secured() const {
   const bool enforces = options_.rights == RightsMode::on;
   if (cluster_.level() < Level(3)) return enforces && !cluster_.current();

@@ -170,7 +170,8 @@ void Connection::log_in_by_certificate() {
         {{"reason", "this node does not know the cluster's users now"}, {"client", client_.address}});
     return close();  // it dials again
   }
-  auto claim = broker_.logins().examine_certificate(subject);
+  auto claim = broker_.logins().examine_certificate(listener_, subject,
+                                                    context_.env().net.peer_alternative_names(id_));
   if (claim) {
     context_.metrics().logins.add();
     admit(std::move(*claim));

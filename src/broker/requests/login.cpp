@@ -1,8 +1,9 @@
 #include "login.h"
 
 #include <algorithm>
+#include <array>
 
-#include "esc/auth/certificate_name.h"
+#include "esc/auth/certificate_user.h"
 #include "esc/auth/node_access.h"
 #include "esc/auth/rule.h"
 #include "esc/base/text.h"
@@ -12,7 +13,6 @@ namespace {
 
 constexpr std::uint64_t kStrangersStream = 0x73747267;
 constexpr std::uint64_t kNoncesStream = 0x6e6f6e63;
-constexpr std::size_t kSubjectBytesShown = 200;
 
 static_assert(kSocketPrincipal.substr(5).starts_with(auth::kNodeUserPrefix));
 
@@ -61,9 +61,12 @@ std::optional<auth::Credential> find_former(const replica::User& user, auth::Has
 
 }  // namespace
 
-std::span<const std::string_view> mechanisms_of(const BrokerOptions& options, ListenerId listener) {
-  const std::size_t count = !options.rules_of(listener).is_private ? 2 : options.tokens == nullptr ? 3 : 4;
-  return std::span(kMechanismNames).first(count);
+auth::MechanismSet mechanisms_of(const BrokerOptions& options, ListenerId listener) {
+  const ListenerRules rules = options.rules_of(listener);
+  auth::MechanismSet offered = rules.mechanisms;
+  if (!rules.is_private) offered.remove(Mechanism::plain);
+  if (!rules.is_private || options.tokens == nullptr) offered.remove(Mechanism::oauthbearer);
+  return offered;
 }
 
 bool Claim::is_provisional() const {
@@ -73,9 +76,13 @@ bool Claim::is_provisional() const {
 Logins::Logins(CoreContext& context)
     : context_(context),
       strangers_key_(key_for_strangers(context.options(), context.env().prng)),
-      nonce_key_(keyed_hash(strangers_key_,
-                            random_key(context.env().prng, kNoncesStream) + context.options().nonce_entropy)),
-      principals_(*auth::PrincipalRules::parse(context.options().principal_rules)) {}
+      nonce_key_(keyed_hash(
+          strangers_key_, random_key(context.env().prng, kNoncesStream) + context.options().nonce_entropy)) {
+  std::vector<PrincipalMapping> mappings = context.options().principal_mappings;
+  mappings.resize(context.options().listener_rules.size());
+  for (const PrincipalMapping& mapping : mappings)
+    principals_.push_back({.source = mapping.source, .rules = *auth::PrincipalRules::parse(mapping.rules)});
+}
 
 std::optional<Claim> Logins::examine(Mechanism mechanism, std::string_view name, std::string_view acts_for,
                                      std::string_view client_host) const {
@@ -128,17 +135,14 @@ Claim Logins::examine_bearer(const auth::Token& token) const {
   return claim;
 }
 
-Result<Claim> Logins::examine_certificate(std::string_view subject) const {
-  const auto refuse = [](std::string why) { return fail(Errc::invalid_argument, std::move(why)); };
-  const auto text = auth::subject_text(subject);
-  if (!text) return refuse("the subject of its certificate is no text, or too long");
-  const std::string subject_shown = " (its certificate is of " + shown(cut(*text, kSubjectBytesShown)) + ")";
-  const auto name = principals_.name_of(*text);
-  if (!name) return refuse("tls.principal_rules has no rule that fits" + subject_shown);
-  if (const std::string problem = auth::user_name_problem(*name); !problem.empty())
-    return refuse(problem + subject_shown);
+Result<Claim> Logins::examine_certificate(ListenerId listener, std::string_view subject,
+                                          std::string_view alternative_names) const {
+  const Principals& principals = principals_[listener.value()];
+  const auto name = auth::certificate_user(principals.source, principals.rules, subject, alternative_names);
+  if (!name) return std::unexpected(name.error());
   const replica::User* const user = context_.cluster().catalog().find_user(*name);
-  if (user != nullptr && user->locked) return refuse("the user is locked" + subject_shown);
+  if (user != nullptr && user->locked)
+    return fail(Errc::invalid_argument, "the user is locked (its certificate is of " + shown(*name) + ")");
   return Claim{.name = *name,
                .user = {.name = *name, .administrator = user != nullptr && user->administrator},
                .known_by = KnownBy::certificate};

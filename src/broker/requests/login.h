@@ -12,12 +12,11 @@
 // Threading: one core.
 #pragma once
 
-#include <array>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "esc/auth/principal_rules.h"
 #include "esc/auth/scram.h"
@@ -28,12 +27,10 @@ namespace esc::broker {
 
 // --- mechanisms ---------------------------------------------------------------------------------------
 
-enum class Mechanism : std::uint8_t { scram_sha_256, scram_sha_512, plain, oauthbearer };
-inline constexpr std::array<std::string_view, 4> kMechanismNames = {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN",
-                                                                    "OAUTHBEARER"};
-// What clients of the listener may choose, in the order of Mechanism.
-[[nodiscard]] std::span<const std::string_view> mechanisms_of(const BrokerOptions& options,
-                                                              ListenerId listener);
+using auth::kMechanismNames;
+using auth::Mechanism;
+// Returns the mechanisms that the listener offers to clients.
+[[nodiscard]] auth::MechanismSet mechanisms_of(const BrokerOptions& options, ListenerId listener);
 
 // --- one connection -----------------------------------------------------------------------------------
 
@@ -96,9 +93,10 @@ class Logins {
                                              std::string_view client_host = {}) const;
   // The bearer of a good token, which is as good as a password.
   [[nodiscard]] Claim examine_bearer(const auth::Token& token) const;
-  // Who shows a certificate with this subject (io::Net::peer_subject). The message says why he is refused.
+  // Maps the names in a client's certificate, as io::Net has them, to a user. The error is for the log.
   // There need not be such a user: one who was made may be locked, or an administrator.
-  [[nodiscard]] Result<Claim> examine_certificate(std::string_view subject) const;
+  [[nodiscard]] Result<Claim> examine_certificate(ListenerId listener, std::string_view subject,
+                                                  std::string_view alternative_names) const;
   // Whether users are as the cluster has them: else nobody is judged by them.
   [[nodiscard]] bool knows_users() const { return context_.cluster().current() && context_.knows_rights(); }
   // The user is as it was.
@@ -116,12 +114,16 @@ class Logins {
   std::size_t checks = 0;  // of passwords and tokens, under way beside the cores
 
  private:
+  struct Principals {
+    auth::PrincipalSource source;
+    auth::PrincipalRules rules;
+  };
   [[nodiscard]] const replica::User* find_node_user(std::string_view name) const;
 
   CoreContext& context_;
   const std::string strangers_key_;  // of the salts of users who do not exist
   const std::string nonce_key_;
-  const auth::PrincipalRules principals_;
+  std::vector<Principals> principals_;  // by ListenerId
   std::uint64_t nonces_ = 0;
   obs::LogLimiter limiter_{.burst = 50};
 };

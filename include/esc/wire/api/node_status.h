@@ -164,6 +164,17 @@ struct NodeStatusResponse {
     }
   };
 
+  // A certificate that a listener uses instead of the one in [tls].
+  struct ListenerCertificate {
+    String listener{};  // a name in kafka.listeners, "kafka.listen" or "admin.listen"
+    std::int64_t end_ms = 0;
+
+    static void describe(auto& field, auto& self) {
+      field("listener", self.listener);
+      field("end_ms", self.end_ms);
+    }
+  };
+
   ErrorCode error_code = ErrorCode::none;
   std::int32_t node_id = 0;
   String cluster_id{};
@@ -183,7 +194,7 @@ struct NodeStatusResponse {
   std::int32_t cluster_groups = -1;     // that the cluster has; more than above: they wait for the next start
   std::int64_t wall_ms = 0;             // this node's clock; 0: not said (release 0.2.0)
   Array<Disk> disks{};                  // the one with the data first; none: not said, or unknown
-  std::int64_t certificate_end_ms = 0;  // by the wall clock: of that for clients; 0: not said, or none
+  std::int64_t certificate_end_ms = 0;  // by the wall clock: of the one in [tls]; 0: not said, or none
   // How many produce requests took how long since the start, as obs::ShortHistogram has it; none: not said.
   Array<std::int64_t> produce_waits{};
   // Of the cluster, without the canaries': also for whom Metadata shows fewer. -1: not said (release 0.2.0),
@@ -192,6 +203,7 @@ struct NodeStatusResponse {
   Array<Limit> limits{};        // those that are at least 80 % used, or are rejecting
   String lane{};                // tuning.net.lane; empty: off, or not reported
   std::int32_t lane_links = 0;  // links to other nodes that use the datagram path now
+  Array<ListenerCertificate> listener_certificates{};
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);
@@ -220,6 +232,7 @@ struct NodeStatusResponse {
     field(14, "limits", self.limits, {.since = 0});
     field(15, "lane", self.lane, {.since = 0});
     field(16, "lane_links", self.lane_links, {.since = 0});
+    field(17, "listener_certificates", self.listener_certificates, {.since = 0});
   }
 };
 

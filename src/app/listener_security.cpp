@@ -1,0 +1,138 @@
+#include "listener_security.h"
+
+#include <utility>
+
+#include "esc/auth/certificate_user.h"
+#include "esc/auth/mechanism.h"
+#include "esc/io/own_addresses.h"
+
+namespace esc::app {
+namespace {
+
+std::vector<NamedListener> all_listeners(const Config& config) {
+  std::vector<NamedListener> listeners = kafka_listeners(config);
+  ListenerSecurity http;
+  static_cast<IdentityFiles&>(http) = config.admin;
+  http.tls = config.admin.tls;
+  listeners.push_back({.name = std::string(kHttpListener),
+                       .prefix = "admin.",
+                       .listen = config.admin.listen.value_or(HostPort()),
+                       .security = http});
+  return listeners;
+}
+
+void check_principals(const std::string& prefix, const CertificateSettings& settings, Problems& problems) {
+  if (const auto source = auth::parse_principal_source(settings.principal_from); !source)
+    problems.push_back(prefix + "principal_from: " + source.error().message);
+  if (const auto rules = auth::PrincipalRules::parse(settings.principal_rules); !rules)
+    problems.push_back(prefix + "principal_rules: " + rules.error().message);
+}
+
+void check_tls_files(const TlsConfig& defaults, const NamedListener& listener, Problems& problems) {
+  const ListenerSecurity& own = listener.security;
+  const auto add = [&](std::string_view problem) {
+    problems.push_back(listener.prefix + std::string(problem));
+  };
+  const TlsFiles files = tls_files(defaults, listener);
+  if (own.certificate_file.empty() && !(own.key_file.empty() && own.key_password_file.empty()))
+    add("certificate_file is missing: the listener's key_file and key_password_file apply only to its own "
+        "certificate");
+  if (own.client_ca_file.empty() && !own.client_ca_password_file.empty())
+    add("client_ca_file is missing: the listener's client_ca_password_file applies only to its own client "
+        "CAs");
+  if (own.tls && files.certificate_file.empty())
+    add("tls = true: name the PEM files of the node's certificate and key, tls.certificate_file and "
+        "tls.key_file, or a PKCS#12 key store in tls.certificate_file, or the listener's own "
+        "certificate_file");
+  if (own.certificates == tls::CertificatePolicy::off) return;
+  if (!own.tls) add("certificates: clients can show them by TLS only: set tls = true");
+  if (files.client_ca_file.empty())
+    add("certificates: name the PEM file of the CAs that they come from, tls.client_ca_file or the "
+        "listener's "
+        "own client_ca_file");
+}
+
+void check_mechanisms(const Config& config, const NamedListener& listener, Problems& problems) {
+  const ListenerSecurity& own = listener.security;
+  if (own.mechanisms.empty()) return;
+  const auto add = [&](const std::string& problem) {
+    problems.push_back(listener.prefix + "mechanisms: " + problem);
+  };
+  const auto mechanisms = auth::MechanismSet::parse(own.mechanisms);
+  if (!mechanisms) return add(mechanisms.error().message);
+  const bool takes_tokens = mechanisms->contains(auth::Mechanism::oauthbearer);
+  if ((takes_tokens || mechanisms->contains(auth::Mechanism::plain)) && !own.tls &&
+      !io::is_loopback(listener.listen.host))
+    add("PLAIN and OAUTHBEARER would send secrets unencrypted: set tls = true, or use SCRAM");
+  if (takes_tokens && !config.oauth.configured())
+    add("OAUTHBEARER needs an issuer: set oauth.issuer, oauth.audience and oauth.jwks_url");
+}
+
+}  // namespace
+
+std::vector<NamedListener> kafka_listeners(const Config& config) {
+  const auto named = [](std::string name, std::string prefix, const auto& listener) {
+    const ListenerSecurity& security = listener;
+    return NamedListener{std::move(name), std::move(prefix), listener.listen, security};
+  };
+  std::vector listeners{named("kafka.listen", "kafka.", config.kafka)};
+  for (const ListenerConfig& listener : config.kafka.listeners)
+    listeners.push_back(named(listener.name, "kafka.listeners: " + listener.name + ": ", listener));
+  return listeners;
+}
+
+std::vector<NamedListener> tls_listeners(const Config& config) {
+  std::vector<NamedListener> listeners = all_listeners(config);
+  std::erase_if(listeners, [](const NamedListener& listener) { return !listener.security.tls; });
+  return listeners;
+}
+
+TlsFiles tls_files(const TlsConfig& defaults, const NamedListener& listener) {
+  const ListenerSecurity& own = listener.security;
+  TlsFiles files;
+  IdentityFiles& identity = files;
+  ClientCaFiles& client_cas = files;
+  identity = defaults;
+  if (!own.certificate_file.empty() && identity != static_cast<const IdentityFiles&>(own)) {
+    identity = own;
+    files.listener = listener.name;
+    files.identity_prefix = listener.prefix;
+  }
+  if (!own.client_ca_file.empty()) {
+    client_cas = own;
+    files.client_ca_prefix = listener.prefix;
+  } else if (own.certificates != tls::CertificatePolicy::off || files.listener.empty()) {
+    client_cas =
+        defaults;  // also without a policy, so that all listeners with the defaults share one context
+  }
+  return files;
+}
+
+void check_listener_security(const Config& config, Problems& problems) {
+  check_principals("tls.", config.tls, problems);
+  for (const NamedListener& listener : all_listeners(config)) {
+    check_tls_files(config.tls, listener, problems);
+    check_principals(listener.prefix, listener.security, problems);
+    check_mechanisms(config, listener, problems);
+  }
+}
+
+void warn_of_listener_security(const Config& config, std::vector<std::string>& warnings) {
+  if (!config.tls.certificate_file.empty() && tls_listeners(config).empty())
+    warnings.emplace_back(
+        "tls.certificate_file is set, and no listener has tls = true: clients are not encrypted; see "
+        "kafka.listeners");
+  for (const NamedListener& listener : all_listeners(config)) {
+    const ListenerSecurity& own = listener.security;
+    const auto add = [&](std::string_view text) { warnings.push_back(listener.prefix + std::string(text)); };
+    if (!own.certificate_file.empty() && !own.tls)
+      add("certificate_file is set without tls = true: the listener is not encrypted");
+    if (own.certificates == tls::CertificatePolicy::off &&
+        !(own.client_ca_file.empty() && own.principal_from.empty() && own.principal_rules.empty()))
+      add("certificates is off, so client_ca_file, principal_from and principal_rules have no effect");
+    if (!own.mechanisms.empty() && own.accepts_anonymous())
+      add("mechanisms is set without login = true: clients can skip authentication");
+  }
+}
+
+}  // namespace esc::app
