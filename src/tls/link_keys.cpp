@@ -16,6 +16,9 @@ namespace {
 // instructions for it.
 constexpr std::array<unsigned char, 2> kLinkCipher{0x13, 0x01};
 constexpr const char* kLinkCipherName = "TLS_AES_128_GCM_SHA256";
+// OpenSSL uses a pre-shared key only if its session id context equals that of the connection. A server that
+// verifies certificates must have one.
+constexpr std::array<unsigned char, 4> kSessionContext{'e', 's', 'c', 'd'};
 
 std::array<std::byte, 32> derive(std::string_view secret, std::string_view label) {
   std::array<std::byte, 32> result;
@@ -41,6 +44,7 @@ SSL_SESSION* shared_session(SSL* ssl, const LinkKey& key) {
       SSL_SESSION_set1_master_key(session, reinterpret_cast<const unsigned char*>(key.key.data()),
                                   key.key.size()) == 1 &&
       SSL_SESSION_set_cipher(session, cipher) == 1 &&
+      SSL_SESSION_set1_id_context(session, kSessionContext.data(), kSessionContext.size()) == 1 &&
       SSL_SESSION_set_protocol_version(session, TLS1_3_VERSION) == 1;
   if (made) return session;
   SSL_SESSION_free(session);
@@ -55,6 +59,7 @@ int offer_slot() {
 
 void set_offer(SSL_CTX* context, const LinkKeys::Offer& offer) {
   ESC_ASSERT(SSL_CTX_set_ex_data(context, offer_slot(), const_cast<LinkKeys::Offer*>(&offer)) == 1);
+  ESC_ASSERT(SSL_CTX_set_session_id_context(context, kSessionContext.data(), kSessionContext.size()) == 1);
 }
 
 const LinkKeys::Offer& offer_of(const SSL* ssl) {
@@ -111,9 +116,6 @@ const LinkKey* LinkKeys::find(std::string_view identity) const {
 }
 
 void LinkKeys::accept_in(ssl_ctx_st* server) const {
-  // A server that asks for client certificates accepts a pre-shared key only if it has a session id context.
-  static constexpr std::array<unsigned char, 4> kSessionContext{'e', 's', 'c', 'd'};
-  ESC_ASSERT(SSL_CTX_set_session_id_context(server, kSessionContext.data(), kSessionContext.size()) == 1);
   set_offer(server, offers_.front());
   SSL_CTX_set_psk_find_session_callback(server, find_key);
 }
