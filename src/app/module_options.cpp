@@ -275,6 +275,7 @@ http::SiteOptions site_options(const Config& config, const NodeIdentity& identit
   options.previous_secret = config.cluster.previous_secret;
   options.consumer_idle = Nanos{config.http.consumer_idle_ms} * kMillisecond;
   options.tls = config.admin.tls;
+  options.kafka_tls = config.kafka.tls;
   return options;
 }
 

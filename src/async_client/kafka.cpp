@@ -25,18 +25,11 @@ Kafka::Lease::Lease(Kafka& kafka, std::unique_ptr<KafkaLink> link) : kafka_(&kaf
 }
 
 Kafka::Lease::~Lease() {
-  if (link_ != nullptr) kafka_->pool_->give_back(kafka_->caller_, std::move(link_));
+  if (kafka_ != nullptr) kafka_->pool_->give_back(kafka_->caller_, std::move(link_));
 }
 
-Kafka::Kafka(boost::asio::io_context& context, std::function<std::string()> own,
-             const std::vector<auth::NodeAccess>& users, Caller caller, std::shared_ptr<LinkPool> pool)
-    : context_(context), own_(std::move(own)), caller_(std::move(caller)), pool_(std::move(pool)) {
-  for (const auth::NodeAccess& node : users)
-    logins_.push_back({.user = node.user,
-                       .password = node.password,
-                       .acts_for = caller_.user,
-                       .client_host = caller_.host});
-}
+Kafka::Kafka(Connector& connector, Caller caller, std::shared_ptr<LinkPool> pool)
+    : connector_(connector), caller_(std::move(caller)), pool_(std::move(pool)) {}
 
 Trouble Kafka::broken(const Error& error) {
   if (error.code == Errc::too_large) return {.status = 413, .code = 413, .message = error.message};
@@ -75,20 +68,18 @@ Task<Outcome<void>> Kafka::perform(const Place& place, KafkaCall& call, std::int
 Task<Outcome<Kafka::Lease>> Kafka::connect(std::string address) {
   if (auto link = pool_->take(caller_, address)) co_return Lease(*this, std::move(link));
   if (pool_->is_exhausted(caller_)) co_return not_now("too many requests at a time");
-  // A refused login ends the connection.
-  for (std::size_t next = 0;; ++next) {
-    Lease lease(*this, std::make_unique<KafkaLink>(context_, address));
-    const Status opened =
-        co_await lease->open(kConnectPatience, next < logins_.size() ? &logins_[next] : nullptr);
-    if (opened) co_return std::move(lease);
-    if (opened.error().code != KafkaLink::kLoginRefused) co_return not_now(opened.error().message);
-    if (next + 1 < logins_.size()) continue;
-    const std::string whom = caller_.user.empty() ? "" : " for " + shown(caller_.user);
-    co_return refuse(
-        503, 50302,
-        fmt::format("{} does not let this node log in{} ({}): is cluster.secret another one there?", address,
-                    whom, opened.error().message));
+  Lease lease(*this, nullptr);
+  auto link = co_await connector_.open(address, caller_, kConnectPatience);
+  if (link) {
+    lease.link_ = std::move(*link);
+    co_return std::move(lease);
   }
+  if (link.error().code != KafkaLink::kLoginRefused) co_return not_now(link.error().message);
+  const std::string whom = caller_.user.empty() ? "" : " for " + shown(caller_.user);
+  co_return refuse(503, 50302,
+                   fmt::format("{} rejects this node's authentication{} ({}): check that both nodes have the "
+                               "same cluster.secret",
+                               address, whom, link.error().message));
 }
 
 void Kafka::ask_others() {
@@ -98,7 +89,7 @@ void Kafka::ask_others() {
 // This node; while it does not take clients, or is cut off, one of the others.
 Task<Outcome<Kafka::Lease>> Kafka::any() {
   std::vector<std::string> first;
-  if (std::string own = own_(); !own.empty()) first.push_back(std::move(own));
+  if (std::string own = connector_.own_address(); !own.empty()) first.push_back(std::move(own));
   const std::vector<std::string> addresses = contacts_.in_order(first, std::chrono::steady_clock::now());
   Trouble last{.status = 503, .code = 50302, .message = "this node is still starting", .passes = true};
   for (const std::string& address : addresses) {
@@ -184,7 +175,7 @@ Task<Outcome<Kafka::Lease>> Kafka::find(const Place& place) {
 }
 
 Task<void> Kafka::pause(Nanos time) {
-  async::Alarm alarm(context_);
+  async::Alarm alarm(context());
   co_await alarm.wait(time);
 }
 

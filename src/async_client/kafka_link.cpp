@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "esc/auth/scram.h"
+#include "esc/auth/node_access.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
 #include "esc/wire/api/sasl_authenticate.h"
@@ -11,14 +11,12 @@
 namespace esc::async_client {
 namespace {
 
-constexpr std::string_view kClientId = "escd-http";
-
 using Transferred = Result<std::size_t>;
 
 }  // namespace
 
 KafkaLink::KafkaLink(boost::asio::io_context& context, std::string address)
-    : address_(std::move(address)), socket_(context, address_), dialogue_(kClientId) {}
+    : address_(std::move(address)), socket_(context, address_), dialogue_(auth::kNodeClientId) {}
 
 Task<Status> KafkaLink::connect(Nanos patience) {
   if (!address_.contains(':')) co_return fail(Errc::invalid_argument, address_ + " is no address");
@@ -29,11 +27,21 @@ Task<Status> KafkaLink::connect(Nanos patience) {
   co_return Status{};
 }
 
-Task<Status> KafkaLink::open(Nanos patience, const KafkaLogin* login) {
+Task<Status> KafkaLink::start_tls(ops::NodeKey key, Nanos patience) {
+  key_ = key;
+  const auto started =
+      co_await async::ended<Transferred>([&](auto done) { socket_.start_tls(key, patience, done); });
+  if (!started) co_return std::unexpected(started.error());
+  co_return Status{};
+}
+
+Task<Status> KafkaLink::open(Nanos patience, std::optional<ops::NodeKey> key) {
   Status status = co_await connect(patience);
+  if (!status) co_return status;
+  if (key) status = co_await start_tls(*key, patience);
   if (status) status = co_await learn_versions(patience);
-  if (status && login != nullptr) status = co_await log_in(patience, *login);
-  usable_ = usable_ && status.has_value();
+  if (!status && status.error().code == Errc::closed) status.error().code = kOtherProtocol;
+  usable_ = status.has_value();
   co_return status;
 }
 
@@ -58,7 +66,7 @@ Task<Status> KafkaLink::log_in(Nanos patience, const KafkaLogin& login) {
   if (!offer) co_return std::unexpected(offer.error());
   if (offer->message.error_code != wire::ErrorCode::none) co_return Status{};
   auth::ScramClient scram(login.hash, login.user, login.password, in_hex(random_bytes(auth::kNonceBytes)),
-                          login.acts_for, {.client_host = login.client_host});
+                          login.acts_for, login.extensions);
   const Result<std::string> challenge = co_await say(scram.first(), patience);
   if (!challenge) co_return std::unexpected(challenge.error());
   const Result<std::string> proof = scram.answer(*challenge);

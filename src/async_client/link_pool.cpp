@@ -26,6 +26,7 @@ bool LinkPool::is_exhausted(const Caller& caller) const {
 void LinkPool::give_back(const Caller& caller, std::unique_ptr<KafkaLink> link) {
   std::size_t& lent = lent_[caller.user];
   if (--lent == 0) lent_.erase(caller.user);
+  if (link == nullptr) return;
   const auto alike = std::ranges::count_if(idle_, [&](const Idle& idle) {
     return idle.caller == caller && idle.link->address() == link->address();
   });

@@ -2,18 +2,6 @@
 
 namespace esc::http {
 
-namespace {
-
-std::vector<auth::NodeAccess> node_users_of(const SiteOptions& site) {
-  std::vector<auth::NodeAccess> users;
-  for (const std::string* secret : {&site.secret, &site.previous_secret}) {
-    if (!secret->empty()) users.push_back(auth::node_access(*secret));
-  }
-  return users;
-}
-
-}  // namespace
-
 House::House(boost::asio::io_context& context, const SiteOptions& site)
     : options(site),
       local{.node = site.node,
@@ -22,10 +10,13 @@ House::House(boost::asio::io_context& context, const SiteOptions& site)
             .kafka_address = site.kafka_address,
             .metrics = site.metrics,
             .history = site.history},
-      node_users(node_users_of(site)),
-      nodes(context, site.kafka_address, node_users),
-      gate(site, nodes, node_users.empty() ? std::string() : node_users.front().password),
-      addresses(node_users.empty() ? std::string() : node_users.front().password),
+      connector(context, {.own_address = site.kafka_address,
+                          .secret = site.secret,
+                          .previous_secret = site.previous_secret,
+                          .tls = site.kafka_tls}),
+      nodes(connector),
+      gate(site, nodes, connector.password()),
+      addresses(connector.password()),
       courtesy(site.metrics),
       survey(nodes, local) {}
 

@@ -7,7 +7,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "auth/caller_permissions.h"
 #include "auth/client_address.h"
@@ -17,7 +16,6 @@
 #include "esc/async_client/changes.h"
 #include "esc/async_client/kafka.h"
 #include "esc/async_client/producers.h"
-#include "esc/auth/node_access.h"
 #include "esc/http/site.h"
 #include "esc/monitor/state.h"
 #include "esc/monitor/survey.h"
@@ -34,7 +32,7 @@ struct House {
 
   const SiteOptions& options;
   const monitor::LocalNode local;
-  const std::vector<auth::NodeAccess> node_users;
+  async_client::Connector connector;
   Kafka nodes;  // as this node itself: no answer to a request comes from there
   const std::shared_ptr<async_client::LinkPool> links =
       std::make_shared<async_client::LinkPool>();  // for the requests of clients
@@ -68,8 +66,7 @@ class Services {
       : house(everybody),
         subject("user " + caller.user),
         options(house.options),
-        shared_kafka(std::make_shared<Kafka>(house.nodes.context(), options.kafka_address, house.node_users,
-                                             caller, house.links)),
+        shared_kafka(std::make_shared<Kafka>(house.connector, caller, house.links)),
         kafka(*shared_kafka),
         producers(user.producers),
         consumers(user.consumers),

@@ -30,10 +30,20 @@ StreamHandler ClientStream::keeping_tls(StreamHandler handler) const {
   };
 }
 
-void ClientStream::encrypt(ssl_ctx_st* context, boost::asio::const_buffer received, StreamHandler done) {
+void ClientStream::make_tls(ssl_ctx_st* context) {
   SSL_CTX_up_ref(context);  // Asio's context takes over one reference
   boost::asio::ssl::context shared(context);
   tls_ = std::make_shared<Tls>(std::move(tcp_), shared);
+}
+
+// The form of the handshake with a buffer has the same handler type on both sides.
+void ClientStream::encrypt_as_client(ssl_ctx_st* context, StreamHandler done) {
+  make_tls(context);
+  tls_->async_handshake(Tls::client, boost::asio::const_buffer(), keeping_tls(std::move(done)));
+}
+
+void ClientStream::encrypt(ssl_ctx_st* context, boost::asio::const_buffer received, StreamHandler done) {
+  make_tls(context);
   tls_->async_handshake(Tls::server, received, keeping_tls(std::move(done)));
 }
 

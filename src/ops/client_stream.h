@@ -1,4 +1,4 @@
-// The connection to one client of the HTTP server: TCP, or TLS over it. Beast's operations run over either.
+// A connection between a client and a server: TCP, or TLS over it. Beast's operations run over either.
 #pragma once
 
 #include <boost/beast/core/role.hpp>
@@ -27,7 +27,10 @@ class ClientStream : public ErasedStream<ClientStream> {
   // Beast's stream has the deadlines and the socket.
   [[nodiscard]] boost::beast::tcp_stream& next_layer() noexcept { return tcp().next_layer(); }
 
-  // Starts TLS. `received` has the first bytes of the handshake and must stay valid until `done` runs.
+  // Starts TLS as the client.
+  void encrypt_as_client(ssl_ctx_st* context, StreamHandler done);
+  // Starts TLS as the server. `received` has the first bytes of the handshake and must stay valid until
+  // `done` runs.
   void encrypt(ssl_ctx_st* context, boost::asio::const_buffer received, StreamHandler done);
   // Sends TLS's close_notify if that is possible without waiting. Nothing can be sent after it.
   void say_end();
@@ -39,6 +42,7 @@ class ClientStream : public ErasedStream<ClientStream> {
 
  private:
   struct Tls;
+  void make_tls(ssl_ctx_st* context);
   [[nodiscard]] StreamHandler keeping_tls(StreamHandler handler) const;
 
   TcpStream tcp_;

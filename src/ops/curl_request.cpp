@@ -9,6 +9,8 @@
 #include <system_error>
 #include <utility>
 
+#include "esc/tls/link_keys.h"
+
 namespace esc::ops {
 namespace {
 
@@ -32,6 +34,12 @@ CURLcode trust_default_cas(CURL* handle, void* context, void*) {
   return disable_key_log(handle, context, nullptr);
 }
 
+CURLcode offer_node_key(CURL* handle, void* context, void* node_key) {
+  const NodeKey& key = *static_cast<const NodeKey*>(node_key);
+  if (!key.keys->offer_in(static_cast<SSL_CTX*>(context), key.previous)) return CURLE_SSL_CIPHER;
+  return disable_key_log(handle, context, nullptr);
+}
+
 // These headers describe the connection or the framing of the body, so the client does not copy them.
 bool is_set_by_client(const std::string& name) {
   constexpr std::array kNames = {"Host", "Connection", "Content-Length", "Transfer-Encoding", "Expect"};
@@ -41,7 +49,10 @@ bool is_set_by_client(const std::string& name) {
 }  // namespace
 
 CurlRequest::CurlRequest(const HttpClientOptions& options, HttpRequest request)
-    : request_(std::move(request)), body_bytes_max_(options.body_bytes_max), handle_(new_curl_handle()) {
+    : request_(std::move(request)),
+      body_bytes_max_(options.body_bytes_max),
+      node_key_(options.node_key),
+      handle_(new_curl_handle()) {
   if (handle_ == nullptr) setup_ = CURLE_FAILED_INIT;
   set(CURLOPT_ERRORBUFFER, error_text_.data());
   set(CURLOPT_NOSIGNAL, 1L);
@@ -74,6 +85,9 @@ void CurlRequest::set_server(const HttpClientOptions& options) {
   set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
   set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   set(CURLOPT_SSL_CTX_FUNCTION, verifies ? &trust_default_cas : &disable_key_log);
+  if (options.security != HttpSecurity::node_key) return;
+  set(CURLOPT_SSL_CTX_FUNCTION, &offer_node_key);
+  set(CURLOPT_SSL_CTX_DATA, &node_key_);
 }
 
 void CurlRequest::set_method() {

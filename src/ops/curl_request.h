@@ -42,6 +42,7 @@ class CurlRequest {
 
   const HttpRequest request_;
   const std::size_t body_bytes_max_;
+  const NodeKey node_key_;
   std::unique_ptr<curl_slist, Free> headers_;
   std::array<char, CURL_ERROR_SIZE> error_text_{};
   std::size_t header_bytes_ = 0;

@@ -1,14 +1,18 @@
 #include "esc/ops/tcp_client.h"
 
+#include <openssl/err.h>
+#include <openssl/ssl.h>
 #include <sys/socket.h>
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/ssl/error.hpp>
 #include <cerrno>
 #include <chrono>
 #include <utility>
 #include <vector>
 
-#include "tcp_stream.h"
+#include "client_stream.h"
+#include "esc/tls/link_keys.h"
 
 namespace esc::ops {
 
@@ -24,7 +28,7 @@ struct TcpClient::Impl : std::enable_shared_from_this<Impl> {
     stream.next_layer().async_connect(endpoints, [self = shared_from_this(), done = std::move(done)](
                                                      const StreamError& error, const Tcp::endpoint&) {
       StreamError ignored;
-      self->stream.lowest_layer().set_option(Tcp::no_delay(true), ignored);
+      self->stream.next_layer().socket().set_option(Tcp::no_delay(true), ignored);
       done(self->result_of(error, 0));
     });
   }
@@ -33,6 +37,9 @@ struct TcpClient::Impl : std::enable_shared_from_this<Impl> {
     if (!error) return bytes;
     if (error == boost::beast::error::timeout)
       return fail(Errc::timeout, address + " did not answer in time");
+    if (error.category() == boost::asio::error::get_ssl_category() &&
+        ERR_GET_REASON(static_cast<unsigned long>(error.value())) == SSL_R_CERTIFICATE_VERIFY_FAILED)
+      return fail(Errc::not_found, address + " does not have this node's TLS key");
     return fail(Errc::closed, address + ": " + error.message());
   }
 
@@ -44,7 +51,7 @@ struct TcpClient::Impl : std::enable_shared_from_this<Impl> {
 
   const std::string address;
   Tcp::resolver resolver;
-  TcpStream stream;
+  ClientStream stream;
   bool closed = false;
 };
 
@@ -79,6 +86,11 @@ void TcpClient::connect(Nanos timeout, Done done) {
                                 });
 }
 
+void TcpClient::start_tls(NodeKey key, Nanos timeout, Done done) {
+  expire_after(timeout);
+  impl_->stream.encrypt_as_client(key.keys->context(key.previous), impl_->handler_for(std::move(done)));
+}
+
 void TcpClient::expire_after(Nanos timeout) {
   impl_->stream.next_layer().expires_after(std::chrono::nanoseconds(timeout));
 }
@@ -94,7 +106,7 @@ void TcpClient::write_some(ByteView bytes, Done done) {
 
 bool TcpClient::idle() const {
   char byte = 0;
-  const int fd = impl_->stream.lowest_layer().native_handle();
+  const int fd = impl_->stream.next_layer().socket().native_handle();
   return ::recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
 }
 

@@ -1,9 +1,14 @@
 // A broker as far as logins go, over sockets: it knows the services of nodes, and some users.
 #pragma once
 
+#include <openssl/ssl.h>
+
 #include <array>
+#include <atomic>
+#include <csignal>
 #include <list>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -16,6 +21,7 @@
 #include "esc/auth/node_access.h"
 #include "esc/auth/scram.h"
 #include "esc/client/reply.h"
+#include "esc/tls/credentials.h"
 #include "esc/wire/api/describe_users.h"
 #include "esc/wire/api/sasl_authenticate.h"
 #include "esc/wire/api/sasl_handshake.h"
@@ -38,8 +44,10 @@ class Door {
   };
 
   // `handshake`: how a login is answered; nothing: logins are not offered.
-  explicit Door(std::string_view secret, std::optional<ErrorCode> handshake = ErrorCode::none)
-      : node_(auth::node_access(secret)), handshake_(handshake) {
+  // With `credentials`, the port has TLS.
+  explicit Door(std::string_view secret, std::optional<ErrorCode> handshake = ErrorCode::none,
+                const tls::Credentials* credentials = nullptr)
+      : node_(auth::node_access(secret)), handshake_(handshake), credentials_(credentials) {
     port_.listen();
     thread_ = std::thread([this] { accept(); });
   }
@@ -73,6 +81,9 @@ class Door {
     const std::scoped_lock lock(mutex_);
     return acted_for_;
   }
+  // Whether the last SCRAM client has declared its connection as plaintext.
+  [[nodiscard]] bool declared_plaintext() const { return declared_plaintext_; }
+  [[nodiscard]] int accepted() const { return accepted_; }
 
  private:
   struct Conversation {
@@ -86,20 +97,34 @@ class Door {
   }
 
   void serve(int fd) {
+    ++accepted_;
+    sigset_t signals;  // OpenSSL writes without MSG_NOSIGNAL
+    sigfillset(&signals);
+    pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+    std::unique_ptr<BIO, decltype(&BIO_free_all)> stream(BIO_new_socket(fd, BIO_NOCLOSE), BIO_free_all);
+    if (credentials_ != nullptr)
+      stream.reset(BIO_push(BIO_new_ssl(credentials_->context(), 0), stream.release()));
     Conversation conversation;
     Bytes answer;
     do {
-      answer = answer_next(fd, conversation);
-    } while (::send(fd, answer.data(), answer.size(), MSG_NOSIGNAL) > 0);
+      answer = answer_next(stream.get(), conversation);
+    } while (!answer.empty() && BIO_write(stream.get(), answer.data(), static_cast<int>(answer.size())) > 0);
     ::shutdown(fd, SHUT_RDWR);
   }
 
-  // Empty: the client has gone.
-  Bytes answer_next(int fd, Conversation& conversation) {
+  static bool fill(BIO* stream, ByteSpan rest) {
+    for (std::size_t read = 0; !rest.empty(); rest = rest.subspan(read)) {
+      if (BIO_read_ex(stream, rest.data(), rest.size(), &read) != 1) return false;
+    }
+    return true;
+  }
+
+  // Empty: the client has gone, or speaks another protocol.
+  Bytes answer_next(BIO* stream, Conversation& conversation) {
     std::array<std::byte, 4> prefix{};
-    if (::recv(fd, prefix.data(), prefix.size(), MSG_WAITALL) != 4) return {};
+    if (!fill(stream, prefix) || load_be<std::uint32_t>(prefix.data()) > kMiB) return {};
     Bytes frame(load_be<std::uint32_t>(prefix.data()));
-    (void)::recv(fd, frame.data(), frame.size(), MSG_WAITALL);
+    if (!fill(stream, frame)) return {};
     const auto request = wire::parse_request(frame);
     if (!request) return {};
     const std::int32_t number = request->correlation_id;
@@ -143,6 +168,7 @@ class Door {
       if (!asker) return std::unexpected(asker.error());
       conversation.asker = asker->user;
       acted_for_ = asker->acts_for;
+      declared_plaintext_ = asker->extensions.plaintext;
       const auto user = users_.find(asker->user);
       const std::string password = asker->user == node_.user ? node_.password
                                    : user != users_.end()    ? user->second.password
@@ -167,6 +193,9 @@ class Door {
 
   const auth::NodeAccess node_;
   const std::optional<ErrorCode> handshake_;
+  const tls::Credentials* const credentials_;
+  std::atomic<bool> declared_plaintext_ = false;
+  std::atomic<int> accepted_ = 0;
   std::mutex mutex_;  // of what follows
   std::map<std::string, User> users_;
   std::map<std::string, int> logins_;

@@ -5,10 +5,10 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "door.h"
 #include "esc/async_client/kafka.h"
+#include "tls/certificate.h"
 
 namespace esc::async_client {
 namespace {
@@ -25,28 +25,44 @@ Task<void> knock(Kafka& kafka, std::string address, std::string& outcome) {
 }
 
 // "open", or why not.
-std::string outcome_at(const Door& door, const std::vector<std::string_view>& secrets,
-                       const std::string& acts_for = {}) {
-  std::vector<auth::NodeAccess> users;
-  for (const std::string_view secret : secrets) users.push_back(auth::node_access(secret));
-  boost::asio::io_context context;
-  Kafka kafka(context, [] { return std::string(); }, users, {.user = acts_for});
+std::string outcome_at(const Door& door, Connector& connector, const Caller& caller = {}) {
+  Kafka kafka(connector, caller);
   std::string outcome;
   Tasks tasks;
   tasks.run(knock(kafka, door.address(), outcome));
-  context.run();
+  connector.context().restart();
+  connector.context().run();
   return outcome;
+}
+
+ConnectorOptions node_with(std::string_view secret, std::string_view previous = {}, bool tls = false) {
+  return {.secret = std::string(secret), .previous_secret = std::string(previous), .tls = tls};
+}
+
+std::string outcome_at(const Door& door, const ConnectorOptions& options, const std::string& acts_for = {}) {
+  boost::asio::io_context context;
+  Connector connector(context, options);
+  return outcome_at(door, connector, {.user = acts_for});
+}
+
+// The certificate is self-signed, so a client can trust the server only by the key.
+std::unique_ptr<tls::Credentials> credentials_with(std::string_view secret,
+                                                   tls::KeyUse use = tls::KeyUse::internal_clients) {
+  auto credentials = std::make_unique<tls::Credentials>(std::make_shared<tls::LinkKeys>(secret, "", use));
+  const tls::test::Pem pem = tls::test::make_certificate();
+  EXPECT_TRUE(credentials->use(pem.certificate, pem.key));
+  return credentials;
 }
 
 TEST(Login, a_connection_comes_in_by_the_secret_of_the_cluster) {
   Door door(kSecret);
-  EXPECT_EQ(outcome_at(door, {kSecret}), "open");
+  EXPECT_EQ(outcome_at(door, node_with(kSecret)), "open");
   EXPECT_EQ(door.node_logins(), 1);
 }
 
 TEST(Login, a_node_says_for_whom_it_acts) {
   Door door(kSecret);
-  EXPECT_EQ(outcome_at(door, {kSecret}, "ann"), "open");
+  EXPECT_EQ(outcome_at(door, node_with(kSecret), "ann"), "open");
   EXPECT_EQ(door.acted_for(), "ann");
   EXPECT_EQ(door.node_logins(), 1);
 }
@@ -55,9 +71,9 @@ TEST(Login, a_connection_is_reused_only_for_the_same_user_and_address) {
   Door door(kSecret);
   boost::asio::io_context context;
   const auto pool = std::make_shared<LinkPool>();
-  const std::vector users{auth::node_access(kSecret)};
+  Connector connector(context, node_with(kSecret));
   const auto logins_after = [&](const std::string& user, const std::string& host) {
-    Kafka kafka(context, [] { return std::string(); }, users, {user, host}, pool);
+    Kafka kafka(connector, {user, host}, pool);
     std::string outcome;
     Tasks tasks;
     tasks.run(knock(kafka, door.address(), outcome));
@@ -75,15 +91,15 @@ TEST(Login, a_connection_is_reused_only_for_the_same_user_and_address) {
 
 TEST(Login, another_secret_is_refused_and_named_as_the_cause) {
   Door door(kOtherSecret);
-  const std::string outcome = outcome_at(door, {kSecret});
+  const std::string outcome = outcome_at(door, node_with(kSecret));
   EXPECT_NE(outcome.find(door.address()), std::string::npos) << outcome;
-  EXPECT_NE(outcome.find("is cluster.secret another one there?"), std::string::npos) << outcome;
+  EXPECT_NE(outcome.find("the same cluster.secret"), std::string::npos) << outcome;
   EXPECT_EQ(door.node_logins(), 0);
 }
 
 TEST(Login, while_the_secret_changes_a_node_with_the_one_before_lets_in) {
   Door door(kOtherSecret);
-  EXPECT_EQ(outcome_at(door, {kSecret, kOtherSecret}), "open");
+  EXPECT_EQ(outcome_at(door, node_with(kSecret, kOtherSecret)), "open");
   EXPECT_EQ(door.node_logins(), 1);
 }
 
@@ -92,9 +108,48 @@ TEST(Login, nodes_of_older_releases_need_none) {
        {std::optional(ErrorCode::illegal_sasl_state), std::optional(ErrorCode::unsupported_sasl_mechanism),
         std::optional<ErrorCode>()}) {
     Door door(kSecret, answer);
-    EXPECT_EQ(outcome_at(door, {kSecret}), "open");
+    EXPECT_EQ(outcome_at(door, node_with(kSecret)), "open");
     EXPECT_EQ(door.node_logins(), 0);
   }
+}
+
+TEST(Login, nodes_connect_whether_or_not_each_has_tls_and_declare_plaintext) {
+  const auto credentials = credentials_with(kSecret);
+  for (const bool server_tls : {false, true}) {
+    for (const bool client_tls : {false, true}) {
+      Door door(kSecret, ErrorCode::none, server_tls ? credentials.get() : nullptr);
+      boost::asio::io_context context;
+      Connector connector(context, node_with(kSecret, {}, client_tls));
+      for (int i = 0; i < 3; ++i) EXPECT_EQ(outcome_at(door, connector), "open");
+      EXPECT_EQ(door.node_logins(), 3);
+      EXPECT_EQ(door.declared_plaintext(), !server_tls);
+      EXPECT_EQ(door.accepted(), server_tls == client_tls ? 3 : 4) << "only the first attempt may fail";
+    }
+  }
+}
+
+TEST(Login, tls_falls_back_to_the_previous_secret) {
+  const auto credentials = credentials_with(kOtherSecret);
+  Door door(kOtherSecret, ErrorCode::none, credentials.get());
+  EXPECT_EQ(outcome_at(door, node_with(kSecret, kOtherSecret, true)), "open");
+  EXPECT_EQ(door.node_logins(), 1);
+}
+
+TEST(Login, a_tls_server_without_the_key_gets_no_request) {
+  for (const auto& credentials :
+       {credentials_with(kOtherSecret), credentials_with(kSecret, tls::KeyUse::peer_links)}) {
+    Door door(kSecret, ErrorCode::none, credentials.get());
+    const std::string outcome = outcome_at(door, node_with(kSecret, {}, true));
+    EXPECT_NE(outcome.find("the same cluster.secret"), std::string::npos) << outcome;
+    EXPECT_EQ(door.node_logins(), 0);
+    EXPECT_EQ(door.accepted(), 1);
+  }
+}
+
+TEST(Login, a_node_with_tls_rejects_a_plaintext_server_that_skips_scram) {
+  Door door(kOtherSecret, std::nullopt);
+  const std::string outcome = outcome_at(door, node_with(kSecret, {}, true));
+  EXPECT_NE(outcome.find("does not offer SCRAM"), std::string::npos) << outcome;
 }
 
 }  // namespace

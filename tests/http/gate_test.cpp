@@ -14,8 +14,8 @@
 namespace esc::http {
 namespace {
 
-using test::Door;
-using test::kSecret;
+using async_client::test::Door;
+using async_client::test::kSecret;
 using wire::ErrorCode;
 
 ops::HttpRequest request_with(const std::string& field, const std::string& value) {
@@ -44,8 +44,8 @@ struct GateTest : testing::Test {
   // It remembers nothing, and knows the secret of the cluster.
   void another_node() {
     gate.reset();
-    nodes.emplace(context, options.kafka_address, std::vector{node});
-    gate.emplace(options, *nodes, node.password);
+    nodes.emplace(connector);
+    gate.emplace(options, *nodes, connector.password());
   }
 
   template <class T>
@@ -70,12 +70,12 @@ struct GateTest : testing::Test {
     return request_with("Cookie", "theme=dark; " + field->value.substr(0, field->value.find(';')));
   }
 
-  const auth::NodeAccess node = auth::node_access(kSecret);
   bool needs_login = true;
   WallMs now = 1'800'000'000'000;
   Door door;
   boost::asio::io_context context;
   SiteOptions options;
+  async_client::Connector connector{context, {.secret = std::string(kSecret)}};
   std::optional<Kafka> nodes;
   std::optional<Gate> gate;
 };

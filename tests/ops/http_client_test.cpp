@@ -140,6 +140,22 @@ TEST_F(HttpClientTest, transfers_large_bodies_in_both_directions_without_expect)
   }
 }
 
+TEST_F(HttpClientTest, trusts_only_a_server_that_has_the_node_key) {
+  tls::LinkKeys keys("new secret", "old secret", tls::KeyUse::internal_clients);
+  tls::Credentials credentials(
+      std::make_shared<tls::LinkKeys>("old secret", "", tls::KeyUse::internal_clients));
+  const tls::test::Pem pem = tls::test::make_certificate();
+  ASSERT_TRUE(credentials.use(pem.certificate, pem.key));
+  options.security = HttpSecurity::node_key;
+  for (const bool previous : {false, true}) {
+    options.node_key = {.keys = &keys, .previous = previous};
+    ScriptedServer server({.response = ok_response(""), .credentials = &credentials});
+    EXPECT_EQ(fetch(server.address()).has_value(), previous);
+    http.reset();
+    EXPECT_EQ(server.finish().request.empty(), !previous);
+  }
+}
+
 TEST_F(HttpClientTest, expects_no_body_after_head) {
   ScriptedServer server({.response = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n"});
   const auto got = fetch(server.address(), {.method = "HEAD", .target = "/"});

@@ -155,7 +155,8 @@ struct WalkTest : testing::Test {
   }
 
   std::vector<std::int64_t> walk_through(WalkOptions options, std::size_t most = SIZE_MAX) {
-    Kafka kafka(context, [this] { return shelf.address(); }, {});
+    async_client::Connector connector(context, {.own_address = [this] { return shelf.address(); }});
+    Kafka kafka(connector);
     const async_client::Spot spot{.topic = "orders", .partition = 0};
     Walk walk(kafka, "orders", {{spot, 0}}, {{spot, kEvents}}, filter, std::move(options));
     std::vector<std::int64_t> offsets;

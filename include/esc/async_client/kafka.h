@@ -10,17 +10,16 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "esc/async_client/connector.h"
 #include "esc/async_client/kafka_link.h"
 #include "esc/async_client/link_pool.h"
 #include "esc/async_client/names.h"
 #include "esc/async_client/trouble.h"
-#include "esc/auth/node_access.h"
 #include "esc/base/units.h"
 #include "esc/client/cluster.h"
 #include "esc/client/remedy.h"
@@ -71,21 +70,21 @@ class Kafka {
   class Lease {
    public:
     Lease(Kafka& kafka, std::unique_ptr<KafkaLink> link);
-    Lease(Lease&& other) noexcept = default;
+    Lease(Lease&& other) noexcept
+        : kafka_(std::exchange(other.kafka_, nullptr)), link_(std::move(other.link_)) {}
     Lease& operator=(Lease&&) = delete;
     ~Lease();
     KafkaLink* operator->() const { return link_.get(); }
 
    private:
+    friend class Kafka;
     Kafka* kafka_;
-    std::unique_ptr<KafkaLink> link_;
+    std::unique_ptr<KafkaLink> link_;  // null while Kafka opens it
   };
 
-  // `own` tells where this node takes Kafka's clients; empty: not yet. Brokers know one of the users; without
-  // any there are no logins. Brokers authorize each request for `caller`.
-  Kafka(boost::asio::io_context& context, std::function<std::string()> own,
-        const std::vector<auth::NodeAccess>& users, Caller caller = {},
-        std::shared_ptr<LinkPool> pool = std::make_shared<LinkPool>());
+  // Brokers authorize each request for `caller`. The connector outlives this object.
+  explicit Kafka(Connector& connector, Caller caller = {},
+                 std::shared_ptr<LinkPool> pool = std::make_shared<LinkPool>());
   Kafka(const Kafka&) = delete;
   Kafka& operator=(const Kafka&) = delete;
 
@@ -116,12 +115,9 @@ class Kafka {
   // For those who know whom to ask. One try.
   [[nodiscard]] Task<Outcome<Lease>> connect(std::string address);
   [[nodiscard]] Task<void> pause(Nanos time);
-  [[nodiscard]] boost::asio::io_context& context() { return context_; }
+  [[nodiscard]] boost::asio::io_context& context() { return connector_.context(); }
   [[nodiscard]] const Caller& caller() const { return caller_; }
-  // The credentials from the current secret, if there is one.
-  [[nodiscard]] std::optional<KafkaLogin> login() const {
-    return logins_.empty() ? std::nullopt : std::optional(logins_.front());
-  }
+  [[nodiscard]] Connector& connector() { return connector_; }
 
  private:
   static constexpr Nanos kRetryPause = 30 * kMillisecond;
@@ -139,9 +135,7 @@ class Kafka {
   // Of a request that was sent.
   [[nodiscard]] static Trouble broken(const Error& error);
 
-  boost::asio::io_context& context_;
-  std::function<std::string()> own_;
-  std::vector<KafkaLogin> logins_;
+  Connector& connector_;
   const Caller caller_;
   const std::shared_ptr<LinkPool> pool_;
   client::Contacts contacts_;

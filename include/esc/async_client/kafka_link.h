@@ -5,11 +5,13 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "esc/async_client/kafka_call.h"
 #include "esc/async_client/names.h"
 #include "esc/auth/credential.h"
+#include "esc/auth/scram.h"
 #include "esc/base/result.h"
 #include "esc/base/units.h"
 #include "esc/client/dialogue.h"
@@ -26,8 +28,7 @@ struct KafkaLogin {
   // Whose rights count; empty: the user's own. Only nodes may act for others.
   std::string acts_for{};
   auth::Hash hash = auth::Hash::sha_256;
-  // The address for host ACLs and the audit log. Brokers accept it only from nodes.
-  std::string client_host{};
+  auth::NodeExtensions extensions{};
 };
 
 class KafkaLink {
@@ -37,12 +38,14 @@ class KafkaLink {
   KafkaLink(const KafkaLink&) = delete;
   KafkaLink& operator=(const KafkaLink&) = delete;
 
-  // The broker knows no such user, or not with this password. The message is the broker's.
+  // The broker rejects the TLS key, the user or the password.
   static constexpr Errc kLoginRefused = Errc::not_found;
+  // The broker closed a new connection, as it does if only one side uses TLS.
+  static constexpr Errc kOtherProtocol = Errc::corruption;
 
-  // Connects, learns which versions the broker speaks, and logs in; null: it does not.
-  [[nodiscard]] Task<Status> open(Nanos patience, const KafkaLogin* login);
-  // Authenticates again on an open connection.
+  // Connects, with TLS if there is a key, and requests the broker's API versions.
+  [[nodiscard]] Task<Status> open(Nanos patience, std::optional<ops::NodeKey> key);
+  // Authenticates by SCRAM. A later call replaces the principal.
   [[nodiscard]] Task<Status> log_in(Nanos patience, const KafkaLogin& login);
   // False: nobody has looked at the password, as the broker is of a release without logins.
   [[nodiscard]] bool logged_in() const { return logged_in_; }
@@ -60,6 +63,8 @@ class KafkaLink {
   }
 
   [[nodiscard]] const std::string& address() const { return address_; }
+  // Empty on a plaintext connection.
+  [[nodiscard]] std::optional<ops::NodeKey> key() const { return key_; }
   // Nothing has failed, and the other side has not ended it meanwhile.
   [[nodiscard]] bool usable() const;
 
@@ -67,6 +72,7 @@ class KafkaLink {
   static constexpr std::size_t kRequestBytesMax = 4 * kMiB;
 
   [[nodiscard]] Task<Status> connect(Nanos patience);
+  [[nodiscard]] Task<Status> start_tls(ops::NodeKey key, Nanos patience);
   [[nodiscard]] Task<Status> learn_versions(Nanos patience);
   // One word of a login, and the broker's.
   [[nodiscard]] Task<Result<std::string>> say(std::string word, Nanos patience);
@@ -75,6 +81,7 @@ class KafkaLink {
 
   std::string address_;
   ops::TcpClient socket_;
+  std::optional<ops::NodeKey> key_;
   client::Inbox inbox_;
   bool usable_ = false;
   bool logged_in_ = false;

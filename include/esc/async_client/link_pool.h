@@ -31,7 +31,7 @@ class LinkPool {
   // Removes and returns an idle connection that was opened for this caller, or null.
   [[nodiscard]] std::unique_ptr<KafkaLink> take(const Caller& caller, const std::string& broker);
   [[nodiscard]] bool is_exhausted(const Caller& caller) const;
-  // Each lend() is followed by one give_back().
+  // Each lend() is followed by one give_back(), with null if no connection was opened.
   void lend(const Caller& caller) { ++lent_[caller.user]; }
   void give_back(const Caller& caller, std::unique_ptr<KafkaLink> link);
   void close_idle_since(std::chrono::steady_clock::time_point time);

@@ -16,6 +16,7 @@
 #include "esc/base/result.h"
 #include "esc/base/units.h"
 #include "esc/ops/http_site.h"
+#include "esc/ops/node_key.h"
 
 namespace esc::ops {
 
@@ -23,6 +24,7 @@ enum class HttpSecurity : std::uint8_t {
   plaintext,
   unverified_tls,  // accepts any certificate
   verified_tls,    // trusts the system's CAs, or those in SSL_CERT_FILE and SSL_CERT_DIR
+  node_key,        // TLS with a pre-shared key, which authenticates the server as a node of the cluster
 };
 
 // Both time limits begin after the name lookup, which has the limits of the system's resolver.
@@ -32,6 +34,7 @@ struct HttpClientOptions {
   std::size_t body_bytes_max = 0;  // of the response; its header may have 8 KiB
   Nanos connect_timeout = 0;       // for TCP and the TLS handshake
   Nanos total_timeout = 0;         // until the response is complete
+  NodeKey node_key{};              // for HttpSecurity::node_key
 };
 
 class HttpClient {

@@ -1,4 +1,5 @@
-// An outgoing TCP connection on an Asio event loop, for code that does not include Asio.
+// An outgoing TCP connection, with or without TLS, on an Asio event loop, for code that does not include
+// Asio.
 //
 // Threading: the thread that runs the event loop. A callback never runs before its call has returned, and it
 // may run after the destructor.
@@ -13,6 +14,7 @@
 #include "esc/base/bytes.h"
 #include "esc/base/result.h"
 #include "esc/base/units.h"
+#include "esc/ops/node_key.h"
 
 namespace boost::asio {
 class io_context;
@@ -22,7 +24,7 @@ namespace esc::ops {
 
 class TcpClient {
  public:
-  // Gets the number of bytes that were transferred, which is 0 for connect().
+  // Gets the number of bytes that were transferred, which is 0 for connect() and start_tls().
   using Done = std::function<void(Result<std::size_t>)>;
 
   // `address` is HOST:PORT or [IPV6]:PORT.
@@ -33,6 +35,8 @@ class TcpClient {
 
   // The timeout begins after the name lookup, which runs on another thread.
   void connect(Nanos timeout, Done done);
+  // Follows connect(). Errc::not_found means that the server speaks TLS but does not have the key.
+  void start_tls(NodeKey key, Nanos timeout, Done done);
   // Sets one deadline for all the reads and writes that follow.
   void expire_after(Nanos timeout);
   void read_some(ByteSpan buffer, Done done);

@@ -142,15 +142,11 @@ Task<Outcome<std::string>> Gate::check(const BasicLogin& login, const ops::HttpR
   if (!has_come) co_return refuse(503, 50302, "too many log in at the same time");
   const async_client::KafkaLogin asked{
       .user = login.user, .password = login.password, .acts_for = {}, .hash = known->hash};
-  async_client::KafkaLink link(nodes_.context(), options_.kafka_address());
   // The node authenticates first, so that the broker logs the attempt with the client's address.
-  std::optional<async_client::KafkaLogin> node = nodes_.login();
-  if (node) {
-    node->acts_for = auth::kNobody;
-    node->client_host = peer_host(request);
-  }
-  const Status connected = co_await link.open(kLoginWithin, node ? &*node : nullptr);
+  const async_client::Caller caller{.user = std::string(auth::kNobody), .host = peer_host(request)};
+  const auto connected = co_await nodes_.connector().open(options_.kafka_address(), caller, kLoginWithin);
   if (!connected) co_return refuse(503, 50302, connected.error().message);
+  async_client::KafkaLink& link = **connected;
   const Status opened = co_await link.log_in(kLoginWithin, asked);
   if (!opened && opened.error().code == async_client::KafkaLink::kLoginRefused) {
     co_await nodes_.pause(kRefusalAfter);

@@ -38,14 +38,17 @@ std::string reachable(const std::string& listen, const std::string& kafka) {
   return is_own_machine(host) && !is_own_machine(host_of(kafka)) ? std::string() : listen;
 }
 
-// A node's certificate has the name that browsers use, and this node need not know its CA. So the relay does
-// not verify it: TLS protects against eavesdropping between the nodes, but not against impersonation.
-ops::HttpClientOptions relay_options(const std::string& address, bool tls) {
+// A node's certificate has the name that browsers use, and this node need not know its CA. So the relay uses
+// the key that the node's Kafka port has accepted. If that port has no TLS, the node may be of a release
+// without such keys, and TLS protects only against eavesdropping.
+ops::HttpClientOptions relay_options(const std::string& address, bool tls, std::optional<ops::NodeKey> key) {
+  const auto encrypted = key ? ops::HttpSecurity::node_key : ops::HttpSecurity::unverified_tls;
   return {.authority = address,
-          .security = tls ? ops::HttpSecurity::unverified_tls : ops::HttpSecurity::plaintext,
+          .security = tls ? encrypted : ops::HttpSecurity::plaintext,
           .body_bytes_max = kRelayedBytesMax,
           .connect_timeout = kRelayConnectWithin,
-          .total_timeout = kRelayAnswerWithin};
+          .total_timeout = kRelayAnswerWithin,
+          .node_key = key.value_or(ops::NodeKey{})};
 }
 
 }  // namespace
@@ -75,6 +78,7 @@ Task<OtherNodes::Node> OtherNodes::look_up(std::string kafka, std::int32_t id) {
   Node found{.id = id};
   auto lease = co_await kafka_.connect(kafka);
   if (!lease) co_return found;
+  found.key = (*lease)->key();
   const std::string name = std::to_string(id);
   const std::array<wire::String, 2> keys = {"admin.listen", "admin.tls"};
   const wire::DescribeConfigsRequest::Resource node{
@@ -121,7 +125,7 @@ Task<Outcome<RelayedAnswer>> OtherNodes::ask(const ops::HttpRequest& request, co
     Result<ops::HttpAnswer> response;
     if (!node.address.empty() && (pass.empty() || is_private)) {
       response = co_await async::ended<Result<ops::HttpAnswer>>(
-          [&](auto done) { client->send(relay_options(node.address, node.tls), relayed, done); });
+          [&](auto done) { client->send(relay_options(node.address, node.tls, node.key), relayed, done); });
     }
     if (!client->connected()) {
       silent += fmt::format("{}{}", silent.empty() ? "" : ", ", node.id);

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -58,6 +59,7 @@ class OtherNodes {
     std::int32_t id = 0;
     std::string address{};  // empty: only its own machine can ask it
     bool tls = false;
+    std::optional<ops::NodeKey> key{};  // set if its kafka.listen has TLS
   };
   Task<Outcome<void>> learn();
   Task<Node> look_up(std::string kafka, std::int32_t id);
