@@ -162,6 +162,7 @@ void print_state(const SecureFolder& folder, const SecurePlan& plan, const Secur
 // --- closing ------------------------------------------------------------------------------------------
 
 // The list is read again before each node, until the operator has accepted that clients lose access.
+// Scripts get the list but no question, because released versions closed the ports without one.
 Status close_cluster(const SecureGuide& guide, const SecurePlan& plan, const SecureOptions& wish) {
   bool is_first = true;
   bool is_accepted = false;
@@ -171,8 +172,8 @@ Status close_cluster(const SecureGuide& guide, const SecurePlan& plan, const Sec
     if (!remaining.complete) return remaining.complete;
     const bool is_used = !remaining.clients.empty();
     if (std::exchange(is_first, false) || is_used) say(remaining_clients_text(remaining) + kHttpChanges);
-    is_accepted =
-        is_used && (wish.forces || confirm("\nThe listed clients will lose access. Close the ports?"));
+    is_accepted = is_used && (wish.forces ||
+                              confirm_at_terminal("\nThe listed clients will lose access. Close the ports?"));
     if (!is_used || is_accepted) return {};
     return fail(
         Errc::busy,

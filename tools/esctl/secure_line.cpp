@@ -78,7 +78,8 @@ void add_certificate_options(CLI::App& app, const std::shared_ptr<SecureOptions>
 void add_closing_options(CLI::App& app, const std::shared_ptr<SecureOptions>& wish) {
   auto* close =
       app.add_flag("--close", wish->closes, "Require TLS and authentication on the remaining ports");
-  app.add_flag("--force", wish->forces, "Close them even if clients still use them")->needs(close);
+  app.add_flag("--force", wish->forces, "Do not ask for confirmation if clients still use them")
+      ->needs(close);
   app.add_option_function<std::string>(
          "--since", [wish](const std::string& time) { wish->since_ms = parse_length(time).value_or(0); },
          "List disconnected clients that were active within this time (default: 7d)")

@@ -36,8 +36,8 @@ std::string paint(std::string_view text, Tone tone) {
   return fmt::format("\x1b[{}m{}\x1b[0m", colour, text);
 }
 
-bool confirm(std::string_view question) {
-  if (::isatty(STDIN_FILENO) == 0) return false;
+bool confirm_at_terminal(std::string_view question) {
+  if (::isatty(STDIN_FILENO) == 0) return true;
   fmt::print(stderr, "{} [y/N] ", question);
   std::fflush(stderr);
   std::string reply;

@@ -17,8 +17,8 @@ enum class Tone : std::uint8_t { plain, good, doubtful, bad };
 // For standard output; as it is where colours make no sense (no terminal, NO_COLOR, TERM=dumb).
 [[nodiscard]] std::string paint(std::string_view text, Tone tone);
 
-// Asks a yes/no question. Returns false unless standard input is a terminal and the reply is yes.
-[[nodiscard]] bool confirm(std::string_view question);
+// Asks a yes/no question. Returns true without asking if standard input is not a terminal.
+[[nodiscard]] bool confirm_at_terminal(std::string_view question);
 
 // One line on standard error that says how far a command is; gone when the command ends. Nothing without a
 // terminal.

@@ -43,7 +43,7 @@ struct EventLook {
 // Moves the positions that the id names. False: it is no id.
 [[nodiscard]] bool go_to(std::string_view id, const std::string& topic, async_client::Offsets& positions);
 
-// Of each partition that the filter wants.
+// Covers each partition that the filter selects.
 [[nodiscard]] Task<Outcome<async_client::Offsets>> ends_of(
     Kafka& kafka, const std::string& topic, const EventFilter& filter,
     client::Isolation isolation = client::Isolation::read_uncommitted);

@@ -202,7 +202,7 @@ void answer(Broker& broker, Request& request, std::span<StatusResponse::Group> g
   response.cluster_groups =
       static_cast<std::int32_t>(group_count(broker.context().cluster().catalog(), options).groups);
   response.wall_ms = broker.context().env().clock.wall_ms();
-  std::vector<Status::ListenerCertificate> certificates;
+  std::vector<wire::NodeStatusResponse::ListenerCertificate> certificates;
   for (const auto& [listener, end] : broker.context().env().net.certificate_ends()) {
     if (listener.empty()) {
       response.certificate_end_ms = end;

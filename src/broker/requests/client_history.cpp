@@ -13,7 +13,7 @@ void ClientHistory::add(Key key, const Use& use) {
   total.open += use.open;
   total.closed += use.closed;
   total.last_active = std::max(total.last_active, use.last_active);
-  if (entries_.size() > kEntriesMax) drop_one();
+  if (entries_.size() > kEntriesMax) shrink();
 }
 
 void ClientHistory::add(const ClientHistory& other) {
@@ -23,7 +23,7 @@ void ClientHistory::add(const ClientHistory& other) {
 
 // An entry's rank is the number of more recent entries of its host. The highest ranks go, and the oldest
 // entries within a rank. A tenth of the table goes at once, so that sorting is rare.
-void ClientHistory::drop_one() {
+void ClientHistory::shrink() {
   struct Ranked {
     std::size_t rank = 0;
     std::map<Key, Use>::iterator entry{};

@@ -46,7 +46,7 @@ class ClientHistory {
   [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
 
  private:
-  void drop_one();
+  void shrink();
 
   std::map<Key, Use> entries_;
   std::uint64_t dropped_ = 0;

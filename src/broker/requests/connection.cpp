@@ -6,6 +6,7 @@
 #include "../fetch/fetch_session.h"
 #include "../produce/produce_stream.h"
 #include "clients.h"
+#include "esc/auth/node_access.h"
 #include "esc/auth/rule.h"
 #include "esc/base/text.h"
 
@@ -19,8 +20,7 @@ constexpr std::size_t kPartialBytesLeast = 1024;
 // arrives. Any other request must fit the latter.
 constexpr std::uint32_t kWholeBytesMax = 1024 * 1024;
 constexpr std::uint32_t kStreamedBytesMax = 256 * 1024 * 1024;
-constexpr Nanos kLastWords = 100 * kMillisecond;             // that the client reads before the end
-constexpr std::string_view kInternalClientId = "escd-http";  // see src/http/kafka_link.cpp
+constexpr Nanos kLastWords = 100 * kMillisecond;  // that the client reads before the end
 
 // What people point at this port by mistake. All of them begin with what would be a request of over 256 MiB.
 struct Foreign {
@@ -144,7 +144,7 @@ void Connection::on_received(ByteView bytes, io::ReceiveLoan loan) {
 
 void Connection::note_first_request(std::string_view client_id) {
   has_sent_request_ = true;
-  if (listener_ != ListenerId(0) || client_id == kInternalClientId) return;
+  if (listener_ != ListenerId(0) || client_id == auth::kNodeClientId) return;
   labels_ = std::make_unique<ClientHistory::Labels>();
   labels_->client_id = cut(client_id, ClientHistory::kLabelBytesMax);
 }

@@ -2,6 +2,7 @@
 
 import json
 import os
+import pty
 import re
 import socket
 import ssl
@@ -48,6 +49,17 @@ class Operator:
         code, said = eventually(lambda: "still catching up" not in (done := self.run(*arguments))[1] and done, 60, what="the nodes catch up")
         check(code == 1 and text in said and "is next" not in said, f"expected exit code 1 and {text!r}, got {code}: {said}")
         return str(said)
+
+    def declines(self, *arguments: str) -> str:
+        """Runs the command at a terminal, and replies no to its question."""
+        terminal, end = pty.openpty()
+        with os.fdopen(terminal, "wb", buffering=0) as keyboard, os.fdopen(end) as stdin:
+            keyboard.write(b"n\n")
+            done = subprocess.run([self.esctl, "secure", "--dir", self.directory, "--no-wait", *arguments], stdin=stdin, capture_output=True, text=True,
+                                  timeout=120, check=False)
+        said = done.stdout + done.stderr
+        check(done.returncode == 1 and "[y/N]" in said and "is next" not in said, f"expected a question and exit code 1, got {done.returncode}: {said}")
+        return said
 
     def state(self, *arguments: str) -> dict[str, Any]:
         return dict(json.loads(self.secure(*arguments, output="json")))
@@ -259,7 +271,8 @@ def remaining_clients_and_listeners_are_named(context: Context) -> None:
     with node.connect() as first, node.connect() as second:
         for client in (first, second):
             client.metadata(None)
-        said = operator.fails("--force closes the ports anyway", "--close")
+        said = operator.declines("--close")
+        check("nightly" in operator.says("is next", "--close"), "a script does not get the list")
         check("nightly" in said and "raw-e2e" in said and "\x1b" not in said, f"the list: {said!r}")
         listed = {client["client_id"]: client for client in operator.state()["clients"]}
         check_equal([listed[name][key] for key in ("node", "address", "software_name", "principal")],
