@@ -20,7 +20,11 @@ def rest_works_at_nodes_that_differ_in_tls_client_certificates_and_secret(contex
     for node in cluster.nodes:
         check_equal(node.stop(), 0, "exit code")
         node.needs_login = True
-    cluster[2].config.write_text(cluster[2].config.read_text().replace(f"secret = '{SECRET}'", f"secret = 'new {SECRET}'\nprevious_secret = '{SECRET}'"))
+    previous = context.dir / "previous"
+    previous.write_text(SECRET)
+    previous.chmod(0o600)
+    secrets = f"secret = 'new {SECRET}'\nprevious_secret_file = '{previous}'"
+    cluster[2].config.write_text(cluster[2].config.read_text().replace(f"secret = '{SECRET}'", secrets))
     for node in cluster.nodes:
         node.spawn("--set=kafka.login=true", *changes[node.number])
     webs = [Web(web_port(node), ca=str(context.dir / "root.pem"), login=("ann", PASSWORD)) for node in cluster.nodes]
