@@ -17,6 +17,7 @@ class ClientStream : public ErasedStream<ClientStream> {
   using EndHandler = std::move_only_function<void(const StreamError&)>;
 
   explicit ClientStream(boost::asio::ip::tcp::socket socket) : tcp_(std::move(socket)) {}
+  explicit ClientStream(boost::asio::io_context& context) : tcp_(context) {}
   ClientStream(ClientStream&&) = default;
   ClientStream& operator=(ClientStream&&) = delete;
   ~ClientStream();

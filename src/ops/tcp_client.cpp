@@ -21,7 +21,7 @@ struct TcpClient::Impl : std::enable_shared_from_this<Impl> {
   using Endpoints = std::vector<Tcp::endpoint>;
 
   Impl(boost::asio::io_context& context, std::string text)
-      : address(std::move(text)), resolver(context), stream(Tcp::socket(context)) {}
+      : address(std::move(text)), resolver(context), stream(context) {}
 
   void connect(const Endpoints& endpoints, Nanos timeout, Done done) {
     stream.next_layer().expires_after(std::chrono::nanoseconds(timeout));

@@ -68,6 +68,7 @@ class TcpStream : public ErasedStream<TcpStream> {
   using lowest_layer_type = boost::beast::tcp_stream::socket_type;
 
   explicit TcpStream(boost::asio::ip::tcp::socket socket) : stream_(std::move(socket)) {}
+  explicit TcpStream(boost::asio::io_context& context) : stream_(context) {}
 
   [[nodiscard]] executor_type get_executor() noexcept { return stream_.get_executor(); }
   // Beast's stream has the deadlines.

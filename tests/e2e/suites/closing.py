@@ -141,9 +141,9 @@ def plaintext_ports(node: Node) -> set[int]:
 def check_no_plaintext(operator: Operator) -> None:
     state = operator.state()
     check(state["closed"] and state["encrypted"], f"the state: {state}")
-    login = login_of(operator.directory)
+    login, has_peers = login_of(operator.directory), len(operator.cluster.nodes) > 1
     for node in operator.cluster.nodes:
-        check_equal(len(listening_ports(node)), 4, f"TCP ports of node {node.number}")
+        check_equal(len(listening_ports(node)), 3 + has_peers, f"TCP ports of node {node.number}")
         check_equal(plaintext_ports(node), set(), f"plaintext ports of node {node.number}")
         web = Web(web_port(node), ca=login["ssl.ca.location"], login=(login["sasl.username"], login["sasl.password"]))
         eventually(lambda web=web: web.ask("GET", "/api/topics").status == 200, 60, what="REST works over https")
@@ -288,40 +288,45 @@ def remaining_clients_and_listeners_are_named(context: Context) -> None:
 
 
 @test(timeout=300)
-def a_company_ca_signs_requests_for_the_first_node_a_renewal_and_a_new_node(context: Context) -> None:
-    cluster = ClusterWithSecretFiles(context, nodes=1, tuning=STEADY).start()
-    operator, ca, node = Operator(context, cluster), CompanyCa(context.dir), cluster[1]
-    folder = operator.directory / "node-1"
+def a_company_ca_signs_requests_for_the_first_nodes_a_renewal_and_a_new_node(context: Context) -> None:
+    cluster = ClusterWithSecretFiles(context, nodes=2, tuning=STEADY).start()
+    operator, ca, first = Operator(context, cluster), CompanyCa(context.dir), list(cluster.nodes)
+    folder, second = operator.directory / "node-1", operator.directory / "node-2"
     operator.fails("the certificate of the CA CN=Root is missing", "--ca-cert", ca.certificate)
     operator.says("node-1/request.csr", *ca.options, "--name", "1=events.example.net")
-    check_equal(operator.state()["signing_requests"], [str(folder / "request.csr")], "requests")
+    check_equal(operator.state()["signing_requests"], [str(each / "request.csr") for each in (folder, second)], "requests")
     check_equal((operator.directory / "ca.pem").read_text(), Path(ca.root).read_text(), "the CA for clients")
     for problem, extensions, days in (("lacks the subject alternative names events.example.net", "subjectAltName=IP:127.0.0.1", 90),
                                       ("request one with serverAuth", "extendedKeyUsage=clientAuth", 90), ("expired at", "", 0)):
         ca.sign(folder, extensions, days)
         operator.fails(problem)
     ca.sign(folder)
-    operator.follow(node)
-    operator.follow(node, "--close")
+    ca.sign(second)
+    for arguments in ((), ("--close",)):
+        for node in first:
+            operator.follow(node, *arguments)
     operator.says("no node has a plaintext port", "--close")
 
     operator.says("node-1/request.csr", "renew")
     ca.sign(folder)
-    operator.enter(node, operator.is_told(node, "renew"))
+    ca.sign(second)
+    for node in first:
+        operator.enter(node, operator.is_told(node, "renew"))
     operator.says("All nodes show their new certificates", "renew")
 
     new = cluster.grow()
     new.config.write_text(new.config.read_text() + '[kafka]\nlogin = true\n[peer]\ntls = "require"\n')
     new.spawn()
     code, out, errors = run_to_end(context.esctl, "--bootstrap", operator.addresses[0], "--command-config", str(operator.directory / "admin.properties"),
-                                   "--timeout", "50", "node", "add", "--id", "2", "--peer", f"127.0.0.1:{new.peer_port}", "--kafka", new.bootstrap)
+                                   "--timeout", "50", "node", "add", "--id", "3", "--peer", f"127.0.0.1:{new.peer_port}", "--kafka", new.bootstrap)
     check_equal(code, 0, f"esctl node add: {out}{errors}")
     operator.addresses.append(f"127.0.0.1:{free_ports(1)[0]}")
     operator.fails("nodes were added or removed", "renew")
-    operator.says("node-2/request.csr")
-    ca.sign(operator.directory / "node-2")
+    operator.says("node-3/request.csr")
+    ca.sign(operator.directory / "node-3")
     operator.follow(new)
-    operator.follow(node)  # advertises the new node
+    for node in first:
+        operator.follow(node)  # advertises the new node
     operator.says("no node has a plaintext port")
     check_no_plaintext(operator)
 

@@ -24,7 +24,8 @@ def start(context: Context, text: str) -> Escd:
     config.write_text(text.replace("@", f"{context.dir}/"))
     server: Escd = context.server()
     server.needs_login = True
-    server.start("--config", str(config))
+    server.spawn("--config", str(config))  # start() would probe kafka.listen without TLS
+    check(server.wait_log(" ready ", 30), f"the node has not started: {server.log_tail()}")
     return server
 
 
@@ -185,7 +186,7 @@ def the_file_turns_authorization_on_in_a_new_cluster(context: Context) -> None:
     check("authorization failed" in errors and first.wait_log("no_users"), errors)
     change(first, context, "create", "ann", "--administrator", password=SECRET)
     check_equal(produce(context, first.port, *sasl("SCRAM-SHA-256")), "")
-    errors = esctl(context, "config", "--socket", first.own_socket, "set", "kafka.rights=observe", succeeds=False)
+    errors = esctl(context, "config", "set", "--socket", first.own_socket, "kafka.rights=observe", succeeds=False)
     check('configuration file of node 1 has kafka.rights = "on"' in errors, errors)
 
 
@@ -195,7 +196,7 @@ def the_file_of_one_node_overrides_a_weaker_dynamic_value(context: Context) -> N
     cluster.create_topic("orders", 1)
     first, last = cluster[1], cluster[3]
     change(first, context, "create", "ann", "--administrator", password=SECRET)
-    esctl(context, "config", "--socket", first.own_socket, "set", "kafka.rights=off")
+    esctl(context, "config", "set", "--socket", first.own_socket, "kafka.rights=off")
     last.stop()
     last.start("--set=kafka.rights=on")
 
