@@ -55,10 +55,10 @@ class Operator:
         terminal, end = pty.openpty()
         with os.fdopen(terminal, "wb", buffering=0) as keyboard, os.fdopen(end) as stdin:
             keyboard.write(b"n\n")
-            done = subprocess.run([self.esctl, "secure", "--dir", self.directory, "--no-wait", *arguments], stdin=stdin, capture_output=True, text=True,
-                                  timeout=120, check=False)
+            done = subprocess.run([self.esctl, "secure", "--dir", self.directory, "--no-wait", *arguments], stdin=stdin, capture_output=True,
+                                  text=True, timeout=120, check=False)
         said = done.stdout + done.stderr
-        check(done.returncode == 1 and "[y/N]" in said and "is next" not in said, f"expected a question and exit code 1, got {done.returncode}: {said}")
+        check(done.returncode == 1 and "[y/N]" in said and "is next" not in said, f"exit code {done.returncode}: {said}")
         return said
 
     def state(self, *arguments: str) -> dict[str, Any]:
@@ -159,8 +159,8 @@ class CompanyCa:
         self.directory = directory
         self.root, root_key, self.certificate, self.key = (str(directory / name) for name in ("root.pem", "root.key", "issuing.pem", "issuing.key"))
         openssl("req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", root_key, "-out", self.root, "-days", "3650", "-subj", "/CN=Root")
-        openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", self.key, "-out", self.certificate, "-days", "400", "-subj", "/CN=Issuing",
-                "-CA", self.root, "-CAkey", root_key)
+        openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", self.key, "-out", self.certificate, "-days", "400",
+                "-subj", "/CN=Issuing", "-CA", self.root, "-CAkey", root_key)
         self.options = ("--ca-cert", self.certificate, "--ca-cert", self.root)
 
     def sign(self, folder: Path, extensions: str = "", days: int = 90) -> None:
@@ -317,8 +317,9 @@ def a_company_ca_signs_requests_for_the_first_nodes_a_renewal_and_a_new_node(con
     new = cluster.grow()
     new.config.write_text(new.config.read_text() + '[kafka]\nlogin = true\n[peer]\ntls = "require"\n')
     new.spawn()
-    code, out, errors = run_to_end(context.esctl, "--bootstrap", operator.addresses[0], "--command-config", str(operator.directory / "admin.properties"),
-                                   "--timeout", "50", "node", "add", "--id", "3", "--peer", f"127.0.0.1:{new.peer_port}", "--kafka", new.bootstrap)
+    code, out, errors = run_to_end(context.esctl, "--bootstrap", operator.addresses[0], "--timeout", "50",
+                                   "--command-config", str(operator.directory / "admin.properties"),
+                                   "node", "add", "--id", "3", "--peer", f"127.0.0.1:{new.peer_port}", "--kafka", new.bootstrap)
     check_equal(code, 0, f"esctl node add: {out}{errors}")
     operator.addresses.append(f"127.0.0.1:{free_ports(1)[0]}")
     operator.fails("nodes were added or removed", "renew")
@@ -354,7 +355,8 @@ def a_company_ca_with_its_key_replaces_the_own_one(context: Context) -> None:
     operator.says("No client has used")
     with socket.create_connection(("127.0.0.1", int(operator.addresses[0].rpartition(":")[2]))) as connection:
         ssl.create_default_context(cafile=ca.root).wrap_socket(connection, server_hostname="events.example.net").close()
-    keys = [str(file.relative_to(operator.directory)) for file in operator.directory.rglob("*") if file.is_file() and b"PRIVATE KEY" in file.read_bytes()]
+    keys = [str(file.relative_to(operator.directory)) for file in operator.directory.rglob("*")
+            if file.is_file() and b"PRIVATE KEY" in file.read_bytes()]
     check_equal(keys, ["node-1/key.pem"], "private keys in the directory")
 
 

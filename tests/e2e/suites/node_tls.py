@@ -34,7 +34,8 @@ def rest_works_at_nodes_that_differ_in_tls_client_certificates_and_secret(contex
         for node in cluster.nodes:  # only that node has its configuration
             configs = web.get(f"/v3/clusters/e2e/brokers/{node.number}/configs")["data"]
             check_equal([each["value"] for each in configs if each["name"] == "kafka.tls"], ["true" if changes[node.number] else "false"])
-        answer = web.post("/topics/orders", {"records": [{"value": number, "partition": each} for each in range(3)]}, kind="application/vnd.kafka.json.v2+json")
+        answer = web.post("/topics/orders", {"records": [{"value": number, "partition": each} for each in range(3)]},
+                          kind="application/vnd.kafka.json.v2+json")
         check_equal([each["offset"] for each in answer["offsets"]], [number] * 3, "offsets")
 
     # Node 3 relays these requests to the HTTP port of node 1, with the pre-shared key.
