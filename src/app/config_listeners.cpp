@@ -37,7 +37,10 @@ std::optional<std::string> without_quotes(std::string_view text) {
   text = text.substr(1, text.size() - 2);
   std::string value;
   for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '"' && (++i == text.size() || text[i] != '"')) return std::nullopt;
+    if (text[i] == '"') {
+      if (!text.substr(i + 1).starts_with('"')) return std::nullopt;
+      ++i;
+    }
     value += text[i];
   }
   return value;

@@ -1,5 +1,6 @@
 #include "listener_security.h"
 
+#include <functional>
 #include <utility>
 
 #include "esc/auth/certificate_user.h"
@@ -9,10 +10,17 @@
 namespace esc::app {
 namespace {
 
+void copy_identity(const IdentityFiles& from, IdentityFiles& to) {
+  to = from;
+}
+void copy_client_cas(const ClientCaFiles& from, ClientCaFiles& to) {
+  to = from;
+}
+
 std::vector<NamedListener> all_listeners(const Config& config) {
   std::vector<NamedListener> listeners = kafka_listeners(config);
   ListenerSecurity http;
-  static_cast<IdentityFiles&>(http) = config.admin;
+  copy_identity(config.admin, http);
   http.tls = config.admin.tls;
   listeners.push_back({.name = std::string(kHttpListener),
                        .prefix = "admin.",
@@ -48,8 +56,7 @@ void check_tls_files(const TlsConfig& defaults, const NamedListener& listener, P
   if (!own.tls) add("certificates: clients can show them by TLS only: set tls = true");
   if (files.client_ca_file.empty())
     add("certificates: name the PEM file of the CAs that they come from, tls.client_ca_file or the "
-        "listener's "
-        "own client_ca_file");
+        "listener's own client_ca_file");
 }
 
 void check_mechanisms(const Config& config, const NamedListener& listener, Problems& problems) {
@@ -90,20 +97,18 @@ std::vector<NamedListener> tls_listeners(const Config& config) {
 TlsFiles tls_files(const TlsConfig& defaults, const NamedListener& listener) {
   const ListenerSecurity& own = listener.security;
   TlsFiles files;
-  IdentityFiles& identity = files;
-  ClientCaFiles& client_cas = files;
-  identity = defaults;
-  if (!own.certificate_file.empty() && identity != static_cast<const IdentityFiles&>(own)) {
-    identity = own;
+  copy_identity(defaults, files);
+  if (!own.certificate_file.empty() && std::not_equal_to<IdentityFiles>()(own, defaults)) {
+    copy_identity(own, files);
     files.listener = listener.name;
     files.identity_prefix = listener.prefix;
   }
   if (!own.client_ca_file.empty()) {
-    client_cas = own;
+    copy_client_cas(own, files);
     files.client_ca_prefix = listener.prefix;
   } else if (own.certificates != tls::CertificatePolicy::off || files.listener.empty()) {
-    client_cas =
-        defaults;  // also without a policy, so that all listeners with the defaults share one context
+    // Also without a policy, so that all listeners with the defaults share one context.
+    copy_client_cas(defaults, files);
   }
   return files;
 }

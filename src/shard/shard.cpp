@@ -165,7 +165,7 @@ void Shard::give_away(SideThread* thread, tls::Step& step) {
     owned->step->done();
   };
   run_aside(thread, *call.release());
-}
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): `done` frees the call
 
 void Shard::handle(const Message& message) {
   switch (message.kind) {

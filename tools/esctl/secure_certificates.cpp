@@ -195,7 +195,7 @@ std::string request_instructions(const SecureFolder& folder, const SecurePlan& n
   return text +
          fmt::format(
              "\nSave each certificate as {} beside its request, in PEM, DER or PKCS#7, and run the same\n"
-             "command again. If you have the CA's key, add --ca-key FILE instead, and esctl signs them.",
+             "command again. If you have the CA's key, add --ca-key FILE instead to have them signed.",
              kSignedFile);
 }
 

@@ -50,25 +50,23 @@ std::string check_since(const std::string& text) {
 }
 
 void add_certificate_options(CLI::App& app, const std::shared_ptr<SecureOptions>& wish) {
-  const auto take_names = [wish](const std::vector<std::string>& names) {
-    for (const std::string& name : names) {
-      const std::size_t equals = name.find('=');
-      const bool for_all = equals == std::string::npos;
-      wish->names.emplace(for_all ? 0 : std::stoi(name), for_all ? name : name.substr(equals + 1));
-    }
-  };
-  app.add_option_function<std::vector<std::string>>(
-         "--name", take_names,
-         "Another name or address for the certificate of one node or of all nodes; may be repeated")
+  app.add_option("--name")
+      ->description(
+          "Another name or address for the certificate of one node or of all nodes; may be repeated")
       ->type_name("[ID=]HOST")
+      ->take_all()
       ->check(check_certificate_name)
-      ->allow_extra_args(false);
+      ->each([wish](const std::string& name) {
+        const std::size_t equals = name.find('=');
+        const bool for_all = equals == std::string::npos;
+        wish->names.emplace(for_all ? 0 : std::stoi(name), for_all ? name : name.substr(equals + 1));
+      });
   app.add_option("--ca-cert", wish->company.certificates,
                  "Use your own CA: its certificate and those above it, up to the root; may be repeated")
       ->type_name("FILE")
       ->allow_extra_args(false);
   app.add_option("--ca-key", wish->company.key,
-                 "The key of that CA, which is never copied. Without it, esctl writes signing requests")
+                 "The key of that CA, which is never copied. Without it, you get signing requests")
       ->type_name("FILE");
   app.add_option("--ca-password-file", wish->company.password_file,
                  "The password of an encrypted CA key or PKCS#12 store")
@@ -80,11 +78,11 @@ void add_closing_options(CLI::App& app, const std::shared_ptr<SecureOptions>& wi
       app.add_flag("--close", wish->closes, "Require TLS and authentication on the remaining ports");
   app.add_flag("--force", wish->forces, "Do not ask for confirmation if clients still use them")
       ->needs(close);
-  app.add_option_function<std::string>(
-         "--since", [wish](const std::string& time) { wish->since_ms = parse_length(time).value_or(0); },
-         "List disconnected clients that were active within this time (default: 7d)")
+  app.add_option("--since")
+      ->description("List disconnected clients that were active within this time (default: 7d)")
       ->type_name("TIME")
-      ->check(check_since);
+      ->check(check_since)
+      ->each([wish](const std::string& time) { wish->since_ms = parse_length(time).value_or(0); });
 }
 
 std::string check_user(const std::string& name) {
