@@ -13,7 +13,6 @@ from typing import Any
 
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import SECRET, STEADY, Cluster, Load, Node
-from harness.programs import released
 from harness.protocol import request_bytes
 from harness.records import crc32c
 from harness.server import free_ports, run_to_end
@@ -358,28 +357,3 @@ def a_company_ca_with_its_key_replaces_the_own_one(context: Context) -> None:
     keys = [str(file.relative_to(operator.directory)) for file in operator.directory.rglob("*")
             if file.is_file() and b"PRIVATE KEY" in file.read_bytes()]
     check_equal(keys, ["node-1/key.pem"], "private keys in the directory")
-
-
-@test(timeout=300)
-def a_cluster_that_the_release_before_has_closed_loses_its_plaintext_ports(context: Context) -> None:
-    old = released("78fc34fb")
-    cluster = ClusterWithSecretFiles(context, nodes=1, tuning=STEADY)
-    operator, node = Operator(context, cluster), cluster[1]
-    operator.esctl, node.binary = str(old / "esctl"), str(old / "escd")
-    cluster.start()
-    operator.follow(node)
-    operator.follow(node, "--close")
-    operator.says("The cluster is closed", "--close")
-
-    operator.esctl = str(context.esctl)
-    state = operator.state()
-    check_equal((state["closed"], state["encrypted"], state["clients_complete"]), (True, False, False), "the state")
-    operator.enter(node, operator.is_told(node, "--close"))  # the certificate gets the loopback names
-    eventually(lambda: "is next" not in operator.run("--close")[1], 60, what="the node takes the certificate")
-    operator.fails("runs a release without kafka.tls", "--close", "--force")
-    node.binary = str(context.escd)
-    operator.carry_out(node, [])
-    operator.follow(node, "--close")
-    operator.says("no node has a plaintext port", "--close")
-    check_no_plaintext(operator)
-    check_equal(Web(web_port(node), "localhost", str(operator.directory / "ca.pem")).ask("GET", "/livez").status, 200, "a probe on the node")

@@ -11,13 +11,14 @@ from pathlib import Path
 
 from harness import history
 from harness.cases import Context, check, check_equal, eventually, test
-from harness.cluster import TUNING, Cluster, Load, Node
+from harness.cluster import STEADY, TUNING, Cluster, Load, Node
 from harness.programs import released
 from harness.protocol import RawClient
 from harness.records import batch_of
 from harness.server import run_to_end
 from harness.transactions import TRANSACTION, TRANSACTIONAL, Reader, Transactor, transaction_version
 from harness.web import Web, web_port
+from suites.closing import ClusterWithSecretFiles, Operator, check_no_plaintext
 from suites.console_logins import CONSOLE
 from suites.current_clients import CONSUMER_GROUP_HEARTBEAT
 from suites.dedup import WINDOW, numbers_of, produce_events, stock_producer
@@ -428,3 +429,28 @@ def an_operator_is_told_what_an_upgrade_needs(context: Context) -> None:
     cluster[3].spawn()
     cluster[3].wait_ready()
     cluster.stop_all()
+
+
+@test(timeout=300)
+def a_cluster_that_the_release_before_has_closed_loses_its_plaintext_ports(context: Context) -> None:
+    old = released("78fc34fb")
+    cluster = ClusterWithSecretFiles(context, nodes=1, tuning=STEADY)
+    operator, node = Operator(context, cluster), cluster[1]
+    operator.esctl, node.binary = str(old / "esctl"), str(old / "escd")
+    cluster.start()
+    operator.follow(node)
+    operator.follow(node, "--close")
+    operator.says("The cluster is closed", "--close")
+
+    operator.esctl = str(context.esctl)
+    state = operator.state()
+    check_equal((state["closed"], state["encrypted"], state["clients_complete"]), (True, False, False), "the state")
+    operator.enter(node, operator.is_told(node, "--close"))  # the certificate gets the loopback names
+    eventually(lambda: "is next" not in operator.run("--close")[1], 60, what="the node takes the certificate")
+    operator.fails("runs a release without kafka.tls", "--close", "--force")
+    node.binary = str(context.escd)
+    operator.carry_out(node, [])
+    operator.follow(node, "--close")
+    operator.says("no node has a plaintext port", "--close")
+    check_no_plaintext(operator)
+    check_equal(Web(web_port(node), "localhost", str(operator.directory / "ca.pem")).ask("GET", "/livez").status, 200, "a probe on the node")
