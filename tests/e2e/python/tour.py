@@ -53,13 +53,18 @@ def wait_for(ask: Callable[[], Any], wanted: Any) -> Any:
 
 
 def read_own(client: Client, group: str, protocol: str, topic: str, name: str, wanted: int) -> int:
-    """How many different records that begin with the client's name came."""
+    """Counts the distinct records that begin with the client's name, until no new one has arrived for PATIENCE.
+
+    The whole read has no time limit: aiokafka sends one OffsetFetch for each partition, in sequence, before its first Fetch.
+    """
     seen: set[tuple[str, str]] = set()
     end = time.monotonic() + PATIENCE
 
     def is_enough(where: str, value: str) -> bool:
-        if value.startswith(name + " "):
+        nonlocal end
+        if value.startswith(name + " ") and (where, value) not in seen:
             seen.add((where, value))
+            end = time.monotonic() + PATIENCE
         return len(seen) >= wanted or time.monotonic() > end
 
     client.read(group, protocol, topic, is_enough)
@@ -106,8 +111,11 @@ def run(connect: Callable[[str], Client]) -> None:
     client = connect(bootstrap)
     answers: dict[str, Any] = {"version": client.version}
     for step, act in steps(client, name, int(many), protocols).items():
+        began = time.monotonic()
         try:
             answers[step] = act()
         except Exception as error:  # the suite judges; the other steps are worth knowing
             answers[step] = {"error": f"{type(error).__name__}: {error}"[:300]}
+        if (seconds := time.monotonic() - began) > PATIENCE / 2:
+            print(f"{step} took {seconds:.0f} s", file=sys.stderr)
     print(json.dumps(answers), flush=True)

@@ -64,26 +64,29 @@ def expected(client: Client, protocols: list[str]) -> dict[str, Any]:
     return answers | dict.fromkeys(client.lacks)
 
 
-def go_on_tour(client: Client, bootstrap: str, protocols: list[str]) -> tuple[dict[str, Any], float]:
+def go_on_tour(client: Client, bootstrap: str, protocols: list[str]) -> tuple[dict[str, Any], float, str]:
+    """Returns the client's results, its running time and the end of its standard error."""
     began = time.monotonic()
     name = client.name.replace("/", "-").replace("@", "").replace(" ", "-")
     command = [*client.program(), bootstrap, name, str(MANY), *protocols]
     done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
     lines = [line for line in done.stdout.splitlines() if line.startswith("{")]
     check(lines, f"{client.name} ended with {done.returncode}: {done.stderr[-500:]}")
-    return json.loads(lines[-1]), time.monotonic() - began
+    return json.loads(lines[-1]), time.monotonic() - began, done.stderr[-400:]
 
 
 def judge(context: Context, client: Client, bootstrap: str, protocols: list[str]) -> list[str]:
     """What is wrong."""
     try:
-        answers, seconds = go_on_tour(client, bootstrap, protocols)
+        answers, seconds, errors = go_on_tour(client, bootstrap, protocols)
     except (AssertionError, subprocess.TimeoutExpired) as error:
         return [str(error)]
     version = answers.pop("version")
     context.note(f"{client.name} {version}: {', '.join(protocols)}; {seconds:.1f} s")
     wrong = [f"{client.name} {version}: {step}: {answers.get(step)!r} instead of {wanted!r}"
              for step, wanted in expected(client, protocols).items() if answers.get(step) != wanted]
+    if wrong and errors:
+        wrong[-1] += f"; standard error: {errors!r}"
     if client.is_pinned and f"| {client.name} | {version} |" not in (ROOT / "docs" / "CLIENTS.md").read_text():
         wrong.append(f"docs/CLIENTS.md has no line '| {client.name} | {version} |'")
     return wrong
