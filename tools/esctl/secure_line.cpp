@@ -50,17 +50,18 @@ std::string check_since(const std::string& text) {
 }
 
 void add_certificate_options(CLI::App& app, const std::shared_ptr<SecureOptions>& wish) {
+  const auto take_name = [wish](const std::string& name) {
+    const std::size_t equals = name.find('=');
+    const bool for_all = equals == std::string::npos;
+    wish->names.emplace(for_all ? 0 : std::stoi(name), for_all ? name : name.substr(equals + 1));
+  };
   app.add_option("--name")
       ->description(
           "Another name or address for the certificate of one node or of all nodes; may be repeated")
       ->type_name("[ID=]HOST")
       ->take_all()
       ->check(check_certificate_name)
-      ->each([wish](const std::string& name) {
-        const std::size_t equals = name.find('=');
-        const bool for_all = equals == std::string::npos;
-        wish->names.emplace(for_all ? 0 : std::stoi(name), for_all ? name : name.substr(equals + 1));
-      });
+      ->each(take_name);
   app.add_option("--ca-cert", wish->company.certificates,
                  "Use your own CA: its certificate and those above it, up to the root; may be repeated")
       ->type_name("FILE")
