@@ -8,7 +8,6 @@ import socket
 import ssl
 import struct
 import subprocess
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -21,7 +20,6 @@ from harness.web import Web, web_port
 from suites.secure import kcat, openssl
 
 COMMAND = re.compile(r"^  (\S.*)$", re.MULTILINE)
-poll = partial(eventually, interval=0.6)  # each run of `esctl secure` authenticates at every node, which is expensive
 
 
 class Operator:
@@ -44,10 +42,10 @@ class Operator:
         return said
 
     def says(self, text: str, *arguments: str) -> str:
-        return str(poll(lambda: text in (said := self.secure(*arguments)) and said, 60, what=f"esctl secure says {text!r}"))
+        return str(eventually(lambda: text in (said := self.secure(*arguments)) and said, 60, what=f"esctl secure says {text!r}"))
 
     def fails(self, text: str, *arguments: str) -> str:
-        code, said = poll(lambda: "still catching up" not in (done := self.run(*arguments))[1] and done, 60, what="the nodes catch up")
+        code, said = eventually(lambda: "still catching up" not in (done := self.run(*arguments))[1] and done, 60, what="the nodes catch up")
         check(code == 1 and text in said and "is next" not in said, f"expected exit code 1 and {text!r}, got {code}: {said}")
         return str(said)
 
@@ -147,7 +145,7 @@ def check_no_plaintext(operator: Operator) -> None:
         check_equal(len(listening_ports(node)), 3 + has_peers, f"TCP ports of node {node.number}")
         check_equal(plaintext_ports(node), set(), f"plaintext ports of node {node.number}")
         web = Web(web_port(node), ca=login["ssl.ca.location"], login=(login["sasl.username"], login["sasl.password"]))
-        poll(lambda web=web: web.ask("GET", "/api/topics").status == 200, 60, what="REST works over https")
+        eventually(lambda web=web: web.ask("GET", "/api/topics").status == 200, 60, what="REST works over https")
     settings = [word for key, value in login.items() for word in ("-X", f"{key}={value}")]
     done = kcat("-L", "-b", operator.cluster.bootstrap, *settings)
     check_equal(done.returncode, 0, f"kcat with TLS at kafka.listen: {done.stderr.decode()}")
@@ -183,7 +181,7 @@ def change_ca(operator: Operator, load: Load) -> Load:
     load.stop()
     for node in cluster.nodes:
         operator.enter(node, operator.is_told(node, "change-ca", "--finish"))
-    poll(lambda: "The CA is changed" in operator.secure("change-ca", "--finish"), 60, what="all nodes show new certificates")
+    eventually(lambda: "The CA is changed" in operator.secure("change-ca", "--finish"), 60, what="all nodes show new certificates")
     check(old not in file.read_text(), "clients are still to trust the old CA")
     check(operator.state()["closed"], "the administrator trusts the new CA")
     return patient
@@ -194,7 +192,7 @@ def change_secret(operator: Operator, load: Load) -> None:
         for node in operator.cluster.nodes:
             operator.follow(node, "change-secret")
             load.wait_progress()
-    poll(lambda: "The secret is changed" in operator.secure("change-secret"), 60, what="no node takes the old secret")
+    eventually(lambda: "The secret is changed" in operator.secure("change-secret"), 60, what="no node takes the old secret")
     secrets = {(operator.context.dir / f"etc-{node.number}" / "secret").read_text() for node in operator.cluster.nodes}
     check(len(secrets) == 1 and SECRET + "\n" not in secrets, "the nodes have one new secret")
 
@@ -208,9 +206,9 @@ def an_open_cluster_is_closed_and_gets_other_keys_while_clients_work(context: Co
         commands = operator.is_told(node)
         check_equal(len(commands), 4, f"commands: {commands}")
         operator.carry_out(node, commands)
-        poll(lambda node=node: operator.state()["nodes"][node.number - 1]["takes_logins"], 60, what=f"node {node.number} takes logins")
+        eventually(lambda node=node: operator.state()["nodes"][node.number - 1]["takes_logins"], 60, what=f"node {node.number} takes logins")
         before.wait_progress()
-    poll(lambda: "esctl secure --close" in operator.secure(), 60, what="the clients' turn")
+    eventually(lambda: "esctl secure --close" in operator.secure(), 60, what="the clients' turn")
     check(not operator.state()["closed"], "the cluster is closed before anybody has asked for it")
 
     login = login_of(operator.directory)
@@ -221,7 +219,7 @@ def an_open_cluster_is_closed_and_gets_other_keys_while_clients_work(context: Co
     for node in cluster.nodes:
         operator.follow(node, "--close", "--force")
         node.needs_login = True
-        poll(lambda node=node: operator.state()["nodes"][node.number - 1]["closed"], 60, what=f"node {node.number} is closed")
+        eventually(lambda node=node: operator.state()["nodes"][node.number - 1]["closed"], 60, what=f"node {node.number} is closed")
         after.wait_progress()
     operator.says("no node has a plaintext port", "--close")
     check_no_plaintext(operator)
@@ -242,7 +240,7 @@ def certificates_are_renewed_without_a_restart(context: Context) -> None:
     operator = Operator(context, cluster)
     (node,) = cluster.nodes
     operator.follow(node)
-    poll(lambda: operator.state()["nodes"][0]["takes_logins"], 60, what="the node takes logins")
+    eventually(lambda: operator.state()["nodes"][0]["takes_logins"], 60, what="the node takes logins")
     ca_key, key = ((operator.directory / name).read_bytes() for name in ("ca-key.pem", "node-1/key.pem"))
     certificate = (operator.directory / "node-1/certificate.pem").read_bytes()
 
@@ -279,8 +277,8 @@ def remaining_clients_and_listeners_are_named(context: Context) -> None:
         check_equal([listed[name][key] for key in ("node", "address", "software_name", "principal")],
                     [1, "127.0.0.1", "librdkafka", "User:ANONYMOUS"], "the client that has gone")
         check_equal(listed["raw-e2e"]["open_connections"], 2, "open connections")
-        poll(lambda: [client["client_id"] for client in operator.state("--since", "0")["clients"]] == ["raw-e2e"], what="--since omits kcat")
-    poll(lambda: not operator.state("--since", "0")["clients"], what="the connections are closed")
+        eventually(lambda: [client["client_id"] for client in operator.state("--since", "0")["clients"]] == ["raw-e2e"], what="--since omits kcat")
+    eventually(lambda: not operator.state("--since", "0")["clients"], what="the connections are closed")
     operator.follow(node, "--close", "--since", "0")
     operator.says(f"node 1: kafka.listeners.old at {other}", "--close")
     state = operator.state()
