@@ -53,18 +53,13 @@ def wait_for(ask: Callable[[], Any], wanted: Any) -> Any:
 
 
 def read_own(client: Client, group: str, protocol: str, topic: str, name: str, wanted: int) -> int:
-    """Counts the distinct records that begin with the client's name, until no new one has arrived for PATIENCE.
-
-    The whole read has no time limit: aiokafka sends one OffsetFetch for each partition, in sequence, before its first Fetch.
-    """
+    """How many different records that begin with the client's name came."""
     seen: set[tuple[str, str]] = set()
     end = time.monotonic() + PATIENCE
 
     def is_enough(where: str, value: str) -> bool:
-        nonlocal end
-        if value.startswith(name + " ") and (where, value) not in seen:
+        if value.startswith(name + " "):
             seen.add((where, value))
-            end = time.monotonic() + PATIENCE
         return len(seen) >= wanted or time.monotonic() > end
 
     client.read(group, protocol, topic, is_enough)
