@@ -12,7 +12,7 @@ esctl_sources = files(
   'esctl/table.cpp', 'esctl/terminal.cpp', 'esctl/topic_admin.cpp', 'esctl/topic_empty.cpp', 'esctl/topic_line.cpp', 'esctl/topic_send.cpp', 'esctl/topic_view.cpp',
   'esctl/transaction_admin.cpp', 'esctl/transaction_line.cpp', 'esctl/user_admin.cpp',
   'esctl/wal_dump.cpp', 'esctl/wal_printer.cpp',
-  'esctl/wal_verdict.cpp', 'esctl/acl_import.cpp', 'esctl/user_import.cpp')
+  'esctl/wal_verdict.cpp', 'esctl/acl_import.cpp', 'esctl/user_import.cpp', 'esctl/user_line.cpp')
 
 escsim_library_sources = files(
   'escsim/client.cpp', 'escsim/configurer.cpp', 'escsim/consumer.cpp', 'escsim/consumer_offsets.cpp', 'escsim/diarist.cpp', 'escsim/event_producer.cpp', 'escsim/farm.cpp', 'escsim/faults.cpp',

@@ -249,7 +249,11 @@ void add_login_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(text(ESC_KEY(oauth.jwks_url),
                       "Address of these keys, instead of the file: https://HOST[:PORT]/PATH. The node asks "
                       "there every hour, and for a key that it does not know once a minute at most."));
-  keys.push_back(text(ESC_KEY(oauth.claim), "Claim of the token that has the name of the user."));
+  keys.push_back(text(ESC_KEY(oauth.claim),
+                      "Claim of the token that has the name of the user. Dots select a nested claim."));
+  keys.push_back(text(ESC_KEY(oauth.groups_claim),
+                      "Claim that lists the groups of the user, such as groups or realm_access.roles. ACLs "
+                      "name them as Group:NAME. Without it, tokens give no groups."));
   keys.push_back(
       number(ESC_KEY(audit.log), KeyKind::boolean, 0, 1,
              "The log says who did what, from where: logins, refusals, changes of users, rules, settings "
@@ -372,6 +376,9 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(choice(ESC_KEY(kafka.rights), kAuthorizationChoices,
                         "Authorization by ACLs on this node. observe only logs what would be denied. The "
                         "stricter of this value and the dynamic setting kafka.rights applies."));
+  keys.push_back(text(ESC_KEY(kafka.administrators),
+                      "User groups whose members are administrators, separated by semicolons: "
+                      "Group:ops;Group:sre. Use the same value on all nodes."));
   add_tls_keys(keys);
   add_login_keys(keys);
   keys.push_back(peer_listen_key());

@@ -9,6 +9,7 @@
 #include "config_listeners.h"
 #include "config_value.h"
 #include "esc/app/config.h"
+#include "esc/auth/user_group.h"
 #include "esc/base/bytes.h"
 #include "esc/io/own_addresses.h"
 #include "esc/ops/https_get.h"
@@ -69,6 +70,13 @@ void check_oauth(const OauthConfig& oauth, Problems& problems) {
   }
   if (oauth.claim.empty())
     problems.push_back("oauth.claim is empty: name the claim that has the user, or leave it out");
+}
+
+void check_administrators(const KafkaConfig& kafka, Problems& problems) {
+  if (const auto groups = auth::parse_group_principals(kafka.administrators); !groups) {
+    problems.push_back("kafka.administrators: " + groups.error().message +
+                       ". For a single user, run esctl user alter NAME --administrator");
+  }
 }
 
 void check_memory(const TuningConfig& tuning, Problems& problems) {
@@ -215,6 +223,7 @@ Status validate(const Config& config) {
   Problems problems;
   check_node(config, problems);
   check_oauth(config.oauth, problems);
+  check_administrators(config.kafka, problems);
   check_cores(config.tuning, problems);
   check_memory(config.tuning, problems);
   check_log(config.tuning, problems);

@@ -31,7 +31,10 @@ std::size_t hash_of_token_header(std::string_view token) {
 
 IssuerKeys::IssuerKeys(const Config& config, io::Files& files, obs::LogSource log, obs::Gauge& read_at)
     : config_(config.oauth),
-      rules_{.issuer = config.oauth.issuer, .audience = config.oauth.audience, .claim = config.oauth.claim},
+      rules_{.issuer = config.oauth.issuer,
+             .audience = config.oauth.audience,
+             .claim = config.oauth.claim,
+             .groups_claim = config.oauth.groups_claim},
       kept_path_(config.data_dir + "/oauth_keys"),
       files_(files),
       log_(log),

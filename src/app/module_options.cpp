@@ -7,6 +7,7 @@
 
 #include "config_key.h"
 #include "descriptors.h"
+#include "esc/auth/user_group.h"
 #include "esc/base/random_bytes.h"
 #include "esc/logfmt/frame.h"
 #include "http_access.h"
@@ -157,6 +158,8 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
     broker.more_listeners.push_back(more_listener(listener, config.node.id));
   broker.listener_rules = listener_rules(config);
   broker.rights = to_rights_mode(config.kafka.rights);
+  broker.administrator_groups =
+      auth::parse_group_principals(config.kafka.administrators).value_or(std::vector<std::string>());
   broker.audit = config.audit.log || config.audit.topic;
   broker.audit_topic = config.audit.topic;
   broker.principal_mappings = principal_mappings(config);

@@ -24,45 +24,45 @@ std::uint32_t allowed_by(Operation operation) {
 
 }  // namespace
 
-void Rights::for_each_match(std::string_view principal, std::string_view host, ResourceType type,
+void Rights::for_each_match(const Principals& client, std::string_view host, ResourceType type,
                             auto visit) const {
   const auto visit_entry = [&visit](const auto& map, const auto& key) {
     if (const auto found = map.find(key); found != map.end()) visit(found->second);
   };
-  for (const std::string_view name : {principal, kEverybody}) {
+  client.for_each([&](std::string_view name) {
     const auto found = principals_.find(name);
-    if (found == principals_.end()) continue;
+    if (found == principals_.end()) return;
     const Hosts& hosts = found->second;
     for (const std::string_view exact : {host, kWildcard}) visit_entry(hosts.exact, std::tuple(type, exact));
-    if (hosts.ranges.empty()) continue;
+    if (hosts.ranges.empty()) return;
     const auto address = IpRange::of_address(host);
-    if (!address) continue;
+    if (!address) return;
     for (const std::uint8_t bits : hosts.prefix_bits)
       if (bits <= address->prefix_bits)
         visit_entry(hosts.ranges, std::tuple(type, address->widened_to(bits)));
-  }
+  });
 }
 
-std::uint32_t Rights::operations(std::string_view principal, std::string_view host, ResourceType type,
+std::uint32_t Rights::operations(const Principals& client, std::string_view host, ResourceType type,
                                  std::string_view name) const {
-  return all_operations(principal, host, type, name) & operations_of(type);
+  return all_operations(client, host, type, name) & operations_of(type);
 }
 
-std::uint32_t Rights::all_operations(std::string_view principal, std::string_view host, ResourceType type,
+std::uint32_t Rights::all_operations(const Principals& client, std::string_view host, ResourceType type,
                                      std::string_view name) const {
   Marks marks;
-  for_each_match(principal, host, type, [&](const Names& names) {
+  for_each_match(client, host, type, [&](const Names& names) {
     marks.add(names.of_prefix(name));
     marks.add(names.of_literal(name));
   });
   return marks.allowed & ~marks.denied;
 }
 
-bool Rights::any_resource(std::string_view principal, std::string_view host, ResourceType type,
+bool Rights::any_resource(const Principals& client, std::string_view host, ResourceType type,
                           Operation operation) const {
   const std::uint32_t wanted = bit(operation) & operations_of(type);
   std::vector<const Names*> found;
-  for_each_match(principal, host, type, [&found](const Names& names) { found.push_back(&names); });
+  for_each_match(client, host, type, [&found](const Names& names) { found.push_back(&names); });
   // With `prefixed`, the result is about all resources whose names begin with `name`.
   const auto is_denied = [&](std::string_view name, bool prefixed) {
     return std::ranges::any_of(found, [&](const Names* names) {

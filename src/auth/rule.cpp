@@ -42,9 +42,10 @@ Status check_resource(const Rule& rule) {
 
 Status check_principal(std::string_view principal) {
   if (!principal.contains(':'))
-    return refuse("the principal of an ACL has the form User:NAME, not " + shortly(principal));
-  if (principal.size() > kPrincipalBytesMax)
-    return refuse("the name of a user has " + std::to_string(kNameBytesMax) + " bytes at most");
+    return refuse("the principal of an ACL has the form User:NAME or Group:NAME, not " + shortly(principal));
+  const std::string_view prefix = principal.starts_with(kGroupPrefix) ? kGroupPrefix : kPrincipalPrefix;
+  if (principal.size() > prefix.size() + kNameBytesMax)
+    return refuse("the name of a user or group has " + std::to_string(kNameBytesMax) + " bytes at most");
   return {};
 }
 
@@ -84,8 +85,11 @@ Status check(const Rule& rule) {
 
 Status check_effective(const Rule& rule) {
   if (Status status = check(rule); !status) return status;
-  if (!rule.principal.starts_with(kPrincipalPrefix) || rule.principal == kPrincipalPrefix)
-    return refuse("an ACL applies to User:NAME or User:*, not to " + shortly(rule.principal));
+  if (is_for_group(rule)) {
+    if (Status status = check_group_name(rule.principal.substr(kGroupPrefix.size())); !status) return status;
+  } else if (!rule.principal.starts_with(kPrincipalPrefix) || rule.principal == kPrincipalPrefix) {
+    return refuse("an ACL applies to User:NAME, User:* or Group:NAME, not to " + shortly(rule.principal));
+  }
   if (rule.host != kWildcard && !has_host_range(rule) && !canonical_host(rule.host))
     return refuse("the host of an ACL is an IP address, a CIDR range or *, not " + shortly(rule.host));
   if (is_cluster_delete(rule)) return {};

@@ -7,6 +7,7 @@
 
 #include "crypto.h"
 #include "esc/auth/credential.h"
+#include "esc/auth/user_group.h"
 #include "esc/base/text.h"
 #include "signature.h"
 #include "token_json.h"
@@ -50,6 +51,42 @@ bool is_for(const Json& claims, const std::string& audience) {
   return told->is_array() ? std::any_of(told->begin(), told->end(), is_it) : is_it(*told);
 }
 
+// Returns null if the token lacks the claim. The names of members can contain dots, as URLs do.
+const Json* find_claim(const Json& object, std::string_view path) {
+  if (const auto whole = object.find(path); whole != object.end()) return &*whole;
+  for (std::size_t dot = path.find('.'); dot != std::string_view::npos; dot = path.find('.', dot + 1)) {
+    const auto inner = object.find(path.substr(0, dot));
+    if (inner == object.end()) continue;
+    if (const Json* const found = find_claim(*inner, path.substr(dot + 1))) return found;
+  }
+  return nullptr;
+}
+
+// An incomplete list would evade the DENY ACLs of the missing groups, so the token is rejected instead.
+Result<std::vector<std::string>> read_groups(const Json& claims, const std::string& claim) {
+  std::vector<std::string> names;
+  if (claim.empty()) return names;
+  // OpenID Connect Core, 5.6.2. Microsoft Entra ID does this above 200 groups.
+  const auto elsewhere = claims.find("_claim_names");
+  if (elsewhere != claims.end() && elsewhere->contains(claim))
+    return no_token("the token refers to another server for its groups: make the issuer send fewer groups");
+  const Json* const found = find_claim(claims, claim);
+  if (found == nullptr) return names;
+  if (found->size() > kGroupsOfTokenMax)
+    return no_token("the token has more than 1,000 groups: make the issuer send fewer groups");
+  // When iterated, a string is its own only element, and null has none.
+  if (found->is_object() ||
+      !std::all_of(found->begin(), found->end(), [](const Json& each) { return each.is_string(); }))
+    return no_token("the claim that oauth.groups_claim names is neither a string nor an array of strings");
+  for (const Json& each : *found) {
+    // An ACL for an invalid name has no effect, so such a group changes no decision.
+    if (const auto& name = each.get_ref<const std::string&>(); check_group_name(name)) names.push_back(name);
+  }
+  std::ranges::sort(names);
+  names.erase(std::ranges::unique(names).begin(), names.end());
+  return names;
+}
+
 Result<Token> read_claims(const Json& claims, const TokenRules& rules, WallMs now) {
   const std::string issuer = text_member(claims, "iss");
   if (issuer.empty() || issuer != rules.issuer)
@@ -61,10 +98,15 @@ Result<Token> read_claims(const Json& claims, const TokenRules& rules, WallMs no
   if (*ends + kTokenSkewMs <= now) return no_token("the token has ended");
   if (is_early(claims, "nbf", now) || is_early(claims, "iat", now))
     return no_token("the token does not hold yet: compare the clocks of its issuer and of this node");
-  std::string user = text_member(claims, rules.claim);
+  const Json* const subject = find_claim(claims, rules.claim);
+  std::string user = subject != nullptr && subject->is_string() ? subject->get<std::string>() : "";
   if (user.empty()) return no_token("the token has no user in the claim that oauth.claim names");
   if (user.size() > kNameBytesMax) return no_token("the name of the token's user is too long");
-  return Token{.user = std::move(user), .ends = *ends > now ? *ends : *ends + kTokenSkewMs};
+  auto groups = read_groups(claims, rules.groups_claim);
+  if (!groups) return std::unexpected(std::move(groups.error()));
+  return Token{.user = std::move(user),
+               .ends = *ends > now ? *ends : *ends + kTokenSkewMs,
+               .groups = *std::move(groups)};
 }
 
 // --- signature ----------------------------------------------------------------------------------------

@@ -75,7 +75,7 @@ Reading ConsumerGroup::resolve(const Interest& interest, const SharedReading& sh
     if (const auto topic = topics.find(name)) add(*topic);
   }
   if (shared.pattern && interest.principal) {
-    const Viewer viewer{*interest.principal, shared.host};
+    const Viewer viewer{*interest.principal, shared.host, interest.groups};
     topics.each([&](const TopicInfo& topic) {
       if (shared.pattern->matches(topic.name) && topics.shows(viewer, topic.name)) add(topic);
     });
@@ -100,7 +100,10 @@ bool ConsumerGroup::subscribe(LiveConsumer& member, std::vector<std::string> top
   member.topics = std::move(topics);
   member.pattern = std::move(pattern);
   Interest interest{member.topics, member.pattern, std::nullopt};
-  if (viewer != nullptr && !member.pattern.empty()) interest.principal = viewer->principal;
+  if (viewer != nullptr && !member.pattern.empty()) {
+    interest.principal = viewer->principal;
+    interest.groups = viewer->groups;
+  }
   const auto [reads, first] = readings_.try_emplace(std::move(interest));
   if (reads == member.reads) return false;
   if (first) {

@@ -31,6 +31,7 @@ struct Interest {
   std::vector<std::string> topics;
   std::string pattern;
   std::optional<std::string> principal;  // nothing: there is no pattern, or no request yet
+  std::vector<std::string> groups{};     // two tokens of one user can differ in them
   friend auto operator<=>(const Interest&, const Interest&) = default;
 };
 

@@ -80,7 +80,8 @@ bool describe_member(LiveConsumer& member, const HeartbeatRequest& request, cons
 
 bool update_reading(ConsumerGroup& group, LiveConsumer& member, const HeartbeatRequest& request,
                     const Viewer& viewer, const Topics& topics) {
-  const bool same_viewer = member.pattern.empty() || member.reads->first.principal == viewer.principal;
+  const bool same_viewer = member.pattern.empty() || (member.reads->first.principal == viewer.principal &&
+                                                      member.reads->first.groups == viewer.groups);
   if (same_viewer && !request.subscribed_topic_names && !request.subscribed_topic_regex) return false;
   std::vector<std::string> names = member.topics;
   if (request.subscribed_topic_names) {

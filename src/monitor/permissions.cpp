@@ -1,22 +1,26 @@
 #include "esc/monitor/permissions.h"
 
+#include <map>
+#include <utility>
+
 namespace esc::monitor {
 
 std::string principal_of(const async_client::Caller& caller) {
   return std::string(auth::kPrincipalPrefix) + caller.user;
 }
 
-Permissions::Permissions(const async_client::Caller& caller, const std::set<auth::Rule>& own,
-                         const std::set<auth::Rule>& wildcard)
-    : principal_(principal_of(caller)), host_(caller.host) {
-  rights_.set(principal_, own);
-  rights_.set(auth::kEverybody, wildcard);
-  for (const auto* acls : {&own, &wildcard}) {
-    for (const auth::Rule& acl : *acls) {
+Permissions::Permissions(const async_client::Caller& caller, std::vector<std::string> groups,
+                         const std::set<auth::Rule>& acls)
+    : principal_(principal_of(caller)), groups_(std::move(groups)), host_(caller.host) {
+  std::map<std::string_view, std::set<auth::Rule>> by_principal;
+  for (const auth::Rule& acl : acls) by_principal[acl.principal].insert(acl);
+  for (const auto& [principal, own] : by_principal) rights_.set(principal, own);
+  auth::Principals{principal_, groups_}.for_each([&](std::string_view principal) {
+    for (const auth::Rule& acl : by_principal[principal]) {
       if (acl.permission == auth::Permission::deny && !describes(acl.type, acl.resource))
         partly_denied_.insert(acl.type);
     }
-  }
+  });
 }
 
 Permissions Permissions::unrestricted() {
@@ -26,7 +30,8 @@ Permissions Permissions::unrestricted() {
 }
 
 bool Permissions::allows(auth::Operation operation, auth::ResourceType type, std::string_view name) const {
-  return unrestricted_ || (rights_.operations(principal_, host_, type, name) & auth::bit(operation)) != 0;
+  return unrestricted_ ||
+         (rights_.operations({principal_, groups_}, host_, type, name) & auth::bit(operation)) != 0;
 }
 
 // Only an ACL for the resource * matches the empty name.

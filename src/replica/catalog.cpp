@@ -9,8 +9,8 @@ namespace {
 
 // Version 1 knows no nodes; it is still written as long as there are none. So is version 2 as long as nobody
 // has chosen who leads, or changed the number of groups or settings of nodes and groups, and version 3 as
-// long as there are neither users nor rules nor quotas. Version 5 adds the origins of credentials, and
-// logouts.
+// long as there are neither users nor rules nor quotas. Version 5 adds the origins of credentials, the
+// groups of users, and logouts.
 constexpr std::uint32_t kStateVersion = 1;
 constexpr std::uint32_t kStateVersionWithNodes = 2;
 constexpr std::uint32_t kStateVersionOfLevel2 = 3;
@@ -134,7 +134,7 @@ CatalogChange Catalog::carry_out(SetQuota command) {
   return {.quotas = true};
 }
 
-CatalogChange Catalog::carry_out(SetUserWithOrigin command) {
+CatalogChange Catalog::carry_out(SetUserOfLevel4 command) {
   return carry_out(SetUser{std::move(command.user)});
 }
 
@@ -160,7 +160,7 @@ void Catalog::note(const PartitionAssignment& assignment) {
 void Catalog::save(std::vector<std::byte>& out) const {
   ByteWriter writer(out);
   const bool of_level_4 = !logouts_.empty() || std::ranges::any_of(users_, [](const auto& named) {
-    return named.second.origin != CredentialOrigin::unrecorded;
+    return named.second.origin != CredentialOrigin::unrecorded || !named.second.groups.empty();
   });
   const bool of_level_3 = !users_.empty() || !rules_.empty() || !quotas_.empty();
   const bool of_level_2 =
@@ -188,7 +188,10 @@ void Catalog::save(std::vector<std::byte>& out) const {
     for (const auth::Rule& rule : rules) write_fields(writer, rule);
   write_fields(writer, quotas_);
   if (!of_level_4) return;
-  for (const auto& [name, user] : users_) write_fields(writer, user.origin);
+  for (const auto& [name, user] : users_) {
+    write_fields(writer, user.origin);
+    write_fields(writer, user.groups);
+  }
   write_fields(writer, logouts_);
 }
 
@@ -231,7 +234,10 @@ Status Catalog::load(ByteView state) {
       quotas_.insert(std::move(each));
   }
   if (version >= kStateVersionOfLevel4) {
-    for (auto& [name, user] : users_) user.origin = read_fields<CredentialOrigin>(reader);
+    for (auto& [name, user] : users_) {
+      user.origin = read_fields<CredentialOrigin>(reader);
+      user.groups = read_fields<std::vector<std::string>>(reader);
+    }
     for (auto& each : read_fields<std::vector<SetLogouts>>(reader)) carry_out(std::move(each));
   }
   if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint does not decode");

@@ -10,6 +10,7 @@
 #include "../../src/app/lane.h"
 #include "../../src/app/logins.h"
 #include "../../src/app/module_options.h"
+#include "../../src/broker/admin/user_change.h"
 #include "../../src/broker/groups/coordinators.h"
 #include "../../src/broker/requests/login.h"
 #include "../../src/broker/transactions/transactions.h"
@@ -196,10 +197,12 @@ const auth::test::SigningKey& issuer_key() {
 // The user that the broker's token validator finds in a token.
 Observed observe_token(TestNode& node) {
   const std::string token = issuer_key().token(
-      "ES256", R"({"iss":"joe","aud":"events","exp":1800000600,"sub":"ann","email":"ann@example.org"})");
+      "ES256", R"({"iss":"joe","aud":"events","exp":1800000600,"sub":"ann","email":"ann@example.org",)"
+               R"("roles":["ops"]})");
   if (broker_of(node).tokens == nullptr) return "no validator";
   const auto found = broker_of(node).tokens->judge(token, 1'800'000'000'000);
-  return found ? found->user : found.error().message;
+  if (!found) return found.error().message;
+  return found->groups.empty() ? found->user : found->groups.front();
 }
 
 // The port, {port0} or {port1}, at which the node requests the issuer's keys.
@@ -341,6 +344,7 @@ Checks listener_checks() {
       {"oauth.issuer", "joe", "ann", observe_token, with_oauth({{"oauth.issuer", "jim"}})},
       {"oauth.audience", "events", "ann", observe_token, with_oauth({{"oauth.audience", "mail"}})},
       {"oauth.claim", "email", "ann@example.org", observe_token, with_oauth()},
+      {"oauth.groups_claim", "roles", "ops", observe_token, with_oauth()},
       {"oauth.jwks_file", "{dir}/keys.json", "ann", observe_token,
        with_oauth({{"oauth.jwks_file", "{dir}/none"}})},
       {"oauth.jwks_url", "https://127.0.0.1:{port1}/keys", "{port1}", observe_key_request,
@@ -364,6 +368,8 @@ Checks listener_security_checks() {
        {broker::RightsMode::on, 401},
        ESC_OBSERVE(broker_of(node).rights, http_status(node, "/metrics")),
        with_http()},
+      {"kafka.administrators", "Group:ops", true,
+       ESC_OBSERVE(broker::is_administrator(broker_of(node), {.groups = {"ops"}}))},
       {"kafka.mechanisms", "SCRAM-SHA-512", "SCRAM-SHA-512",
        ESC_OBSERVE(broker::mechanisms_of(broker_of(node), ListenerId(0)).names().at(0))},
       {"kafka.certificates",

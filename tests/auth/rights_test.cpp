@@ -29,11 +29,11 @@ Rule deny(Operation operation, std::string resource, PatternType pattern = Patte
 
 // What ann may do to a topic.
 std::uint32_t rights_of_ann(const std::vector<Rule>& rules, std::string_view topic = "orders") {
-  return rights_by(rules).operations("User:ann", "10.0.0.1", ResourceType::topic, topic);
+  return rights_by(rules).operations({"User:ann"}, "10.0.0.1", ResourceType::topic, topic);
 }
 
 bool may_write_somewhere(const std::vector<Rule>& rules) {
-  return rights_by(rules).any_resource("User:ann", "10.0.0.1", ResourceType::topic, write);
+  return rights_by(rules).any_resource({"User:ann"}, "10.0.0.1", ResourceType::topic, write);
 }
 
 TEST(Rights, nothing_is_allowed_without_a_rule) {
@@ -67,7 +67,7 @@ TEST(Rights, one_principal_has_others_while_the_rest_stay) {
   of_bob.principal = "User:bob";
   Rights rights = rights_by({allow(read, "orders"), of_bob});
   const auto operations = [&](std::string_view who) {
-    return rights.operations(who, "10.0.0.1", ResourceType::topic, "orders");
+    return rights.operations({who}, "10.0.0.1", ResourceType::topic, "orders");
   };
   rights.set("User:ann", {allow(all, "ord", PatternType::prefixed), deny(write, "orders")});
   EXPECT_EQ(operations("User:ann"), operations_of(ResourceType::topic) & ~bit(write));
@@ -89,14 +89,15 @@ TEST(Rights, a_rule_is_for_a_user_at_a_host) {
   Rule rule = allow(create, "orders");
   rule.host = "10.0.0.1";
   const Rights rights = rights_by({rule});
-  EXPECT_EQ(rights.operations("User:ann", "10.0.0.1", ResourceType::topic, "orders"), bit(create));
-  EXPECT_EQ(rights.operations("User:ann", "10.0.0.2", ResourceType::topic, "orders"), 0U);
-  EXPECT_EQ(rights.operations("User:ann", "", ResourceType::topic, "orders"), 0U) << "of unknown origin";
-  EXPECT_EQ(rights.operations("User:bob", "10.0.0.1", ResourceType::topic, "orders"), 0U);
-  EXPECT_EQ(rights.operations("User:ann", "10.0.0.1", ResourceType::group, "orders"), 0U);
+  EXPECT_EQ(rights.operations({"User:ann"}, "10.0.0.1", ResourceType::topic, "orders"), bit(create));
+  EXPECT_EQ(rights.operations({"User:ann"}, "10.0.0.2", ResourceType::topic, "orders"), 0U);
+  EXPECT_EQ(rights.operations({"User:ann"}, "", ResourceType::topic, "orders"), 0U) << "of unknown origin";
+  EXPECT_EQ(rights.operations({"User:bob"}, "10.0.0.1", ResourceType::topic, "orders"), 0U);
+  EXPECT_EQ(rights.operations({"User:ann"}, "10.0.0.1", ResourceType::group, "orders"), 0U);
 
   rule.principal = "User:*";
-  EXPECT_EQ(rights_by({rule}).operations("User:bob", "10.0.0.1", ResourceType::topic, "orders"), bit(create));
+  EXPECT_EQ(rights_by({rule}).operations({"User:bob"}, "10.0.0.1", ResourceType::topic, "orders"),
+            bit(create));
 }
 
 TEST(Rights, a_producer_may_write_to_some_topic_unless_all_that_is_allowed_is_denied) {
@@ -125,7 +126,8 @@ TEST(Rights, answer_as_if_they_looked_at_every_rule) {
     const NaiveRights naive(rules);
     for (int i = 0; i < 30; ++i) {
       const Question asked = some_question(pick);
-      const std::uint32_t operations = rights.operations(asked.principal, asked.host, asked.type, asked.name);
+      const std::uint32_t operations =
+          rights.operations({asked.principal}, asked.host, asked.type, asked.name);
       ASSERT_EQ(operations & ~operations_of(asked.type), 0U);
       for (const Operation operation : kOperations) {
         if ((operations_of(asked.type) & bit(operation)) == 0) continue;
@@ -133,12 +135,31 @@ TEST(Rights, answer_as_if_they_looked_at_every_rule) {
                                     std::to_string(static_cast<int>(operation)) + ", " + asked.principal +
                                     ", " + asked.host + ", " + shown(asked.name);
         ASSERT_EQ((operations & bit(operation)) != 0, naive.allows(asked, operation)) << context;
-        ASSERT_EQ(rights.any_resource(asked.principal, asked.host, asked.type, operation),
+        ASSERT_EQ(rights.any_resource({asked.principal}, asked.host, asked.type, operation),
                   naive.allows_any(asked, operation))
             << context;
       }
     }
   }
+}
+
+TEST(Rights, the_acls_of_all_groups_apply_and_any_deny_wins) {
+  const auto of = [](Rule rule, const char* principal) {
+    rule.principal = principal;
+    return rule;
+  };
+  const Rights rights =
+      rights_by({allow(read, "orders"), of(allow(write, "orders"), "Group:dev"),
+                 of(deny(all, "ord", PatternType::prefixed), "Group:interns"),
+                 of(allow(alter, "orders"), "Group:ann"), of(allow(remove, "orders"), "User:dev")});
+  const auto as_member = [&](const std::vector<std::string>& groups) {
+    const Principals ann{"User:ann", groups};
+    return std::pair(rights.operations(ann, "10.0.0.1", ResourceType::topic, "orders"),
+                     rights.any_resource(ann, "10.0.0.1", ResourceType::topic, write));
+  };
+  EXPECT_EQ(as_member({}), std::pair(bit(read) | bit(describe), false));
+  EXPECT_EQ(as_member({"Group:other", "Group:dev"}), std::pair(bit(read) | bit(write) | bit(describe), true));
+  EXPECT_EQ(as_member({"Group:dev", "Group:interns"}), std::pair(0U, false));
 }
 
 }  // namespace

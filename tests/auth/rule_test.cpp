@@ -43,7 +43,10 @@ TEST(Rule, is_refused_when_it_could_never_count) {
   EXPECT_NE(refusal([](Rule& rule) { rule.resource = std::string(kResourceBytesMax + 1, 'a'); }), "");
   EXPECT_NE(refusal([](Rule& rule) { rule.principal = "ann"; }), "");
   EXPECT_NE(refusal([](Rule& rule) { rule.principal = "User:"; }), "");
-  EXPECT_NE(refusal([](Rule& rule) { rule.principal = "Group:staff"; }), "");
+  EXPECT_NE(refusal([](Rule& rule) { rule.principal = "Role:staff"; }), "");
+  EXPECT_NE(refusal([](Rule& rule) { rule.principal = "Group:*"; }), "");
+  EXPECT_NE(refusal([](Rule& rule) { rule.principal = "Group:"; }), "");
+  EXPECT_EQ(refusal([](Rule& rule) { rule.principal = "Group:" + std::string(255, 'g'); }), "");
   EXPECT_NE(refusal([](Rule& rule) { rule.principal = "User:" + std::string(kNameBytesMax + 1, 'a'); }), "");
   EXPECT_NE(refusal([](Rule& rule) { rule.host = ""; }), "");
   EXPECT_NE(refusal([](Rule& rule) { rule.host = "client.example"; }), "");
@@ -62,7 +65,7 @@ TEST(Rule, can_be_stored_without_having_an_effect) {
   std::vector<Rule> rules(5, kRule);
   rules[0].operation = Operation::two_phase_commit;
   rules[1].type = ResourceType::user;
-  rules[2].principal = "Group:staff";
+  rules[2].principal = "Role:staff";
   rules[3].host = "client.example";
   rules[4].operation = Operation::idempotent_write;
   for (const Rule& rule : rules) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "../../src/auth/signature.h"
+#include "esc/auth/user_group.h"
 #include "issuer.h"
 
 namespace esc::auth::test {
@@ -217,6 +218,48 @@ TEST(Bearer, anything_else_is_refused_without_showing_the_token) {
     EXPECT_EQ(bearer.error().code, Errc::corruption);
     EXPECT_EQ(bearer.error().message.find("a.b.c"), std::string::npos);
   }
+}
+
+// Returns the groups, each followed by ';', or the reason of the rejection.
+std::string groups_by(const std::string& claim, const std::string& members) {
+  TokenRules rules = kRules;
+  rules.groups_claim = claim;
+  const auto found =
+      check_token(rsa().token("RS256", claims("ann", members)), keys_of(rsa().jwk()), rules, kNow);
+  if (!found) return found.error().message;
+  std::string text;
+  for (const std::string& group : found->groups) text += group + ";";
+  return text;
+}
+
+TEST(Token, gives_the_groups_of_the_configured_claim) {
+  EXPECT_EQ(groups_by("groups", R"(,"groups":["b","/a","b","*",""])"), "/a;b;");
+  EXPECT_EQ(groups_by("groups", R"(,"groups":"Domain Users")"), "Domain Users;");
+  EXPECT_EQ(groups_by("groups", R"(,"groups":null)"), "");
+  EXPECT_EQ(groups_by("groups", ""), "");
+  EXPECT_EQ(groups_by("", R"(,"groups":["a"],"":["a"])"), "");
+  EXPECT_EQ(groups_by("realm_access.roles", R"(,"realm_access":{"roles":["a"]})"), "a;");
+  EXPECT_EQ(groups_by("realm_access.roles", R"(,"realm_access":["roles"])"), "");
+  EXPECT_EQ(groups_by("https://example.com/groups", R"(,"https://example.com/groups":["a"])"), "a;");
+  EXPECT_EQ(groups_by("access.app.v1.roles", R"(,"access":{"app":{},"app.v1":{"roles":["a"]}})"), "a;");
+}
+
+TEST(Token, is_rejected_if_its_groups_may_be_incomplete) {
+  for (const char* const value : {"7", "true", "{}", R"({"a":"b"})", R"(["a",7])", R"([["a"]])"})
+    EXPECT_TRUE(groups_by("groups", R"(,"groups":)"s + value).contains("array of strings")) << value;
+  EXPECT_TRUE(groups_by("groups", R"(,"_claim_names":{"groups":"src1"})").contains("another server"));
+  std::string list = R"(,"groups":["0")";
+  for (std::size_t i = 1; i < kGroupsOfTokenMax; ++i) list += ",\"" + std::to_string(i) + "\"";
+  EXPECT_EQ(std::ranges::count(groups_by("groups", list + "]"), ';'), kGroupsOfTokenMax);
+  EXPECT_TRUE(groups_by("groups", list + R"(,"more"])").contains("more than 1,000 groups"));
+}
+
+TEST(Token, names_its_user_in_a_nested_claim) {
+  TokenRules rules = kRules;
+  rules.claim = "kubernetes.io.serviceaccount.name";
+  const std::string token =
+      rsa().token("RS256", claims("x", R"(,"kubernetes.io":{"serviceaccount":{"name":"job"}})"));
+  EXPECT_EQ(check_token(token, keys_of(rsa().jwk()), rules, kNow).value().user, "job");
 }
 
 }  // namespace

@@ -133,6 +133,14 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
   of_logout.number(std::uint8_t{12});
   of_logout.text("u");
   of_logout.number(std::int64_t{7});
+  std::vector<std::byte> groups;
+  ByteWriter of_groups(groups);
+  of_groups.number(std::uint8_t{13});
+  write_fields(of_groups, ChangeUser{.name = "u"});
+  for (const char* const name : {"a", "b"}) {
+    of_groups.number(std::uint32_t{1});
+    of_groups.text(name);
+  }
   const std::vector<std::pair<CatalogOrder::Asked, std::vector<std::byte>>> orders = {
       {ChangeUser{.name = "u",
                   .existing = ChangeUser::Existing::refused,
@@ -150,8 +158,9 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
       {ChangeQuota{.entity = {.named = replica::QuotaEntity::kUser, .user = "u"},
                    .changes = {{.key = "k", .value = 1, .removed = true}}},
        quota},
-      {EndSession{.user = "u", .session = 7}, logout}};
-  ASSERT_EQ(orders.size(), kOwnLayouts);
+      {EndSession{.user = "u", .session = 7}, logout},
+      {ChangeUser{.name = "u", .groups_removed = {"a"}, .groups_added = {"b"}}, groups}};
+  ASSERT_EQ(orders.size(), kOwnLayouts + 1) << "ChangeUser has two";
   for (const auto& [asked, bytes] : orders) {
     std::vector<std::byte> sent;
     ByteWriter into(sent);

@@ -64,5 +64,13 @@ TEST(AclImport, names_a_deny_that_has_no_effect_on_either_side) {
       plan->left_out[0].starts_with("DENY Read on topic salaries for User:ann from host client.example: "));
 }
 
+TEST(AclImport, copies_acls_for_groups_on_request) {
+  const std::set acls{source_acl(kImportAllow, "*", "Group:staff"),
+                      source_acl(kImportDeny, "*", "Group:interns")};
+  EXPECT_TRUE(plan_acl_import(acls, HostMatching::text).error().message.contains("--with-groups"));
+  EXPECT_EQ(plan_acl_import(acls, HostMatching::text, true).value().rules, acls);
+  EXPECT_FALSE(plan_acl_import({source_acl(kImportDeny, "*", "Group:*")}, HostMatching::text, true));
+}
+
 }  // namespace
 }  // namespace esc::esctl

@@ -79,10 +79,24 @@ TEST(AclWords, that_say_nothing_are_refused_with_what_would) {
   refused({.user = "a", .operations = {"raed"}, .topics = {"t"}}, "did you mean read?");
   refused({.user = "a", .operations = {"xyzxyzxyz"}, .topics = {"t"}}, "there are read, write");
   refused({.user = "a", .operations = {"read"}}, "--topic");
-  refused({.user = "User:a", .operations = {"read"}, .topics = {"t"}}, "write a instead of User:a");
+  refused({.user = "Group:*", .operations = {"read"}, .topics = {"t"}}, "User:* means all users");
   refused({.user = "", .operations = {"read"}, .topics = {"t"}}, "User:NAME");
   refused({.user = "a", .operations = {"read"}, .topics = {""}}, "name of its resource");
   refused({.user = "a", .operations = {"read"}, .topics = {"t"}, .host = "web-1"}, "IP address");
+}
+
+TEST(AclWords, a_printed_principal_reads_back_as_itself) {
+  for (const auto& [principal, text] :
+       std::vector<std::pair<std::string, std::string>>{{"User:ann", "ann"},
+                                                        {"User:*", "*"},
+                                                        {"Group:ops", "Group:ops"},
+                                                        {"User:Group:ops", "User:Group:ops"},
+                                                        {"User:User:a", "User:User:a"},
+                                                        {"User:spiffe://a/b", "spiffe://a/b"}}) {
+    EXPECT_EQ(principal_text(principal), text);
+    EXPECT_EQ(principal_in(text), principal);
+  }
+  EXPECT_EQ(principal_in("User:ann"), "User:ann");
 }
 
 }  // namespace

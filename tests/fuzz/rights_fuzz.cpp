@@ -18,11 +18,11 @@ void require(bool condition) {
 void ask(const std::vector<Rule>& rules, const test::Question& asked) {
   const Rights rights = test::rights_by(rules);
   const test::NaiveRights naive(rules);
-  const std::uint32_t operations = rights.operations(asked.principal, asked.host, asked.type, asked.name);
+  const std::uint32_t operations = rights.operations({asked.principal}, asked.host, asked.type, asked.name);
   for (const Operation operation : test::kOperations) {
     if ((operations_of(asked.type) & bit(operation)) == 0) continue;
     require(((operations & bit(operation)) != 0) == naive.allows(asked, operation));
-    require(rights.any_resource(asked.principal, asked.host, asked.type, operation) ==
+    require(rights.any_resource({asked.principal}, asked.host, asked.type, operation) ==
             naive.allows_any(asked, operation));
   }
 }

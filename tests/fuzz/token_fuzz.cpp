@@ -25,7 +25,7 @@ const TokenKeys& issuer_keys() {
 }
 
 void judge(std::string_view token) {
-  const TokenRules rules{.issuer = "joe", .audience = "events"};
+  const TokenRules rules{.issuer = "joe", .audience = "events", .groups_claim = "realm.groups"};
   require(!check_token(token, issuer_keys(), rules, kNow).has_value());
 }
 

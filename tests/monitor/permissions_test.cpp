@@ -25,7 +25,7 @@ TEST(Permissions, a_total_needs_the_wildcard_and_no_denial_at_the_address) {
   auth::Rule denial{ResourceType::topic,  auth::PatternType::prefixed, "pay", "User:*", "10.0.0.2",
                     auth::Operation::all, auth::Permission::deny};
   const auto sees_all = [&](const std::string& host, const auth::Rule& own) {
-    return Permissions({"ann", host}, {own}, {denial}).describes_all(ResourceType::topic);
+    return Permissions({"ann", host}, {}, {own, denial}).describes_all(ResourceType::topic);
   };
   EXPECT_TRUE(sees_all("10.0.0.1", all));
   EXPECT_FALSE(sees_all("10.0.0.2", all));
@@ -33,6 +33,15 @@ TEST(Permissions, a_total_needs_the_wildcard_and_no_denial_at_the_address) {
   denial.operation = auth::Operation::write;
   EXPECT_TRUE(sees_all("10.0.0.2", all));
   EXPECT_FALSE(Permissions().describes(ResourceType::topic, "orders"));
+}
+
+TEST(Permissions, a_denial_for_a_group_hides_totals_from_its_members_only) {
+  auth::Rule denial = describe_acl(ResourceType::topic, "salaries");
+  denial.principal = "Group:interns";
+  denial.permission = auth::Permission::deny;
+  const std::set acls{describe_acl(ResourceType::topic, "*"), denial};
+  EXPECT_TRUE(Permissions({"ann", "10.0.0.1"}, {"Group:dev"}, acls).describes_all(ResourceType::topic));
+  EXPECT_FALSE(Permissions({"ann", "10.0.0.1"}, {"Group:interns"}, acls).describes_all(ResourceType::topic));
 }
 
 TEST(Permissions, metrics_neither_name_nor_count_hidden_resources) {
@@ -52,9 +61,9 @@ TEST(Permissions, metrics_neither_name_nor_count_hidden_resources) {
   std::string text;
   registry.write_prometheus(text);
   EXPECT_EQ(visible_metrics(text, Permissions::unrestricted()), text);
-  const Permissions ann({"ann", "10.0.0.1"},
-                        {describe_acl(ResourceType::group, odd), describe_acl(ResourceType::topic, "orders")},
-                        {});
+  const Permissions ann(
+      {"ann", "10.0.0.1"}, {},
+      {describe_acl(ResourceType::group, odd), describe_acl(ResourceType::topic, "orders")});
   const std::string visible = visible_metrics(text, ann);
   EXPECT_TRUE(visible.contains(" 71\n") && visible.contains(" 72\n")) << visible;
   EXPECT_FALSE(visible.contains(" 9") || visible.contains("transaction")) << visible;

@@ -299,7 +299,8 @@ TEST(Catalog, credential_origins_and_logouts_survive_a_checkpoint) {
   catalog.save(state);
   EXPECT_EQ(state[0], std::byte{4}) << "older releases read this version";
   catalog.apply(Index(2),
-                encode(SetUserWithOrigin{{.name = "bob", .origin = CredentialOrigin::one_password}}));
+                encode(SetUserOfLevel4{
+                    {.name = "bob", .origin = CredentialOrigin::one_password, .groups = {"a", "b"}}}));
   catalog.apply(Index(3), encode(SetLogouts{"alice", logouts}));
   state.clear();
   catalog.save(state);
@@ -416,8 +417,8 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
        CatalogBytes()(1, 11)(4, 1)(1, 2)(1, 3)("t")("User:u")("*")(1, 3)(1, 3)(4, 0)},
       {SetQuota{{.named = QuotaEntity::kUser | QuotaEntity::kClient, .user = "u"}, {{"k", 1.0}}},
        CatalogBytes()(1, 12)(1, 3)("u")("")("")(4, 1)("k")(8, 0x3ff0'0000'0000'0000)},
-      {SetUserWithOrigin{{.name = "u", .origin = CredentialOrigin::separate}},
-       CatalogBytes()(1, 13)("u")(1, 0)(1, 0)(4, 0)(4, 0)(1, 2)},
+      {SetUserOfLevel4{{.name = "u", .origin = CredentialOrigin::separate, .groups = {"g"}}},
+       CatalogBytes()(1, 13)("u")(1, 0)(1, 0)(4, 0)(4, 0)(1, 2)(4, 1)("g")},
       {SetLogouts{"u", {.generation = 3, .sessions = {7}}}, CatalogBytes()(1, 14)("u")(4, 3)(4, 1)(8, 7)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   for (const auto& [command, bytes] : commands) {

@@ -10,6 +10,7 @@
 #include "esc/wire/api/create_acls.h"
 #include "esc/wire/api/delete_acls.h"
 #include "esc/wire/api/describe_acls.h"
+#include "esc/wire/api/describe_users.h"
 #include "json.h"
 #include "outcome.h"
 #include "table.h"
@@ -59,9 +60,20 @@ AclResource anything() {
   return {auth::ResourceType::any, auth::PatternType::any, ""};
 }
 
-std::string user_of(std::string_view principal) {
-  if (principal.starts_with(auth::kPrincipalPrefix)) principal.remove_prefix(auth::kPrincipalPrefix.size());
-  return std::string(principal);
+// Returns the principals whose ACLs apply to this one. Kafka has no DescribeUsers, and no user groups.
+Result<std::set<std::string>> principals_for(Client& client, const std::string& principal) {
+  std::set<std::string> principals{principal, std::string(auth::kEverybody)};
+  if (!principal.starts_with(auth::kPrincipalPrefix) || !client.offers(wire::ApiKey::describe_users))
+    return principals;
+  const wire::String name = std::string_view(principal).substr(auth::kPrincipalPrefix.size());
+  const auto reply = client.call<wire::DescribeUsersResponse>(
+      wire::DescribeUsersRequest{.users = wire::Array<wire::String>(&name, 1)});
+  if (!reply) return std::unexpected(reply.error());
+  for (const auto& user : reply->message.users) {
+    for (const std::string_view group : user.groups)
+      principals.insert(fmt::format("{}{}", auth::kGroupPrefix, group));
+  }
+  return principals;
 }
 
 // What was done to them, as a member of the JSON document and as a heading; the latter may be empty.
@@ -75,7 +87,10 @@ void print_rules(const Options& options, const Title& title, const Rules& rules)
   using Line = std::tuple<std::string, AclResource, std::string, auth::Permission>;
   std::map<Line, std::vector<std::string>> lines;
   for (const auth::Rule& rule : rules)
-    lines[{user_of(rule.principal), {rule.type, rule.pattern, rule.resource}, rule.host, rule.permission}]
+    lines[{principal_text(rule.principal),
+           {rule.type, rule.pattern, rule.resource},
+           rule.host,
+           rule.permission}]
         .push_back(operation_text(rule.operation));
   Json items = Json::array();
   Table table({{"USER"}, {"RULE"}, {"OPERATIONS"}, {"TO"}, {"FROM HOST"}});
@@ -101,8 +116,6 @@ void print_rules(const Options& options, const Title& title, const Rules& rules)
 }  // namespace
 
 Status acl_list(const Options& options, const AclWords& about) {
-  const auto principal = principal_in(about.user);
-  if (!principal) return std::unexpected(principal.error());
   std::vector<AclResource> resources = resources_in(about);
   // A name means what counts for it, a pattern itself.
   for (AclResource& resource : resources) {
@@ -117,10 +130,11 @@ Status acl_list(const Options& options, const AclWords& about) {
   for (const AclResource& resource : resources) {
     if (Status status = add_matching(*client, filter_for(resource), rules); !status) return status;
   }
-  if (!about.user.empty())
-    std::erase_if(rules, [&](const auth::Rule& rule) {
-      return rule.principal != *principal && rule.principal != auth::kEverybody;
-    });
+  if (!about.user.empty()) {
+    const auto principals = principals_for(*client, principal_in(about.user));
+    if (!principals) return std::unexpected(principals.error());
+    std::erase_if(rules, [&](const auth::Rule& rule) { return !principals->contains(rule.principal); });
+  }
   if (rules.empty() && options.output == Output::table) {
     fmt::print("There are no {}rules.\n", about.user.empty() && is_all ? "" : "such ");
     return {};

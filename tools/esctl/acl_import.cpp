@@ -35,14 +35,21 @@ std::string import_line(const auth::Rule& rule, std::string_view reason) {
 
 }  // namespace
 
-Result<AclImport> plan_acl_import(const std::set<auth::Rule>& source, HostMatching matching) {
+Result<AclImport> plan_acl_import(const std::set<auth::Rule>& source, HostMatching matching,
+                                  bool with_groups) {
   AclImport plan;
   std::string unenforceable;
   for (const auth::Rule& original : source) {
     auth::Rule rule = original;
     rule.host = auth::canonical_host(rule.host).value_or(rule.host);
     const bool allows = rule.permission == auth::Permission::allow;
-    if (const Status effective = auth::check_effective(rule); !effective) {
+    Status effective = auth::check_effective(rule);
+    if (effective && auth::is_for_group(rule) && !with_groups) {
+      effective = fail(Errc::unsupported,
+                       "the members of this group are unknown; add --with-groups if the groups here have the "
+                       "same members");
+    }
+    if (!effective) {
       // A valid ACL for a user that has no effect here has none in Kafka either. Other principal types may
       // come from a plugin of the source.
       const bool is_harmless =

@@ -22,7 +22,9 @@ struct AclImport {
   std::vector<std::string> left_out;  // each line names an ACL and the reason
 };
 
-// Fails if a DENY that may apply at the source cannot be enforced here.
-[[nodiscard]] Result<AclImport> plan_acl_import(const std::set<auth::Rule>& source, HostMatching matching);
+// Fails if a DENY that may apply at the source cannot be enforced here. The members of a group at the
+// source are unknown, so ACLs for groups count as enforceable only `with_groups`.
+[[nodiscard]] Result<AclImport> plan_acl_import(const std::set<auth::Rule>& source, HostMatching matching,
+                                                bool with_groups = false);
 
 }  // namespace esc::esctl

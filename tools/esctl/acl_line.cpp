@@ -16,6 +16,7 @@ constexpr const char* kAclExamples =
     "  esctl acl {0} alice read,write --topic orders\n"
     "  esctl acl {0} billing consume --topic orders --group billing\n"
     "  esctl acl {0} shop produce --topic 'shop.*'\n"
+    "  esctl acl {0} Group:analysts read --topic orders\n"
     "  esctl acl {0} '*' describe --cluster";
 
 void add_resources(CLI::App& command, AclWords& words) {
@@ -41,7 +42,8 @@ struct RuleCommand {
 void add_rule_command(CLI::App& parent, const Options& options, Command& chosen, const RuleCommand& command) {
   auto* app = parent.add_subcommand(command.name, command.meaning);
   auto words = std::make_shared<AclWords>();
-  app->add_option("USER", words->user, "The user; '*' is everybody")->required();
+  app->add_option("USER", words->user, "A user, Group:NAME for a user group, or '*' for all users")
+      ->required();
   app->add_option("OPERATION", words->operations,
                   "consume, produce, all, read, write, create, delete, alter, describe, describe-configs, "
                   "alter-configs, cluster-action, idempotent-write; several with commas")
@@ -73,7 +75,7 @@ void add_acl(CLI::App& root, Options& options, Command& chosen) {
       "administrators. Who changes rules is an administrator, too: esctl user --help says how to be one.");
   auto* list = app->add_subcommand("list", "List who may do what.");
   auto about = std::make_shared<AclWords>();
-  list->add_option("--user", about->user, "Only what counts for this user, with what counts for everybody");
+  list->add_option("--user", about->user, "Only the ACLs of this user, of its groups and of all users");
   add_resources(*list, *about);
   list->footer(
       "\nOf a topic or a group all rules are listed that count for it. With 'a.*' it is the rule for that."

@@ -127,6 +127,10 @@ Result<std::vector<std::uint32_t>> operations_of_each(const std::vector<AclResou
                           resources[static_cast<std::size_t>(left_out - wanted.begin())].type);
 }
 
+bool has_principal_type(std::string_view name) {
+  return name.starts_with(auth::kPrincipalPrefix) || name.starts_with(auth::kGroupPrefix);
+}
+
 }  // namespace
 
 std::vector<AclResource> resources_in(const AclWords& words) {
@@ -142,17 +146,17 @@ std::vector<AclResource> resources_in(const AclWords& words) {
   return resources;
 }
 
-Result<std::string> principal_in(std::string_view user) {
-  if (user.starts_with(auth::kPrincipalPrefix))
-    return fail(Errc::invalid_argument,
-                fmt::format("write {} instead of {}: only users have rights",
-                            shown(user.substr(auth::kPrincipalPrefix.size())), shown(user)));
-  return std::string(auth::kPrincipalPrefix) + typed(user);
+std::string principal_in(std::string_view name) {
+  return std::string(has_principal_type(name) ? "" : auth::kPrincipalPrefix) + typed(name);
+}
+
+std::string principal_text(std::string_view principal) {
+  if (!principal.starts_with(auth::kPrincipalPrefix)) return std::string(principal);
+  const std::string_view name = principal.substr(auth::kPrincipalPrefix.size());
+  return std::string(has_principal_type(name) ? principal : name);
 }
 
 Result<std::set<auth::Rule>> rules_in(const AclWords& words, auth::Permission permission) {
-  const auto principal = principal_in(words.user);
-  if (!principal) return std::unexpected(principal.error());
   const std::vector<AclResource> resources = resources_in(words);
   if (resources.empty())
     return fail(Errc::invalid_argument, "say to what: --topic, --group, --transactional-id or --cluster");
@@ -164,7 +168,7 @@ Result<std::set<auth::Rule>> rules_in(const AclWords& words, auth::Permission pe
       auth::Rule rule{.type = resources[i].type,
                       .pattern = resources[i].pattern,
                       .resource = resources[i].name,
-                      .principal = *principal,
+                      .principal = principal_in(words.user),
                       .host = auth::canonical_host(words.host).value_or(words.host),
                       .operation = static_cast<Operation>(std::countr_zero(left)),
                       .permission = permission};

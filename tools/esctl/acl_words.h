@@ -13,7 +13,7 @@ namespace esc::esctl {
 
 // As they were typed. A name that ends in * stands for all that begin so, and * alone for all there are.
 struct AclWords {
-  std::string user{};                     // * is everybody
+  std::string user{};                     // for principal_in(); * means all users
   std::vector<std::string> operations{};  // read, write, ..., all; consume and produce
   std::vector<std::string> topics{};
   std::vector<std::string> groups{};
@@ -31,8 +31,10 @@ struct AclResource {
 };
 [[nodiscard]] std::vector<AclResource> resources_in(const AclWords& words);
 
-// User:NAME. A failure says how a user is named here.
-[[nodiscard]] Result<std::string> principal_in(std::string_view user);
+// Returns the principal for NAME, User:NAME or Group:NAME.
+[[nodiscard]] std::string principal_in(std::string_view name);
+// Returns the shortest text that principal_in() reads as this principal.
+[[nodiscard]] std::string principal_text(std::string_view principal);
 
 // Each operation is for those of the resources to which it can be done. A failure says what does not fit.
 [[nodiscard]] Result<std::set<auth::Rule>> rules_in(const AclWords& words, auth::Permission permission);

@@ -18,6 +18,10 @@ using Command = std::function<Result<ExitCode>()>;
 // Of commands that either do their work or fail.
 [[nodiscard]] Result<ExitCode> plain(const Status& status);
 
+// These return what is wrong with HOST:PORT, or with a list of them, or an empty string.
+[[nodiscard]] std::string check_one_address(const std::string& text);
+[[nodiscard]] std::string check_address(const std::string& text);
+
 // Options that several commands have.
 void add_socket(CLI::App& command, Options& options);
 void take_partitions(CLI::App& command, std::vector<std::int32_t>& partitions);
@@ -26,6 +30,7 @@ void add_topic_send(CLI::App& parent, const Options& options, Command& chosen);
 void add_topic_empty(CLI::App& parent, const Options& options, Command& chosen);
 void add_transaction(CLI::App& root, const Options& options, Command& chosen);
 void add_secure(CLI::App& root, Options& options, Command& chosen);
+void add_user(CLI::App& root, Options& options, Command& chosen);
 void add_acl(CLI::App& root, Options& options, Command& chosen);
 void add_quota(CLI::App& root, Options& options, Command& chosen);
 

@@ -112,17 +112,21 @@ struct UserPasswordOptions {
   bool administrator = false;  // of a new user
   std::string password_file;   // empty: asked for
   bool generate = false;
-  std::int64_t former_ms = 0;  // so long the password before counts as well
+  std::int64_t former_ms = 0;       // so long the password before counts as well
+  std::vector<std::string> groups;  // of a new user
 };
 struct UserAlterOptions {
   std::string name;
   std::optional<bool> administrator;  // nothing: as it is
   std::optional<bool> locked;
+  std::vector<std::string> groups_added;
+  std::vector<std::string> groups_removed;
 };
 struct UserImportOptions {
   std::string bootstrap;       // of Kafka
   std::string command_config;  // how to get in there; empty: anybody may
   bool generate = false;       // passwords
+  bool with_groups = false;    // copy the ACLs for Group: principals
 };
 struct QuotaOptions {
   // Whom it is for; empty: not named, "*": all that have none of their own.

@@ -29,6 +29,9 @@ struct Salt {
 };
 
 Status change(Client& client, const UserChange& request, std::string_view what) {
+  const bool changes_groups = !request.groups_added.empty() || !request.groups_removed.empty();
+  if (changes_groups && !client.offers(UserChange::kApi, UserChange::kGroupsSince))
+    return fail(Errc::unsupported, "the node runs a release without user groups: upgrade the cluster first");
   const auto reply = client.call<wire::AlterUserResponse>(request);
   if (!reply) return std::unexpected(reply.error());
   if (reply->message.error_code == wire::ErrorCode::none) return {};
@@ -45,11 +48,13 @@ Status change(const Options& options, const UserChange& request, std::string_vie
 constexpr std::array kHashes = {auth::Hash::sha_256, auth::Hash::sha_512};
 using Salts = std::array<Salt, kHashes.size()>;
 
+Result<Reply<Users>> describe_user(Client& client, wire::String name) {
+  return client.call<Users>(wire::DescribeUsersRequest{.users = wire::Array<wire::String>(&name, 1)});
+}
+
 // Those that the user has: two passwords that count at a time share them.
 Status take_salts(Client& client, std::string_view user, Salts& salts) {
-  const wire::String name = user;
-  const auto reply =
-      client.call<Users>(wire::DescribeUsersRequest{.users = wire::Array<wire::String>(&name, 1)});
+  const auto reply = describe_user(client, user);
   if (!reply) return std::unexpected(reply.error());
   for (const Users::User& known : reply->message.users) {
     for (const auto& credential : known.credentials) {
@@ -120,22 +125,38 @@ std::vector<std::string> mechanisms_of(const Users::User& user) {
 
 void print_users(const Options& options, const Users& answer) {
   Json users = Json::array();
-  Table table({{"USER"}, {"ADMINISTRATOR"}, {"LOCKED"}, {"LOGS IN BY"}});
+  Table table({{"USER"}, {"ADMINISTRATOR"}, {"LOCKED"}, {"LOGS IN BY"}, {"GROUPS"}});
   for (const Users::User& user : answer.users) {
     const std::vector<std::string> mechanisms = mechanisms_of(user);
     Json names = Json::array();
     for (const std::string& each : mechanisms) names.push(each);
     Json item = Json::object();
     item.set("user", std::string(user.name)).set("administrator", user.administrator);
-    users.push(item.set("locked", user.locked).set("mechanisms", std::move(names)));
+    Json groups = Json::array();
+    for (const std::string_view group : user.groups) groups.push(std::string(group));
+    users.push(
+        item.set("locked", user.locked).set("mechanisms", std::move(names)).set("groups", std::move(groups)));
     table.add({std::string(user.name), user.administrator ? "yes" : "no", user.locked ? "yes" : "no",
-               mechanisms.empty() ? "-" : fmt::format("{}", fmt::join(mechanisms, ", "))});
+               mechanisms.empty() ? "-" : fmt::format("{}", fmt::join(mechanisms, ", ")),
+               user.groups.empty() ? "-" : fmt::format("{}", fmt::join(user.groups, ", "))});
   }
   if (options.output == Output::json) {
     fmt::print("{}\n", Json::object().set("users", std::move(users)).text());
   } else {
     fmt::print("{}", table.empty() ? "There are no users.\n" : table.text());
   }
+}
+
+// A caller that has just given up its own role may be unable to ask.
+void warn_if_administrator(const Options& options, const std::string& name) {
+  auto client = connect_as_administrator(options);
+  if (!client) return;
+  const auto reply = describe_user(*client, name);
+  if (!reply || std::ranges::none_of(reply->message.users, &Users::User::administrator)) return;
+  fmt::print(
+      stderr,
+      "esctl: {} is still an administrator through a group in kafka.administrators; use --remove-group\n",
+      shown(name));
 }
 
 }  // namespace
@@ -166,8 +187,11 @@ Status create_user(Client& client, const std::string& name, std::string_view pas
 Status user_create(const Options& options, const UserPasswordOptions& user) {
   const auto password = wanted_password(user);
   if (!password) return std::unexpected(password.error());
-  const UserChange request{
-      .name = user.name, .action = UserChange::kCreate, .administrator = user.administrator};
+  const std::vector<wire::String> groups(user.groups.begin(), user.groups.end());
+  const UserChange request{.name = user.name,
+                           .action = UserChange::kCreate,
+                           .administrator = user.administrator,
+                           .groups_added = groups};
   if (Status status = change_with_password(options, request, *password, "create"); !status) return status;
   print_done(options, user.name, "created", user.generate ? *password : "");
   return {};
@@ -183,14 +207,19 @@ Status user_password(const Options& options, const UserPasswordOptions& user) {
 }
 
 Status user_alter(const Options& options, const UserAlterOptions& user) {
-  if (!user.administrator && !user.locked)
+  if (!user.administrator && !user.locked && user.groups_added.empty() && user.groups_removed.empty())
     return fail(Errc::invalid_argument,
-                "nothing to change: give --lock, --unlock, --administrator or --no-administrator");
-  UserChange request{.name = user.name, .action = UserChange::kChange};
+                "nothing to change: give --lock, --unlock, --administrator, --no-administrator, "
+                "--add-group or --remove-group");
+  const std::vector<wire::String> removed(user.groups_removed.begin(), user.groups_removed.end());
+  const std::vector<wire::String> added(user.groups_added.begin(), user.groups_added.end());
+  UserChange request{
+      .name = user.name, .action = UserChange::kChange, .groups_removed = removed, .groups_added = added};
   if (user.administrator) request.administrator = *user.administrator;
   if (user.locked) request.locked = *user.locked;
   if (Status status = change(options, request, "change"); !status) return status;
   print_done(options, user.name, "changed");
+  if (user.administrator == false) warn_if_administrator(options, user.name);
   return {};
 }
 

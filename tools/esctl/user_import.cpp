@@ -103,7 +103,7 @@ Result<ImportSource> read_source(const Options& options, const UserImportOptions
   if (!matching) return std::unexpected(matching.error());
   const auto rules = rules_of(*kafka);
   if (!rules) return std::unexpected(rules.error());
-  auto acls = plan_acl_import(*rules, *matching);
+  auto acls = plan_acl_import(*rules, *matching, from.with_groups);
   if (!acls) return std::unexpected(acls.error());
   source.acls = *std::move(acls);
   source.quotas = all_quotas(*kafka);

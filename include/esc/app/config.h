@@ -130,6 +130,7 @@ struct KafkaConfig : ListenerSecurity {
   std::optional<HostPort> advertise;  // what clients are told; unset = `listen` with the bound port
   std::vector<ListenerConfig> listeners;
   Authorization rights = Authorization::off;  // the dynamic setting can only be stricter
+  std::string administrators;                 // for auth::parse_group_principals()
 };
 
 // [tls]: files that prove to clients who this node is, and to the node who they are.
@@ -144,8 +145,10 @@ struct OauthConfig {
   std::string jwks_file;  // the issuer's keys are there...
   std::string jwks_url;   // ...or there
   std::string claim = "sub";
+  std::string groups_claim;
   [[nodiscard]] bool configured() const {
-    return !issuer.empty() || !audience.empty() || !jwks_file.empty() || !jwks_url.empty();
+    return !issuer.empty() || !audience.empty() || !jwks_file.empty() || !jwks_url.empty() ||
+           !groups_claim.empty();
   }
 };
 

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -20,6 +21,19 @@
 
 namespace esc::auth {
 
+// The principals whose ACLs apply to one client.
+struct Principals {
+  std::string_view user;                  // User:NAME
+  std::span<const std::string> groups{};  // Group:NAME
+
+  // Calls `visit` with each of them, and with User:*.
+  void for_each(auto visit) const {
+    visit(user);
+    visit(kEverybody);
+    for (const std::string& group : groups) visit(std::string_view(group));
+  }
+};
+
 class Rights {
  public:
   // These are all rules of the principal from now on, and check() accepts them. Takes milliseconds where
@@ -29,18 +43,18 @@ class Rights {
   [[nodiscard]] bool has(std::string_view principal) const { return principals_.contains(principal); }
 
   // A bit() for each operation that is allowed, of those that can be done to the type: what Kafka's clients
-  // know as authorized operations. Takes microseconds, however many rules there are. `host` is as
+  // know as authorized operations. The time grows with the number of groups, not of ACLs. `host` is as
   // canonical_host() writes it.
-  [[nodiscard]] std::uint32_t operations(std::string_view principal, std::string_view host, ResourceType type,
+  [[nodiscard]] std::uint32_t operations(const Principals& client, std::string_view host, ResourceType type,
                                          std::string_view name) const;
   // Also covers operations that are not among operations_of(type), such as Delete on the cluster.
-  [[nodiscard]] bool allows(std::string_view principal, std::string_view host, ResourceType type,
+  [[nodiscard]] bool allows(const Principals& client, std::string_view host, ResourceType type,
                             std::string_view name, Operation operation) const {
-    return (all_operations(principal, host, type, name) & bit(operation)) != 0;
+    return (all_operations(client, host, type, name) & bit(operation)) != 0;
   }
   // There may be a resource of the type, now or later, to which the operation is allowed. Takes milliseconds
   // where thousands of allowed names are denied again, otherwise microseconds.
-  [[nodiscard]] bool any_resource(std::string_view principal, std::string_view host, ResourceType type,
+  [[nodiscard]] bool any_resource(const Principals& client, std::string_view host, ResourceType type,
                                   Operation operation) const;
 
  private:
@@ -80,10 +94,10 @@ class Rights {
     std::set<std::uint8_t> prefix_bits;  // a lookup tries each prefix length that `ranges` uses
   };
 
-  [[nodiscard]] std::uint32_t all_operations(std::string_view principal, std::string_view host,
+  [[nodiscard]] std::uint32_t all_operations(const Principals& client, std::string_view host,
                                              ResourceType type, std::string_view name) const;
-  // Calls `visit` with all Names that apply to the principal at this host.
-  void for_each_match(std::string_view principal, std::string_view host, ResourceType type, auto visit) const;
+  // Calls `visit` with all Names that apply to the client at this host.
+  void for_each_match(const Principals& client, std::string_view host, ResourceType type, auto visit) const;
 
   ByText<Hosts> principals_;
 };

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "esc/auth/credential.h"
+#include "esc/auth/user_group.h"
 #include "esc/base/result.h"
 
 namespace esc::auth {
@@ -56,13 +57,12 @@ inline constexpr std::string_view kEverybody = "User:*";
 // As a literal name: every resource of the type. As a host: every address.
 inline constexpr std::string_view kWildcard = "*";
 inline constexpr std::size_t kResourceBytesMax = 1024;
-inline constexpr std::size_t kPrincipalBytesMax = kPrincipalPrefix.size() + kNameBytesMax;
 
 struct Rule {
   ResourceType type{};
   PatternType pattern{};
   std::string resource;
-  std::string principal;  // User:NAME, or User:*
+  std::string principal;  // User:NAME, User:* or Group:NAME
   std::string host;       // an address as canonical_host() writes it, a CIDR range as it was given, or *
   Operation operation{};
   Permission permission{};
@@ -80,6 +80,9 @@ struct Rule {
 [[nodiscard]] Status check_effective(const Rule& rule);
 [[nodiscard]] inline bool has_host_range(const Rule& rule) {
   return rule.host.contains('/');
+}
+[[nodiscard]] inline bool is_for_group(const Rule& rule) {
+  return rule.principal.starts_with(kGroupPrefix);
 }
 // Delete on the cluster covers every topic, although Kafka does not list it among the cluster's operations.
 [[nodiscard]] inline bool is_cluster_delete(const Rule& rule) {

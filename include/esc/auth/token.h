@@ -62,12 +62,15 @@ struct SkippedKey {
 struct TokenRules {
   std::string issuer{};
   std::string audience{};
-  std::string claim = "sub";  // has the name of the user
+  // A claim is a member of the token with exactly this name, or else a path such as realm_access.roles.
+  std::string claim = "sub";   // has the name of the user
+  std::string groups_claim{};  // has the user's groups; empty: tokens give no groups
 };
 
 struct Token {
   std::string user{};
-  WallMs ends = 0;  // later than the time at which it was checked
+  WallMs ends = 0;                    // later than the time at which it was checked
+  std::vector<std::string> groups{};  // names, ascending
 };
 
 // Refused with Errc::not_found: its key is not among these, and nothing else is wrong with it. Any other

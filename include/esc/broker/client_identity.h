@@ -2,6 +2,9 @@
 #pragma once
 
 #include <string>
+#include <vector>
+
+#include "esc/auth/rights.h"
 
 namespace esc::broker {
 
@@ -10,6 +13,9 @@ struct ClientIdentity {
   std::string address;                       // numeric, with its port; empty: not known
   std::string host{};                        // the same as rules name it, without the port
   bool administrator = false;                // may do everything
+  std::vector<std::string> groups{};         // Group:NAME
+
+  [[nodiscard]] auth::Principals principals() const { return {principal, groups}; }
 };
 
 }  // namespace esc::broker

@@ -126,9 +126,9 @@ class ClusterView {
     return true;
   }
 
-  // What the rules say: only this principal may be asked for. Follows the rules of each when it is asked for,
+  // What the rules say: only this client may be asked for. Follows the rules of each when it is asked for,
   // so that no core stops for those of all.
-  [[nodiscard]] const auth::Rights& rights_for(std::string_view principal);
+  [[nodiscard]] const auth::Rights& rights_for(const auth::Principals& client);
   // For a planted bug: nobody who has rights hears of other rules.
   void keep_old_rights() {
     std::erase_if(changed_principals_, [this](const std::string& who) { return rights_.has(who); });
@@ -137,9 +137,10 @@ class ClusterView {
   // before may not be now.
   [[nodiscard]] Index rights_changed_at() const { return rights_changed_at_; }
   // The same for one client: what others are allowed does not count.
-  [[nodiscard]] Index rights_changed_at(std::string_view principal) const {
+  [[nodiscard]] Index rights_changed_at(std::string_view principal, bool has_groups) const {
+    const Index shared = has_groups ? std::max(all_changed_at_, groups_changed_at_) : all_changed_at_;
     const auto found = changed_at_.find(principal);
-    return found == changed_at_.end() ? all_changed_at_ : std::max(found->second, all_changed_at_);
+    return found == changed_at_.end() ? shared : std::max(found->second, shared);
   }
 
   // Counts the changes of quotas.
@@ -209,7 +210,12 @@ class ClusterView {
     const bool too_many = changed_at_.size() >= kChangedMax;
     if (too_many) changed_at_.clear();
     if (too_many || other_access || change.principals.contains(auth::kEverybody)) all_changed_at_ = index;
-    for (const std::string& principal : change.principals) changed_at_.insert_or_assign(principal, index);
+    for (const std::string& principal : change.principals) {
+      if (principal.starts_with(auth::kGroupPrefix))
+        groups_changed_at_ = index;
+      else
+        changed_at_.insert_or_assign(principal, index);
+    }
   }
   void take_nodes() {
     if (catalog_.nodes().nodes.empty()) return;
@@ -246,6 +252,7 @@ class ClusterView {
   replica::Settings access_settings_;                      // those of the nodes that are about access
   Index rights_changed_at_;
   Index all_changed_at_;                                  // of everybody
+  Index groups_changed_at_;                               // of any user group
   std::map<std::string, Index, std::less<>> changed_at_;  // of single principals since
   std::uint64_t quotas_version_ = 1;
   std::vector<GroupView> groups_;

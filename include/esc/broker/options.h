@@ -101,12 +101,13 @@ struct BrokerOptions {
   std::vector<PrincipalMapping> principal_mappings;  // by ListenerId; without: the whole subject
   // As whom the nodes' own HTTP services log in; see esc/auth/node_access.h. They are in no catalog.
   std::vector<replica::User> node_users;
-  std::string nonce_entropy;            // random bytes for SCRAM nonces; empty in the simulator
-  TokenJudge* tokens = nullptr;         // null: nobody logs in by a token
-  RightsMode rights = RightsMode::off;  // the stricter of the file's value and the cluster's
-  bool serves_cut_off = false;          // goes by users and rules also when they may be out of date
-  bool audit = false;                   // see audit.h
-  bool audit_topic = false;             // its lines go into a topic, too
+  std::string nonce_entropy;                      // random bytes for SCRAM nonces; empty in the simulator
+  TokenJudge* tokens = nullptr;                   // null: nobody logs in by a token
+  std::vector<std::string> administrator_groups;  // names; their members are administrators
+  RightsMode rights = RightsMode::off;            // the stricter of the file's value and the cluster's
+  bool serves_cut_off = false;                    // goes by users and rules also when they may be out of date
+  bool audit = false;                             // see audit.h
+  bool audit_topic = false;                       // its lines go into a topic, too
   bool auto_create_topics = true;
   std::int32_t default_partitions = 1;
   TopicSettings topic_defaults;

@@ -45,6 +45,7 @@ struct TopicInfo {
 struct Viewer {
   std::string principal;  // empty: no rule counts for it
   std::string host;
+  std::vector<std::string> groups{};  // their principals
 };
 
 // The topics that this node knows. Views stay valid until the topics change.

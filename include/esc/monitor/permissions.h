@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "esc/async_client/link_pool.h"
 #include "esc/auth/rights.h"
@@ -19,9 +20,9 @@ class Permissions {
  public:
   // Denies everything.
   Permissions() = default;
-  // `own` has the ACLs of the caller's principal, and `wildcard` those of User:*.
-  Permissions(const async_client::Caller& caller, const std::set<auth::Rule>& own,
-              const std::set<auth::Rule>& wildcard);
+  // `groups` has the principals of the caller's groups. ACLs of other principals are ignored.
+  Permissions(const async_client::Caller& caller, std::vector<std::string> groups,
+              const std::set<auth::Rule>& acls);
   // For administrators, and for all users while ACLs are not enforced.
   [[nodiscard]] static Permissions unrestricted();
 
@@ -38,6 +39,7 @@ class Permissions {
  private:
   bool unrestricted_ = false;
   std::string principal_;
+  std::vector<std::string> groups_;
   std::string host_;
   auth::Rights rights_;
   std::set<auth::ResourceType> partly_denied_;

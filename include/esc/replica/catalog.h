@@ -84,7 +84,7 @@ class Catalog {
   CatalogChange carry_out(const DeleteUser& command);
   CatalogChange carry_out(ChangeRules command);
   CatalogChange carry_out(SetQuota command);
-  CatalogChange carry_out(SetUserWithOrigin command);
+  CatalogChange carry_out(SetUserOfLevel4 command);
   CatalogChange carry_out(SetLogouts command);
   // Null: it has been deleted.
   [[nodiscard]] Topic* known(const TopicId& id);

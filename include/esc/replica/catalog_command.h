@@ -76,9 +76,11 @@ struct User {
   std::string name{};
   bool administrator = false;  // may change users
   bool locked = false;
-  std::vector<auth::Credential> credentials{};             // one for each mechanism at most
-  std::vector<auth::FormerCredential> former{};            // likewise
-  CredentialOrigin origin = CredentialOrigin::unrecorded;  // not part of the layout of level 3 below
+  std::vector<auth::Credential> credentials{};   // one for each mechanism at most
+  std::vector<auth::FormerCredential> former{};  // likewise
+  // These two are not part of the layout of level 3 below.
+  CredentialOrigin origin = CredentialOrigin::unrecorded;
+  std::vector<std::string> groups{};  // names, ascending
   bool operator==(const User&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.name, self.administrator, self.locked, self.credentials, self.former);
@@ -188,9 +190,9 @@ struct SetQuota {
 };
 
 // Replaces SetUser from level 4 on.
-struct SetUserWithOrigin {
+struct SetUserOfLevel4 {
   User user;
-  static void describe(auto& fields, auto& self) { fields(self.user, self.user.origin); }
+  static void describe(auto& fields, auto& self) { fields(self.user, self.user.origin, self.user.groups); }
 };
 
 // Replaces all logouts of the user. Since level 4.
@@ -203,7 +205,7 @@ struct SetLogouts {
 // The first byte of a command is its place here, from 1 on: new ones come last.
 using CatalogCommand =
     std::variant<CreateTopic, DeleteTopic, AddPartitions, SetOverrides, SetNodes, SetLeaderOrder, SetSettings,
-                 SetGroupCount, SetUser, DeleteUser, ChangeRules, SetQuota, SetUserWithOrigin, SetLogouts>;
+                 SetGroupCount, SetUser, DeleteUser, ChangeRules, SetQuota, SetUserOfLevel4, SetLogouts>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Nothing: a command of a later release.

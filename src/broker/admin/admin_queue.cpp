@@ -16,9 +16,10 @@ bool revokes(const BrokerOptions& options, const CatalogOrder& order) {
   const bool is_gone = order.outcome.code == wire::ErrorCode::resource_not_found;
   if (order.outcome.code != wire::ErrorCode::none && !is_gone) return false;
   // A new user keeps out who came under his name by a token; a locked one, by a certificate, too.
+  // A group can bring DENY ACLs.
   if (const auto* const user = std::get_if<ChangeUser>(&order.asked)) {
     return user->existing != ChangeUser::Existing::refused || options.tokens != nullptr ||
-           user->locked == Wish::yes;
+           user->locked == Wish::yes || user->changes_groups();
   }
   if (const auto* const rules = std::get_if<ChangeRules>(&order.asked)) {
     return !rules->removed.empty() || rules->added.empty() ||

@@ -37,8 +37,10 @@ Controller::Controller(CoreContext& context)
 Controller::~Controller() = default;
 
 bool still_allowed(const CoreContext& context, const AdminCall& call) {
-  return !call.rights_known || (context.knows_rights() && context.cluster().rights_changed_at(
-                                                              call.client.principal) <= *call.rights_known);
+  return !call.rights_known ||
+         (context.knows_rights() &&
+          context.cluster().rights_changed_at(call.client.principal, !call.client.groups.empty()) <=
+              *call.rights_known);
 }
 
 void refuse_outdated(AdminCall& call) {

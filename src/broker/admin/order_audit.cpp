@@ -33,6 +33,8 @@ std::string audit_text(const ChangeUser& order) {
   if (order.administrator != Wish::as_it_is)
     add(order.administrator == Wish::yes ? "administrator" : "no administrator");
   if (order.locked != Wish::as_it_is) add(order.locked == Wish::yes ? "locked" : "not locked");
+  for (const std::string& group : order.groups_removed) add("leaves Group:" + group);
+  for (const std::string& group : order.groups_added) add("joins Group:" + group);
   if (!order.credentials.empty()) add("new password");
   for (const auth::Hash hash : order.removed) add("without " + std::string(auth::mechanism_name(hash)));
   return text;

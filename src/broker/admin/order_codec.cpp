@@ -27,7 +27,15 @@ enum class OrderKind : std::uint8_t {
   change_rules = 10,
   change_quota = 11,
   // Since level 4.
-  end_session = 12
+  end_session = 12,
+  change_user_and_groups = 13
+};
+
+struct ChangeUserAndGroups {
+  ChangeUser order;
+  static void describe(auto& fields, auto& self) {
+    fields(self.order, self.order.groups_removed, self.order.groups_added);
+  }
 };
 
 // What travels of the others: they have one layout, in which each has its own use for the fields.
@@ -98,6 +106,10 @@ void write(ByteWriter& writer, const Order& order) {
 }
 
 void write(ByteWriter& writer, const ChangeUser& order) {
+  if (order.changes_groups()) {
+    write_fields(writer, OrderKind::change_user_and_groups);
+    return write_fields(writer, ChangeUserAndGroups{order});
+  }
   write_fields(writer, OrderKind::change_user);
   write_fields(writer, order);
 }
@@ -154,6 +166,7 @@ std::optional<CatalogOrder::Asked> order_of(OrderRecord record) {
                           .nodes = nodes_of(record.settings)};
     case OrderKind::raise_group_count: return RaiseGroupCount{.groups = record.partitions};
     case OrderKind::change_user:
+    case OrderKind::change_user_and_groups:
     case OrderKind::remove_user:
     case OrderKind::change_rules:
     case OrderKind::change_quota:
@@ -186,6 +199,11 @@ std::optional<CatalogOrder> decode_order(ByteReader& reader) {
   if (kind == OrderKind::change_rules) return read_own_layout<ChangeRules>(reader);
   if (kind == OrderKind::change_quota) return read_own_layout<ChangeQuota>(reader);
   if (kind == OrderKind::end_session) return read_own_layout<EndSession>(reader);
+  if (kind == OrderKind::change_user_and_groups) {
+    auto read = read_fields<ChangeUserAndGroups>(reader);
+    if (reader.failed()) return std::nullopt;
+    return CatalogOrder{.asked = std::move(read.order)};
+  }
   auto record = read_fields<OrderRecord>(reader);
   record.kind = kind;
   if (reader.failed() || !std::ranges::all_of(record.changes, is_known)) return std::nullopt;

@@ -237,11 +237,13 @@ std::string access_problem(const CoreContext& context, const replica::Catalog& m
     return name +
            " waits until every node runs this release and esctl cluster upgrade --finalize has been run";
   }
-  const auto may_log_in = [](const auto& named) {
+  const BrokerOptions& options = context.options();
+  const auto may_log_in = [&options](const auto& named) {
     const replica::User& user = named.second;
-    return user.administrator && !user.locked && !user.credentials.empty();
+    return is_administrator(options, user) && !user.locked && !user.credentials.empty();
   };
-  if (key == kRightsKey && wanted != nullptr && *wanted == "on" &&
+  const bool token_may_administer = options.tokens != nullptr && !options.administrator_groups.empty();
+  if (key == kRightsKey && wanted != nullptr && *wanted == "on" && !token_may_administer &&
       std::ranges::none_of(master.users(), may_log_in)) {
     return "nobody could change rules: create an administrator first, by esctl user create NAME "
            "--administrator";
@@ -354,10 +356,14 @@ Judged Judge::operator()(const ChangeUser& order) const {
                      "two passwords count at a time only with the same salt and iterations");
   }
   replica::User user = changed_user(before, order);
+  if (user.groups.size() > auth::kGroupsOfUserMax)
+    return refused(wire::ErrorCode::policy_violation, std::string(kTooManyGroups));
   if (found != nullptr && user == before) return {};
-  if (context.cluster().level() < kLevelOfCredentialOrigins) return replica::SetUser{std::move(user)};
+  // The node that took the request has seen level 4 if it changes groups.
+  if (context.cluster().level() < kLevelOfCredentialOrigins && !order.changes_groups())
+    return replica::SetUser{std::move(user)};
   user.origin = origin_after(before, order);
-  return replica::SetUserWithOrigin{std::move(user)};
+  return replica::SetUserOfLevel4{std::move(user)};
 }
 
 Judged Judge::operator()(const EndSession& order) const {

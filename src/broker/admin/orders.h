@@ -93,6 +93,10 @@ struct ChangeUser {
   std::vector<auth::Credential> credentials{};  // each in the place of the one for its mechanism
   std::vector<auth::Hash> removed{};            // mechanisms, which the user must have
   WallMs former_until = 0;                      // so long the passwords before count as well; 0: no longer
+  // Since level 4, and not part of the layout below.
+  std::vector<std::string> groups_removed{};  // first
+  std::vector<std::string> groups_added{};
+  [[nodiscard]] bool changes_groups() const { return !groups_removed.empty() || !groups_added.empty(); }
   bool operator==(const ChangeUser&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.name, self.existing, self.administrator, self.locked, self.credentials, self.removed,

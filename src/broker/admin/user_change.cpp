@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 namespace esc::broker {
 namespace {
@@ -22,9 +23,20 @@ bool has_one_password(const replica::User& user) {
 
 }  // namespace
 
+bool is_administrator(const BrokerOptions& options, const replica::User& user) {
+  return user.administrator ||
+         std::ranges::any_of(options.administrator_groups, [&](const std::string& group) {
+           return std::ranges::binary_search(user.groups, group);
+         });
+}
+
 replica::User changed_user(replica::User user, const ChangeUser& order) {
   if (order.administrator != Wish::as_it_is) user.administrator = order.administrator == Wish::yes;
   if (order.locked != Wish::as_it_is) user.locked = order.locked == Wish::yes;
+  std::set<std::string> groups(user.groups.begin(), user.groups.end());
+  for (const std::string& group : order.groups_removed) groups.erase(group);
+  groups.insert(order.groups_added.begin(), order.groups_added.end());
+  user.groups.assign(groups.begin(), groups.end());
   const auto drop = [&user](auth::Hash hash) {
     std::erase_if(user.credentials, [hash](const auth::Credential& each) { return each.hash == hash; });
     std::erase_if(user.former, [hash](const auto& each) { return each.credential.hash == hash; });

@@ -1,14 +1,20 @@
-// How admin requests change a user's credentials and sessions. Pure.
+// How admin requests change a user's credentials, groups and sessions. Pure.
 #pragma once
 
 #include "esc/base/level.h"
+#include "esc/broker/options.h"
 #include "orders.h"
 
 namespace esc::broker {
 
 inline constexpr Level kLevelOfCredentialOrigins{4};
 inline constexpr Level kLevelOfLogouts{4};
+inline constexpr Level kLevelOfUserGroups{4};
 inline constexpr std::size_t kLogoutsMax = 256;  // per user, of sessions that have not expired
+inline constexpr std::string_view kTooManyGroups = "a user can be in 100 groups at most: use fewer groups";
+
+// True if the user has the role itself, or through a group in kafka.administrators.
+[[nodiscard]] bool is_administrator(const BrokerOptions& options, const replica::User& user);
 
 // Applying a change twice has the same result as applying it once. The origin stays as it was.
 [[nodiscard]] replica::User changed_user(replica::User user, const ChangeUser& order);

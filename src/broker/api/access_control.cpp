@@ -39,8 +39,8 @@ constexpr Obstacle kOnlyObserved{ErrorCode::cluster_authorization_failed,
 constexpr Obstacle kUnknownFilter{ErrorCode::invalid_request,
                                   "the filter has numbers that Kafka does not know"};
 constexpr std::string_view kAclTooEarly =
-    "an ACL with a CIDR range, or for Delete on the cluster, needs feature level 4: upgrade all nodes, then "
-    "run esctl cluster upgrade --finalize";
+    "an ACL with a CIDR range, for a user group or for Delete on the cluster needs feature level 4: upgrade "
+    "all nodes, then run esctl cluster upgrade --finalize";
 
 // What keeps the client from rules at all.
 Obstacle obstacle(const CoreContext& context, const Request& request) {
@@ -249,7 +249,8 @@ void handle_create_acls(Broker& broker, Request& request) {
       results[i] = {ErrorCode::invalid_request, request.memory.keep(status.error().message)};
       continue;
     }
-    if (!takes_all && (auth::has_host_range(rule) || auth::is_cluster_delete(rule))) {
+    if (!takes_all &&
+        (auth::has_host_range(rule) || auth::is_for_group(rule) || auth::is_cluster_delete(rule))) {
       results[i] = {ErrorCode::unsupported_version, kAclTooEarly};
       continue;
     }

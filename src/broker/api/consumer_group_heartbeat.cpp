@@ -252,7 +252,7 @@ void handle_consumer_group_heartbeat(Broker& broker, Request& request) {
   call->version = request.header.version;
   call->names = member_names(broker, request);
   if (const ClientIdentity& client = request.client(); !client.administrator)
-    call->viewer = {client.principal, client.host};
+    call->viewer = {client.principal, client.host, client.groups};
   call->answer.code = check_member(Access(broker.context(), request), *asked);
   if (call->answer.code != wire::ErrorCode::none) return call->finish(broker);
   submit_coordinator_call(broker.context(), asked->group_id, std::move(call));

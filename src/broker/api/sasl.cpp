@@ -336,9 +336,10 @@ void admit(Broker& broker, Request& request, Claim claim, std::string_view last_
   CoreContext& context = broker.context();
   context.metrics().logins.add();
   const Nanos lifetime = claim.ends_at == 0 ? 0 : claim.ends_at - context.env().clock.now();
-  const std::string_view mechanism = mechanism_text(claim.mechanism);
+  std::string detail(mechanism_text(claim.mechanism));
   connection.admit(std::move(claim));
-  if (!is_node) context.audit().note(connection.client(), {.act = "login", .detail = mechanism});
+  for (const std::string& group : connection.client().groups) detail += " " + group;
+  if (!is_node) context.audit().note(connection.client(), {.act = "login", .detail = detail});
   send_message(broker, request, last_message, lifetime);
 }
 

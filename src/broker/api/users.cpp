@@ -108,6 +108,26 @@ void remove_credential(CatalogOrder& order, std::int8_t mechanism) {
   if (const auto hash = hash_of(order, mechanism)) std::get<ChangeUser>(order.asked).removed.push_back(*hash);
 }
 
+void set_groups(const CoreContext& context, CatalogOrder& order, const wire::AlterUserRequest& asked) {
+  if (is_refused(order) || (asked.groups_removed.empty() && asked.groups_added.empty())) return;
+  if (context.cluster().level() < kLevelOfUserGroups) {
+    return order.refuse(
+        ErrorCode::unsupported_version,
+        "user groups need feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize");
+  }
+  auto& change = std::get<ChangeUser>(order.asked);
+  for (const auto& [names, kept] : {std::pair(asked.groups_removed, &change.groups_removed),
+                                    std::pair(asked.groups_added, &change.groups_added)}) {
+    if (names.size() > auth::kGroupsOfUserMax)
+      return order.refuse(ErrorCode::policy_violation, std::string(kTooManyGroups));
+    for (const std::string_view name : names) {
+      if (const Status status = auth::check_group_name(name); !status)
+        return order.refuse(ErrorCode::invalid_request, status.error().message);
+      kept->emplace_back(name);
+    }
+  }
+}
+
 void answer_alter_user(Broker& broker, AdminCall& call) {
   wire::AlterUserResponse response;
   response.error_code = call.orders[0].outcome.code;
@@ -185,6 +205,7 @@ void handle_alter_user(Broker& broker, Request& request) {
       std::get<ChangeUser>(order.asked).former_until = broker.context().router().time() + asked->former_ms;
     for (const auto& upsertion : asked->upsertions) set_credential(order, upsertion);
     for (const std::int8_t mechanism : asked->deletions) remove_credential(order, mechanism);
+    set_groups(broker.context(), order, *asked);
   }
   submit_users(broker, std::move(call));
 }
@@ -219,12 +240,14 @@ void handle_describe_users(Broker& broker, Request& request) {
   const replica::Catalog& catalog = broker.context().cluster().catalog();
   std::vector<std::vector<Response::Credential>> kept;
   std::deque<std::string> marks;
+  std::vector<std::vector<wire::String>> groups;
   std::vector<Response::User> users;
   const auto tell = [&](const replica::User& user) {
     users.push_back({.name = user.name,
-                     .administrator = user.administrator,
+                     .administrator = is_administrator(broker.context().options(), user),
                      .locked = user.locked,
-                     .credentials = credentials_of(user, kept)});
+                     .credentials = credentials_of(user, kept),
+                     .groups = groups.emplace_back(user.groups.begin(), user.groups.end())});
   };
   if (asked->users) {
     for (const std::string_view name : *asked->users) {

@@ -57,17 +57,17 @@ bool Access::tries_canaries() const {
 
 wire::ErrorCode Access::check_producer() const {
   if (unlimited()) return wire::ErrorCode::none;
-  const auth::Rights& rights = context_.cluster().rights_for(client_.principal);
-  if (rights.any_resource(client_.principal, client_.host, ResourceType::topic, auth::Operation::write))
+  const auth::Rights& rights = context_.cluster().rights_for(client_.principals());
+  if (rights.any_resource(client_.principals(), client_.host, ResourceType::topic, auth::Operation::write))
     return wire::ErrorCode::none;
   return check_cluster(auth::Operation::idempotent_write);
 }
 
 bool Access::has_on_cluster(auth::Operation operation) const {
-  return unlimited() ||
-         context_.cluster()
-             .rights_for(client_.principal)
-             .allows(client_.principal, client_.host, ResourceType::cluster, auth::kClusterName, operation);
+  return unlimited() || context_.cluster()
+                            .rights_for(client_.principals())
+                            .allows(client_.principals(), client_.host, ResourceType::cluster,
+                                    auth::kClusterName, operation);
 }
 
 bool Access::cluster_covers(auth::Operation operation, std::string_view topic) const {
@@ -97,16 +97,16 @@ bool Access::is_audit(ResourceType type, std::string_view name) const {
 std::uint32_t Access::operations(ResourceType type, std::string_view name) const {
   if (context_.options().plant == Plant::allow_before_deny) {
     auth::Rights rights;
-    for (const std::string_view who : {std::string_view(client_.principal), auth::kEverybody}) {
+    client_.principals().for_each([&](std::string_view who) {
       std::set<auth::Rule> rules = context_.cluster().catalog().rules_of(who);
       std::erase_if(rules, [](const auth::Rule& rule) { return rule.permission != auth::Permission::allow; });
       rights.set(who, rules);
-    }
-    return rights.operations(client_.principal, client_.host, type, name);
+    });
+    return rights.operations(client_.principals(), client_.host, type, name);
   }
   const std::uint32_t all = context_.cluster()
-                                .rights_for(client_.principal)
-                                .operations(client_.principal, client_.host, type, name);
+                                .rights_for(client_.principals())
+                                .operations(client_.principals(), client_.host, type, name);
   if (is_audit(type, name)) return all & kOfAudit;
   const bool of_canaries = type == ResourceType::topic && name == wire::kCanaryTopic;
   return of_canaries && tries_canaries() ? all | kTriesCanaries : all;

@@ -25,7 +25,8 @@ namespace esc::broker {
 // For people, beside the code.
 inline constexpr std::string_view kNoRight = "no rule gives the client the right to this";
 
-// An older node would ignore a DENY for a CIDR range, and it rejects ACLs that have no effect.
+// An older node would ignore a DENY for a CIDR range or a user group, and it rejects ACLs that have no
+// effect.
 inline constexpr Level kLevelOfAllAcls{4};
 
 class Access {

@@ -22,14 +22,14 @@ void keep_small(TopicSettings& settings) {
 
 }  // namespace
 
-const auth::Rights& ClusterView::rights_for(std::string_view principal) {
+const auth::Rights& ClusterView::rights_for(const auth::Principals& client) {
   if (changed_principals_.empty()) return rights_;
-  for (const std::string_view who : {principal, auth::kEverybody}) {
+  client.for_each([this](std::string_view who) {
     const auto changed = changed_principals_.find(who);
-    if (changed == changed_principals_.end()) continue;
+    if (changed == changed_principals_.end()) return;
     rights_.set(who, catalog_.rules_of(who));
     changed_principals_.erase(changed);
-  }
+  });
   return rights_;
 }
 

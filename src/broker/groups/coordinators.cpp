@@ -35,9 +35,9 @@ void KnownTopics::each(const std::function<void(const coord::TopicInfo&)>& visit
 
 bool KnownTopics::shows(const coord::Viewer& viewer, std::string_view topic) const {
   if (viewer.principal.empty() || context_.options().rights == RightsMode::off) return true;
+  const auth::Principals client{viewer.principal, viewer.groups};
   const std::uint32_t operations =
-      cluster_.rights_for(viewer.principal)
-          .operations(viewer.principal, viewer.host, auth::ResourceType::topic, topic);
+      cluster_.rights_for(client).operations(client, viewer.host, auth::ResourceType::topic, topic);
   if ((operations & auth::bit(auth::Operation::describe)) != 0) return true;
   if (context_.options().rights == RightsMode::on) return false;
   const std::string host(viewer.host);

@@ -91,7 +91,8 @@ bool rights_changed(const CoreContext& context, const ProduceCall& call, const P
   if (!context.knows_rights()) return true;
   const ClusterView& cluster = context.cluster();
   return cluster.rights_changed_at() > *item.rights_known &&
-         (call.principal.empty() || cluster.rights_changed_at(call.principal) > *item.rights_known);
+         (call.principal.empty() ||
+          cluster.rights_changed_at(call.principal, call.has_groups) > *item.rights_known);
 }
 
 // It has waited for a transaction in vain. Every client sends again after NOT_ENOUGH_REPLICAS; but two

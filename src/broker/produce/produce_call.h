@@ -70,6 +70,7 @@ struct ProduceCall : Part<ProduceItem>, ListNode<ProduceCall> {
   Request* request = nullptr;              // null: a canary of this node's own
   const Connection* connection = nullptr;  // tells connections apart; it may be closed
   std::string_view principal;              // of a client that needs rights; empty: not known
+  bool has_groups = false;                 // that client is in a user group
   ProduceItem* cursor = nullptr;           // next to append
   Nanos started = 0;                       // when it came
   Nanos deadline = 0;

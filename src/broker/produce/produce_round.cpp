@@ -123,6 +123,7 @@ void ProduceRound::send(Broker& broker, Request& of, const ProduceTerms& terms, 
   connection = of.connection;
   // A copy: other cores read it, and the connection may end.
   principal = is_judged(broker.context(), of) ? memory->keep(of.client().principal) : std::string_view();
+  has_groups = !of.client().groups.empty();
   deadline = terms.deadline;
   context = its_context;
   then = ended;
@@ -136,6 +137,7 @@ void ProduceRound::go_on(Router& router) {
     call.started = request->started;
     call.connection = connection;
     call.principal = principal;
+    call.has_groups = has_groups;
     call.deadline = deadline;
     call.waiters = waiters;
   }

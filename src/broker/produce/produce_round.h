@@ -42,6 +42,7 @@ struct ProduceRound : Scatter<ProduceCall>, ListNode<ProduceRound>, SideCall {
   Request* request = nullptr;
   const Connection* connection = nullptr;  // its rounds go on in the order in which they came
   std::string_view principal;              // as in ProduceCall
+  bool has_groups = false;                 // that client is in a user group
   Nanos deadline = 0;
   void* context = nullptr;
   Gather::Then then = nullptr;

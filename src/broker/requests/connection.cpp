@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "../admin/user_change.h"
 #include "../fetch/fetch_session.h"
 #include "../produce/produce_stream.h"
 #include "clients.h"
@@ -540,8 +541,10 @@ void Connection::hurry(bool fetches_only) {
 void Connection::admit(Claim claim) {
   const bool by_socket = context_.options().rules_of(listener_).of_administrators;
   client_.principal = "User:" + claim.user.name;
+  client_.groups = auth::group_principals(claim.user.groups);
   // Whoever may open the socket has that right, but whom a node acts for need not.
-  client_.administrator = claim.user.administrator || (by_socket && claim.user.name == claim.name);
+  client_.administrator =
+      is_administrator(context_.options(), claim.user) || (by_socket && claim.user.name == claim.name);
   if (const std::string& host = claim.client_host; !host.empty()) {
     client_.host = host;
     client_.address = host.contains(':') ? "[" + host + "]:0" : host + ":0";  // the port is not known

@@ -128,6 +128,7 @@ std::optional<Claim> Logins::examine(Mechanism mechanism, std::string_view name,
 Claim Logins::examine_bearer(const auth::Token& token) const {
   Claim claim{.name = token.user, .mechanism = Mechanism::oauthbearer, .known_by = KnownBy::token};
   claim.user.name = token.user;
+  claim.user.groups = token.groups;
   if (!auth::user_name_problem(token.user).empty())
     claim.objection = "no user may have the name that the token gives";
   else if (!holds(claim))
@@ -143,9 +144,12 @@ Result<Claim> Logins::examine_certificate(ListenerId listener, std::string_view 
   const replica::User* const user = context_.cluster().catalog().find_user(*name);
   if (user != nullptr && user->locked)
     return fail(Errc::invalid_argument, "the user is locked (its certificate is of " + shown(*name) + ")");
-  return Claim{.name = *name,
-               .user = {.name = *name, .administrator = user != nullptr && user->administrator},
-               .known_by = KnownBy::certificate};
+  Claim claim{.name = *name, .user = {.name = *name}, .known_by = KnownBy::certificate};
+  if (user != nullptr) {
+    claim.user.administrator = user->administrator;
+    claim.user.groups = user->groups;
+  }
+  return claim;
 }
 
 bool Logins::holds(const Claim& claim) const {
@@ -155,8 +159,9 @@ bool Logins::holds(const Claim& claim) const {
     case KnownBy::user: return user != nullptr && *user == claim.user;
     case KnownBy::token: return user == nullptr;
     case KnownBy::certificate:  // a new password changes nothing for him
-      return user == nullptr ? !claim.user.administrator
-                             : !user->locked && user->administrator == claim.user.administrator;
+      return user == nullptr ? !claim.user.administrator && claim.user.groups.empty()
+                             : !user->locked && user->administrator == claim.user.administrator &&
+                                   user->groups == claim.user.groups;
   }
   return false;
 }

@@ -119,6 +119,7 @@ constexpr std::array kElsewhere = {
     Elsewhere{"num.network.threads", "tuning.cores"},
     Elsewhere{"offsets.retention.minutes", "tuning.consumer_groups.offsets_retention_ms"},
     Elsewhere{"socket.request.max.bytes", "tuning.limits.request_bytes_max"},
+    Elsewhere{"super.users", "kafka.administrators"},
     Elsewhere{"transaction.max.timeout.ms", "tuning.transactions.timeout_max_ms"},
     Elsewhere{"transactional.id.expiration.ms", "tuning.transactions.id_expiration_ms"},
 };

@@ -64,6 +64,7 @@ function Users({ state, user: own }: { state: ClusterState; user: string | null 
     { name: 'User', cell: (user) => (user.name === own ? `${user.name} (you)` : user.name) },
     { name: 'State', cell: stateOf },
     { name: 'Administers', cell: (user) => (user.administrator ? 'yes' : 'no') },
+    { name: 'User groups', cell: (user) => user.groups.join(', ') },
     { name: 'Logs in by', cell: (user) => user.mechanisms.join(', ') },
   ]
   if (own !== null && state.may_change) columns.push({ name: 'Actions', cell: (user) => <ChangeUser user={user} state={state} done={again} /> })
@@ -113,7 +114,9 @@ function linesOf(rules: Rule[], byUser: boolean): Line[] {
   return [...lines.values()].sort((one, other) => (place(one) < place(other) ? -1 : 1))
 }
 
-const userOf = (rule: { principal: string }) => rule.principal.replace(/^User:/, '')
+// As in esctl, a name without a type is a user. The prefix stays if the rest would read as another principal.
+const userOf = (rule: { principal: string }) => rule.principal.replace(/^User:(?!User:|Group:)/, '')
+const principalOf = (name: string) => (/^(User|Group):/.test(name) ? name : `User:${name}`)
 const wordOf = (operation: string) => operation.toLowerCase().replaceAll('_', '-')
 
 interface Named {
@@ -131,7 +134,7 @@ function resourceOf(line: Named): string {
 // The result is empty if esctl has no option for the ACL's resource type or principal type.
 export function removeCommand(line: Line, kafka: string): string {
   const option = OPTIONS[line.resource_type]
-  if (!line.principal.startsWith('User:') || (!option && line.resource_type !== 'CLUSTER')) return ''
+  if (!/^(User|Group):/.test(line.principal) || (!option && line.resource_type !== 'CLUSTER')) return ''
   const place = option ? [option, nameOf(line)] : ['--cluster']
   const from = line.host === '*' ? [] : ['--host', line.host]
   return esctl(kafka, 'acl', 'remove', userOf(line), line.operations.map(wordOf).join(','), ...place, ...from)
@@ -182,7 +185,7 @@ function AllowWish({ state, done }: { state: ClusterState; done: () => void }) {
   const rules = (resource_type: string, name: string, each: string[]): Rule[] => {
     const isPrefix = name.length > 1 && name.endsWith('*')
     const resource = { resource_type, resource_name: isPrefix ? name.slice(0, -1) : name, pattern_type: isPrefix ? 'PREFIXED' : 'LITERAL' }
-    return each.map((operation) => ({ ...resource, principal: `User:${user}`, host: '*', operation, permission: 'ALLOW' }))
+    return each.map((operation) => ({ ...resource, principal: principalOf(user), host: '*', operation, permission: 'ALLOW' }))
   }
   return (
     <Form
@@ -195,7 +198,7 @@ function AllowWish({ state, done }: { state: ClusterState; done: () => void }) {
         done()
       }}
     >
-      <Field label="User" value={user} set={setUser} hint="* is everybody." />
+      <Field label="User" value={user} set={setUser} hint="* means all users, and Group:NAME the members of a user group." />
       <Field label="May" value={wish} set={setWish} choices={Object.keys(WISHES).map((each) => [each, each])} />
       <Field label="Topic" value={topic} set={setTopic} hint="team-* is every topic that begins so." />
       {needsGroup && <Field label="Consumer group" value={group} set={setGroup} hint="Likewise." />}

@@ -265,6 +265,7 @@ export interface User {
   administrator: boolean
   locked: boolean
   mechanisms: string[] // none: the user has no password
+  groups: string[]
 }
 
 export interface UserPage {

@@ -49,7 +49,9 @@ test('an ACL that esctl cannot name gets no command that would remove another on
   const acl = { resource_type: 'TRANSACTIONAL_ID', resource_name: 't', pattern_type: 'LITERAL', principal: 'User:ann', host: '10.0.0.0/8', permission: 'ALLOW', operations: ['TWO_PHASE_COMMIT'] }
   equal(removeCommand(acl, cluster.kafka).includes('acl remove ann two-phase-commit --transactional-id t --host 10.0.0.0/8'), true)
   equal(removeCommand({ ...acl, resource_type: 'USER' }, cluster.kafka), '')
-  equal(removeCommand({ ...acl, principal: 'Group:ann' }, cluster.kafka), '')
+  equal(removeCommand({ ...acl, principal: 'Role:ann' }, cluster.kafka), '')
+  equal(removeCommand({ ...acl, principal: 'Group:ann' }, cluster.kafka).includes('acl remove Group:ann '), true)
+  equal(removeCommand({ ...acl, principal: 'User:Group:ann' }, cluster.kafka).includes('acl remove User:Group:ann '), true)
 })
 
 test('a curve has gaps where nothing is known, and tells what happened', () => {

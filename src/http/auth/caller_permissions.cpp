@@ -32,12 +32,22 @@ Task<std::optional<bool>> read_enforcement(const Kafka::Lease& broker, std::int3
   co_return std::nullopt;
 }
 
-Task<std::optional<bool>> read_administrator(const Kafka::Lease& broker, wire::String user) {
+struct Membership {
+  bool administrator = false;
+  std::vector<std::string> groups;  // their principals
+};
+
+Task<std::optional<Membership>> read_membership(const Kafka::Lease& broker, wire::String user) {
   wire::DescribeUsersRequest request;
   request.users = wire::Array<wire::String>(&user, 1);
   const auto reply = co_await broker->call<wire::DescribeUsersResponse>(request, kPermissionsTimeout);
   if (!reply || reply->message.users.size() != 1) co_return std::nullopt;
-  co_return reply->message.users[0].administrator;
+  const auto& found = reply->message.users[0];
+  const std::vector<std::string> names(found.groups.begin(), found.groups.end());
+  Membership membership;
+  membership.administrator = found.administrator;
+  membership.groups = auth::group_principals(names);
+  co_return std::move(membership);
 }
 
 Task<std::optional<std::set<auth::Rule>>> read_acls(const Kafka::Lease& broker, std::string_view principal) {
@@ -68,17 +78,22 @@ Task<std::optional<monitor::Permissions>> read_permissions(House& house, const a
   if (!house.options.needs_login()) co_return monitor::Permissions::unrestricted();
   const auto broker = co_await house.nodes.connect(house.options.kafka_address());
   if (!broker) co_return std::nullopt;
-  const auto administrator = co_await read_administrator(*broker, caller.user);
-  if (!administrator) co_return std::nullopt;
-  if (*administrator) co_return monitor::Permissions::unrestricted();
+  const auto membership = co_await read_membership(*broker, caller.user);
+  if (!membership) co_return std::nullopt;
+  if (membership->administrator) co_return monitor::Permissions::unrestricted();
   const auto enforced = co_await read_enforcement(*broker, house.options.node);
   if (!enforced) co_return std::nullopt;
   if (!*enforced) co_return monitor::Permissions::unrestricted();
-  const std::string principal = monitor::principal_of(caller);
-  const auto own = co_await read_acls(*broker, principal);
-  const auto wildcard = co_await read_acls(*broker, auth::kEverybody);
-  if (!own || !wildcard) co_return std::nullopt;
-  co_return monitor::Permissions(caller, *own, *wildcard);
+  std::vector<std::string> principals = membership->groups;
+  principals.push_back(monitor::principal_of(caller));
+  principals.emplace_back(auth::kEverybody);
+  std::set<auth::Rule> acls;
+  for (const std::string& principal : principals) {
+    auto own = co_await read_acls(*broker, principal);
+    if (!own) co_return std::nullopt;
+    acls.merge(*own);
+  }
+  co_return monitor::Permissions(caller, membership->groups, acls);
 }
 
 }  // namespace

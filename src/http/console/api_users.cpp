@@ -19,6 +19,7 @@ struct UserRow {
   bool administrator = false;
   bool locked = false;
   Json mechanisms = Json::array();
+  Json groups = Json::array();
 };
 
 // Null: the user may not know.
@@ -61,6 +62,7 @@ Task<Answer> api_users(Call& call) {
     UserRow row{.name = std::string(user.name), .administrator = user.administrator, .locked = user.locked};
     for (const auto& credential : user.credentials)
       row.mechanisms.push_back(auth::mechanism_name(static_cast<auth::Hash>(credential.mechanism)));
+    for (const std::string_view group : user.groups) row.groups.push_back(group);
     rows.push_back(std::move(row));
   }
   Json list = Json::array();
@@ -68,7 +70,8 @@ Task<Answer> api_users(Call& call) {
     list.push_back({{"name", row->name},
                     {"administrator", row->administrator},
                     {"locked", row->locked},
-                    {"mechanisms", row->mechanisms}});
+                    {"mechanisms", row->mechanisms},
+                    {"groups", row->groups}});
   }
   Json json = {{"total", rows.size()}, {"found", page->found}};
   json["users"] = std::move(list);

@@ -98,9 +98,17 @@ def transactions_work(cluster: Cluster) -> bool:
     return True
 
 
-def takes_a_cidr_range(cluster: Cluster) -> bool:
-    with RawClient(cluster[1].port, 30, cluster[1].host, cluster[1].own_socket) as client:
-        return create_acls(client, (DENY, "User:any", "192.0.2.0/24", "any")) == [0]
+def takes_acl(principal: str, host: str) -> Callable[[Cluster], bool]:
+    def works(cluster: Cluster) -> bool:
+        with RawClient(cluster[1].port, 30, cluster[1].host, cluster[1].own_socket) as client:
+            return create_acls(client, (DENY, principal, host, "any")) == [0]
+    return works
+
+
+def takes_group_members(cluster: Cluster) -> bool:
+    user = f"member-{next(TOPIC_NUMBERS)}"
+    code, _, _ = run_to_end(cluster.context.esctl, "user", "--socket", cluster[1].own_socket, "create", user, "--generate", "--add-group", "any")
+    return bool(code == OK)
 
 
 NEWS = [
@@ -113,7 +121,9 @@ NEWS = [
     News(3, "the requests of transactions are offered", is_offered(END_TXN)),
     News(3, "clients are told transaction.version 2", lambda cluster: all(transaction_version(node) == 2 for node in cluster.alive())),
     News(3, "transactions commit and abort", transactions_work),
-    News(4, "the host of an ACL may be a CIDR range", takes_a_cidr_range),
+    News(4, "the host of an ACL may be a CIDR range", takes_acl("User:any", "192.0.2.0/24")),
+    News(4, "an ACL may name a user group", takes_acl("Group:any", "*")),
+    News(4, "a user may be in a group", takes_group_members),
 ]
 
 

@@ -36,13 +36,14 @@ struct DescribeUsersResponse {
   struct User {
     ErrorCode error_code = ErrorCode::none;  // resource_not_found: there is no such user
     String name{};
-    bool administrator = false;
+    bool administrator = false;  // by its own role, or through a group
     bool locked = false;
     Array<Credential> credentials{};  // none: the user cannot log in
     // Another one after each change of the passwords, and the same on all nodes; only of users who were
     // named.
     Bytes mark{};
     Array<std::int64_t> ended_sessions{};  // see AlterUser; only for users that an administrator has named
+    Array<String> groups{};
 
     static void describe(auto& field, auto& self) {
       field("error_code", self.error_code);
@@ -54,6 +55,7 @@ struct DescribeUsersResponse {
     }
     static void describe_tagged(auto& field, auto& self) {
       field(0, "ended_sessions", self.ended_sessions, {.since = 0});
+      field(1, "groups", self.groups, {.since = 0});
     }
   };
 

@@ -1,0 +1,28 @@
+// User groups. An ACL for Group:NAME applies to every member, and a group can have the administrator role.
+// A client is a member by a claim of its token, or by the record of its user in the catalog.
+//
+// Pure. Threading: none of its own.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "esc/base/result.h"
+
+namespace esc::auth {
+
+inline constexpr std::string_view kGroupPrefix = "Group:";
+inline constexpr std::size_t kGroupsOfUserMax = 100;
+inline constexpr std::size_t kGroupsOfTokenMax = 1000;
+
+// Fails if no group can have this name.
+[[nodiscard]] Status check_group_name(std::string_view name);
+// Returns "Group:NAME" for each name.
+[[nodiscard]] std::vector<std::string> group_principals(const std::vector<std::string>& names);
+// Returns the names in "Group:a;Group:b". Semicolons separate them, as in Kafka's super.users, because LDAP
+// names contain commas.
+[[nodiscard]] Result<std::vector<std::string>> parse_group_principals(std::string_view text);
+
+}  // namespace esc::auth
