@@ -22,6 +22,6 @@ foreach noun, bench_modules : micro_benches
                            override_options: quickly_built)
 endforeach
 # Of two processes, for perf/run --links.
-executable('link_round_trip', 'link_round_trip.cpp', dependencies: [libraries['peer'], libraries['dpdk'], dep_fmt, threads],
-           override_options: quickly_built)
+benchmarks += executable('link_round_trip', 'link_round_trip.cpp',
+                         dependencies: [libraries['peer'], libraries['dpdk'], dep_fmt, threads], override_options: quickly_built)
 alias_target('benchmarks', benchmarks)
