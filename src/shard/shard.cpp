@@ -485,7 +485,7 @@ void Shard::look_for_users() {
   const bool needed =
       options_.broker.rights == broker::RightsMode::on ||
       std::ranges::any_of(options_.broker.listener_rules, &broker::ListenerRules::needs_login);
-  if (!needed || *present) return;
+  if (!needed || *present || options_.broker.token_may_administer()) return;
   const bool too_early = broker_.context().cluster().level() < Level(3);
   const std::string fix =
       too_early

@@ -136,6 +136,9 @@ struct BrokerOptions {
 
   // Consumer groups are in the first so many.
   [[nodiscard]] std::uint32_t first_groups() const { return groups - later_groups; }
+  [[nodiscard]] bool token_may_administer() const {
+    return tokens != nullptr && !administrator_groups.empty();
+  }
   [[nodiscard]] ListenerRules rules_of(ListenerId listener) const {
     return listener.value() < listener_rules.size() ? listener_rules[listener.value()] : ListenerRules();
   }

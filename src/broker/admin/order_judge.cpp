@@ -242,8 +242,7 @@ std::string access_problem(const CoreContext& context, const replica::Catalog& m
     const replica::User& user = named.second;
     return is_administrator(options, user) && !user.locked && !user.credentials.empty();
   };
-  const bool token_may_administer = options.tokens != nullptr && !options.administrator_groups.empty();
-  if (key == kRightsKey && wanted != nullptr && *wanted == "on" && !token_may_administer &&
+  if (key == kRightsKey && wanted != nullptr && *wanted == "on" && !options.token_may_administer() &&
       std::ranges::none_of(master.users(), may_log_in)) {
     return "nobody could change rules: create an administrator first, by esctl user create NAME "
            "--administrator";

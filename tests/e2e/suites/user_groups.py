@@ -104,7 +104,7 @@ def a_token_gives_its_groups_until_the_client_authenticates_again(context: Conte
         return client
 
     def assigned(client: RawClient, name: str) -> list[str]:
-        join = {**HEARTBEAT, "member_id": name, "subscribed_topic_regex": "orders-.*"}
+        join = {**HEARTBEAT, "group_id": "g", "member_id": name, "subscribed_topic_regex": "orders-.*"}
         found = eventually(lambda: (client.call("ConsumerGroupHeartbeat", 1, join).get("assignment") or {}).get("topic_partitions"))
         return [ids[each["topic_id"]] for each in found]
 
@@ -120,8 +120,9 @@ def a_token_gives_its_groups_until_the_client_authenticates_again(context: Conte
         with bearer("sre") as administrator:
             administrator.produce("orders-us", 0, rec.batch_of([b"secret"]))
             check_equal(create_acls(administrator, (ALLOW, "User:bob", "*", "t")), [OK], "an administrator by its group")
-        check_equal(us.receive()["responses"][0]["partitions"][0]["error_code"], TOPIC_REFUSED, "a waiting Fetch after the ACL is removed")
+        check_equal(us.receive()["topics"][0]["partitions"][0]["error_code"], TOPIC_REFUSED, "a waiting Fetch after the ACL is removed")
         check_equal(create_acls(us, (ALLOW, "User:ann", "*", "t")), [CLUSTER_REFUSED], "CreateAcls by another group")
+    check("no_users" not in server.log(), "the node asks for a local administrator")
     check(server.wait_log('act=login .*detail="OAUTHBEARER Group:sre"'), f"the audit names no groups: {server.log_tail()}")
     check_equal(code_for(server, key.token("ann", realm_access={"roles": {"eu": True}})), LOGIN_FAILED, "a token with unreadable groups")
     check(server.wait_log("login_failed .*oauth.groups_claim"), f"the log has no cause: {server.log_tail()}")
