@@ -71,8 +71,8 @@ void add_user_import(CLI::App& parent, const Options& options, Command& chosen) 
   app->add_flag("--with-groups", from->with_groups,
                 "Also copy ACLs for Group: principals. You assign the same members here");
   app->footer(
-      "\nKafka tells nobody its passwords. Without --generate a user cannot log in before he has one by\n"
-      "esctl user password. Who is here already stays as he is. Nothing changes in Kafka.");
+      "\nKafka does not reveal passwords. Without --generate, a new user has none until you run\n"
+      "esctl user password. Existing users stay unchanged. Nothing changes in Kafka.");
   app->callback([&options, &chosen, from] {
     chosen = [&options, from] { return plain(user_import(options, *from)); };
   });
@@ -103,7 +103,7 @@ void add_user(CLI::App& root, Options& options, Command& chosen) {
     return user;
   };
   const auto created =
-      with_password("create", "Create a user, who may log in by SCRAM and PLAIN.", &user_create);
+      with_password("create", "Create a user that can authenticate by SCRAM and PLAIN.", &user_create);
   app->get_subcommand("create")->add_flag("--administrator", created->administrator, "May change users");
   add_group_option(*app->get_subcommand("create"), "--add-group", created->groups,
                    "Add the user to this user group; may be repeated");
