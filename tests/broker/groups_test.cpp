@@ -407,6 +407,7 @@ TEST(GroupLag, counts_the_partitions_of_a_classic_member_before_its_first_commit
   ASSERT_EQ(partitions.size(), 2U);
   EXPECT_EQ(partitions[0].lag_events, 1);
   ASSERT_EQ(leave(world, id), ErrorCode::none);
+  EXPECT_EQ(lag(world).partitions.size(), 1U) << "before the log has the empty group";
   world.turn_for(100 * kMillisecond);
   EXPECT_EQ(lag(world).partitions.size(), 1U) << "only the committed offset remains";
 }

@@ -65,6 +65,9 @@ struct LagOffsetsCall final : CoordinatorCall {
       answer.code = wire::ErrorCode::group_id_not_found;
     }
     if (stored != nullptr) state->items = lag_items(owner.context(), *stored);
+    // LeaveGroup is answered before the log has the change, so the stored group may still have the member.
+    if (state->view.phase == coord::Phase::empty)
+      std::erase_if(state->items, [](const LagItem& item) { return item.committed.committed_ms < 0; });
     owner.coordinators().finish(*this);
   }
   void finish(Broker& broker) override {
