@@ -388,6 +388,7 @@ class Load:
         self.cluster, self.topic, self.partitions = cluster, topic, partitions
         self.path = str(cluster.context.dir / f"acks-{topic}")
         self.acknowledged = [{} for _ in range(partitions)]  # offset -> sequence
+        self.implied = [set() for _ in range(partitions)]    # sequences that were acknowledged without an offset
         self.times = [[] for _ in range(partitions)]         # milliseconds of each acknowledgement
         self.errors, self.position, self.rest = [], 0, ""
         open(self.path, "w").close()
@@ -430,9 +431,13 @@ class Load:
                 self.errors.append(more[0])
                 continue
             partition = int(partition)
+            self.times[partition].append(float(more[1]))
+            if self.idempotent and more[0] == "None":
+                # When a later batch succeeds, librdkafka reports the batches that await a retry as delivered, without offsets.
+                self.implied[partition].add(int(sequence))
+                continue
             other = self.acknowledged[partition].setdefault(int(more[0]), int(sequence))
             check_equal(other, int(sequence), f"offset {more[0]} of partition {partition} was acknowledged twice")
-            self.times[partition].append(float(more[1]))
         return self.count()
 
     def count(self):
@@ -496,6 +501,7 @@ class Load:
                 check(offset < len(sequences), f"partition {partition}: acknowledged offset {offset} is lost "
                                                f"(the log ends at {len(sequences)})")
                 check_equal(sequences[offset], sequence, f"partition {partition}: acknowledged offset {offset}")
+            check_equal(self.implied[partition] - seen, set(), f"partition {partition}: lost records that a later batch acknowledged")
             stored += len(records)
         check(self.count() > 50, f"only {self.count()} acknowledgements: no real load")
         return stored, duplicates
