@@ -5,6 +5,8 @@
 
 #include <set>
 
+#include "esc/base/fields.h"
+
 namespace esc::broker {
 namespace {
 
