@@ -16,8 +16,8 @@ from .server import Escd, free_ports
 SECRET = "e2e-cluster-secret-0123456789"
 # Small files and quick elections' worth of everything else left as it ships.
 TUNING = "[tuning]\ncores = 1\npin = 'off'\n"
-# For tests that need the same leaders for a while: as shipped, a moment without the processor may cost a leader its office.
-STEADY = TUNING + "[tuning.raft]\nelection_min_ms = 1000\nelection_max_ms = 1500\n"
+# For tests that need the same leaders for a while: with the defaults, a short pause of the CPU or the disk causes an election.
+STEADY = TUNING + "[tuning.raft]\nelection_min_ms = 1000\nelection_max_ms = 1500\ndisk_stall_ms = 5000\n"
 
 
 class Node(Escd):

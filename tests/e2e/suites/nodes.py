@@ -54,7 +54,8 @@ def move(cluster, node):
 @test()
 def a_dead_machine_is_replaced_and_a_restart_with_the_old_files_remembers_it(context):
     cluster = Cluster(context).start()
-    load = Load(cluster)
+    # All three bootstrap addresses will be dead. If node 1 leads throughout, only the periodic refresh tells the producer the new ones.
+    load = Load(cluster, settings={"topic.metadata.refresh.interval.ms": 200})
     load.wait_progress()
     move(cluster, cluster[2])  # dialled by one of the others, and dials the other one
     dead = cluster[3]
