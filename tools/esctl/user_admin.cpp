@@ -28,13 +28,14 @@ struct Salt {
   std::int32_t iterations = auth::kIterationsMin;
 };
 
-Status change(Client& client, const UserChange& request, std::string_view what) {
+Status change(Client& client, UserChange request, std::string_view what) {
   const bool changes_groups = !request.groups_added.empty() || !request.groups_removed.empty();
-  if (changes_groups && !client.offers(UserChange::kApi, UserChange::kGroupsSince))
-    return fail(Errc::unsupported, "the node runs a release without user groups: upgrade the cluster first");
+  if (changes_groups) request.action = static_cast<std::int8_t>(request.action + UserChange::kWithGroups);
   const auto reply = client.call<wire::AlterUserResponse>(request);
   if (!reply) return std::unexpected(reply.error());
   if (reply->message.error_code == wire::ErrorCode::none) return {};
+  if (changes_groups && reply->message.error_message.starts_with("action is 1 to 3"))
+    return fail(Errc::unsupported, "the node runs a release without user groups: upgrade the cluster first");
   return std::unexpected(server_error(fmt::format("cannot {} user {}", what, request.name),
                                       reply->message.error_code, reply->message.error_message));
 }

@@ -51,9 +51,9 @@ class BlockingClient {
     if (!reply) return unreadable(Request::kApi, reply.error);
     return reply;
   }
-  // False when the server does not offer the API at a version we speak, `oldest` or newer.
-  [[nodiscard]] bool offers(wire::ApiKey api, std::int16_t oldest = 0) const {
-    return pick_version(versions_.message, api, wire::api_info(api).max).value_or(-1) >= oldest;
+  // False when the server does not offer the API at a version we speak.
+  [[nodiscard]] bool offers(wire::ApiKey api) const {
+    return pick_version(versions_.message, api, wire::api_info(api).max).has_value();
   }
   [[nodiscard]] const std::string& address() const { return address_; }
   // For a connection that lives longer than one command's patience.

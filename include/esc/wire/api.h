@@ -81,7 +81,7 @@ namespace esc::wire {
   api(upgrade,                       "Upgrade",                     20004, 0,  0,              0, 0) \
   api(raise_groups,                  "RaiseGroups",                 20005, 0,  0,              0, 0) \
   api(describe_users,                "DescribeUsers",               20006, 0,  0,              0, 0) \
-  api(alter_user,                    "AlterUser",                   20007, 0,  1,              0, 0) \
+  api(alter_user,                    "AlterUser",                   20007, 0,  0,              0, 0) \
   api(describe_refusals,             "DescribeRefusals",            20008, 0,  0,              0, 0) \
   api(describe_clients,              "DescribeClients",             20009, 0,  0,              0, 0)
 // clang-format on

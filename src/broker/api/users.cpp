@@ -182,21 +182,22 @@ void handle_alter_user(Broker& broker, Request& request) {
   if (asked == nullptr) return;
   auto call = std::make_unique<AdminCall>(request, &answer_alter_user);
   CatalogOrder& order = call->orders.emplace_back(RemoveUser{.name = std::string(asked->name)});
-  const bool has_passwords = asked->action == Asked::kCreate || !asked->upsertions.empty();
+  const int action = asked->action & ~Asked::kWithGroups;
+  const bool has_passwords = action == Asked::kCreate || !asked->upsertions.empty();
   order.outcome = obstacle_to_users(broker.context(), request, has_passwords);
   if (asked->action == Asked::kLogOut) {
     order.asked = EndSession{.user = std::string(asked->name), .session = asked->session};
     if (!is_refused(order) && broker.context().cluster().level() < kLevelOfLogouts)
       order.refuse(ErrorCode::unsupported_version, "ending a session on all nodes needs feature level 4");
   } else if (asked->action != Asked::kDelete) {
-    const bool creates = asked->action == Asked::kCreate;
+    const bool creates = action == Asked::kCreate;
     order.asked =
         ChangeUser{.name = std::string(asked->name),
                    .existing = creates ? ChangeUser::Existing::refused : ChangeUser::Existing::required,
                    .administrator = static_cast<Wish>(asked->administrator),
                    .locked = static_cast<Wish>(asked->locked)};
     const auto is_wish = [](std::int8_t value) { return value >= -1 && value <= 1; };
-    const bool known = creates || asked->action == Asked::kChange;
+    const bool known = creates || action == Asked::kChange;
     if (!is_refused(order) && (!known || !is_wish(asked->administrator) || !is_wish(asked->locked)))
       order.refuse(ErrorCode::invalid_request, "action is 1 to 4, administrator and locked are -1 to 1");
     if (!is_refused(order) && (asked->former_ms < 0 || asked->former_ms > kFormerMsMax))

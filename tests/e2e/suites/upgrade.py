@@ -373,6 +373,8 @@ def passwords_and_sessions_of_the_release_before_can_be_ended(context: Context) 
     for user in (["root", "--administrator"], ["ann"]):
         code, _, errors = run_to_end(old / "esctl", "user", "--socket", node.own_socket, "create", *user, "--password-file", str(password))
         check_equal(code, OK, errors)
+    code, _, errors = run_to_end(context.esctl, "user", "--socket", node.own_socket, "alter", "ann", "--add-group", "ops")
+    check(code != OK and "a release without user groups" in errors, f"an older node must not ignore groups: {errors}")
 
     def restart(programs: Path) -> None:
         check_equal(node.stop(), 0, "exit code")

@@ -1,4 +1,4 @@
-// AlterUser (key 20007), versions 0-1: our own, for esctl user. Creates, changes or deletes a user; answered
+// AlterUser (key 20007), version 0: our own, for esctl user. Creates, changes or deletes a user; answered
 // when that is committed and known to every core of the node that is asked.
 #pragma once
 
@@ -17,7 +17,9 @@ struct AlterUserRequest {
   static constexpr std::int8_t kDelete = 3;  // as well; what follows the action is ignored
   static constexpr std::int8_t kLogOut = 4;  // ends `session`, and ignores the other fields
   static constexpr std::int8_t kAsItIs = -1;
-  static constexpr std::int16_t kGroupsSince = 1;
+  // Added to kCreate or kChange if the request changes groups, so that an older node rejects it. A new
+  // version would not work, because nodes do not advertise the versions of their own APIs.
+  static constexpr std::int8_t kWithGroups = 16;
 
   // The password as its client has salted it, like Kafka's AlterUserScramCredentials.
   struct Upsertion {
@@ -43,7 +45,6 @@ struct AlterUserRequest {
   // So long the passwords that are replaced count as well. The new ones need their salt and iterations.
   std::int64_t former_ms = 0;
   std::int64_t session = 0;  // a console session is identified by its expiry time
-  // Version 1 adds these, so that an older node cannot ignore them.
   Array<String> groups_removed{};
   Array<String> groups_added{};
 
@@ -55,10 +56,12 @@ struct AlterUserRequest {
     field("upsertions", self.upsertions);
     field("deletions", self.deletions);
     field("former_ms", self.former_ms);
-    field("groups_removed", self.groups_removed, {.since = kGroupsSince});
-    field("groups_added", self.groups_added, {.since = kGroupsSince});
   }
-  static void describe_tagged(auto& field, auto& self) { field(0, "session", self.session, {.since = 0}); }
+  static void describe_tagged(auto& field, auto& self) {
+    field(0, "session", self.session, {.since = 0});
+    field(1, "groups_removed", self.groups_removed, {.since = 0});
+    field(2, "groups_added", self.groups_added, {.since = 0});
+  }
 };
 
 struct AlterUserResponse {
