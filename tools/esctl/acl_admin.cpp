@@ -65,9 +65,7 @@ Result<std::set<std::string>> principals_for(Client& client, const std::string& 
   std::set<std::string> principals{principal, std::string(auth::kEverybody)};
   if (!principal.starts_with(auth::kPrincipalPrefix) || !client.offers(wire::ApiKey::describe_users))
     return principals;
-  const wire::String name = std::string_view(principal).substr(auth::kPrincipalPrefix.size());
-  const auto reply = client.call<wire::DescribeUsersResponse>(
-      wire::DescribeUsersRequest{.users = wire::Array<wire::String>(&name, 1)});
+  const auto reply = describe_user(client, std::string_view(principal).substr(auth::kPrincipalPrefix.size()));
   if (!reply) return std::unexpected(reply.error());
   for (const auto& user : reply->message.users) {
     for (const std::string_view group : user.groups)

@@ -7,6 +7,7 @@
 
 #include "client.h"
 #include "commands.h"
+#include "esc/wire/api/describe_users.h"
 
 namespace esc::esctl {
 
@@ -19,6 +20,7 @@ namespace esc::esctl {
                                           std::string_view password);
 // With an empty password the user gets no credentials.
 [[nodiscard]] Status create_user(Client& client, const std::string& name, std::string_view password);
+[[nodiscard]] Result<Reply<wire::DescribeUsersResponse>> describe_user(Client& client, wire::String name);
 
 // All rules that the server has, which may be Kafka's own.
 [[nodiscard]] Result<std::set<auth::Rule>> rules_of(Client& client);

@@ -49,10 +49,6 @@ Status change(const Options& options, const UserChange& request, std::string_vie
 constexpr std::array kHashes = {auth::Hash::sha_256, auth::Hash::sha_512};
 using Salts = std::array<Salt, kHashes.size()>;
 
-Result<Reply<Users>> describe_user(Client& client, wire::String name) {
-  return client.call<Users>(wire::DescribeUsersRequest{.users = wire::Array<wire::String>(&name, 1)});
-}
-
 // Those that the user has: two passwords that count at a time share them.
 Status take_salts(Client& client, std::string_view user, Salts& salts) {
   const auto reply = describe_user(client, user);
@@ -161,6 +157,10 @@ void warn_if_administrator(const Options& options, const std::string& name) {
 }
 
 }  // namespace
+
+Result<Reply<Users>> describe_user(Client& client, wire::String name) {
+  return client.call<Users>(wire::DescribeUsersRequest{.users = wire::Array<wire::String>(&name, 1)});
+}
 
 Status user_list(const Options& options) {
   auto client = connect_as_administrator(options);
