@@ -104,7 +104,6 @@ CatalogChange Catalog::carry_out(SetUser command) {
 
 CatalogChange Catalog::carry_out(const DeleteUser& command) {
   if (users_.erase(command.name) == 0) return {};
-  logouts_.erase(command.name);
   return {.users = true, .principals = {principal_of(command.name)}};
 }
 
@@ -139,8 +138,8 @@ CatalogChange Catalog::carry_out(SetUserOfLevel4 command) {
 }
 
 CatalogChange Catalog::carry_out(SetLogouts command) {
-  if (users_.contains(command.user))
-    logouts_.insert_or_assign(std::move(command.user), std::move(command.logouts));
+  std::erase_if(logouts_, [&](const auto& each) { return each.second.is_obsolete(command.expired_before); });
+  logouts_.insert_or_assign(std::move(command.user), std::move(command.logouts));
   return {};
 }
 
@@ -238,7 +237,8 @@ Status Catalog::load(ByteView state) {
       user.origin = read_fields<CredentialOrigin>(reader);
       user.groups = read_fields<std::vector<std::string>>(reader);
     }
-    for (auto& each : read_fields<std::vector<SetLogouts>>(reader)) carry_out(std::move(each));
+    for (auto& each : read_fields<std::vector<std::pair<std::string, Logouts>>>(reader))
+      logouts_.insert(std::move(each));
   }
   if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint does not decode");
   return {};

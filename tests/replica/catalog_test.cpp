@@ -313,7 +313,17 @@ TEST(Catalog, credential_origins_and_logouts_survive_a_checkpoint) {
   for (std::size_t bytes = 0; bytes < state.size(); ++bytes)
     EXPECT_FALSE(Catalog().load(ByteView(state).first(bytes)).has_value()) << bytes;
   loaded.apply(Index(4), encode(DeleteUser{"alice"}));
-  EXPECT_EQ(loaded.logouts_of("alice"), Logouts());
+  EXPECT_EQ(loaded.logouts_of("alice"), logouts) << "a token's user can have the same name";
+}
+
+TEST(Catalog, drops_the_logouts_of_expired_sessions) {
+  Catalog catalog;
+  catalog.apply(Index(1), encode(SetLogouts{"expired", {.sessions = {5}}}));
+  catalog.apply(Index(2), encode(SetLogouts{"current", {.sessions = {6, 5}}}));
+  catalog.apply(Index(3), encode(SetLogouts{"all ended", {.generation = 1}}));
+  catalog.apply(Index(4), encode(SetLogouts{"new", {.sessions = {9}}, 6}));
+  EXPECT_FALSE(catalog.logouts().contains("expired"));
+  EXPECT_EQ(catalog.logouts().size(), 3u);
 }
 
 TEST(Catalog, quotas_come_and_go_and_come_back_from_a_checkpoint) {
@@ -419,7 +429,8 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
        CatalogBytes()(1, 12)(1, 3)("u")("")("")(4, 1)("k")(8, 0x3ff0'0000'0000'0000)},
       {SetUserOfLevel4{{.name = "u", .origin = CredentialOrigin::separate, .groups = {"g"}}},
        CatalogBytes()(1, 13)("u")(1, 0)(1, 0)(4, 0)(4, 0)(1, 2)(4, 1)("g")},
-      {SetLogouts{"u", {.generation = 3, .sessions = {7}}}, CatalogBytes()(1, 14)("u")(4, 3)(4, 1)(8, 7)}};
+      {SetLogouts{"u", {.generation = 3, .sessions = {7}}, 2},
+       CatalogBytes()(1, 14)("u")(4, 3)(4, 1)(8, 7)(8, 2)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   for (const auto& [command, bytes] : commands) {
     EXPECT_EQ(encode(command), bytes.out) << command.index();

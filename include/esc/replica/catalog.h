@@ -57,6 +57,7 @@ class Catalog {
   // Null: there is none.
   [[nodiscard]] const User* find_user(std::string_view name) const;
   [[nodiscard]] const Logouts& logouts_of(std::string_view user) const;
+  [[nodiscard]] const std::map<std::string, Logouts, std::less<>>& logouts() const { return logouts_; }
   // What users may do; by principal, so that what counts for one of them is soon found.
   using Rules = std::map<std::string, std::set<auth::Rule>, std::less<>>;
   [[nodiscard]] const Rules& rules() const { return rules_; }

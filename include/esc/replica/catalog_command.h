@@ -2,6 +2,7 @@
 // (docs/formats/catalog.md). Catalog::apply() carries them out.
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
 #include <optional>
@@ -91,6 +92,10 @@ struct User {
 struct Logouts {
   std::uint32_t generation = 0;    // an increase ends all sessions of the user
   std::vector<WallMs> sessions{};  // a session is identified by its expiry time
+  // True if the catalog can drop the entry. A lower generation would make ended sessions valid again.
+  [[nodiscard]] bool is_obsolete(WallMs expired_before) const {
+    return generation == 0 && (sessions.empty() || std::ranges::max(sessions) < expired_before);
+  }
   bool operator==(const Logouts&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.generation, self.sessions); }
 };
@@ -195,11 +200,12 @@ struct SetUserOfLevel4 {
   static void describe(auto& fields, auto& self) { fields(self.user, self.user.origin, self.user.groups); }
 };
 
-// Replaces all logouts of the user. Since level 4.
+// Replaces all logouts of a local user or of a token's user, and drops obsolete entries. Since level 4.
 struct SetLogouts {
   std::string user;
   Logouts logouts;
-  static void describe(auto& fields, auto& self) { fields(self.user, self.logouts); }
+  WallMs expired_before = 0;
+  static void describe(auto& fields, auto& self) { fields(self.user, self.logouts, self.expired_before); }
 };
 
 // The first byte of a command is its place here, from 1 on: new ones come last.

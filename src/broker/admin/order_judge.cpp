@@ -366,9 +366,17 @@ Judged Judge::operator()(const ChangeUser& order) const {
 }
 
 Judged Judge::operator()(const EndSession& order) const {
-  if (master.find_user(order.user) == nullptr) return {};
-  return replica::SetLogouts{
-      order.user, with_logout(master.logouts_of(order.user), order.session, context.router().time())};
+  if (!auth::user_name_problem(order.user).empty()) return {};
+  const WallMs now = context.router().time();
+  const WallMs expired_before = now - kLogoutMarginMs;
+  const auto others = std::ranges::count_if(master.logouts(), [&](const auto& each) {
+    return each.first != order.user && !each.second.is_obsolete(expired_before);
+  });
+  if (std::cmp_greater_equal(others, kUsersWithLogoutsMax) && master.find_user(order.user) == nullptr)
+    return refused(wire::ErrorCode::policy_violation,
+                   "the cluster already stores the logouts of 20,000 users");
+  return replica::SetLogouts{order.user, with_logout(master.logouts_of(order.user), order.session, now),
+                             expired_before};
 }
 
 Judged Judge::operator()(const RemoveUser& order) const {

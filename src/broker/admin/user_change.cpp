@@ -7,9 +7,6 @@
 namespace esc::broker {
 namespace {
 
-// A logout is kept this much longer than its session, for nodes whose clocks are behind.
-constexpr WallMs kLogoutMarginMs = 3'600'000;
-
 // Below feature level 4 only the salts show that esctl made the credentials. Java and librdkafka use longer
 // ones.
 bool has_one_password(const replica::User& user) {

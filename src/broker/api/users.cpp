@@ -258,6 +258,10 @@ void handle_describe_users(Broker& broker, Request& request) {
         if (request.client().administrator) users.back().ended_sessions = catalog.logouts_of(name).sessions;
       } else {
         users.push_back({.error_code = ErrorCode::resource_not_found, .name = name});
+        if (!request.client().administrator || broker.context().cluster().level() < kLevelOfLogouts) continue;
+        // A token's user can have this name, and console sessions.
+        users.back().mark = as_bytes(marks.emplace_back(session_mark(broker, {.name = std::string(name)})));
+        users.back().ended_sessions = catalog.logouts_of(name).sessions;
       }
     }
   } else {
