@@ -34,6 +34,15 @@ CURLcode trust_default_cas(CURL* handle, void* context, void*) {
   return disable_key_log(handle, context, nullptr);
 }
 
+// Each certificate is a trust anchor, even if it is not a root.
+CURLcode trust_given_cas(CURL* handle, void* context, void* cas) {
+  X509_STORE* const store = SSL_CTX_get_cert_store(static_cast<SSL_CTX*>(context));
+  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  for (const pki::Certificate& ca : *static_cast<const pki::Certificates*>(cas))
+    if (X509_STORE_add_cert(store, ca.get()) != 1) return CURLE_SSL_CACERT_BADFILE;
+  return disable_key_log(handle, context, nullptr);
+}
+
 CURLcode offer_node_key(CURL* handle, void* context, void* node_key) {
   const NodeKey& key = *static_cast<const NodeKey*>(node_key);
   if (!key.keys->offer_in(static_cast<SSL_CTX*>(context), key.previous)) return CURLE_SSL_CIPHER;
@@ -52,6 +61,7 @@ CurlRequest::CurlRequest(const HttpClientOptions& options, HttpRequest request)
     : request_(std::move(request)),
       body_bytes_max_(options.body_bytes_max),
       node_key_(options.node_key),
+      cas_(options.route.cas),
       handle_(new_curl_handle()) {
   if (handle_ == nullptr) setup_ = CURLE_FAILED_INIT;
   set(CURLOPT_ERRORBUFFER, error_text_.data());
@@ -85,9 +95,23 @@ void CurlRequest::set_server(const HttpClientOptions& options) {
   set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
   set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   set(CURLOPT_SSL_CTX_FUNCTION, verifies ? &trust_default_cas : &disable_key_log);
+  if (verifies) set_route(options.route);
   if (options.security != HttpSecurity::node_key) return;
   set(CURLOPT_SSL_CTX_FUNCTION, &offer_node_key);
   set(CURLOPT_SSL_CTX_DATA, &node_key_);
+}
+
+void CurlRequest::set_route(const HttpsRoute& route) {
+  set(CURLOPT_PROXY, route.proxy.c_str());
+  set(CURLOPT_NOPROXY, "");  // overrides the environment
+  set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
+  if (const std::size_t colon = route.proxy_credentials.find(':'); colon != std::string::npos) {
+    set(CURLOPT_PROXYUSERNAME, route.proxy_credentials.substr(0, colon).c_str());
+    set(CURLOPT_PROXYPASSWORD, route.proxy_credentials.substr(colon + 1).c_str());
+  }
+  if (cas_.empty()) return;
+  set(CURLOPT_SSL_CTX_FUNCTION, &trust_given_cas);
+  set(CURLOPT_SSL_CTX_DATA, &cas_);
 }
 
 void CurlRequest::set_method() {

@@ -34,6 +34,7 @@ class CurlRequest {
   };
 
   void set_server(const HttpClientOptions& options);
+  void set_route(const HttpsRoute& route);
   void set_method();
   void set_headers(const std::string& authority);
   void add_header(const std::string& line);
@@ -43,6 +44,7 @@ class CurlRequest {
   const HttpRequest request_;
   const std::size_t body_bytes_max_;
   const NodeKey node_key_;
+  const pki::Certificates cas_;
   std::unique_ptr<curl_slist, Free> headers_;
   std::array<char, CURL_ERROR_SIZE> error_text_{};
   std::size_t header_bytes_ = 0;

@@ -71,7 +71,10 @@ std::string head_of(const HttpAnswer& answer, unsigned version, bool keep_alive,
   if (!answer.content_type.empty()) response.set(http::field::content_type, answer.content_type);
   response.set(http::field::cache_control, "no-store");
   response.set("X-Content-Type-Options", "nosniff");
-  for (const HttpField& field : answer.fields) response.set(field.name, field.value);
+  for (const HttpField& field : answer.fields) {
+    if (field.name != "Set-Cookie") response.erase(field.name);  // each cookie needs a header of its own
+    response.insert(field.name, field.value);
+  }
   if (keep_alive != (version == 11))
     response.set(http::field::connection, keep_alive ? "keep-alive" : "close");
   if (length) response.set(http::field::content_length, std::to_string(*length));

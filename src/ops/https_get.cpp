@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "esc/base/quantity.h"
-#include "esc/ops/http_client.h"
 
 namespace esc::ops {
 namespace {
@@ -37,26 +36,36 @@ bool is_https_url(std::string_view url) {
   return parse_https_url(url).has_value();
 }
 
-Result<std::string> https_get(const std::string& url, std::size_t bytes_max, Nanos patience) {
+Result<HttpsCall> https_call(const std::string& url, std::size_t bytes_max, Nanos timeout,
+                             const HttpsRoute& route) {
   const std::optional<HttpsUrl> parsed = parse_https_url(url);
-  if (!parsed) return fail(Errc::invalid_argument, url + " is no address of the kind https://HOST/PATH");
+  if (!parsed) return fail(Errc::invalid_argument, url + " does not have the form https://HOST/PATH");
+  return HttpsCall{.options = {.authority = std::string(parsed->authority),
+                               .security = HttpSecurity::verified_tls,
+                               .body_bytes_max = bytes_max,
+                               .connect_timeout = timeout,
+                               .total_timeout = timeout,
+                               .route = route},
+                   .request = {.method = "GET",
+                               .target = std::string(parsed->target),
+                               .fields = {{"Accept", "application/json, application/jwk-set+json, */*;q=0.1"},
+                                          {"User-Agent", "escd"}},
+                               .body = {}}};
+}
+
+Result<std::string> https_get(const std::string& url, std::size_t bytes_max, Nanos timeout,
+                              const HttpsRoute& route) {
+  const Result<HttpsCall> call = https_call(url, bytes_max, timeout, route);
+  if (!call) return std::unexpected(call.error());
   boost::asio::io_context context;
   HttpClient client(context);
   Result<HttpAnswer> response;
-  client.send({.authority = std::string(parsed->authority),
-               .security = HttpSecurity::verified_tls,
-               .body_bytes_max = bytes_max,
-               .connect_timeout = patience,
-               .total_timeout = patience},
-              {.method = "GET",
-               .target = std::string(parsed->target),
-               .fields = {{"Accept", "application/json, application/jwk-set+json, */*;q=0.1"},
-                          {"User-Agent", "escd"}},
-               .body = {}},
+  client.send(call->options, call->request,
               [&response](Result<HttpAnswer> received) { response = std::move(received); });
   context.run();
   client.close();
-  if (!response) return fail(response.error().code, url + ": " + response.error().message);
+  const std::string via = route.proxy.empty() ? "" : " through the proxy " + route.proxy;
+  if (!response) return fail(response.error().code, url + via + ": " + response.error().message);
   if (response->status != 200)
     return fail(Errc::not_found, url + " answers with status " + std::to_string(response->status));
   return std::move(response->body);

@@ -292,6 +292,20 @@ TEST_F(HttpsGetTest, sends_its_request_to_a_server_whose_ca_is_in_ssl_cert_file)
   EXPECT_EQ(seen.end, End::fin);
 }
 
+TEST_F(HttpsGetTest, trusts_only_the_cas_of_its_route_and_still_checks_the_name) {
+  const auto succeeds_with = [&](const std::string& ca) {
+    ScriptedServer server({.response = ok_response("keys"), .credentials = &credentials});
+    return https_get("https://" + server.address(), 4, kNever,
+                     {.cas = pki::read_certificates({.bytes = ca}).value()})
+        .has_value();
+  };
+  const std::string first = certify("127.0.0.1");
+  EXPECT_TRUE(succeeds_with(first));
+  trust(certify("127.0.0.1"));
+  EXPECT_FALSE(succeeds_with(first));
+  EXPECT_FALSE(succeeds_with(certify("other.example")));
+}
+
 TEST_F(HttpsGetTest, trusts_a_ca_in_ssl_cert_dir) {
   const std::string certificate = certify("127.0.0.1");
   const unsigned long hash = X509_subject_name_hash(SSL_CTX_get0_certificate(credentials.context()));

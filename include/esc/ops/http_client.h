@@ -1,6 +1,6 @@
 // An HTTP/1.1 client on libcurl: one request on a connection of its own, driven by an Asio event loop.
 //
-// The client follows no redirects, uses no proxy and no .netrc file, and does not decompress responses. It
+// The client follows no redirects, ignores proxy variables and .netrc, and does not decompress responses. It
 // sends the target and the headers as they are given, except that it sets Host, Connection and Content-Length
 // itself and never sends Transfer-Encoding or Expect.
 //
@@ -17,6 +17,7 @@
 #include "esc/base/units.h"
 #include "esc/ops/http_site.h"
 #include "esc/ops/node_key.h"
+#include "esc/pki/key_store.h"
 
 namespace esc::ops {
 
@@ -27,6 +28,13 @@ enum class HttpSecurity : std::uint8_t {
   node_key,        // TLS with a pre-shared key, which authenticates the server as a node of the cluster
 };
 
+// How the client reaches and verifies a server outside the cluster.
+struct HttpsRoute {
+  pki::Certificates cas{};          // replace the system's CAs, unless empty
+  std::string proxy{};              // http://HOST:PORT of a forward proxy that allows CONNECT; empty: none
+  std::string proxy_credentials{};  // USER:PASSWORD; empty: none
+};
+
 // Both time limits begin after the name lookup, which has the limits of the system's resolver.
 struct HttpClientOptions {
   std::string authority;  // HOST, HOST:PORT or [IPV6]:PORT
@@ -35,6 +43,7 @@ struct HttpClientOptions {
   Nanos connect_timeout = 0;       // for TCP and the TLS handshake
   Nanos total_timeout = 0;         // until the response is complete
   NodeKey node_key{};              // for HttpSecurity::node_key
+  HttpsRoute route{};              // for HttpSecurity::verified_tls
 };
 
 class HttpClient {

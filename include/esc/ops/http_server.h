@@ -51,12 +51,12 @@ struct HttpPage {
 };
 
 struct HttpLimits {
-  std::uint32_t connections_max = 64;       // more are answered 503 and closed
-  std::uint32_t header_bytes_max = 8192;    // of a request, its first line included
-  std::uint32_t body_bytes_max = 2 * kMiB;  // of a request to the site
-  Nanos request_timeout = 10 * kSecond;     // to send a whole request, from the end of the one before
-  Nanos response_timeout = 30 * kSecond;    // to take a whole response
-  Nanos silence_timeout = 300 * kSecond;    // between two parts of a body that the site takes as they come
+  std::uint32_t connections_max = 64;          // more are answered 503 and closed
+  std::uint32_t header_bytes_max = 32 * 1024;  // includes the request line; a token can have 16 KiB
+  std::uint32_t body_bytes_max = 2 * kMiB;     // of a request to the site
+  Nanos request_timeout = 10 * kSecond;        // to send a whole request, from the end of the one before
+  Nanos response_timeout = 30 * kSecond;       // to take a whole response
+  Nanos silence_timeout = 300 * kSecond;       // between two parts of a body that the site takes as they come
 };
 
 struct HttpOptions {
