@@ -12,11 +12,12 @@ Connector::Connector(boost::asio::io_context& context, ConnectorOptions options)
   if (keys_->has_previous()) users_.push_back(auth::node_access(options_.previous_secret));
 }
 
-Task<Result<std::unique_ptr<KafkaLink>>> Connector::open(std::string address, Caller caller, Nanos timeout) {
+Task<Result<std::unique_ptr<KafkaLink>>> Connector::open(std::string address, Caller caller, Nanos timeout,
+                                                         std::string_view token_failure) {
   const bool tls = options_.tls != differing_.contains(address);
-  auto first = co_await open_by(tls, address, caller, timeout);
+  auto first = co_await open_by(tls, address, caller, timeout, token_failure);
   if (first || first.error().code != KafkaLink::kOtherProtocol || !keys_) co_return std::move(first);
-  auto second = co_await open_by(!tls, address, caller, timeout);
+  auto second = co_await open_by(!tls, address, caller, timeout, token_failure);
   if (!second && second.error().code == KafkaLink::kOtherProtocol) co_return std::move(first);
   if (second && tls == options_.tls) differing_.insert(address);
   if (second && tls != options_.tls) differing_.erase(address);
@@ -24,7 +25,8 @@ Task<Result<std::unique_ptr<KafkaLink>>> Connector::open(std::string address, Ca
 }
 
 Task<Result<std::unique_ptr<KafkaLink>>> Connector::open_by(bool tls, const std::string& address,
-                                                            const Caller& caller, Nanos timeout) {
+                                                            const Caller& caller, Nanos timeout,
+                                                            std::string_view token_failure) {
   for (std::size_t secret = 0;; ++secret) {
     auto link = std::make_unique<KafkaLink>(context_, address);
     std::optional<ops::NodeKey> key;
@@ -34,7 +36,10 @@ Task<Result<std::unique_ptr<KafkaLink>>> Connector::open_by(bool tls, const std:
       const KafkaLogin login{.user = users_[secret].user,
                              .password = users_[secret].password,
                              .acts_for = caller.user,
-                             .extensions = {.client_host = caller.host, .plaintext = !tls}};
+                             .extensions = {.client_host = caller.host,
+                                            .plaintext = !tls,
+                                            .token_groups = caller.token_groups,
+                                            .token_failure = std::string(token_failure)}};
       status = co_await link->log_in(timeout, login);
     }
     // Releases without SASL skip SCRAM. A node with kafka.tls cannot tell them from an impostor.

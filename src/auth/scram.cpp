@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "crypto.h"
+#include "esc/auth/user_group.h"
 #include "esc/base/assert.h"
 
 namespace esc::auth {
@@ -16,6 +17,8 @@ constexpr std::size_t kScramBytesMax = 4096;  // of a message
 constexpr std::string_view kUsualHeader = "n,,";
 constexpr std::string_view kClientHostExtension = "clienthost=";
 constexpr std::string_view kPlaintextExtension = "plaintext=true";
+constexpr std::string_view kTokenGroupsExtension = "tokengroups=";
+constexpr std::string_view kTokenFailureExtension = "tokenfailure=";
 
 std::unexpected<Error> no_scram(std::string_view what) {
   return fail(Errc::corruption, "the message is not of SCRAM: " + std::string(what));
@@ -88,7 +91,8 @@ std::string either_or(std::string a, std::string_view b) {
 
 Result<ScramServer::Asker> ScramServer::begin(std::string_view client_first) {
   *this = ScramServer(plant_);
-  if (client_first.size() > kScramBytesMax) return no_scram("it is too long");
+  const std::size_t group_bytes = client_first.contains(kTokenGroupsExtension) ? kGroupBytesOfTokenMax : 0;
+  if (client_first.size() > kScramBytesMax + group_bytes) return no_scram("it is too long");
   std::string_view rest = client_first;
   const std::string_view binding = take_part(rest);
   if (binding.starts_with("p="))
@@ -119,6 +123,13 @@ Result<ScramServer::Asker> ScramServer::begin(std::string_view client_first) {
     if (extension.starts_with(kClientHostExtension))
       asker.extensions.client_host = extension.substr(kClientHostExtension.size());
     if (extension == kPlaintextExtension) asker.extensions.plaintext = true;
+    if (extension.starts_with(kTokenGroupsExtension)) {
+      asker.extensions.token_groups = decode_names(extension.substr(kTokenGroupsExtension.size()));
+      if (!asker.extensions.token_groups) return no_scram("the groups cannot be read");
+    }
+    if (extension.starts_with(kTokenFailureExtension))
+      asker.extensions.token_failure =
+          from_base64(extension.substr(kTokenFailureExtension.size())).value_or("");
     if (extension == "tokenauth=true")
       return fail(Errc::unsupported, "delegation tokens do not exist here: log in with a user and password");
   }
@@ -192,6 +203,10 @@ std::string ScramClient::first() {
   if (!extensions_.client_host.empty())
     first_bare_.append(",").append(kClientHostExtension).append(written_name(extensions_.client_host));
   if (extensions_.plaintext) first_bare_.append(",").append(kPlaintextExtension);
+  if (extensions_.token_groups)
+    first_bare_.append(",").append(kTokenGroupsExtension).append(encode_names(*extensions_.token_groups));
+  if (!extensions_.token_failure.empty())
+    first_bare_.append(",").append(kTokenFailureExtension).append(to_base64(extensions_.token_failure));
   return header_for(acts_for_) + first_bare_;
 }
 

@@ -52,18 +52,20 @@ bool is_for(const Json& claims, const std::string& audience) {
 }
 
 // Returns null if the token lacks the claim. The names of members can contain dots, as URLs do.
-const Json* find_claim(const Json& object, std::string_view path) {
+template <class Object>
+Object* find_claim(Object& object, std::string_view path) {
   if (const auto whole = object.find(path); whole != object.end()) return &*whole;
   for (std::size_t dot = path.find('.'); dot != std::string_view::npos; dot = path.find('.', dot + 1)) {
     const auto inner = object.find(path.substr(0, dot));
     if (inner == object.end()) continue;
-    if (const Json* const found = find_claim(*inner, path.substr(dot + 1))) return found;
+    if (Object* const found = find_claim(*inner, path.substr(dot + 1))) return found;
   }
   return nullptr;
 }
 
 // An incomplete list would evade the DENY ACLs of the missing groups, so the token is rejected instead.
-Result<std::vector<std::string>> read_groups(const Json& claims, const std::string& claim) {
+Result<std::vector<std::string>> read_groups(const Json& claims, const TokenRules& rules) {
+  const std::string& claim = rules.groups_claim;
   std::vector<std::string> names;
   if (claim.empty()) return names;
   // OpenID Connect Core, 5.6.2. Microsoft Entra ID does this above 200 groups.
@@ -80,10 +82,13 @@ Result<std::vector<std::string>> read_groups(const Json& claims, const std::stri
     return no_token("the claim that oauth.groups_claim names is neither a string nor an array of strings");
   for (const Json& each : *found) {
     // An ACL for an invalid name has no effect, so such a group changes no decision.
-    if (const auto& name = each.get_ref<const std::string&>(); check_group_name(name)) names.push_back(name);
+    std::string name = rules.prefix + each.get<std::string>();
+    if (check_group_name(name)) names.push_back(std::move(name));
   }
   std::ranges::sort(names);
   names.erase(std::ranges::unique(names).begin(), names.end());
+  if (encode_names(names).size() > kGroupBytesOfTokenMax)
+    return no_token("the names of the token's groups exceed 12 KiB: make the issuer send fewer groups");
   return names;
 }
 
@@ -95,18 +100,20 @@ Result<Token> read_claims(const Json& claims, const TokenRules& rules, WallMs no
     return no_token("the token is not for oauth.audience");
   const std::optional<WallMs> ends = time_claim(claims, "exp");
   if (!ends) return no_token("the token does not say when it ends");
-  if (*ends + kTokenSkewMs <= now) return no_token("the token has ended");
+  if (*ends + kTokenSkewMs <= now) return no_token("the token has expired");
   if (is_early(claims, "nbf", now) || is_early(claims, "iat", now))
     return no_token("the token does not hold yet: compare the clocks of its issuer and of this node");
   const Json* const subject = find_claim(claims, rules.claim);
   std::string user = subject != nullptr && subject->is_string() ? subject->get<std::string>() : "";
   if (user.empty()) return no_token("the token has no user in the claim that oauth.claim names");
+  user = rules.prefix + user;
   if (user.size() > kNameBytesMax) return no_token("the name of the token's user is too long");
-  auto groups = read_groups(claims, rules.groups_claim);
+  auto groups = read_groups(claims, rules);
   if (!groups) return std::unexpected(std::move(groups.error()));
   return Token{.user = std::move(user),
                .ends = *ends > now ? *ends : *ends + kTokenSkewMs,
-               .groups = *std::move(groups)};
+               .groups = *std::move(groups),
+               .issuer = issuer};
 }
 
 // --- signature ----------------------------------------------------------------------------------------
@@ -133,9 +140,17 @@ Status check_signature(const Json& header, const TokenKeys& keys, std::string_vi
               "the issuer has no " + name + " key that verifies the token; kid: " + named(id));
 }
 
-}  // namespace
+// --- a whole token ------------------------------------------------------------------------------------
 
-Result<Token> check_token(std::string_view text, const TokenKeys& keys, const TokenRules& rules, WallMs now) {
+// The JSON values are only moved, because a copy recurses as deeply as the sender has nested them.
+struct Jwt {
+  Json header;
+  Json claims;
+  std::string_view signed_text;
+  std::string signature;
+};
+
+Result<Jwt> parse_jwt(std::string_view text) {
   if (text.size() > kTokenBytesMax) return no_token("the token is longer than 16 KiB");
   const std::size_t first = text.find('.');
   const std::size_t last = text.rfind('.');
@@ -147,15 +162,77 @@ Result<Token> check_token(std::string_view text, const TokenKeys& keys, const To
   const std::optional<std::string> claims_text = part(first + 1, last);
   const std::optional<std::string> signature = part(last + 1, text.size());
   if (!header_text || !claims_text || !signature) return no_token("the token is no signed JWT");
-  const std::optional<Json> header = parse_object(*header_text);
-  const std::optional<Json> claims = parse_object(*claims_text);
+  std::optional<Json> header = parse_object(*header_text);
+  std::optional<Json> claims = parse_object(*claims_text);
   if (!header || !claims) return no_token("the token is no signed JWT");
   if (header->contains("crit")) return no_token("the token wants something that is not known here");
-  Result<Token> said = read_claims(*claims, rules, now);
-  if (!said) return said;
-  if (Status status = check_signature(*header, keys, text.substr(0, last), *signature); !status)
+  return Jwt{.header = std::move(*header),
+             .claims = std::move(*claims),
+             .signed_text = text.substr(0, last),
+             .signature = *signature};
+}
+
+Result<Token> check_jwt(const Jwt& jwt, const TokenKeys& keys, const TokenRules& rules, WallMs now) {
+  Result<Token> token = read_claims(jwt.claims, rules, now);
+  if (!token) return token;
+  if (Status status = check_signature(jwt.header, keys, jwt.signed_text, jwt.signature); !status)
     return std::unexpected(std::move(status.error()));
-  return said;
+  return token;
+}
+
+// UserInfo is not signed, so it supplies none of the claims that decide whether the token is valid.
+Status add_user_info(Json& claims, std::string_view text, const TokenRules& rules) {
+  std::optional<Json> info = parse_object(text);
+  if (!info || text_member(*info, "sub") != text_member(claims, "sub"))
+    return no_token("the issuer's UserInfo response is not a JSON object with the sub of the ID token");
+  for (const std::string& name :
+       {rules.claim, rules.groups_claim, std::string("email_verified"), std::string("_claim_names")}) {
+    Json* const found = find_claim(*info, name);
+    if (found != nullptr && find_claim(claims, name) == nullptr) claims[name] = std::move(*found);
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Token> check_token(std::string_view text, const TokenKeys& keys, const TokenRules& rules, WallMs now) {
+  const Result<Jwt> jwt = parse_jwt(text);
+  if (!jwt) return std::unexpected(jwt.error());
+  return check_jwt(*jwt, keys, rules, now);
+}
+
+std::string unverified_issuer(std::string_view text) {
+  const Result<Jwt> jwt = parse_jwt(text);
+  return jwt ? text_member(jwt->claims, "iss") : std::string();
+}
+
+bool needs_user_info(std::string_view text, const TokenRules& rules) {
+  const Result<Jwt> jwt = parse_jwt(text);
+  const auto lacks = [&](const std::string& name) {
+    return !name.empty() && find_claim(jwt->claims, name) == nullptr;
+  };
+  return jwt && (lacks(rules.claim) || lacks(rules.groups_claim));
+}
+
+Result<Token> check_id_token(const IdToken& token, const TokenKeys& keys, const TokenRules& rules,
+                             WallMs now) {
+  Result<Jwt> jwt = parse_jwt(token.text);
+  if (!jwt) return std::unexpected(jwt.error());
+  Json& claims = jwt->claims;
+  if (token.nonce.empty() || text_member(claims, "nonce") != token.nonce)
+    return no_token("the ID token has the nonce of another login");
+  if (!is_for(claims, rules.audience) ||
+      (claims.contains("azp") && text_member(claims, "azp") != rules.audience))
+    return no_token("the ID token was issued to a client other than oauth.client_id");
+  if (token.user_info) {
+    if (Status status = add_user_info(claims, *token.user_info, rules); !status)
+      return std::unexpected(std::move(status.error()));
+  }
+  // Some issuers send this boolean as a string.
+  const auto verified = claims.find("email_verified");
+  if (rules.claim == "email" && verified != claims.end() && *verified != true && *verified != "true")
+    return no_token("the issuer has not verified the user's email address");
+  return check_jwt(*jwt, keys, rules, now);
 }
 
 // n,a=NAME,^Aauth=Bearer TOKEN^A^A, where ^A is the byte 1. Clients may add more pairs behind the first.

@@ -2,6 +2,7 @@
 
 #include <ranges>
 
+#include "crypto.h"
 #include "esc/auth/credential.h"
 #include "esc/base/text.h"
 
@@ -37,6 +38,20 @@ Result<std::vector<std::string>> parse_group_principals(std::string_view text) {
     if (const Status status = check_group_name(name); !status) return std::unexpected(status.error());
     names.emplace_back(name);
   }
+  return names;
+}
+
+std::string encode_names(const std::vector<std::string>& names) {
+  std::string lines;
+  for (const std::string& name : names) lines.append(lines.empty() ? "" : "\n").append(name);
+  return to_base64(lines);
+}
+
+std::optional<std::vector<std::string>> decode_names(std::string_view text) {
+  const std::optional<std::string> lines = from_base64(text);
+  if (!lines) return std::nullopt;
+  std::vector<std::string> names;
+  for (const auto line : std::views::split(*lines, '\n')) names.emplace_back(line.begin(), line.end());
   return names;
 }
 

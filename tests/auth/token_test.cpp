@@ -262,5 +262,53 @@ TEST(Token, names_its_user_in_a_nested_claim) {
   EXPECT_EQ(check_token(token, keys_of(rsa().jwk()), rules, kNow).value().user, "job");
 }
 
+// Returns the user and the groups, or the error.
+std::string id_token_result(const std::string& more, std::optional<std::string> user_info = {}) {
+  TokenRules rules = kRules;
+  rules.claim = "email";
+  rules.groups_claim = "access.groups";
+  const IdToken token{.text = rsa().token("RS256", claims("7", R"(,"nonce":"n")" + more)),
+                      .nonce = "n",
+                      .user_info = std::move(user_info)};
+  const auto found = check_id_token(token, keys_of(rsa().jwk()), rules, kNow);
+  if (!found) return found.error().message;
+  std::string names = found->user;
+  for (const std::string& group : found->groups) names += " " + group;
+  return names;
+}
+
+TEST(IdToken, needs_its_nonce_its_client_and_a_verified_email_address) {
+  const std::string email = R"(,"email":"a@b")";
+  for (const char* more : {"", R"(,"aud":["x","events"],"azp":"events")", R"(,"email_verified":"true")"})
+    EXPECT_EQ(id_token_result(email + more), "a@b") << more;
+  for (const auto& [more, cause] :
+       std::vector<std::pair<std::string, std::string>>{{R"(,"nonce":"m")", "nonce"},
+                                                        {R"(,"nonce":null)", "nonce"},
+                                                        {R"(,"aud":"x")", "client_id"},
+                                                        {R"(,"azp":"x")", "client_id"},
+                                                        {R"(,"iss":"x")", "another issuer"},
+                                                        {R"(,"exp":1)", "expired"},
+                                                        {R"(,"email_verified":false)", "not verified"}})
+    EXPECT_TRUE(id_token_result(email + more).contains(cause)) << more;
+  const IdToken forged{.text = SigningKey("P-256").token("ES256", claims("7", R"(,"nonce":"n")")),
+                       .nonce = "n"};
+  EXPECT_FALSE(check_id_token(forged, keys_of(SigningKey("P-256").jwk()), kRules, kNow).has_value());
+}
+
+TEST(IdToken, takes_only_missing_claims_from_the_user_info_of_its_subject) {
+  const std::string info = R"({"sub":"7","email":"c@d","access":{"groups":["dev"]})";
+  EXPECT_EQ(id_token_result("", info + "}"), "c@d dev");
+  EXPECT_EQ(id_token_result(R"(,"email":"a@b","access":{})", info + "}"), "a@b dev");
+  EXPECT_TRUE(id_token_result("", info + R"(,"email_verified":false})").contains("not verified"));
+  EXPECT_TRUE(id_token_result(R"(,"exp":null)", info + R"(,"exp":1800000600})").contains("when it ends"));
+  for (const std::string& other : {info + R"(,"sub":"8"})", std::string()})
+    EXPECT_TRUE(id_token_result(R"(,"email":"a@b")", other).contains("UserInfo"));
+  std::string many = R"({"sub":"7","email":"c@d","access":{"groups":["a")";
+  for (int i = 0; i < 100; ++i) many += ",\"" + std::string(200, 'g') + std::to_string(i) + "\"";
+  EXPECT_TRUE(id_token_result("", many + "]}}").contains("exceed 12 KiB"));
+  EXPECT_FALSE(needs_user_info(rsa().token("RS256", claims()), kRules));
+  EXPECT_TRUE(needs_user_info(rsa().token("RS256", claims()), {.groups_claim = "groups"}));
+}
+
 }  // namespace
 }  // namespace esc::auth::test

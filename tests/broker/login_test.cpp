@@ -601,5 +601,26 @@ TEST_F(LoggingIn, counts_for_nothing_that_has_waited_when_the_user_is_gone) {
   EXPECT_TRUE(closed());
 }
 
+TEST_F(LoggingIn, only_a_node_can_act_for_the_user_of_a_token) {
+  const auth::NodeExtensions groups{.token_groups = std::vector<std::string>{"a,b=c", "ops"}};
+  dial(kPublic);
+  ASSERT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, "job", groups), ErrorCode::none);
+  EXPECT_EQ(client().principal, "User:job");
+  EXPECT_EQ(client().groups, (std::vector<std::string>{"Group:a,b=c", "Group:ops"}));
+  EXPECT_FALSE(client().administrator);
+  dial(kPublic);
+  ASSERT_EQ(log_in("SCRAM-SHA-256", "ann", kPassword, "", groups), ErrorCode::none);
+  EXPECT_TRUE(client().groups.empty());
+  using Attempt = std::array<std::string_view, 3>;
+  for (const auto& [name, password, acts_for] :
+       {Attempt{"ann", kPassword, "job"}, Attempt{kNode, "wrong", "job"}, Attempt{kNode, kPassword, "ann"},
+        Attempt{kNode, kPassword, "*"}}) {
+    dial(kPublic);
+    EXPECT_EQ(log_in("SCRAM-SHA-256", name, password, acts_for, groups),
+              ErrorCode::sasl_authentication_failed)
+        << name << " for " << acts_for;
+  }
+}
+
 }  // namespace
 }  // namespace esc::broker::test

@@ -36,8 +36,10 @@ class Connector {
 
   // The broker authorizes the requests of the connection for `caller`. The timeout applies to each step.
   // KafkaLink::kLoginRefused means that the broker has none of this node's secrets.
+  // auth::NodeExtensions describes `token_failure`.
   [[nodiscard]] Task<Result<std::unique_ptr<KafkaLink>>> open(std::string address, Caller caller,
-                                                              Nanos timeout);
+                                                              Nanos timeout,
+                                                              std::string_view token_failure = {});
 
   [[nodiscard]] boost::asio::io_context& context() { return context_; }
   [[nodiscard]] std::string own_address() const { return options_.own_address(); }
@@ -47,7 +49,8 @@ class Connector {
  private:
   // Tries each secret.
   [[nodiscard]] Task<Result<std::unique_ptr<KafkaLink>>> open_by(bool tls, const std::string& address,
-                                                                 const Caller& caller, Nanos timeout);
+                                                                 const Caller& caller, Nanos timeout,
+                                                                 std::string_view token_failure);
 
   boost::asio::io_context& context_;
   const ConnectorOptions options_;

@@ -9,7 +9,9 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "esc/async_client/kafka_link.h"
 
@@ -17,8 +19,9 @@ namespace esc::async_client {
 
 // The identity under which brokers authorize and audit the requests of a connection.
 struct Caller {
-  std::string user{};  // empty: the node itself
-  std::string host{};  // the HTTP client's IP address; empty: the node's
+  std::string user{};                                      // empty: the node itself
+  std::string host{};                                      // the HTTP client's IP address; empty: the node's
+  std::optional<std::vector<std::string>> token_groups{};  // unset: a local user
   auto operator<=>(const Caller&) const = default;
 };
 

@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "esc/auth/credential.h"
 #include "esc/base/planted.h"
@@ -36,6 +37,10 @@ struct NodeExtensions {
   // The connection has no TLS. A broker whose kafka.listen has TLS then rejects the proof, so an attacker who
   // makes the client fall back to plaintext cannot pass the exchange on to a broker.
   bool plaintext = false;
+  // Set if the node acts for the user of a token that it has validated. The names are in ascending order.
+  std::optional<std::vector<std::string>> token_groups{};
+  // Why the node has rejected the HTTP client's token. The broker logs, counts and audits the failure.
+  std::string token_failure{};
 };
 
 class ScramServer {

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -65,17 +66,36 @@ struct TokenRules {
   // A claim is a member of the token with exactly this name, or else a path such as realm_access.roles.
   std::string claim = "sub";   // has the name of the user
   std::string groups_claim{};  // has the user's groups; empty: tokens give no groups
+  std::string prefix{};        // precedes the names of the user and of the groups
 };
 
 struct Token {
   std::string user{};
   WallMs ends = 0;                    // later than the time at which it was checked
   std::vector<std::string> groups{};  // names, ascending
+  std::string issuer{};
 };
 
 // Refused with Errc::not_found: its key is not among these, and nothing else is wrong with it. Any other
 // code: it will never do.
 [[nodiscard]] Result<Token> check_token(std::string_view text, const TokenKeys& keys, const TokenRules& rules,
                                         WallMs now);
+
+// Returns the token's iss without verifying the token, so that the caller can select keys and rules.
+[[nodiscard]] std::string unverified_issuer(std::string_view text);
+
+// --- OpenID Connect -----------------------------------------------------------------------------------
+
+struct IdToken {
+  std::string text{};
+  std::string nonce{};                     // from the authorization request
+  std::optional<std::string> user_info{};  // the UserInfo response, which supplies missing claims
+};
+
+// True if the ID token lacks a claim that the rules name.
+[[nodiscard]] bool needs_user_info(std::string_view text, const TokenRules& rules);
+// Adds the checks of OpenID Connect Core 3.1.3.7 and 5.3.2 to check_token(). The audience is the client id.
+[[nodiscard]] Result<Token> check_id_token(const IdToken& token, const TokenKeys& keys,
+                                           const TokenRules& rules, WallMs now);
 
 }  // namespace esc::auth

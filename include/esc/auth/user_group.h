@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,7 @@ namespace esc::auth {
 inline constexpr std::string_view kGroupPrefix = "Group:";
 inline constexpr std::size_t kGroupsOfUserMax = 100;
 inline constexpr std::size_t kGroupsOfTokenMax = 1000;
+inline constexpr std::size_t kGroupBytesOfTokenMax = 16 * 1024;  // as encode_names() returns them
 
 // Fails if no group can have this name.
 [[nodiscard]] Status check_group_name(std::string_view name);
@@ -24,5 +26,9 @@ inline constexpr std::size_t kGroupsOfTokenMax = 1000;
 // Returns the names in "Group:a;Group:b". Semicolons separate them, as in Kafka's super.users, because LDAP
 // names contain commas.
 [[nodiscard]] Result<std::vector<std::string>> parse_group_principals(std::string_view text);
+
+// Encodes names as one base64 string, for a SCRAM extension or a cookie. A name contains no line feed.
+[[nodiscard]] std::string encode_names(const std::vector<std::string>& names);
+[[nodiscard]] std::optional<std::vector<std::string>> decode_names(std::string_view text);
 
 }  // namespace esc::auth

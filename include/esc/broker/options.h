@@ -102,10 +102,10 @@ struct BrokerOptions {
   // As whom the nodes' own HTTP services log in; see esc/auth/node_access.h. They are in no catalog.
   std::vector<replica::User> node_users;
   std::string nonce_entropy;                      // random bytes for SCRAM nonces; empty in the simulator
-  TokenJudge* tokens = nullptr;                   // null: nobody logs in by a token
+  TokenJudge* tokens = nullptr;                   // null if the node has no token issuer
   std::vector<std::string> administrator_groups;  // names; their members are administrators
   RightsMode rights = RightsMode::off;            // the stricter of the file's value and the cluster's
-  bool serves_cut_off = false;                    // goes by users and rules also when they may be out of date
+  bool serves_cut_off = false;                    // uses users and ACLs even if they may be stale
   bool audit = false;                             // see audit.h
   bool audit_topic = false;                       // its lines go into a topic, too
   bool auto_create_topics = true;

@@ -177,8 +177,7 @@ void authenticate_scram(Broker& broker, Request& request, std::string_view messa
   auth::ScramServer scram(planted ? auth::Plant::nonce_by_suffix : auth::Plant::none);
   const auto asker = scram.begin(message);
   if (!asker) return refuse(broker, request, "", asker.error().message);
-  auto claim =
-      broker.logins().examine(*login.chosen, asker->user, asker->acts_for, asker->extensions.client_host);
+  auto claim = broker.logins().examine(*login.chosen, asker->user, asker->acts_for, asker->extensions);
   if (!claim) return broker.late_catalog().hold(request);
   const ListenerRules rules = broker.context().options().rules_of(request.connection->listener());
   if (asker->extensions.plaintext && !rules.accepts_plaintext_nodes)
@@ -334,12 +333,19 @@ void admit(Broker& broker, Request& request, Claim claim, std::string_view last_
       (before->name != claim.name || before->user.name != claim.user.name))
     return refuse(broker, request, claim.name, "another user has logged in on this connection");
   CoreContext& context = broker.context();
-  context.metrics().logins.add();
   const Nanos lifetime = claim.ends_at == 0 ? 0 : claim.ends_at - context.env().clock.now();
-  std::string detail(mechanism_text(claim.mechanism));
   connection.admit(std::move(claim));
-  for (const std::string& group : connection.client().groups) detail += " " + group;
-  if (!is_node) context.audit().note(connection.client(), {.act = "login", .detail = detail});
+  const Claim& admitted = *connection.login().done;
+  if (admitted.token_failure.empty())
+    context.metrics().logins.add();
+  else
+    log_failure(broker, request, "", admitted.token_failure);
+  if (!is_node && context.audit().on()) {
+    std::string detail(
+        mechanism_text(admitted.known_by == KnownBy::token ? Mechanism::oauthbearer : admitted.mechanism));
+    for (const std::string& group : connection.client().groups) detail += " " + group;
+    context.audit().note(connection.client(), {.act = "login", .detail = detail});
+  }
   send_message(broker, request, last_message, lifetime);
 }
 

@@ -85,7 +85,7 @@ Logins::Logins(CoreContext& context)
 }
 
 std::optional<Claim> Logins::examine(Mechanism mechanism, std::string_view name, std::string_view acts_for,
-                                     std::string_view client_host) const {
+                                     const auth::NodeExtensions& extensions) const {
   const replica::Catalog& catalog = context_.cluster().catalog();
   const replica::User* const node = find_node_user(name);
   const bool for_nobody = node != nullptr && acts_for == auth::kNobody;
@@ -104,6 +104,10 @@ std::optional<Claim> Logins::examine(Mechanism mechanism, std::string_view name,
     claim.objection = "the user has no password for this mechanism";
   } else if (acts && node == nullptr) {
     claim.objection = "the user wants to act for another one";
+  } else if (acts && extensions.token_groups) {
+    claim = examine_bearer({.user = std::string(acts_for), .groups = *extensions.token_groups});
+    claim.name = name;
+    claim.mechanism = mechanism;
   } else if (user == nullptr) {
     claim.objection = "the user for whom a node acts does not exist";
   } else if (asker->locked || user->locked) {
@@ -113,8 +117,9 @@ std::optional<Claim> Logins::examine(Mechanism mechanism, std::string_view name,
   } else {
     claim.user = *user;
   }
-  if (node != nullptr && !client_host.empty()) {
-    claim.client_host = auth::canonical_host(client_host).value_or("");
+  if (node != nullptr) claim.token_failure = extensions.token_failure;
+  if (node != nullptr && !extensions.client_host.empty()) {
+    claim.client_host = auth::canonical_host(extensions.client_host).value_or("");
     if (claim.client_host.empty())
       claim.objection = "the client host that the node sent is not an IP address";
   }

@@ -48,6 +48,7 @@ struct Claim {
   KnownBy known_by{};            // user: `user` is in the catalog, exactly so
   Nanos ends_at = 0;             // with the token; 0: never
   std::string client_host{};     // the HTTP client for which a node connects; empty: none
+  std::string token_failure{};   // see auth::NodeExtensions
 
   // True if the connection may go on to authenticate as any user, by any mechanism. That holds after a
   // certificate, and for a node that has named an HTTP client in order to check that client's password.
@@ -90,7 +91,7 @@ class Logins {
   // `acts_for` may be empty. Nothing: the catalog has to tell, and is not current.
   [[nodiscard]] std::optional<Claim> examine(Mechanism mechanism, std::string_view name,
                                              std::string_view acts_for,
-                                             std::string_view client_host = {}) const;
+                                             const auth::NodeExtensions& extensions = {}) const;
   // The bearer of a good token, which is as good as a password.
   [[nodiscard]] Claim examine_bearer(const auth::Token& token) const;
   // Maps the names in a client's certificate, as io::Net has them, to a user. The error is for the log.

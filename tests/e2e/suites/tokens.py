@@ -214,7 +214,7 @@ def other_tokens_are_refused_and_the_log_says_why(context: Context) -> None:
     key = Key(context.dir, "first")
     server = start_with_file(context, key)
     change(server, context, "create", "root", "--administrator", password="secret")
-    for token, cause in ((key.token("ann", -60), "the token has ended"),
+    for token, cause in ((key.token("ann", -60), "the token has expired"),
                          (key.token("ann", aud="mail"), "not for oauth.audience"),
                          (key.token("ann", iss="https://id.example.org"), "another issuer"),
                          (key.token("root"), "logs in by his password"),
