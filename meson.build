@@ -65,7 +65,7 @@ modules = [
   'wal', 'store', 'peer', 'tls', 'client', 'txn', 'dpdk',
   'replica',
   'broker', 'ops',
-  'shard', 'async',
+  'shard', 'async', 'oauth',
   'async_client',
   'search', 'monitor',
   'http',

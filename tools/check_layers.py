@@ -20,7 +20,7 @@ FLOORS = [
     ["wal", "store", "peer", "tls", "sim", "client", "txn", "dpdk"],
     ["replica"],
     ["broker", "ops"],
-    ["shard", "async"],
+    ["shard", "async", "oauth"],
     ["async_client"],
     ["search", "monitor"],
     ["http"],

@@ -22,7 +22,8 @@ enum class KeyKind : std::uint8_t {
   address,
   cpu_list,
   node_list,
-  listener_list
+  listener_list,
+  issuer_list
 };
 
 // Plain function pointers, so that the table is constant data.

@@ -8,6 +8,7 @@
 
 #include "config_key.h"
 #include "config_listeners.h"
+#include "config_oauth.h"
 #include "esc/base/assert.h"
 #include "esc/base/moment.h"
 #include "esc/base/saved_text.h"
@@ -238,22 +239,10 @@ ConfigKey secret(ConfigKey key) {
 #define ESC_KEY(field) #field, [](Config& c) -> auto& { return c.field; }
 
 void add_login_keys(std::vector<ConfigKey>& keys) {
-  keys.push_back(text(ESC_KEY(oauth.issuer),
-                      "Clients may log in by tokens that say iss = this (OAUTHBEARER), where passwords may "
-                      "pass, too: at listeners with TLS or on loopback."));
-  keys.push_back(text(ESC_KEY(oauth.audience), "What these tokens have to name in aud."));
-  keys.push_back(
-      text(ESC_KEY(oauth.jwks_file),
-           "File with the public keys of the issuer (JWKS). It is read again every hour, and when a "
-           "token is by another key."));
-  keys.push_back(text(ESC_KEY(oauth.jwks_url),
-                      "Address of these keys, instead of the file: https://HOST[:PORT]/PATH. The node asks "
-                      "there every hour, and for a key that it does not know once a minute at most."));
-  keys.push_back(text(ESC_KEY(oauth.claim),
-                      "Claim of the token that has the name of the user. Dots select a nested claim."));
-  keys.push_back(text(ESC_KEY(oauth.groups_claim),
-                      "Claim that lists the groups of the user, such as groups or realm_access.roles. ACLs "
-                      "name them as Group:NAME. Without it, tokens give no groups."));
+  add_issuer_keys(keys);
+  keys.push_back(duration(ESC_KEY(oauth.session_ms), kMillisecond, 1000, 12 * 3'600'000,
+                          "Lifetime of a console session after single sign-on. Changes to the user at the "
+                          "issuer apply at the next login."));
   keys.push_back(
       number(ESC_KEY(audit.log), KeyKind::boolean, 0, 1,
              "The log says who did what, from where: logins, refusals, changes of users, rules, settings "
@@ -664,6 +653,8 @@ std::string accepted_values(const ConfigKey& key) {
       return "tables such as { name = \"secure\", listen = \"0.0.0.0:9093\", advertise = \"10.0.0.1:9093\", "
              "tls = true, login = true }, or on the command line "
              "\"secure=0.0.0.0:9093/10.0.0.1:9093/tls/login\"";
+    case KeyKind::issuer_list:
+      return R"(tables such as [{ name = "partner", issuer = "https://id.example", audience = "events" }])";
     case KeyKind::node_list:
       return "tables such as { id = 1, peer = \"10.0.0.1:9192\", kafka = \"10.0.0.1:9092\" }, or on the "
              "command line \"1=10.0.0.1:9192/10.0.0.1:9092,2=...\"";
@@ -695,6 +686,7 @@ Status set_key(Config& config, const ConfigKey& key, const RawValue& value) {
     case KeyKind::address:
     case KeyKind::cpu_list:
     case KeyKind::listener_list:
+    case KeyKind::issuer_list:
     case KeyKind::node_list: {
       if (value.type != RawValue::Type::text) return not_accepted(key, "not a text in quotes");
       if (key.kind == KeyKind::text && value.text.size() > static_cast<std::size_t>(key.high)) {
@@ -730,6 +722,7 @@ std::string print_key(const Config& config, const ConfigKey& key) {
       return toml_quoted(show ? shown(key, {}) : "");
     }
     case KeyKind::listener_list:
+    case KeyKind::issuer_list:
     case KeyKind::node_list: return key.get_text(config);
   }
   ESC_UNREACHABLE("key kind");

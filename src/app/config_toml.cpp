@@ -10,6 +10,7 @@
 
 #include "config_key.h"
 #include "config_listeners.h"
+#include "config_oauth.h"
 #include "esc/base/saved_text.h"
 
 namespace esc::app {
@@ -132,6 +133,23 @@ std::optional<std::string> listeners_in_one_line(const toml::array& listeners, s
   return text;
 }
 
+Result<std::vector<oauth::IssuerConfig>> read_issuers(const toml::array& entries) {
+  std::vector<oauth::IssuerConfig> issuers;
+  for (const toml::node& entry : entries) {
+    issuers.push_back({.name = {}, .is_listed = true});
+    const auto reject = [&](const std::string& why) {
+      return fail(Errc::invalid_argument, fmt::format("entry {}: {}", issuers.size(), why));
+    };
+    if (!entry.is_table()) return reject("not a table");
+    for (const auto& [name, node] : *entry.as_table()) {
+      if (const Status status = set_issuer_key(issuers.back(), name.str(), raw_value(node)); !status)
+        return reject(fmt::format("{}: {}", name.str(), status.error().message));
+    }
+    if (issuers.back().name.empty()) return reject("name is missing");
+  }
+  return issuers;
+}
+
 // True when keys exist below `path`, that is, when it names a section.
 bool is_section(std::string_view path) {
   return std::ranges::any_of(config_keys(), [&](const ConfigKey& key) {
@@ -205,6 +223,12 @@ class Reader {
       problem(node, fmt::format("{}: {}", path, unknown_key_message(path)));
       return;
     }
+    if (key->kind == KeyKind::issuer_list && node.is_array()) {
+      auto issuers = read_issuers(*node.as_array());
+      if (!issuers) return problem(node, fmt::format("{}: {}", path, issuers.error().message));
+      config_.oauth.issuers = std::move(*issuers);
+      return;
+    }
     RawValue value = raw_value(node);
     const bool is_list = key->kind == KeyKind::node_list || key->kind == KeyKind::listener_list;
     if (const auto* entries = node.as_array(); entries != nullptr && is_list) {
@@ -238,6 +262,17 @@ class Reader {
 };
 
 }  // namespace
+
+Result<std::vector<oauth::IssuerConfig>> parse_issuers(std::string_view text) {
+  try {
+    const toml::table table = toml::parse(fmt::format("issuers = {}", text.empty() ? "[]" : text));
+    const toml::array* const entries = table["issuers"].as_array();
+    if (entries == nullptr) return fail(Errc::invalid_argument, "not an array");
+    return read_issuers(*entries);
+  } catch (const toml::parse_error& error) {
+    return fail(Errc::invalid_argument, fmt::format("not valid TOML: {}", error.description()));
+  }
+}
 
 Status apply_config_text(Config& config, std::string_view toml_text, std::string_view origin) {
   if (toml_text.size() > kConfigBytesMax) {

@@ -7,12 +7,12 @@
 
 #include "config_cluster.h"
 #include "config_listeners.h"
+#include "config_oauth.h"
 #include "config_value.h"
 #include "esc/app/config.h"
 #include "esc/auth/user_group.h"
 #include "esc/base/bytes.h"
 #include "esc/io/own_addresses.h"
-#include "esc/ops/https_get.h"
 #include "own_address.h"
 
 namespace esc::app {
@@ -54,22 +54,6 @@ void check_node(const Config& config, Problems& problems) {
   if (config.node.cluster_id.size() > 64) {
     problems.push_back("node.cluster_id is longer than 64 characters");
   }
-}
-
-void check_oauth(const OauthConfig& oauth, Problems& problems) {
-  if (!oauth.configured()) return;
-  if (oauth.issuer.empty() || oauth.audience.empty()) {
-    problems.push_back(
-        "oauth.issuer and oauth.audience are both needed: tokens that are meant for others would count");
-  }
-  if (oauth.jwks_file.empty() == oauth.jwks_url.empty())
-    problems.push_back("set one of oauth.jwks_file and oauth.jwks_url: it has the keys of the issuer");
-  if (!oauth.jwks_url.empty() && !ops::is_https_url(oauth.jwks_url)) {
-    problems.push_back(
-        fmt::format("oauth.jwks_url = \"{}\": keys come by https://HOST[:PORT]/PATH only", oauth.jwks_url));
-  }
-  if (oauth.claim.empty())
-    problems.push_back("oauth.claim is empty: name the claim that has the user, or leave it out");
 }
 
 void check_administrators(const KafkaConfig& kafka, Problems& problems) {

@@ -72,7 +72,7 @@ void check_mechanisms(const Config& config, const NamedListener& listener, Probl
       !io::is_loopback(listener.listen.host))
     add("PLAIN and OAUTHBEARER would send secrets unencrypted: set tls = true, or use SCRAM");
   if (takes_tokens && !config.oauth.configured())
-    add("OAUTHBEARER needs an issuer: set oauth.issuer, oauth.audience and oauth.jwks_url");
+    add("OAUTHBEARER needs an issuer: set oauth.issuer and oauth.audience");
 }
 
 }  // namespace

@@ -71,6 +71,10 @@ txn::Options transaction_options(const TransactionTuning& tuning) {
   return options;
 }
 
+std::vector<std::string> administrator_groups(const Config& config) {
+  return auth::parse_group_principals(config.kafka.administrators).value_or(std::vector<std::string>());
+}
+
 // For people: without the quotes of the file.
 std::string shown_value(const Config& config, const ConfigKey& key) {
   std::string value = print_key(config, key);
@@ -158,8 +162,7 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
     broker.more_listeners.push_back(more_listener(listener, config.node.id));
   broker.listener_rules = listener_rules(config);
   broker.rights = to_rights_mode(config.kafka.rights);
-  broker.administrator_groups =
-      auth::parse_group_principals(config.kafka.administrators).value_or(std::vector<std::string>());
+  broker.administrator_groups = administrator_groups(config);
   broker.audit = config.audit.log || config.audit.topic;
   broker.audit_topic = config.audit.topic;
   broker.principal_mappings = principal_mappings(config);
@@ -279,6 +282,8 @@ http::SiteOptions site_options(const Config& config, const NodeIdentity& identit
   options.consumer_idle = Nanos{config.http.consumer_idle_ms} * kMillisecond;
   options.tls = config.admin.tls;
   options.kafka_tls = config.kafka.tls;
+  options.administrator_groups = administrator_groups(config);
+  options.sso_session_ms = config.oauth.session_ms;
   return options;
 }
 

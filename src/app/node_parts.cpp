@@ -63,14 +63,10 @@ std::string NodeParts::kafka_address() const {
   return to_string(HostPort{is_any_address(host) ? "127.0.0.1" : host, static_cast<std::uint16_t>(port)});
 }
 
-Status NodeParts::start_issuer_keys(const NodeIdentity& identity) {
-  obs::Gauge& read_at = registry.scope({{"cluster", identity.cluster_id}})
-                            .gauge("esc_issuer_keys_read_seconds",
-                                   "When the keys of the issuer of tokens were read last, in seconds since "
-                                   "1970; 0: not since the start, or there is none.");
-  if (!config.oauth.configured()) return {};
-  issuer_keys.emplace(config, files, log, read_at);
-  return issuer_keys->start([this] { prepare_housekeeping_thread("esc-issuer", plan.housekeeping_cpus); });
+Status NodeParts::start_issuers(const NodeIdentity& identity) {
+  issuers.emplace(config.oauth.all(), config.data_dir, files, log,
+                  registry.scope({{"cluster", identity.cluster_id}}));
+  return issuers->start([this] { prepare_housekeeping_thread("esc-issuer", plan.housekeeping_cpus); });
 }
 
 // HTTP is as closed as Kafka's first listener is.
@@ -113,6 +109,7 @@ Status NodeParts::start_admin(const NodeIdentity& identity) {
   of_site.metrics_page = metrics->make;
   of_site.kafka_address = [this] { return kafka_address(); };
   of_site.secret = secret;
+  if (config.oauth.configured()) of_site.issuers = &*issuers;
   of_site.time = [this] { return control.time(wall_ms(), steady_now()); };
   of_site.metrics = &registry;
   of_site.usage = http_usage;
@@ -158,7 +155,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     options.broker.connections_max = of_loop.connections_max;
     if (core == 0) options.broker.http_usage = http_usage.get();
     options.broker.node_users = users;
-    if (issuer_keys) options.broker.tokens = &*issuer_keys;
+    if (config.oauth.configured()) options.broker.tokens = &*issuers;
     add_certificates(config, *certificates, options);
     shards.push_back(std::make_unique<shard::Shard>(options, *loops.back(), files, *mesh, logger.source(name),
                                                     metrics, control));
@@ -234,7 +231,7 @@ Status NodeParts::open() {
   log_warnings();
   tell_open_addresses(identity);
   if (Status status = read_certificates(identity); !status) return status;
-  if (Status status = start_issuer_keys(identity); !status) return status;
+  if (Status status = start_issuers(identity); !status) return status;
   if (Status status = start_admin(identity); !status) return status;
   return create_cores(identity);
 }

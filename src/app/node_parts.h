@@ -1,7 +1,7 @@
 // The components of a node, constructed from its configuration. The caller runs the shards: `node.cpp` gives
 // each one a thread, and a test steps them itself.
 //
-// Threading: the main thread. open() starts the threads for HTTP, the issuer's keys and side calls, and the
+// Threading: the main thread. open() starts the threads for HTTP, the token issuers and side calls, and the
 // destructor ends them.
 #pragma once
 
@@ -18,6 +18,7 @@
 #include "esc/io/ports.h"
 #include "esc/io/posix_files.h"
 #include "esc/io/uring_loop.h"
+#include "esc/oauth/issuers.h"
 #include "esc/obs/http_usage.h"
 #include "esc/obs/log.h"
 #include "esc/obs/metrics.h"
@@ -27,7 +28,6 @@
 #include "esc/shard/shard.h"
 #include "esc/shard/side_thread.h"
 #include "esc/topo/placement.h"
-#include "issuer_keys.h"
 #include "listener_certificates.h"
 
 namespace esc::app {
@@ -61,7 +61,7 @@ struct NodeParts {
   io::PosixFiles files;
   io::LoopWaker waker;
   std::optional<ListenerCertificates> certificates;  // set by open()
-  std::optional<IssuerKeys> issuer_keys;             // if clients authenticate with OAuth tokens
+  std::optional<oauth::Issuers> issuers;             // set by open()
   io::Ports ports;                                   // of the first cores, for their lanes
   std::vector<std::unique_ptr<io::UringLoop>> loops;
   std::unique_ptr<shard::Mesh> mesh;
@@ -77,7 +77,7 @@ struct NodeParts {
   void log_warnings();
   void tell_open_addresses(const NodeIdentity& identity);
   [[nodiscard]] Status read_certificates(const NodeIdentity& identity);
-  [[nodiscard]] Status start_issuer_keys(const NodeIdentity& identity);
+  [[nodiscard]] Status start_issuers(const NodeIdentity& identity);
   [[nodiscard]] Status start_admin(const NodeIdentity& identity);
   [[nodiscard]] Status create_cores(const NodeIdentity& identity);
   [[nodiscard]] std::shared_ptr<ops::History> open_history();

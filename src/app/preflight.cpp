@@ -16,7 +16,7 @@
 #include "data_directory.h"
 #include "esc/base/wall_clock.h"
 #include "esc/io/posix_files.h"
-#include "issuer_keys.h"
+#include "esc/oauth/issuers.h"
 #include "listener_certificates.h"
 #include "listening.h"
 
@@ -38,12 +38,13 @@ bool add_failure(std::vector<Finding>& findings, std::string_view subject, const
 void check_files(const Config& config, std::vector<Finding>& findings) {
   io::PosixFiles files;
   obs::Logger logger({.level = obs::Level::error});
-  obs::Gauge unused;
   obs::Registry registry;
   add_failure(findings, "TLS",
               ListenerCertificates(config, files, logger.source("main"), registry.scope()).read());
-  if (config.oauth.configured())
-    add_failure(findings, "OAuth", IssuerKeys(config, files, logger.source("main"), unused).open());
+  add_failure(
+      findings, "OAuth",
+      oauth::Issuers(config.oauth.all(), config.data_dir, files, logger.source("main"), registry.scope())
+          .open());
 }
 
 void check_addresses(const Config& config, bool has_data, std::vector<Finding>& findings) {
@@ -127,8 +128,13 @@ void check_access_of_owner(const Config& config, std::vector<Finding>& findings)
   std::set<std::tuple<std::string, std::string, int>> needs = {
       {"wal_dir", config.wal_dir, W_OK},
       {"cluster.secret_file", config.cluster.secret_file, R_OK},
-      {"cluster.previous_secret_file", config.cluster.previous_secret_file, R_OK},
-      {"oauth.jwks_file", config.oauth.jwks_file, R_OK}};
+      {"cluster.previous_secret_file", config.cluster.previous_secret_file, R_OK}};
+  for (const oauth::IssuerConfig& issuer : config.oauth.all()) {
+    needs.insert({{issuer.key("jwks_file"), issuer.jwks_file, R_OK},
+                  {issuer.key("ca_file"), issuer.ca_file, R_OK},
+                  {issuer.key("proxy_credentials_file"), issuer.proxy_credentials_file, R_OK},
+                  {issuer.key("client_secret_file"), issuer.client_secret_file, R_OK}});
+  }
   for (const NamedListener& listener : tls_listeners(config)) {
     const TlsFiles files = tls_files(config.tls, listener);
     needs.insert({{files.identity_prefix + "certificate_file", files.certificate_file, R_OK},

@@ -131,6 +131,9 @@ Task<Outcome<void>> stream_records(Call& call, ops::HttpExchange& exchange);
 Task<Answer> api_session(Call& call);
 Task<Answer> api_log_in(Call& call);
 Task<Answer> api_log_out(Call& call);
+Task<Answer> api_begin_sso(Call& call);
+Task<Answer> api_finish_sso(Call& call);
+Task<Answer> sso_redirect(Call& call);
 Task<Answer> metrics_page(Call& call);
 
 // api_proxy.cpp

@@ -16,12 +16,15 @@ House::House(boost::asio::io_context& context, const SiteOptions& site)
                           .tls = site.kafka_tls}),
       nodes(connector),
       gate(site, nodes, connector.password()),
+      single_sign_on(site, nodes, connector.password()),
       addresses(connector.password()),
       courtesy(site.metrics),
       survey(nodes, local) {}
 
-Outcome<std::shared_ptr<Services>> ServicesByUser::of(const std::string& user, const std::string& host) {
-  const async_client::Caller caller{.user = user.empty() ? std::string(auth::kNobody) : user, .host = host};
+Outcome<std::shared_ptr<Services>> ServicesByUser::of(const Visitor& visitor, const std::string& host) {
+  const std::string& user = visitor.user;
+  async_client::Caller caller{.user = user.empty() ? std::string(auth::kNobody) : user, .host = host};
+  if (!visitor.is_local()) caller.token_groups = visitor.groups;
   if (!users_.contains(caller.user)) {
     forget_idle();
     if (users_.size() >= kUsersMax) {

@@ -1,5 +1,5 @@
 // What outlives a request: the way to the cluster, consumers, and what is asked so often that it is kept.
-// Cached responses belong to one user at one client address, because ACLs depend on both.
+// Cached responses belong to one user, set of groups and client address, because ACLs depend on them.
 #pragma once
 
 #include <chrono>
@@ -11,6 +11,7 @@
 #include "auth/caller_permissions.h"
 #include "auth/client_address.h"
 #include "auth/gate.h"
+#include "auth/single_sign_on.h"
 #include "console/shared.h"
 #include "esc/async_client/catalog.h"
 #include "esc/async_client/changes.h"
@@ -37,6 +38,7 @@ struct House {
   const std::shared_ptr<async_client::LinkPool> links =
       std::make_shared<async_client::LinkPool>();  // for the requests of clients
   Gate gate;
+  SingleSignOn single_sign_on;
   const ClientAddresses addresses;
   search::Courtesy courtesy;
   monitor::Survey survey;
@@ -102,8 +104,8 @@ class ServicesByUser {
 
   explicit ServicesByUser(House& house) : house_(house) { measuring_.run(measure()); }
 
-  // Empty: who need not log in. Trouble: there are too many others.
-  [[nodiscard]] Outcome<std::shared_ptr<Services>> of(const std::string& user, const std::string& host);
+  // Fails if too many other users are active.
+  [[nodiscard]] Outcome<std::shared_ptr<Services>> of(const Visitor& visitor, const std::string& host);
 
  private:
   using Clock = std::chrono::steady_clock;

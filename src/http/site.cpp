@@ -26,8 +26,10 @@ ops::HttpAnswer refusal(const Trouble& trouble, const ops::HttpRequest& request)
   ops::HttpAnswer answer = trouble_answer(trouble);
   const bool is_browser = !request.field(kConsoleField).empty() || !request.field("Sec-Fetch-Site").empty() ||
                           !request.field("Origin").empty();
-  if (trouble.status == kNotLoggedIn && !is_browser)
-    answer.fields.push_back({"WWW-Authenticate", R"(Basic realm="EventStreamCore", charset="UTF-8")"});
+  const char* const challenge = bearer_token(request).empty()
+                                    ? R"(Basic realm="EventStreamCore", charset="UTF-8")"
+                                    : R"(Bearer realm="EventStreamCore", error="invalid_token")";
+  if (trouble.status == kNotLoggedIn && !is_browser) answer.fields.push_back({"WWW-Authenticate", challenge});
   return answer;
 }
 
@@ -118,7 +120,7 @@ class Site final : public ops::HttpSite {
     Outcome<std::string> host{};
     if (!is_open) host = house_->addresses.of(request, visitor->user, options_.time());
     if (!host) co_return exchange->answer(trouble_answer(host.error()));
-    const auto services = services_->of(visitor->user, *host);
+    const auto services = services_->of(*visitor, *host);
     if (!services) co_return exchange->answer(trouble_answer(services.error()));
     auto parameters = parameters_of(request, found.route->effect);
     if (!parameters) co_return exchange->answer(trouble_answer(parameters.error()));

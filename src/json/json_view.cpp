@@ -123,4 +123,9 @@ std::optional<std::int64_t> JsonView::integer(std::string_view name) const {
   return found ? found->integer() : std::nullopt;
 }
 
+std::optional<std::string> JsonView::string(std::string_view name) const {
+  const auto found = member(name);
+  return found ? found->string() : std::nullopt;
+}
+
 }  // namespace esc::json

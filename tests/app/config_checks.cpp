@@ -341,6 +341,42 @@ Checks listener_checks() {
        with_tls({{"kafka.listeners", "s=127.0.0.1:{port0}/tls/certificates=accept"},
                  {"tls.client_ca_file", "{dir}/b.p12"}})},
       {"tls.principal_rules", "RULE:^CN=(.*)$/user-$1/", "user-a", observe_principal, with_certificates},
+  };
+}
+
+// The node does not start with an unreadable file, and its error begins with the key.
+Observed observe_issuer_files(TestNode& node) {
+  io::PosixFiles files;
+  obs::Registry registry;
+  const Status status =
+      oauth::Issuers(node.config().oauth.all(), node.config().data_dir, files, {}, registry.scope()).open();
+  return status ? std::string("readable")
+                : status.error().message.substr(0, status.error().message.find(':'));
+}
+
+Checks oauth_checks() {
+  const Settings discovering =
+      with_oauth({{"oauth.issuer", "https://127.0.0.1:{port0}"}, {"oauth.jwks_file", ""}});
+  Settings with_client = discovering;
+  with_client["oauth.client_id"] = "console";
+  return {
+      {"oauth.prefix", "p:", "p:ann", observe_token, with_oauth()},
+      {"oauth.issuers",
+       "[{ name = 'j', issuer = 'joe', audience = 'events', jwks_file = '{dir}/keys.json' }]", "ann",
+       observe_token, with_oauth({{"oauth.issuer", "jim"}})},
+      {"oauth.proxy", "http://127.0.0.1:{port1}", "{port1}", observe_key_request, discovering},
+      {"oauth.ca_file", "{dir}/secret", "oauth.ca_file", observe_issuer_files, discovering},
+      {"oauth.proxy_credentials_file", "{dir}/secret", "oauth.proxy_credentials_file", observe_issuer_files,
+       with_oauth({{"oauth.proxy", "http://127.0.0.1:{port1}"}})},
+      {"oauth.client_secret_file", "{dir}/none", "oauth.client_secret_file", observe_issuer_files,
+       with_client},
+      {"oauth.client_id", "console", "console",
+       ESC_OBSERVE(node.parts().issuers->all().front().config().client_id), discovering},
+      {"oauth.scopes", "openid groups", "openid groups",
+       ESC_OBSERVE(node.parts().issuers->all().front().config().scopes), with_client},
+      {"oauth.name", "Okta", "Okta", ESC_OBSERVE(node.parts().issuers->all().front().config().name),
+       with_client},
+      {"oauth.session_ms", "1h", 3'600'000, ESC_OBSERVE(site_options(node.config(), {}).sso_session_ms)},
       {"oauth.issuer", "joe", "ann", observe_token, with_oauth({{"oauth.issuer", "jim"}})},
       {"oauth.audience", "events", "ann", observe_token, with_oauth({{"oauth.audience", "mail"}})},
       {"oauth.claim", "email", "ann@example.org", observe_token, with_oauth()},
@@ -601,9 +637,10 @@ void write_config_files(const Sandbox& sandbox) {
 
 std::vector<WiringCheck> config_checks() {
   Checks all;
-  for (const Checks& some : {identity_checks(), cluster_checks(), listener_checks(),
-                             listener_security_checks(), http_checks(), topic_default_checks(), core_checks(),
-                             raft_group_checks(), network_checks(), coordinator_checks(), limit_checks()})
+  for (const Checks& some :
+       {identity_checks(), cluster_checks(), listener_checks(), listener_security_checks(), oauth_checks(),
+        http_checks(), topic_default_checks(), core_checks(), raft_group_checks(), network_checks(),
+        coordinator_checks(), limit_checks()})
     all.insert(all.end(), some.begin(), some.end());
   return all;
 }

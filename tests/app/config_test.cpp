@@ -682,7 +682,7 @@ TEST(Config, tokens_count_only_with_their_issuer_their_purpose_and_one_source_of
                                 "https://me@id.example/", "id.example"})
     EXPECT_TRUE(contains(refusal_of(by_address(url)), "by https://HOST[:PORT]/PATH only")) << url;
   EXPECT_TRUE(contains(refusal_of(with_tokens({file})), "oauth.issuer and oauth.audience are both needed"));
-  EXPECT_TRUE(contains(refusal_of(with_tokens({audience})), "set one of oauth.jwks_file and oauth.jwks_url"));
+  EXPECT_TRUE(load_config(with_tokens({audience})).value().oauth.needs_discovery());
 }
 
 TEST(Config, a_listener_that_clients_could_not_use_is_refused_with_the_fix) {

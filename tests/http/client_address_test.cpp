@@ -47,15 +47,15 @@ TEST(ClientAddress, many_addresses_evict_caches_but_no_request_in_progress) {
   const SiteOptions options{};
   House house(context, options);
   ServicesByUser all(house);
-  const auto busy = *all.of("ann", "10.0.0.1");
-  const std::weak_ptr<Services> idle = *all.of("ann", "10.0.0.2");
+  const auto busy = *all.of({.user = "ann"}, "10.0.0.1");
+  const std::weak_ptr<Services> idle = *all.of({.user = "ann"}, "10.0.0.2");
   for (std::size_t i = 0; i < ServicesByUser::kCallersKept; ++i) {
-    const auto other = all.of("ann", fmt::format("fd00::{:x}", i));
+    const auto other = all.of({.user = "ann"}, fmt::format("fd00::{:x}", i));
     ASSERT_TRUE(other);
     EXPECT_EQ(&(*other)->consumers, &busy->consumers);
   }
   EXPECT_TRUE(idle.expired());
-  EXPECT_EQ(*all.of("ann", "10.0.0.1"), busy);
+  EXPECT_EQ(*all.of({.user = "ann"}, "10.0.0.1"), busy);
 }
 
 }  // namespace

@@ -67,7 +67,8 @@ struct GateTest : testing::Test {
     const ops::HttpRequest page{.method = "POST", .target = "/api/session", .fields = {}, .body = {}};
     const auto field = finish(gate->log_in(page, user, password));
     EXPECT_TRUE(field) << field.error().message;
-    return request_with("Cookie", "theme=dark; " + field->value.substr(0, field->value.find(';')));
+    return request_with("Cookie",
+                        "theme=dark; " + field->at(0).value.substr(0, field->at(0).value.find(';')));
   }
 
   bool needs_login = true;

@@ -52,7 +52,7 @@ TEST(Routes, are_named_once_and_answer) {
     const bool is_long = route.method == "POST" && by_address != nullptr && by_address->path == route.path &&
                          by_address->answer == route.answer && by_address->stream == route.stream;
     EXPECT_TRUE(route.method == "GET" || acts || is_long) << route.path;
-    EXPECT_EQ(route.effect == Effect::enters, route.path == "/api/session" && route.method != "GET")
+    EXPECT_EQ(route.effect == Effect::enters, route.path.starts_with("/api/session") && route.method != "GET")
         << route.path;
   }
 }

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -100,6 +101,44 @@ TEST(BasicLogin, has_a_name_and_a_password_with_colons) {
        {std::string(), std::string("Basic"), std::string("Basic !"), "Basic " + to_base64("ann"),
         "Basic " + to_base64(":x"), "Basic " + to_base64("ann:"), "Bearer " + to_base64("a:b")})
     EXPECT_FALSE(basic_login(page_request_with("Authorization", value))) << value;
+}
+
+TEST(Session, seals_the_issuer_and_the_groups) {
+  const Sessions sessions("key", "orders", false);
+  const Visitor member{
+      .user = "a!b.c", .mark = "mark", .until = 1, .issuer = "https://id", .groups = {"a;b", "c"}};
+  const std::string sealed = sessions.seal(member);
+  const auto is_accepted = [&](const std::string& text) {
+    auto read = Sessions::read(text);
+    if (read) read->mark = member.mark;
+    return read && sessions.is_genuine(text, *read);
+  };
+  EXPECT_TRUE(is_accepted(sealed));
+  EXPECT_EQ(Sessions::read(sealed).value().groups, member.groups);
+  for (std::size_t i = 0; i < sealed.size(); ++i) {
+    std::string changed = sealed;
+    changed[i] = changed[i] == 'Y' ? 'Z' : 'Y';
+    EXPECT_FALSE(is_accepted(changed)) << changed;
+    EXPECT_FALSE(is_accepted(sealed.substr(0, i))) << i;
+  }
+}
+
+TEST(Session, of_any_size_replaces_the_cookies_of_the_previous_one) {
+  const Sessions sessions("key", "orders", true);
+  std::map<std::string, std::string> jar;
+  ops::HttpRequest request = page_request_with("Cookie", "");
+  for (const std::size_t bytes : {22'700u, 7'600u, 3'801u, 3'800u, 10u, 9'000u, 0u}) {
+    const std::string session(bytes, 's');
+    for (const ops::HttpField& field : sessions.cookie_fields(request, session)) {
+      EXPECT_LE(field.value.size(), 4096u);
+      jar[field.value.substr(0, field.value.find('='))] =
+          field.value.contains("Max-Age=0") ? "" : field.value.substr(0, field.value.find(';') + 1);
+    }
+    request.fields[0].value.clear();
+    for (const auto& [name, cookie] : jar) request.fields[0].value += cookie;
+    EXPECT_EQ(sessions.in_cookie(request), session) << bytes;
+  }
+  EXPECT_EQ(request.fields[0].value, "");
 }
 
 }  // namespace

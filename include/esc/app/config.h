@@ -19,6 +19,7 @@
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
 #include "esc/base/units.h"
+#include "esc/oauth/issuer_config.h"
 #include "esc/tls/certificate_policy.h"
 #include "esc/tls/link_policy.h"
 #include "esc/tls/version.h"
@@ -138,18 +139,13 @@ struct TlsConfig : CertificateSettings {
   tls::Version min_version = tls::Version::tls_1_2;
 };
 
-// [oauth]: whose tokens clients log in by. Without any of its keys: nobody's.
-struct OauthConfig {
-  std::string issuer;
-  std::string audience;
-  std::string jwks_file;  // the issuer's keys are there...
-  std::string jwks_url;   // ...or there
-  std::string claim = "sub";
-  std::string groups_claim;
-  [[nodiscard]] bool configured() const {
-    return !issuer.empty() || !audience.empty() || !jwks_file.empty() || !jwks_url.empty() ||
-           !groups_claim.empty();
-  }
+// [oauth]: the issuers whose tokens authenticate clients. The section itself can describe one issuer.
+struct OauthConfig : oauth::IssuerConfig {
+  std::vector<oauth::IssuerConfig> issuers;
+  std::uint32_t session_ms = 12 * 3'600'000;
+  // Returns the section's own issuer, if it has one, and then `issuers`.
+  [[nodiscard]] std::vector<oauth::IssuerConfig> all() const;
+  [[nodiscard]] bool configured() const { return !all().empty(); }
 };
 
 // [audit]

@@ -17,6 +17,10 @@
 #include "esc/ops/history.h"
 #include "esc/ops/http_site.h"
 
+namespace esc::oauth {
+class Issuers;
+}
+
 namespace esc::http {
 
 // Who may ask for what: everybody, or, where a login is needed, who has logged in. /livez and /readyz are
@@ -51,6 +55,9 @@ struct SiteOptions {
   std::shared_ptr<ops::History> history{};
   Nanos consumer_idle = 300 * kSecond;  // then it is given up
   bool tls = false;                     // clients come by https
+  oauth::Issuers* issuers = nullptr;    // outlives the site; null if the node accepts no tokens
+  WallMs sso_session_ms = 0;            // the lifetime of a session after single sign-on
+  std::vector<std::string> administrator_groups{};
 };
 
 [[nodiscard]] std::shared_ptr<ops::HttpSite> make_site(SiteOptions options);

@@ -56,6 +56,7 @@ class JsonView {
 
   // Of a member.
   [[nodiscard]] std::optional<std::int64_t> integer(std::string_view name) const;
+  [[nodiscard]] std::optional<std::string> string(std::string_view name) const;
 
  private:
   JsonView(std::string_view text, const char* whole) : text_(text), whole_(whole) {}

@@ -2,6 +2,29 @@ import { useState, type FormEvent } from 'react'
 
 import { ask, type Session } from './api'
 import { Field, Trouble, useTitle } from './parts'
+import { beginLogin } from './sso'
+
+function SingleSignOn({ issuers, failure }: { issuers: string[]; failure: string }) {
+  const [error, setError] = useState(failure)
+  const [busy, setBusy] = useState(false)
+  const begin = async (issuer: string) => {
+    setBusy(true)
+    setError('')
+    await beginLogin(issuer).catch((cause: Error) => setError(cause.message))
+    setBusy(false)
+  }
+  return (
+    <div className="issuers">
+      {error && <Trouble text={`Single sign-on failed: ${error}`} />}
+      {issuers.map((issuer) => (
+        <button key={issuer} className="primary" disabled={busy} onClick={() => void begin(issuer)}>
+          Log in with {issuer}
+        </button>
+      ))}
+      <p>or as a local user</p>
+    </div>
+  )
+}
 
 function Passwords({ done }: { done: () => void }) {
   const [user, setUser] = useState('')
@@ -34,12 +57,14 @@ function Passwords({ done }: { done: () => void }) {
   )
 }
 
-export function LogIn({ session, done }: { session: Session; done: () => void }) {
+export function LogIn({ session, done, failure = '' }: { session: Session; done: () => void; failure?: string }) {
+  const issuers = session.single_sign_on ?? []
   useTitle('Log in')
   return (
     <main id="main">
       <div className="card login">
         <h1>Log in</h1>
+        {session.takes_passwords && issuers.length > 0 && <SingleSignOn issuers={issuers} failure={failure} />}
         {session.takes_passwords ? (
           <Passwords done={done} />
         ) : (

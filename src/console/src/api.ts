@@ -258,6 +258,7 @@ export interface Session {
   user: string | null // null: nobody has logged in
   needs_login: boolean
   takes_passwords: boolean // others cannot read what is sent here
+  single_sign_on?: string[] // the names of the issuers
 }
 
 export interface User {

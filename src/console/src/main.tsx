@@ -10,6 +10,7 @@ import { Nodes } from './Nodes'
 import { Overview } from './Overview'
 import { Guard } from './parts'
 import { link, useRoute, type Route } from './route'
+import { finishLogin } from './sso'
 import './style.css'
 import { Topic } from './Topic'
 import { Topics } from './Topics'
@@ -105,16 +106,20 @@ function Screens(props: { session: Session | undefined; left: () => void; theme:
 }
 
 // Nodes of older releases know no sessions, and need none. What was seen as one user is not kept for the next.
-function Console() {
+function Console({ loginError }: { loginError: string }) {
+  const [failure, setFailure] = useState(loginError)
   const { value: session, trouble, again } = useSession()
   const theme = useTheme()
+  if (session?.user && failure) setFailure('')
   if (!session && !trouble) return null
-  if (session?.needs_login && session.user === null) return <LogIn session={session} done={again} />
+  if (session?.needs_login && session.user === null) return <LogIn session={session} done={again} failure={failure} />
   return <Screens key={session?.user ?? ''} session={session} left={again} theme={theme} />
 }
 
-createRoot(document.getElementById('root') as HTMLElement).render(
-  <StrictMode>
-    <Console />
-  </StrictMode>,
+void finishLogin().then((loginError) =>
+  createRoot(document.getElementById('root') as HTMLElement).render(
+    <StrictMode>
+      <Console loginError={loginError} />
+    </StrictMode>,
+  ),
 )

@@ -24,7 +24,7 @@ function decoded(text: string): string {
   }
 }
 
-function routeOf(hash: string): Route {
+export function routeOf(hash: string): Route {
   const [path = '', ...parameters] = hash.replace(/^#\/?/, '').split('?')
   return { parts: path.split('/').filter(Boolean).map(decoded), parameters: new URLSearchParams(parameters.join('?')) }
 }

@@ -1,5 +1,6 @@
 #include "caller_permissions.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -37,14 +38,23 @@ struct Membership {
   std::vector<std::string> groups;  // their principals
 };
 
-Task<std::optional<Membership>> read_membership(const Kafka::Lease& broker, wire::String user) {
+Task<std::optional<Membership>> read_membership(const Kafka::Lease& broker,
+                                                const async_client::Caller& caller,
+                                                const SiteOptions& options) {
+  Membership membership;
+  if (const auto& groups = caller.token_groups) {
+    membership.administrator =
+        std::ranges::find_first_of(*groups, options.administrator_groups) != groups->end();
+    membership.groups = auth::group_principals(*groups);
+    co_return std::move(membership);
+  }
+  const wire::String user = caller.user;
   wire::DescribeUsersRequest request;
   request.users = wire::Array<wire::String>(&user, 1);
   const auto reply = co_await broker->call<wire::DescribeUsersResponse>(request, kPermissionsTimeout);
   if (!reply || reply->message.users.size() != 1) co_return std::nullopt;
   const auto& found = reply->message.users[0];
   const std::vector<std::string> names(found.groups.begin(), found.groups.end());
-  Membership membership;
   membership.administrator = found.administrator;
   membership.groups = auth::group_principals(names);
   co_return std::move(membership);
@@ -78,7 +88,7 @@ Task<std::optional<monitor::Permissions>> read_permissions(House& house, const a
   if (!house.options.needs_login()) co_return monitor::Permissions::unrestricted();
   const auto broker = co_await house.nodes.connect(house.options.kafka_address());
   if (!broker) co_return std::nullopt;
-  const auto membership = co_await read_membership(*broker, caller.user);
+  const auto membership = co_await read_membership(*broker, caller, house.options);
   if (!membership) co_return std::nullopt;
   if (membership->administrator) co_return monitor::Permissions::unrestricted();
   const auto enforced = co_await read_enforcement(*broker, house.options.node);

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "esc/auth/credential.h"
 #include "esc/auth/rule.h"
 #include "esc/base/base64.h"
 #include "esc/base/quantity.h"
@@ -15,11 +14,10 @@ std::string peer_host(const ops::HttpRequest& request) {
   return auth::canonical_host(without_zone).value_or(without_zone);
 }
 
-// The format is "TIME SIGNATURE HOST". One iteration of salted_password() is an HMAC.
+// The format is "TIME SIGNATURE HOST".
 std::string ClientAddresses::sign(std::string_view user, std::string_view host, WallMs now) const {
   const std::string text = fmt::format("client address {} {} {}", now, host, user);
-  return fmt::format("{} {} {}", now, to_base64(auth::salted_password(auth::Hash::sha_256, key_, text, 1)),
-                     host);
+  return fmt::format("{} {} {}", now, to_base64(hmac_sha256(key_, text)), host);
 }
 
 Outcome<std::string> ClientAddresses::of(const ops::HttpRequest& request, std::string_view user,

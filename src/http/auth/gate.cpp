@@ -5,8 +5,10 @@
 
 #include "client_address.h"
 #include "esc/base/random_bytes.h"
+#include "esc/base/text.h"
 #include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/describe_users.h"
+#include "token_validation.h"
 
 namespace esc::http {
 
@@ -21,6 +23,7 @@ constexpr Nanos kTurnWithin = 10 * kSecond;
 constexpr Nanos kRefusalAfter = 100 * kMillisecond;  // whoever guesses has to wait
 constexpr WallMs kPassMs = 60'000;
 constexpr std::size_t kKeyBytes = 32;
+constexpr std::size_t kCauseBytesMax = 500;
 
 std::unexpected<Trouble> log_in_again() {
   return refuse(401, 40101, "the login is over, or the user has changed since: log in again");
@@ -35,23 +38,31 @@ Gate::Gate(const SiteOptions& options, Kafka& nodes, std::string key)
       password_key_(random_bytes(kKeyBytes)),
       checks_(nodes.context(), kChecksMax) {}
 
+// The cookie takes precedence over a token, because an authenticating proxy can add its own token.
+Proof Gate::proof_of(const ops::HttpRequest& request) const {
+  if (!Sessions::in_field(request).empty() || basic_login(request)) return Proof::field;
+  if (!sessions_.in_cookie(request).empty()) return Proof::cookie;
+  return options_.issuers == nullptr || bearer_token(request).empty() ? Proof::none : Proof::token;
+}
+
 std::optional<Trouble> Gate::objection(const ops::HttpRequest& request, Effect effect) const {
   if (!options_.needs_login()) return std::nullopt;
-  const bool in_field = !Sessions::in_field(request).empty() || basic_login(request);
-  const bool in_cookie = !sessions_.in_cookie(request).empty();
-  return login_objection(options_.access, request, effect,
-                         in_field    ? Proof::field
-                         : in_cookie ? Proof::cookie
-                                     : Proof::none);
+  return login_objection(options_.access, request, effect, proof_of(request));
 }
 
 Task<Outcome<Visitor>> Gate::enter(const ops::HttpRequest& request) {
   Visitor visitor;
   if (!options_.needs_login()) co_return std::move(visitor);
+  if (proof_of(request) == Proof::token) {
+    const std::string_view text = bearer_token(request);
+    const TokenCheck validate = [&] { return options_.issuers->judge(text, options_.time()); };
+    const auto token = co_await validate_token(nodes_, *options_.issuers, text, validate);
+    co_return co_await admit(request, token);
+  }
   const auto login = basic_login(request);
   if (!login) {
     const std::string_view from_node = Sessions::in_field(request);
-    std::string session(from_node.empty() ? sessions_.in_cookie(request) : from_node);
+    std::string session = from_node.empty() ? sessions_.in_cookie(request) : std::string(from_node);
     co_return co_await enter_by_session(std::move(session));
   }
   visitor.user = login->user;
@@ -59,6 +70,39 @@ Task<Outcome<Visitor>> Gate::enter(const ops::HttpRequest& request) {
   auto mark = co_await check(*login, request);
   if (!mark) co_return std::unexpected(std::move(mark.error()));
   visitor.mark = std::move(*mark);
+  co_return std::move(visitor);
+}
+
+Task<Outcome<Visitor>> Gate::visitor_of(const Outcome<auth::Token>& token) {
+  if (!token) co_return std::unexpected(token.error());
+  if (const std::string problem = auth::user_name_problem(token->user); !problem.empty())
+    co_return refuse(401, 40101, "the user name in the token is invalid: " + problem);
+  const auto known = co_await look_up(token->user, false);
+  if (!known) co_return std::unexpected(known.error());
+  if (known->mark.empty()) {
+    co_return refuse(401, 40101,
+                     "a token cannot authenticate " + shown(token->user) +
+                         ", because a local user has that name. Use the password, or delete the local user");
+  }
+  Visitor visitor{.user = token->user,
+                  .mark = known->mark,
+                  .until = token->ends,
+                  .issuer = token->issuer,
+                  .groups = token->groups};
+  co_return std::move(visitor);
+}
+
+Task<Outcome<Visitor>> Gate::admit(const ops::HttpRequest& request, const Outcome<auth::Token>& token) {
+  auto visitor = co_await visitor_of(token);
+  if (visitor) co_return std::move(visitor);
+  async::Turns::Place place(checks_);
+  const bool may_report = co_await place.comes(kTurnWithin);
+  if (!may_report) co_return std::move(visitor);
+  const async_client::Caller caller{.user = std::string(auth::kNobody), .host = peer_host(request)};
+  const std::string_view cause = cut(visitor.error().message, kCauseBytesMax);
+  [[maybe_unused]] const auto link =
+      co_await nodes_.connector().open(options_.kafka_address(), caller, kLoginWithin, cause);
+  co_await nodes_.pause(kRefusalAfter);
   co_return std::move(visitor);
 }
 
@@ -75,7 +119,10 @@ Task<Outcome<Visitor>> Gate::enter_by_session(std::string session) {
 Task<Outcome<Visitor>> Gate::open_session(std::string session) {
   auto visitor = Sessions::read(session);
   if (!visitor || visitor->until <= options_.time()) co_return log_in_again();
-  auto known = co_await look_up(visitor->user);
+  if (!visitor->is_local() &&
+      (options_.issuers == nullptr || options_.issuers->find(visitor->issuer) == nullptr))
+    co_return log_in_again();
+  auto known = co_await look_up(visitor->user, visitor->is_local());
   if (!known) co_return std::unexpected(std::move(known.error()));
   visitor->mark = known->mark;
   if (!sessions_.is_genuine(session, *visitor) || known->has_ended(*visitor)) co_return log_in_again();
@@ -87,16 +134,17 @@ Task<bool> Gate::knows(const Visitor& visitor) {
   if (visitor.user.empty()) co_return !options_.needs_login();
   if (visitor.until <= options_.time() || ended_here_.contains(std::pair(visitor.until, visitor.user)))
     co_return false;
-  const auto known = co_await look_up(visitor.user);
+  const auto known = co_await look_up(visitor.user, visitor.is_local());
   co_return !known || (known->mark == visitor.mark && !known->has_ended(visitor));
 }
 
 // One try, at this node: others would be no quicker. While it does not answer, what was known last counts, so
 // that operators still see what is wrong.
-Task<Outcome<Gate::Known>> Gate::look_up(std::string user) {
+Task<Outcome<Gate::Known>> Gate::look_up(std::string user, bool is_local) {
+  auto& cache = is_local ? known_ : known_by_token_;
   if (user.size() > auth::kNameBytesMax) co_return log_in_again();
-  const auto before = known_.find(user);
-  if (before != known_.end() && Clock::now() < before->second.asked + kKnownFor) co_return before->second;
+  const auto before = cache.find(user);
+  if (before != cache.end() && Clock::now() < before->second.asked + kKnownFor) co_return before->second;
   const auto asked = Clock::now();
   const wire::String name = user;
   wire::DescribeUsersRequest request;
@@ -109,19 +157,25 @@ Task<Outcome<Gate::Known>> Gate::look_up(std::string user) {
       Known found{.asked = asked};
       found.ended_sessions.assign(told.ended_sessions.begin(), told.ended_sessions.end());
       if (!told.credentials.empty()) found.hash = static_cast<auth::Hash>(told.credentials[0].mechanism);
-      const bool may_log_in = !told.locked && !told.credentials.empty();
+      const bool is_free_name = told.error_code == wire::ErrorCode::resource_not_found;
+      if (!is_local && is_free_name && told.mark.empty()) {
+        co_return refuse(401, 40101,
+                         "tokens over HTTP need feature level 4: upgrade all nodes, then run esctl cluster "
+                         "upgrade --finalize");
+      }
+      const bool may_log_in = is_local ? !told.locked && !told.credentials.empty() : is_free_name;
       if (may_log_in) found.mark = as_text(told.mark);
       // Strangers ask for any name.
-      if (!may_log_in) known_.erase(user);
+      if (!may_log_in) cache.erase(user);
       if (!may_log_in) co_return std::move(found);
-      if (known_.size() >= kKnownMax) known_.clear();
-      Known& kept = known_[user];
+      if (cache.size() >= kKnownMax) cache.clear();
+      Known& kept = cache[user];
       if (kept.mark == found.mark) found.password = kept.password;
       kept = found;
       co_return std::move(found);
     }
   }
-  if (const auto last = known_.find(user); last != known_.end()) co_return last->second;
+  if (const auto last = cache.find(user); last != cache.end()) co_return last->second;
   Trouble trouble{
       .status = 503,
       .code = 50302,
@@ -131,10 +185,9 @@ Task<Outcome<Gate::Known>> Gate::look_up(std::string user) {
 }
 
 Task<Outcome<std::string>> Gate::check(const BasicLogin& login, const ops::HttpRequest& request) {
-  const auto known = co_await look_up(login.user);
+  const auto known = co_await look_up(login.user, true);
   if (!known) co_return std::unexpected(known.error());
-  // One iteration is the HMAC of the text.
-  const std::string hash = auth::salted_password(auth::Hash::sha_256, password_key_, login.password, 1);
+  const std::string hash = hmac_sha256(password_key_, login.password);
   if (!known->mark.empty() && hash == known->password) co_return known->mark;
   // Whoever guesses takes turns with the others, and keeps nobody out.
   async::Turns::Place place(checks_);
@@ -159,17 +212,28 @@ Task<Outcome<std::string>> Gate::check(const BasicLogin& login, const ops::HttpR
   co_return known->mark;
 }
 
-Task<Outcome<ops::HttpField>> Gate::log_in(const ops::HttpRequest& request, const std::string& user,
-                                           const std::string& password) {
+Task<Outcome<Gate::Cookies>> Gate::log_in(const ops::HttpRequest& request, const std::string& user,
+                                          const std::string& password) {
   const BasicLogin login{.user = user, .password = password};
   auto mark = co_await check(login, request);
   if (!mark) co_return std::unexpected(std::move(mark.error()));
-  Visitor visitor{.user = user, .mark = std::move(*mark), .until = options_.time() + Sessions::kLifeMs};
+  Visitor visitor{.user = user, .mark = std::move(*mark)};
+  co_return start_session(request, std::move(visitor), Sessions::kLifeMs);
+}
+
+Task<Outcome<Gate::Cookies>> Gate::log_in(const ops::HttpRequest& request,
+                                          const Outcome<auth::Token>& token) {
+  auto visitor = co_await admit(request, token);
+  if (!visitor) co_return std::unexpected(std::move(visitor.error()));
+  co_return start_session(request, std::move(*visitor), options_.sso_session_ms);
+}
+
+Gate::Cookies Gate::start_session(const ops::HttpRequest& request, Visitor visitor, WallMs life_ms) {
   // The expiry time identifies the session, so logins within one clock tick get different ones.
-  if (visitor.until <= last_expiry_ && last_expiry_ - visitor.until < kPassMs)
-    visitor.until = last_expiry_ + 1;
-  last_expiry_ = visitor.until;
-  co_return sessions_.cookie_field(request, sessions_.seal(visitor));
+  const WallMs now = options_.time();
+  last_login_ = now <= last_login_ && last_login_ - now < kPassMs ? last_login_ + 1 : now;
+  visitor.until = last_login_ + life_ms;
+  return sessions_.cookie_fields(request, sessions_.seal(visitor));
 }
 
 Task<Outcome<void>> Gate::log_out(const ops::HttpRequest& request) {
@@ -191,7 +255,7 @@ Task<Outcome<void>> Gate::log_out(const ops::HttpRequest& request) {
   if (code == wire::ErrorCode::none || is_too_old) co_return Outcome<void>();
   co_return refuse(503, 50302,
                    "the session has ended only on this node, because the cluster could not store the logout. "
-                   "A new password ends all sessions of a user");
+                   "A new password ends all sessions of a local user");
 }
 
 std::string Gate::pass_for(const Visitor& visitor) const {

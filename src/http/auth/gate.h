@@ -1,4 +1,4 @@
-// Who asks, where a login is needed: a browser that has logged in, or a program with a name and a password.
+// Authenticates a request by its session cookie, its password or its bearer token.
 //
 // Brokers judge passwords, so failures count as those of Kafka's clients do, and the log has their causes.
 // What was right once is remembered until the user changes. Threading: the server's thread.
@@ -17,6 +17,7 @@
 #include "esc/async/turns.h"
 #include "esc/async_client/kafka.h"
 #include "esc/auth/credential.h"
+#include "esc/auth/token.h"
 #include "esc/http/site.h"
 #include "guard.h"
 #include "session.h"
@@ -39,15 +40,17 @@ class Gate {
   // The login of an earlier moment still counts.
   [[nodiscard]] Task<bool> knows(const Visitor& visitor);
 
-  // The field that gives a browser its session, in answer to this request.
-  [[nodiscard]] Task<Outcome<ops::HttpField>> log_in(const ops::HttpRequest& request, const std::string& user,
-                                                     const std::string& password);
+  // The next two functions return the headers that give the browser a session.
+  using Cookies = std::vector<ops::HttpField>;
+  [[nodiscard]] Task<Outcome<Cookies>> log_in(const ops::HttpRequest& request, const std::string& user,
+                                              const std::string& password);
+  // `token` is the result of single sign-on. The broker records a failure.
+  [[nodiscard]] Task<Outcome<Cookies>> log_in(const ops::HttpRequest& request,
+                                              const Outcome<auth::Token>& token);
   // Ends the session of the request's cookie, if there is one: on this node at once, and on the others
   // through the catalog.
   [[nodiscard]] Task<Outcome<void>> log_out(const ops::HttpRequest& request);
-  [[nodiscard]] ops::HttpField cookie_removal(const ops::HttpRequest& request) const {
-    return sessions_.cookie_field(request);
-  }
+  [[nodiscard]] const Sessions& sessions() const { return sessions_; }
   // By which another node knows the visitor, for a minute; empty: there is nobody to know.
   [[nodiscard]] std::string pass_for(const Visitor& visitor) const;
 
@@ -63,7 +66,13 @@ class Gate {
     [[nodiscard]] bool has_ended(const Visitor& visitor) const;
   };
 
-  [[nodiscard]] Task<Outcome<Known>> look_up(std::string user);
+  [[nodiscard]] Task<Outcome<Known>> look_up(std::string user, bool is_local);
+  [[nodiscard]] Proof proof_of(const ops::HttpRequest& request) const;
+  [[nodiscard]] Task<Outcome<Visitor>> visitor_of(const Outcome<auth::Token>& token);
+  // Calls visitor_of(), and reports a failure to the broker.
+  [[nodiscard]] Task<Outcome<Visitor>> admit(const ops::HttpRequest& request,
+                                             const Outcome<auth::Token>& token);
+  [[nodiscard]] Cookies start_session(const ops::HttpRequest& request, Visitor visitor, WallMs life_ms);
   // The mark.
   [[nodiscard]] Task<Outcome<std::string>> check(const BasicLogin& login, const ops::HttpRequest& request);
   [[nodiscard]] Task<Outcome<Visitor>> enter_by_session(std::string session);
@@ -75,10 +84,11 @@ class Gate {
   const Sessions sessions_;
   const std::string password_key_;  // of this process
   std::map<std::string, Known> known_;
+  std::map<std::string, Known> known_by_token_;  // separate, because a client can fill it with any names
   // Sessions that ended on this node, by expiry time and user. The catalog may not have them yet, and never
   // has them below feature level 4.
   std::set<std::pair<WallMs, std::string>> ended_here_;
-  WallMs last_expiry_ = 0;
+  WallMs last_login_ = 0;
   async::Turns checks_;
 };
 

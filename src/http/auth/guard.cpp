@@ -110,7 +110,9 @@ std::optional<Trouble> login_objection(const Access& access, const ops::HttpRequ
   if (proof == Proof::none && !enters) {
     return Trouble{.status = 401,
                    .code = 40101,
-                   .message = "log in: by the console, or with a name and a password, by HTTP Basic"};
+                   .message =
+                       "authentication is required: log in to the console, use HTTP Basic, or send a bearer "
+                       "token from an issuer in [oauth]"};
   }
   const bool needs_own_page = enters || (effect == Effect::changes && proof == Proof::cookie);
   if (needs_own_page && request.field(kConsoleField).empty()) {

@@ -25,7 +25,7 @@ namespace esc::http {
 inline constexpr std::string_view kConsoleField = "X-EventStreamCore-Console";
 
 // What shows from whom a request is. Browsers send a cookie by themselves, whichever page makes them ask.
-enum class Proof : std::uint8_t { none, cookie, field };
+enum class Proof : std::uint8_t { none, cookie, field, token };
 // Trouble when the request needs a login, and brings none that can count.
 [[nodiscard]] std::optional<Trouble> login_objection(const Access& access, const ops::HttpRequest& request,
                                                      Effect effect, Proof proof);

@@ -9,8 +9,10 @@
 
 #include "../call.h"
 #include "esc/auth/credential.h"
+#include "esc/auth/user_group.h"
 #include "esc/base/base64.h"
 #include "esc/base/quantity.h"
+#include "esc/base/saved_text.h"
 
 namespace esc::http {
 
@@ -18,6 +20,8 @@ namespace {
 
 constexpr WallMs kDayMs = 86'400'000;
 constexpr std::string_view kBasic = "Basic ";
+constexpr std::size_t kCookieBytes = 3'800;  // browsers store 4,096 bytes for a name and its value
+constexpr std::size_t kCookiesMax = 6;       // enough for the longest user name, issuer and list of groups
 
 // What stands behind the scheme; empty: it is another one.
 std::string_view behind_scheme(std::string_view field, std::string_view scheme) {
@@ -26,18 +30,28 @@ std::string_view behind_scheme(std::string_view field, std::string_view scheme) 
   return is_there ? field.substr(scheme.size()) : std::string_view();
 }
 
-// One iteration is the HMAC of the text.
-std::string sealing_hash(std::string_view key, std::string_view text) {
-  return auth::salted_password(auth::Hash::sha_256, key, text, 1);
+std::string part_suffix(std::size_t part) {
+  return part == 0 ? std::string() : fmt::format("!{}", part);
 }
 
-std::string_view take_word(std::string_view& text) {
-  const std::string_view word = text.substr(0, text.find('.'));
+// Returns the issuer and the groups as the session has them, or an empty string for a local user.
+std::string token_part(const Visitor& visitor) {
+  if (visitor.is_local()) return {};
+  return fmt::format("!{}.{}", to_base64(visitor.issuer), auth::encode_names(visitor.groups));
+}
+
+std::string_view take_word(std::string_view& text, char separator = '.') {
+  const std::string_view word = text.substr(0, text.find(separator));
   text.remove_prefix(std::min(word.size() + 1, text.size()));
   return word;
 }
 
 }  // namespace
+
+// One iteration of PBKDF2 is an HMAC.
+std::string hmac_sha256(std::string_view key, std::string_view text) {
+  return auth::salted_password(auth::Hash::sha_256, key, text, 1);
+}
 
 bool is_same_secret(std::string_view a, std::string_view b) {
   return a.size() == b.size() && ::CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
@@ -51,6 +65,10 @@ std::optional<BasicLogin> basic_login(const ops::HttpRequest& request) {
   return BasicLogin{.user = text->substr(0, colon), .password = text->substr(colon + 1)};
 }
 
+std::string_view bearer_token(const ops::HttpRequest& request) {
+  return strip_blanks(behind_scheme(request.field("Authorization"), "Bearer "));
+}
+
 Sessions::Sessions(std::string key, std::string_view cluster_id, bool tls)
     : key_(std::move(key)), tls_(tls), cookie_(fmt::format("escd-{}", percent_encoded(cluster_id))) {}
 
@@ -61,23 +79,26 @@ std::string Sessions::cookie_name(const BrowserWay& way) const {
 }
 
 std::string Sessions::sum(const Visitor& visitor) const {
-  const std::string key_of_day =
-      sealing_hash(key_, fmt::format("sessions of day {}", visitor.until / kDayMs));
-  return to_base64(
-      sealing_hash(key_of_day, fmt::format("{} {}{}", visitor.until, visitor.mark, visitor.user)));
+  const std::string key_of_day = hmac_sha256(key_, fmt::format("sessions of day {}", visitor.until / kDayMs));
+  return to_base64(hmac_sha256(
+      key_of_day, fmt::format("{}{} {}{}", visitor.until, token_part(visitor), visitor.mark, visitor.user)));
 }
 
-// UNTIL.SUM.USER
+// The format is UNTIL.SUM.USER, followed by !ISSUER.GROUPS for the user of a token.
 std::string Sessions::seal(const Visitor& visitor) const {
-  return fmt::format("{}.{}.{}", visitor.until, sum(visitor), percent_encoded(visitor.user));
+  return fmt::format("{}.{}.{}{}", visitor.until, sum(visitor), percent_encoded(visitor.user),
+                     token_part(visitor));
 }
 
 std::optional<Visitor> Sessions::read(std::string_view session) {
   const auto until = parse_integer(take_word(session));
   (void)take_word(session);
-  auto user = percent_decoded(session);
-  if (!until || !user || user->empty()) return std::nullopt;
-  return Visitor{.user = std::move(*user), .until = *until};
+  auto user = percent_decoded(take_word(session, '!'));
+  auto issuer = from_base64(take_word(session));
+  auto groups = auth::decode_names(session);
+  if (!until || !user || user->empty() || !issuer || !groups) return std::nullopt;
+  return Visitor{
+      .user = std::move(*user), .until = *until, .issuer = std::move(*issuer), .groups = std::move(*groups)};
 }
 
 bool Sessions::is_genuine(std::string_view session, const Visitor& visitor) const {
@@ -85,8 +106,15 @@ bool Sessions::is_genuine(std::string_view session, const Visitor& visitor) cons
   return is_same_secret(session, seal(visitor));
 }
 
-std::string_view Sessions::in_cookie(const ops::HttpRequest& request) const {
-  const std::string name = cookie_name(browser_way(request, tls_));
+std::string Sessions::in_cookie(const ops::HttpRequest& request) const {
+  std::string session;
+  for (std::size_t part = 0; part < kCookiesMax && session.size() == part * kCookieBytes; ++part)
+    session += cookie(request, part_suffix(part));
+  return session;
+}
+
+std::string_view Sessions::cookie(const ops::HttpRequest& request, std::string_view suffix) const {
+  const std::string name = cookie_name(browser_way(request, tls_)).append(suffix);
   std::string_view rest = request.field("Cookie");
   while (!rest.empty()) {
     std::string_view pair = rest.substr(0, rest.find(';'));
@@ -102,12 +130,26 @@ std::string_view Sessions::in_field(const ops::HttpRequest& request) {
   return behind_scheme(request.field("Authorization"), kScheme);
 }
 
-ops::HttpField Sessions::cookie_field(const ops::HttpRequest& request, std::string_view session) const {
+std::vector<ops::HttpField> Sessions::cookie_fields(const ops::HttpRequest& request,
+                                                    std::string_view session) const {
+  std::vector<ops::HttpField> fields;
+  for (std::size_t part = 0; part < kCookiesMax; ++part) {
+    const std::string suffix = part_suffix(part);
+    const std::string_view value = session.substr(0, kCookieBytes);
+    session.remove_prefix(value.size());
+    if (part == 0 || !value.empty() || !cookie(request, suffix).empty())
+      fields.push_back(cookie_field(request, value, suffix));
+  }
+  return fields;
+}
+
+ops::HttpField Sessions::cookie_field(const ops::HttpRequest& request, std::string_view value,
+                                      std::string_view suffix) const {
   const BrowserWay way = browser_way(request, tls_);
-  const WallMs life_ms = session.empty() ? 0 : kLifeMs;
+  const WallMs life_ms = value.empty() ? 0 : kLifeMs;
   return {.name = "Set-Cookie",
-          .value = fmt::format("{}={}; Path={}; Max-Age={}; HttpOnly; SameSite=Strict{}", cookie_name(way),
-                               session, way.path.empty() ? "/" : way.path, life_ms / 1000,
+          .value = fmt::format("{}{}={}; Path={}; Max-Age={}; HttpOnly; SameSite=Strict{}", cookie_name(way),
+                               suffix, value, way.path.empty() ? "/" : way.path, life_ms / 1000,
                                way.is_encrypted ? "; Secure" : "")};
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "../proxy.h"
 #include "esc/base/units.h"
@@ -16,11 +17,16 @@ namespace esc::http {
 
 // Who has shown that the request is his.
 struct Visitor {
-  std::string user{};  // empty: nobody has to log in
-  std::string mark{};  // of his passwords, as the cluster has told it (DescribeUsers)
-  WallMs until = 0;    // then the login is over
+  std::string user{};                 // empty: nobody has to log in
+  std::string mark{};                 // of his passwords, as the cluster has told it (DescribeUsers)
+  WallMs until = 0;                   // then the login is over
+  std::string issuer{};               // empty for a local user
+  std::vector<std::string> groups{};  // from the issuer
+
+  [[nodiscard]] bool is_local() const { return issuer.empty(); }
 };
 
+[[nodiscard]] std::string hmac_sha256(std::string_view key, std::string_view text);
 // Compares in constant time.
 [[nodiscard]] bool is_same_secret(std::string_view a, std::string_view b);
 
@@ -30,6 +36,8 @@ struct BasicLogin {
   std::string password;
 };
 [[nodiscard]] std::optional<BasicLogin> basic_login(const ops::HttpRequest& request);
+// RFC 6750. Returns an empty string if the request has no token.
+[[nodiscard]] std::string_view bearer_token(const ops::HttpRequest& request);
 
 class Sessions {
  public:
@@ -45,14 +53,20 @@ class Sessions {
   [[nodiscard]] bool is_genuine(std::string_view session, const Visitor& visitor) const;
 
   // That of the cookie, or, from another node, of the field Authorization; empty: there is none.
-  [[nodiscard]] std::string_view in_cookie(const ops::HttpRequest& request) const;
+  [[nodiscard]] std::string in_cookie(const ops::HttpRequest& request) const;
   [[nodiscard]] static std::string_view in_field(const ops::HttpRequest& request);
   static constexpr std::string_view kScheme = "Session ";  // in that field
 
-  // The field Set-Cookie that answers the request; without a session it takes the cookie away. A browser that
-  // came by https sends the cookie in no other way, and below a proxy's path to nobody else there.
-  [[nodiscard]] ops::HttpField cookie_field(const ops::HttpRequest& request,
-                                            std::string_view session = {}) const;
+  // Returns the Set-Cookie headers that replace the request's session, or remove it if `session` is empty.
+  // A session with many groups needs several cookies.
+  [[nodiscard]] std::vector<ops::HttpField> cookie_fields(const ops::HttpRequest& request,
+                                                          std::string_view session = {}) const;
+
+  // These two functions read and set one cookie, whose name is that of the session with a suffix. A browser
+  // that uses HTTPS returns it only over HTTPS, and only below the proxy's path. An empty value removes it.
+  [[nodiscard]] std::string_view cookie(const ops::HttpRequest& request, std::string_view suffix) const;
+  [[nodiscard]] ops::HttpField cookie_field(const ops::HttpRequest& request, std::string_view value = {},
+                                            std::string_view suffix = {}) const;
 
  private:
   [[nodiscard]] std::string sum(const Visitor& visitor) const;

@@ -1,12 +1,47 @@
-// The console's session: the current user, login and logout.
+// The console's session: the current user, login by password or single sign-on, and logout.
 #include "../handlers.h"
 #include "../services.h"
+#include "esc/base/random_bytes.h"
+#include "esc/base/saved_text.h"
+#include "esc/base/text.h"
 
 namespace esc::http {
 
 namespace {
 
 constexpr unsigned kLogInFirst = 401;
+constexpr std::string_view kBrowserCookie = "!login";
+constexpr std::size_t kBrowserIdBytes = 16;
+constexpr std::size_t kSsoBodyBytesMax = 16 * kKiB;
+constexpr std::size_t kSsoParameterBytesMax = 4 * kKiB;  // keeps the encoded Location header below 64 KiB
+
+Answer session_response(Outcome<Gate::Cookies> cookies) {
+  if (!cookies) return std::unexpected(std::move(cookies.error()));
+  ops::HttpAnswer response = no_content();
+  response.fields = std::move(*cookies);
+  return response;
+}
+
+// Returns the issuer that the path names.
+Outcome<oauth::Issuer*> sso_issuer(const Call& call) {
+  for (oauth::Issuer* const issuer : call.services.house.single_sign_on.issuers())
+    if (is_same_word(issuer->config().name, call.parts[0])) return issuer;
+  return refuse(404, "this node has no issuer with that name and a client_id");
+}
+
+// The page sends its own address, which a proxy may hide from the node. The issuer accepts only registered
+// ones.
+Outcome<SsoAttempt> sso_attempt(const Call& call, Fields& fields) {
+  const auto issuer = sso_issuer(call);
+  if (!issuer) return std::unexpected(issuer.error());
+  if (call.request.body.size() > kSsoBodyBytesMax) return refuse(413, "the body must not exceed 16 KiB");
+  const std::string page = fields.needed_text("page");
+  if (const auto read = fields.check(); !read) return std::unexpected(read.error());
+  return SsoAttempt{
+      .issuer = *issuer,
+      .redirect_uri = page + "login/" + lower_case((*issuer)->config().name),
+      .browser = std::string(call.services.house.gate.sessions().cookie(call.request, kBrowserCookie))};
+}
 
 }  // namespace
 
@@ -20,6 +55,9 @@ Task<Answer> api_session(Call& call) {
   Json json = {{"user", is_known ? Json(visitor->user) : Json(nullptr)}};
   json["needs_login"] = options.needs_login();
   json["takes_passwords"] = options.access.takes_passwords;
+  json["single_sign_on"] = Json::array();
+  for (const oauth::Issuer* const issuer : call.services.house.single_sign_on.issuers())
+    json["single_sign_on"].push_back(issuer->config().name);
   co_return json_answer(json);
 }
 
@@ -32,18 +70,72 @@ Task<Answer> api_log_in(Call& call) {
   const std::string password = fields.needed_text("password");
   if (user.empty() || password.empty()) fields.refuse_field("password", "is missing, or the user is");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
-  auto cookie = co_await call.services.house.gate.log_in(call.request, user, password);
-  if (!cookie) co_return std::unexpected(std::move(cookie.error()));
-  ops::HttpAnswer answer = no_content();
-  answer.fields.push_back(std::move(*cookie));
-  co_return std::move(answer);
+  auto cookies = co_await call.services.house.gate.log_in(call.request, user, password);
+  co_return session_response(std::move(cookies));
+}
+
+Task<Answer> api_begin_sso(Call& call) {
+  House& house = call.services.house;
+  const auto body = call.object();
+  if (!body) co_return std::unexpected(body.error());
+  Fields fields(*body, 400);
+  auto attempt = sso_attempt(call, fields);
+  if (!attempt) co_return std::unexpected(attempt.error());
+  // An existing value stays, because another tab may have a login in progress.
+  if (attempt->browser.empty()) attempt->browser = in_hex(random_bytes(kBrowserIdBytes));
+  const auto url = co_await house.single_sign_on.begin(*attempt);
+  if (!url) co_return std::unexpected(url.error());
+  ops::HttpAnswer response = json_answer({{"url", *url}});
+  response.fields.push_back(
+      house.gate.sessions().cookie_field(call.request, attempt->browser, kBrowserCookie));
+  co_return std::move(response);
+}
+
+// The issuer sends the browser here. That navigation has no SameSite cookies, so the console's page gets the
+// parameters and calls api_finish_sso().
+Task<Answer> sso_redirect(Call& call) {
+  const auto issuer = sso_issuer(call);
+  if (!issuer) co_return std::unexpected(issuer.error());
+  std::string location = "../#/login/" + (*issuer)->config().name + "?";
+  for (const char* const name : {"state", "code", "error", "error_description"}) {
+    if (call.query.contains(name))
+      location.append(name)
+          .append("=")
+          .append(percent_encoded(cut(call.query[name], kSsoParameterBytesMax)))
+          .append("&");
+  }
+  location.pop_back();
+  ops::HttpAnswer response{.status = 303, .content_type = {}, .body = {}};
+  response.fields.push_back({"Location", std::move(location)});
+  co_return std::move(response);
+}
+
+Task<Answer> api_finish_sso(Call& call) {
+  House& house = call.services.house;
+  const auto body = call.object();
+  if (!body) co_return std::unexpected(body.error());
+  Fields fields(*body, 400);
+  const std::string state = fields.text("state").value_or("");
+  const std::string code = fields.text("code").value_or("");
+  const std::string error = fields.text("error").value_or("no authorization code");
+  const std::string description = fields.text("error_description").value_or("");
+  const auto attempt = sso_attempt(call, fields);
+  if (!attempt) co_return std::unexpected(attempt.error());
+  // This check comes first, so that a forged link cannot put its own error text on the login page.
+  if (const auto checked = house.single_sign_on.check_state(*attempt, state); !checked)
+    co_return std::unexpected(checked.error());
+  if (code.empty())
+    co_return refuse(401, 40101, "the issuer rejected the login: " + issuer_error_text(error, description));
+  const auto token = co_await house.single_sign_on.finish(*attempt, state, code);
+  auto cookies = co_await house.gate.log_in(call.request, token);
+  co_return session_response(std::move(cookies));
 }
 
 Task<Answer> api_log_out(Call& call) {
   Gate& gate = call.services.house.gate;
   const Outcome<void> ended = co_await gate.log_out(call.request);
   ops::HttpAnswer answer = ended ? no_content() : trouble_answer(ended.error());
-  answer.fields.push_back(gate.cookie_removal(call.request));
+  answer.fields = gate.sessions().cookie_fields(call.request);
   co_return std::move(answer);
 }
 

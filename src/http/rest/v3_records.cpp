@@ -91,6 +91,11 @@ Json trouble_json(const Trouble& trouble) {
 
 // Those that can be stored are, and each has an answer of its own. Trouble as a whole: no such topic.
 Task<Outcome<std::vector<Outcome<Json>>>> store(Call& call, std::vector<Outcome<Wanted>> wanted) {
+  // A streaming request can outlast its token, whose expiry the brokers do not know.
+  if (!call.visitor.is_local()) {
+    const bool is_valid = co_await call.services.house.gate.knows(call.visitor);
+    if (!is_valid) co_return refuse(401, 40101, "the token or the session has expired: send a new request");
+  }
   std::vector<async_client::NewRecord> records;
   for (auto& one : wanted) {
     if (one) records.push_back(std::move(one->record));
@@ -217,7 +222,7 @@ Task<bool> store_and_say(Call& call, EventReader& events, Conversation& talk) {
     const std::size_t count = some.size();
     const auto stored = co_await store(call, std::move(some));
     const bool heard = co_await talk.say(lines_of(stored, count));
-    if (!heard) co_return false;
+    if (!heard || (!stored && stored.error().status == 401)) co_return false;
   }
 }
 

@@ -72,7 +72,7 @@ def rest_v3_has_all_acls_of_kafka(context: Context) -> None:
 # The value of a * in a route, by the part before it. Each walk replaces $topic, $group and $user.
 STARS = {"topics": "$topic", "offsets": "$topic", "lags": "$topic", "assignments": "$topic", "groups": "$group", "consumer-groups": "$group",
          "consumers": "$group", "users": "$user", "instances": "one", "partitions": "0", "brokers": "1", "replicas": "1", "assets": "none.js",
-         "configs": "retention.ms", "broker-configs": "log.retention.ms"}
+         "configs": "retention.ms", "broker-configs": "log.retention.ms", "sso": "none", "login": "none"}
 PARTITION = {"topic": "$topic", "partition": 0}
 NEW_ACL = acl("$user", "READ", "TOPIC", "$topic")
 # The queries and bodies of routes, by a pattern for "METHOD path".
@@ -82,7 +82,7 @@ QUERIES = {"/api/proxy": ["page=http://localhost/"], "/api/history": ["", "topic
            "DELETE .*/acls": ["resource_name=$topic"], "partitions/./records": ["offset=0"], "instances/./records": ["timeout=0"]}
 BODIES: dict[str, Any] = {
     "POST /api/session": {"user": "$user", "password": "wrong"}, "PATCH /api/users/.": {"locked": True}, "/empty": {}, "/copy": {"name": "copy"},
-    "/reset": {"topic": "$topic", "to": "start"}, "POST .*/acls": NEW_ACL, "/acls:batch": {"data": [NEW_ACL]},
+    "/reset": {"topic": "$topic", "to": "start"}, "/(begin|finish)": {"page": "/"}, "POST .*/acls": NEW_ACL, "/acls:batch": {"data": [NEW_ACL]},
     "POST /v3.*/topics": {"topic_name": "$topic"}, "PATCH /v3.*": {"partitions_count": 9}, "PUT .*": {"value": "1000000"},
     ":alter": {"data": [{"name": "retention.ms", "value": "1000000"}]}, "POST /v3.*/records": {"value": {"data": 1}},
     "/records:batch": {"entries": [{"id": "1", "value": {"data": 1}}]}, "POST /topics/.*": {"records": [{"value": "AA=="}]},

@@ -1,0 +1,24 @@
+// The document in which an issuer publishes its endpoints (OpenID Connect Discovery 1.0). Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "esc/base/result.h"
+#include "esc/oauth/issuer_config.h"
+
+namespace esc::oauth {
+
+// Each endpoint is an HTTPS URL. Only `keys` is set if the issuer is not used for single sign-on.
+struct Endpoints {
+  std::string keys{};
+  std::string authorization{};
+  std::string token{};
+  std::string user_info{};      // may be empty
+  bool secret_in_body = false;  // the token endpoint does not accept HTTP Basic
+};
+
+[[nodiscard]] std::string discovery_url(std::string_view issuer);
+[[nodiscard]] Result<Endpoints> parse_discovery(std::string_view text, const IssuerConfig& config);
+
+}  // namespace esc::oauth

@@ -1,0 +1,95 @@
+// One token issuer. The node reads its keys and endpoints at the start, every hour, and when a token has an
+// unknown key. The data directory caches downloaded keys, so that a node can start during an issuer's outage.
+//
+// Threading: after start(), any thread. Only the object's own thread waits for the network.
+#pragma once
+
+#include <condition_variable>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "esc/auth/token.h"
+#include "esc/io/disk.h"
+#include "esc/oauth/discovery.h"
+#include "esc/obs/log.h"
+#include "esc/obs/metrics.h"
+#include "esc/ops/http_client.h"
+
+namespace esc::oauth {
+
+// What a request to the issuer needs.
+struct Provider {
+  ops::HttpsRoute route{};
+  std::string client_secret{};  // empty for a public client
+  Endpoints endpoints{};
+};
+
+class Issuer {
+ public:
+  // `read_at` gets the time of the last successful read of the keys, in seconds since 1970.
+  Issuer(IssuerConfig config, const std::string& data_dir, io::Files& files, obs::LogSource log,
+         obs::Gauge& read_at);
+  ~Issuer();
+  Issuer(const Issuer&) = delete;
+  Issuer& operator=(const Issuer&) = delete;
+
+  // Reads the local files and changes none. Fails if a configured file cannot be used.
+  [[nodiscard]] Status open();
+  // Starts the thread, which runs `prepare` first. Requires a successful open().
+  void start(std::function<void()> prepare);
+
+  [[nodiscard]] const IssuerConfig& config() const { return config_; }
+  [[nodiscard]] auth::TokenRules rules(const std::string& audience) const;
+  [[nodiscard]] std::shared_ptr<const auth::TokenKeys> keys();
+  // Returns null until discovery has succeeded.
+  [[nodiscard]] std::shared_ptr<const Provider> provider();
+
+  // These two functions schedule another read, at a limited rate.
+  void refresh();
+  void report_unknown_key(std::string_view token);
+  // True if the keys were read after the first report_unknown_key() for this token's key.
+  [[nodiscard]] bool lacks_key(std::string_view token);
+
+ private:
+  [[nodiscard]] std::unexpected<Error> error_in(const std::string& setting, const Error& error) const;
+  [[nodiscard]] Result<std::string> load(const std::string& path);
+  [[nodiscard]] Result<std::string> load_secret(const std::string& setting, const std::string& path);
+  [[nodiscard]] Result<Provider> load_provider();
+  [[nodiscard]] Status discover(Provider& provider);
+  // The first line of the cache names the source of the keys. The node ignores keys from another source.
+  [[nodiscard]] std::string cache_head() const;
+  [[nodiscard]] Status use(const std::string& jwks);
+  [[nodiscard]] Status read_keys(const Provider& provider);
+  [[nodiscard]] Status read();
+  void run();
+  void log_change(const Status& status);
+
+  const IssuerConfig config_;
+  const std::string cache_path_;
+  io::Files& files_;
+  obs::LogSource log_;
+  obs::Gauge& read_at_;
+  std::string used_;                       // the text of the current keys
+  std::string problem_;                    // why the last read failed; empty if it succeeded
+  std::vector<auth::SkippedKey> skipped_;  // already logged
+
+  std::mutex mutex_;  // guards the members below
+  std::condition_variable wake_;
+  std::shared_ptr<const auth::TokenKeys> keys_ = std::make_shared<auth::TokenKeys>();
+  std::shared_ptr<const Provider> provider_;
+  bool wanted_ = false;  // a client needs another read
+  bool urgent_ = false;  // that read may follow after the short pause
+  std::uint64_t reads_begun_ = 0;
+  std::uint64_t last_good_read_ = 0;  // its number, counted from 1
+  // Maps the hash of a token's header to the value of reads_begun_ at its first report.
+  std::map<std::size_t, std::uint64_t> missed_;
+  bool ends_ = false;
+  std::thread thread_;
+};
+
+}  // namespace esc::oauth

@@ -1,0 +1,45 @@
+// All token issuers of a node. The iss claim of a token selects one of them.
+//
+// Threading: after start(), any thread.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "esc/broker/token_judge.h"
+#include "esc/oauth/issuer.h"
+
+namespace esc::oauth {
+
+class Issuers final : public broker::TokenJudge {
+ public:
+  Issuers(const std::vector<IssuerConfig>& configs, const std::string& data_dir, io::Files& files,
+          obs::LogSource log, obs::Scope& metrics);
+
+  // Reads the local files and changes none. Fails if a configured file cannot be used.
+  [[nodiscard]] Status open();
+  // Calls open() and starts a thread for each issuer. An unreachable issuer is not an error.
+  [[nodiscard]] Status start(const std::function<void()>& prepare_thread);
+
+  [[nodiscard]] std::deque<Issuer>& all() { return issuers_; }
+  // Returns null if no issuer has this iss.
+  [[nodiscard]] Issuer* find(std::string_view iss);
+
+  // The next three functions require at least one issuer.
+  [[nodiscard]] Result<auth::Token> judge(std::string_view token, WallMs time) override;
+  [[nodiscard]] bool issuer_lacks_key(std::string_view token) override;
+  [[nodiscard]] Result<auth::Token> validate_id_token(Issuer& issuer, const auth::IdToken& token,
+                                                      WallMs time);
+
+ private:
+  [[nodiscard]] Issuer& issuer_of(std::string_view token);
+  // Reports an unknown key to the issuer, and rejects names that belong to another issuer.
+  [[nodiscard]] Result<auth::Token> complete(Issuer& issuer, std::string_view text,
+                                             Result<auth::Token> token);
+
+  std::deque<Issuer> issuers_;
+};
+
+}  // namespace esc::oauth

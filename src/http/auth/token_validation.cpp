@@ -1,0 +1,28 @@
+#include "token_validation.h"
+
+#include <utility>
+
+namespace esc::http {
+
+Task<Outcome<auth::Token>> validate_token(Kafka& nodes, oauth::Issuers& issuers, std::string_view text,
+                                          const TokenCheck& check) {
+  Result<auth::Token> token = check();
+  const auto has_unknown_key = [&token] { return !token && token.error().code == Errc::not_found; };
+  bool issuer_lacks_key = false;
+  for (Nanos waited = 0; waited < kIssuerWait && has_unknown_key(); waited += kIssuerPoll) {
+    co_await nodes.pause(kIssuerPoll);
+    issuer_lacks_key = issuers.issuer_lacks_key(text);  // first, because the key can arrive between the calls
+    token = check();
+  }
+  if (token) co_return std::move(*token);
+  if (has_unknown_key() && !issuer_lacks_key) co_return issuer_unavailable();
+  co_return refuse(401, 40101, token.error().message);
+}
+
+std::unexpected<Trouble> issuer_unavailable() {
+  return refuse(503, 50302,
+                "the node cannot get the issuer's keys or endpoints. Try again, or find the cause under "
+                "issuer_keys_missing in the server log");
+}
+
+}  // namespace esc::http
