@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Installs tools and Kafka clients of pinned versions into build/pinned, nothing anywhere else.
 
-  tools/pinned.py [python|node|eslint|console|go|java|java:VERSION|kafka-tools|proxies|traefik|framework:kafka|framework:flink|kafka]...
+  tools/pinned.py [python|node|eslint|console|go|java|java:VERSION|kafka-tools|proxies|traefik|keycloak|framework:kafka|framework:flink|kafka]...
                                                                        without arguments everything before Traefik
 
 Quick when all is there. What is installed is written in tools/requirements.txt, tests/e2e/node/package.json, tools/eslint/package.json,
@@ -25,6 +25,7 @@ E2E = ROOT / "tests" / "e2e"
 CONSOLE = ROOT / "src" / "console"
 ALL = ("python", "node", "eslint", "console", "go", "java", "java:3.9.1", "kafka-tools", "proxies")
 TRAEFIK = "traefik=3.6"
+KEYCLOAK = "org.keycloak:keycloak-quarkus-dist:26.7.3:tar.gz"
 
 
 class Unavailable(Exception):
@@ -104,6 +105,10 @@ def install_traefik(directory: Path) -> None:
     run("micromamba", "create", "-y", "-q", "-p", directory, "-c", "conda-forge", TRAEFIK)
 
 
+def install_keycloak(directory: Path) -> None:
+    run("mvn", "-q", "-B", "dependency:copy", f"-Dartifact={KEYCLOAK}", f"-DoutputDirectory={directory}")
+
+
 def files_of(*names: Path) -> Iterable[Path]:
     for name in names:
         yield from sorted(path for path in name.rglob("*") if path.is_file()) if name.is_dir() else [name]
@@ -123,6 +128,7 @@ def install(what: str) -> None:
         "framework": (lambda directory: install_framework(directory, E2E / "frameworks" / version), [E2E / "frameworks" / version]),
         "proxies": (install_proxies, []),
         "traefik": (install_traefik, [Path(__file__)]),
+        "keycloak": (install_keycloak, [Path(__file__)]),
     }
     act, sources = actions[kind]
     digest = hashlib.sha256(b"".join(path.read_bytes() for path in files_of(*sources))).hexdigest()

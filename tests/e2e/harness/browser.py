@@ -31,8 +31,8 @@ def browser() -> Iterator[Any]:
 
 
 @contextmanager
-def page(running: Any, address: str, **options: Any) -> Iterator[Any]:
-    """A window of its own. Afterwards: nothing was asked of others, and the page had no errors."""
+def page(running: Any, address: str, issuers: tuple[str, ...] = (), **options: Any) -> Iterator[Any]:
+    """A window of its own. Afterwards: nothing was asked of others than the `issuers`, and the page had no errors."""
     window = running.new_context(**options)
     window.set_default_timeout(TIMEOUT_MS)
     opened = window.new_page()
@@ -44,7 +44,7 @@ def page(running: Any, address: str, **options: Any) -> Iterator[Any]:
     opened.on("console", lambda message: said.append(message.text))
     opened.goto(address)
     yield opened
-    foreign = [url for url in asked if not url.startswith((address, "data:", "blob:"))]
+    foreign = [url for url in asked if not url.startswith((address, *issuers, "data:", "blob:"))]
     check(not foreign, f"the page asks others: {foreign}")
     check(not errors, f"errors in the page: {errors}")
     forbidden = [text for text in said if "Content Security Policy" in text]

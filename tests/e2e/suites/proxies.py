@@ -79,8 +79,8 @@ def answers(front: Front) -> bool:
         return False
 
 
-def start(context: Context, command: Callable[[Path, int, str], list[str]], lines: str) -> Front:
-    node = web_port(context.start("--admin", "127.0.0.1:0"))
+def start(context: Context, command: Callable[[Path, int, str], list[str]], lines: str, *arguments: str) -> Front:
+    node = web_port(context.start("--admin", "127.0.0.1:0", *arguments))
     port, = free_ports(1)
     directory = context.dir / "proxy"
     directory.mkdir()

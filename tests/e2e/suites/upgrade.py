@@ -18,6 +18,7 @@ from harness.records import batch_of
 from harness.server import run_to_end
 from harness.transactions import TRANSACTION, TRANSACTIONAL, Reader, Transactor, transaction_version
 from harness.web import Web, web_port
+from suites.bearer_tokens import with_token
 from suites.closing import ClusterWithSecretFiles, Operator, check_no_plaintext
 from suites.console_logins import CONSOLE
 from suites.current_clients import CONSUMER_GROUP_HEARTBEAT
@@ -26,6 +27,7 @@ from suites.groups import Member, committed
 from suites.producers import IDEMPOTENT
 from suites.revocation import check_new_password_ends_the_old
 from suites.settings import alter
+from suites.tokens import AUDIENCE, ISSUER, Key, code_for
 from suites.user_import import DENY, create_acls
 
 QUICK = (TUNING.replace("[tuning]\n", "[tuning]\nretention_check_interval_ms = 200\n") +
@@ -364,7 +366,10 @@ def passwords_and_sessions_of_the_release_before_can_be_ended(context: Context) 
     old = released("78fc34fb")
     cluster = Cluster(context, nodes=1)
     node = cluster[1]
-    node.config.write_text(f"[kafka]\nlisten = '{node.bootstrap}'\nlogin = true\n[admin]\nlisten = '127.0.0.1:0'\n{QUICK}")
+    key, keys = Key(context.dir, "first"), context.dir / "keys.json"
+    keys.write_text(json.dumps({"keys": [key.jwk()]}))
+    node.config.write_text(f"[kafka]\nlisten = '{node.bootstrap}'\nlogin = true\n[admin]\nlisten = '127.0.0.1:0'\n{QUICK}"
+                           f"[oauth]\nissuer = '{ISSUER}'\naudience = '{AUDIENCE}'\njwks_file = '{keys}'\n")
     node.needs_login = True
     install([node], old)
     cluster.start()
@@ -387,6 +392,8 @@ def passwords_and_sessions_of_the_release_before_can_be_ended(context: Context) 
     cookie = web.ask("POST", "/api/session", {"user": "ann", "password": "new"}, **CONSOLE).fields["set-cookie"].partition(";")[0]
     check_equal(web.ask("DELETE", "/api/session", Cookie=cookie, **CONSOLE).status, 204, "a logout at level 3")
     check_equal(web.ask("GET", "/api/topics", Cookie=cookie).status, 401, "the session after it")
+    check_equal(code_for(node, key.token("job")), 0, "a Kafka client's token at level 3")
+    check("feature level 4" in with_token(node, key.token("job")).ask("GET", "/topics").json["message"], "a bearer token at level 3")
     restart(old)
     with RawClient(node.port) as client:
         check_equal(client.log_in("ann", "new"), 0, "the old release reads the changed user")
