@@ -27,7 +27,7 @@ Outcome<std::shared_ptr<Services>> ServicesByUser::of(const Visitor& visitor, co
   if (!visitor.is_local()) caller.token_groups = visitor.groups;
   if (!users_.contains(caller.user)) {
     forget_idle();
-    if (users_.size() >= kUsersMax) {
+    if (users_.size() >= kUsersMax && !evict_user() && !user.empty()) {  // the login page is always served
       house_.options.usage->reject(obs::HttpUsage::Limit::users, "user " + user);
       return refuse(503, 50301, "too many users ask at the same time");
     }
@@ -53,6 +53,25 @@ void ServicesByUser::evict_caller() {
   if (oldest != callers_.end()) callers_.erase(oldest);
 }
 
+bool ServicesByUser::is_active(const std::string& user) const {
+  for (auto each = callers_.lower_bound({.user = user}); each != callers_.end() && each->first.user == user;
+       ++each)
+    if (each->second.services.use_count() > 1) return true;
+  return users_.at(user).services->consumers.count() > 0;
+}
+
+bool ServicesByUser::evict_user() {
+  auto oldest = users_.end();
+  for (auto each = users_.begin(); each != users_.end(); ++each) {
+    if ((oldest == users_.end() || each->second.asked < oldest->second.asked) && !is_active(each->first))
+      oldest = each;
+  }
+  if (oldest == users_.end()) return false;
+  std::erase_if(callers_, [&](const auto& entry) { return entry.first.user == oldest->first; });
+  users_.erase(oldest);
+  return true;
+}
+
 // After twice the idle timeout, a user's consumer instances have left their groups.
 void ServicesByUser::forget_idle() {
   const auto since = Clock::now() - 2 * std::chrono::nanoseconds(house_.options.consumer_idle);
@@ -72,15 +91,17 @@ Task<void> ServicesByUser::measure() {
   while (true) {
     co_await house_.nodes.pause(kSecond);
     forget_idle();
-    usage.measure(Limit::users, users_.size(), kUsersMax);
     usage.measure(Limit::streams, house_.streams, Services::kStreamsMax);
+    std::size_t active = 0;
     std::size_t most = 0;
     std::string largest;
     for (const auto& [user, kept] : users_) {
+      if (is_active(user)) ++active;
       if (kept.services->consumers.count() <= most) continue;
       most = kept.services->consumers.count();
       largest = "user " + user;
     }
+    usage.measure(Limit::users, active, kUsersMax);
     usage.measure(Limit::consumers, most, Consumers::kCountMax, largest);
   }
 }

@@ -116,6 +116,10 @@ class ServicesByUser {
   };
   void forget_idle();
   void evict_caller();
+  // True if the user has a request in progress or a consumer instance.
+  [[nodiscard]] bool is_active(const std::string& user) const;
+  // Drops the least recently seen user that is not active. Returns false if there is none.
+  [[nodiscard]] bool evict_user();
   Task<void> measure();
 
   House& house_;

@@ -58,5 +58,22 @@ TEST(ClientAddress, many_addresses_evict_caches_but_no_request_in_progress) {
   EXPECT_EQ(*all.of({.user = "ann"}, "10.0.0.1"), busy);
 }
 
+TEST(ServicesByUser, only_active_users_count_towards_the_limit) {
+  boost::asio::io_context context;
+  const SiteOptions options{};
+  House house(context, options);
+  ServicesByUser all(house);
+  std::vector<std::shared_ptr<Services>> active(ServicesByUser::kUsersMax);
+  for (std::size_t i = 0; i < active.size(); ++i) {
+    ASSERT_TRUE(all.of({.user = fmt::format("idle-{}", i)}, "::1"));
+    active[i] = all.of({.user = fmt::format("active-{}", i)}, "::1").value();
+  }
+  EXPECT_EQ(all.of({.user = "active-0"}, "::1").value(), active[0]);
+  EXPECT_FALSE(all.of({.user = "another"}, "::1"));
+  active.pop_back();
+  active.push_back(all.of({.user = "another"}, "::1").value());
+  EXPECT_TRUE(all.of({}, "")) << "the login page";
+}
+
 }  // namespace
 }  // namespace esc::http
