@@ -3,6 +3,8 @@
 #include <functional>
 #include <utility>
 
+#include <algorithm>
+
 #include "esc/auth/certificate_user.h"
 #include "esc/auth/mechanism.h"
 #include "esc/io/own_addresses.h"
@@ -71,7 +73,8 @@ void check_mechanisms(const Config& config, const NamedListener& listener, Probl
   if ((takes_tokens || mechanisms->contains(auth::Mechanism::plain)) && !own.tls &&
       !io::is_loopback(listener.listen.host))
     add("PLAIN and OAUTHBEARER would send secrets unencrypted: set tls = true, or use SCRAM");
-  if (takes_tokens && !config.oauth.configured())
+  const auto has_audience = [](const oauth::IssuerConfig& issuer) { return !issuer.audience.empty(); };
+  if (takes_tokens && std::ranges::none_of(config.oauth.all(), has_audience))
     add("OAUTHBEARER needs an issuer: set oauth.issuer and oauth.audience");
 }
 

@@ -211,7 +211,8 @@ bool needs_user_info(std::string_view text, const TokenRules& rules) {
   const auto lacks = [&](const std::string& name) {
     return !name.empty() && find_claim(jwt->claims, name) == nullptr;
   };
-  return jwt && (lacks(rules.claim) || lacks(rules.groups_claim));
+  return jwt && (lacks(rules.claim) || lacks(rules.groups_claim) ||
+                 (rules.claim == "email" && lacks("email_verified")));
 }
 
 Result<Token> check_id_token(const IdToken& token, const TokenKeys& keys, const TokenRules& rules,

@@ -153,8 +153,6 @@ Status Issuer::discover(Provider& provider) {
   auto endpoints = parse_discovery(*text, config_);
   if (!endpoints) return error_in("issuer", endpoints.error());
   provider.endpoints = std::move(*endpoints);
-  const std::lock_guard lock(mutex_);
-  provider_ = std::make_shared<const Provider>(provider);
   return {};
 }
 
@@ -200,11 +198,16 @@ Status Issuer::read_keys(const Provider& provider) {
   return io::write_file_atomically(files_, cache_path_, as_bytes(cached));
 }
 
+// If discovery fails, the previous endpoints stay in use.
 Status Issuer::read() {
-  Result<Provider> provider = load_provider();
-  if (!provider) return std::unexpected(provider.error());
-  const Status discovered = config_.needs_discovery() ? discover(*provider) : Status();
-  const Status keys = read_keys(*provider);  // jwks_file and jwks_url work without discovery
+  Result<Provider> next = load_provider();
+  if (!next) return std::unexpected(next.error());
+  if (const auto previous = provider()) next->endpoints = previous->endpoints;
+  const Status discovered = config_.needs_discovery() ? discover(*next) : Status();
+  const Status keys = read_keys(*next);
+  const std::lock_guard lock(mutex_);
+  if (!next->endpoints.keys.empty()) provider_ = std::make_shared<const Provider>(std::move(*next));
+  if (keys) last_good_read_ = reads_begun_;
   return discovered ? keys : discovered;
 }
 
@@ -222,7 +225,6 @@ void Issuer::run() {
     const Steady::time_point read_at = Steady::now();
     lock.lock();
     wanted_ = urgent_;  // a client that still waits reports its key again
-    if (status) last_good_read_ = reads_begun_;
     wake_.wait_until(lock, read_at + urgent_pause, [this] { return ends_; });
     wake_.wait_until(lock, read_at + pause, [this] { return ends_ || urgent_; });
     const auto next = read_at + (status ? Steady::duration(kReadEvery) : Steady::duration(kAskIssuerEvery));

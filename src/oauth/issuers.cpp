@@ -36,16 +36,12 @@ Status Issuers::start(const std::function<void()>& prepare_thread) {
   return {};
 }
 
-Issuer* Issuers::find(std::string_view iss) {
-  for (Issuer& issuer : issuers_)
-    if (issuer.config().issuer == iss) return &issuer;
-  return nullptr;
-}
-
 // If no issuer matches, the rules of the first one reject the token and give the cause.
 Issuer& Issuers::issuer_of(std::string_view token) {
-  Issuer* const named = find(auth::unverified_issuer(token));
-  return named != nullptr ? *named : issuers_.front();
+  const std::string iss = issuers_.size() > 1 ? auth::unverified_issuer(token) : std::string();
+  for (Issuer& issuer : issuers_)
+    if (issuer.config().issuer == iss) return issuer;
+  return issuers_.front();
 }
 
 Result<auth::Token> Issuers::judge(std::string_view token, WallMs time) {

@@ -38,6 +38,7 @@ TEST(OauthConfig, errors_name_the_key) {
       {kFirstIssuer + "proxy = 'http://u:hidden@p:3128'", "into proxy_credentials_file"},
       {kFirstIssuer + "client_secret_file = 'f'", "without client_id"},
       {kFirstIssuer + "scopes = 'openid,email'", "oauth.scopes must include openid"},
+      {kListedIssuer + "name = 'b'\n[kafka]\nmechanisms = 'OAUTHBEARER'", "OAUTHBEARER needs an issuer"},
       {kListedIssuer, "entry 1: name is missing"},
       {kListedIssuer + "name = 'a/b'", "oauth.issuers[a/b].name must be"},
       {kListedIssuer + "name = 7", "entry 1: name: not a text"},

@@ -131,5 +131,18 @@ TEST_F(IssuerKeysTest, accept_no_access_token_without_an_audience) {
   EXPECT_FALSE(keys.judge(token(key), kNow).has_value());
 }
 
+TEST_F(IssuerKeysTest, are_known_to_lack_a_key_while_discovery_fails) {
+  const client::test::Port away;
+  publish(auth::test::jwks_of(SigningKey("P-256", "first").jwk()));
+  config.issuer = "https://" + away.address();
+  config.client_id = "console";
+  Issuers keys = issuers({config});
+  Issuer& issuer = keys.all().front();
+  issuer.report_unknown_key("header");
+  ASSERT_TRUE(keys.start([] {}).has_value());
+  while (!issuer.lacks_key("header")) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  EXPECT_EQ(issuer.provider(), nullptr);
+}
+
 }  // namespace
 }  // namespace esc::oauth

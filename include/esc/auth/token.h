@@ -92,7 +92,7 @@ struct IdToken {
   std::optional<std::string> user_info{};  // the UserInfo response, which supplies missing claims
 };
 
-// True if the ID token lacks a claim that the rules name.
+// True if the ID token lacks a claim that check_id_token() would use.
 [[nodiscard]] bool needs_user_info(std::string_view text, const TokenRules& rules);
 // Adds the checks of OpenID Connect Core 3.1.3.7 and 5.3.2 to check_token(). The audience is the client id.
 [[nodiscard]] Result<Token> check_id_token(const IdToken& token, const TokenKeys& keys,

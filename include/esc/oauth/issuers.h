@@ -24,17 +24,15 @@ class Issuers final : public broker::TokenJudge {
   [[nodiscard]] Status start(const std::function<void()>& prepare_thread);
 
   [[nodiscard]] std::deque<Issuer>& all() { return issuers_; }
-  // Returns null if no issuer has this iss.
-  [[nodiscard]] Issuer* find(std::string_view iss);
 
-  // The next three functions require at least one issuer.
+  // The following functions require at least one issuer.
+  [[nodiscard]] Issuer& issuer_of(std::string_view token);
   [[nodiscard]] Result<auth::Token> judge(std::string_view token, WallMs time) override;
   [[nodiscard]] bool issuer_lacks_key(std::string_view token) override;
   [[nodiscard]] Result<auth::Token> validate_id_token(Issuer& issuer, const auth::IdToken& token,
                                                       WallMs time);
 
  private:
-  [[nodiscard]] Issuer& issuer_of(std::string_view token);
   // Reports an unknown key to the issuer, and rejects names that belong to another issuer.
   [[nodiscard]] Result<auth::Token> complete(Issuer& issuer, std::string_view text,
                                              Result<auth::Token> token);

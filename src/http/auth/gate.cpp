@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client_address.h"
+#include "esc/auth/user_group.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
 #include "esc/wire/api/alter_user.h"
@@ -36,13 +37,22 @@ Gate::Gate(const SiteOptions& options, Kafka& nodes, std::string key)
       nodes_(nodes),
       sessions_(std::move(key), options.cluster_id, options.tls),
       password_key_(random_bytes(kKeyBytes)),
-      checks_(nodes.context(), kChecksMax) {}
+      checks_(nodes.context(), kChecksMax) {
+  if (options.issuers == nullptr) return;
+  for (const oauth::Issuer& issuer : options.issuers->all()) {
+    const oauth::IssuerConfig& config = issuer.config();
+    issuer_ids_[config.issuer] = hmac_sha256(
+        "the settings of an issuer", auth::encode_names({config.issuer, config.client_id, config.claim,
+                                                         config.groups_claim, config.prefix}));
+  }
+}
 
-// The cookie takes precedence over a token, because an authenticating proxy can add its own token.
+// An authenticating proxy can add its own token to a browser's requests, so the console uses only the cookie.
 Proof Gate::proof_of(const ops::HttpRequest& request) const {
   if (!Sessions::in_field(request).empty() || basic_login(request)) return Proof::field;
   if (!sessions_.in_cookie(request).empty()) return Proof::cookie;
-  return options_.issuers == nullptr || bearer_token(request).empty() ? Proof::none : Proof::token;
+  if (options_.issuers == nullptr || !request.field(kConsoleField).empty()) return Proof::none;
+  return bearer_token(request).empty() ? Proof::none : Proof::token;
 }
 
 std::optional<Trouble> Gate::objection(const ops::HttpRequest& request, Effect effect) const {
@@ -56,7 +66,7 @@ Task<Outcome<Visitor>> Gate::enter(const ops::HttpRequest& request) {
   if (proof_of(request) == Proof::token) {
     const std::string_view text = bearer_token(request);
     const TokenCheck validate = [&] { return options_.issuers->judge(text, options_.time()); };
-    const auto token = co_await validate_token(nodes_, *options_.issuers, text, validate);
+    const auto token = co_await validate_token(nodes_, options_.issuers->issuer_of(text), text, validate);
     co_return co_await admit(request, token);
   }
   const auto login = basic_login(request);
@@ -87,7 +97,7 @@ Task<Outcome<Visitor>> Gate::visitor_of(const Outcome<auth::Token>& token) {
   Visitor visitor{.user = token->user,
                   .mark = known->mark,
                   .until = token->ends,
-                  .issuer = token->issuer,
+                  .issuer = issuer_ids_.at(token->issuer),
                   .groups = token->groups};
   co_return std::move(visitor);
 }
@@ -119,9 +129,8 @@ Task<Outcome<Visitor>> Gate::enter_by_session(std::string session) {
 Task<Outcome<Visitor>> Gate::open_session(std::string session) {
   auto visitor = Sessions::read(session);
   if (!visitor || visitor->until <= options_.time()) co_return log_in_again();
-  if (!visitor->is_local() &&
-      (options_.issuers == nullptr || options_.issuers->find(visitor->issuer) == nullptr))
-    co_return log_in_again();
+  const auto is_issuer = [&](const auto& each) { return each.second == visitor->issuer; };
+  if (!visitor->is_local() && std::ranges::none_of(issuer_ids_, is_issuer)) co_return log_in_again();
   auto known = co_await look_up(visitor->user, visitor->is_local());
   if (!known) co_return std::unexpected(std::move(known.error()));
   visitor->mark = known->mark;

@@ -83,6 +83,8 @@ class Gate {
   Kafka& nodes_;
   const Sessions sessions_;
   const std::string password_key_;  // of this process
+  // Maps each iss to a hash of the settings that define its users. Sessions end when that hash changes.
+  std::map<std::string, std::string> issuer_ids_;
   std::map<std::string, Known> known_;
   std::map<std::string, Known> known_by_token_;  // separate, because a client can fill it with any names
   // Sessions that ended on this node, by expiry time and user. The catalog may not have them yet, and never

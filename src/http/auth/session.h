@@ -20,7 +20,7 @@ struct Visitor {
   std::string user{};                 // empty: nobody has to log in
   std::string mark{};                 // of his passwords, as the cluster has told it (DescribeUsers)
   WallMs until = 0;                   // then the login is over
-  std::string issuer{};               // empty for a local user
+  std::string issuer{};               // an id from Gate; empty for a local user
   std::vector<std::string> groups{};  // from the issuer
 
   [[nodiscard]] bool is_local() const { return issuer.empty(); }

@@ -181,7 +181,7 @@ Task<Outcome<auth::Token>> SingleSignOn::finish(const SsoAttempt& attempt, const
     id.user_info = std::move(*info);
   }
   const TokenCheck check = [&] { return options_.issuers->validate_id_token(issuer, id, options_.time()); };
-  co_return co_await validate_token(nodes_, *options_.issuers, id.text, check);
+  co_return co_await validate_token(nodes_, issuer, id.text, check);
 }
 
 }  // namespace esc::http

@@ -7,7 +7,7 @@ from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster
 from harness.server import Escd
 from harness.web import Web, web_port
-from suites.console_logins import names
+from suites.console_logins import CONSOLE, names
 from suites.logins import ADMIN, JSON_EVENTS, change
 from suites.tokens import AUDIENCE, ISSUER, SHORT, Key, start_with_file
 from suites.user_groups import acl
@@ -84,6 +84,7 @@ def an_invalid_token_is_rejected_logged_and_audited(context: Context) -> None:
             check(node.wait_log(f"{line} .*{cause}"), f"no {line} with '{cause}': {node.log_tail()}")
         check(token not in node.log(), "the log has the token")
     check_equal(with_token(node, good).get("/api/session")["user"], "ann", "a valid token")
+    check_equal(with_token(node, good).get("/api/session", **CONSOLE)["user"], None, "a token that a proxy adds to the console's requests")
 
 
 @test()

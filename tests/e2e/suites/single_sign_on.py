@@ -91,6 +91,11 @@ def check_provider(context: Context, provider: Any, **token_request: str) -> Non
         eventually(lambda web=web: web.ask("GET", "/api/users", Cookie=olga).status == 200, what="a session survives a restart")
         check_equal(web.ask("GET", "/api/topics", Cookie=ann).status, 401, "a copy of a session that has ended")
         check(SECRET not in node.log(since_start=False), "the log has the client secret")
+    node.stop()
+    node.config.write_text(node.config.read_text().replace("[oauth]\n", "[oauth]\nprefix = 'new:'\n"))
+    node.spawn()
+    node.wait_ready()
+    check_equal(Web(web_port(node)).ask("GET", "/api/users", Cookie=olga).status, 401, "a session after a change of the issuer's prefix")
 
 
 @test(timeout=300)
