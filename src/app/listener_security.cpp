@@ -1,9 +1,8 @@
 #include "listener_security.h"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
-
-#include <algorithm>
 
 #include "esc/auth/certificate_user.h"
 #include "esc/auth/mechanism.h"
