@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "esc/async/alarm.h"
 #include "esc/base/text.h"
 
@@ -12,10 +14,17 @@ using wire::ErrorCode;
 namespace {
 
 constexpr Nanos kConnectPatience = 2 * kSecond;
+// Limits a Metadata or FindCoordinator request to another node. If that node hangs, time is left for the
+// next.
+constexpr Nanos kRemoteLookupTimeout = 3 * kSecond;
 
 std::unexpected<Trouble> not_now(std::string message) {
   return std::unexpected(
       Trouble{.status = 503, .code = 50302, .message = std::move(message), .passes = true});
+}
+
+Nanos lookup_timeout(const Connector& connector, const Kafka::Lease& lease) {
+  return lease->address() == connector.own_address() ? Kafka::kPatience : kRemoteLookupTimeout;
 }
 
 }  // namespace
@@ -45,12 +54,15 @@ Task<Outcome<void>> Kafka::perform(const Place& place, KafkaCall& call, std::int
     Outcome<Lease> lease = co_await find(place);
     Trouble trouble;
     if (lease) {
-      const Status replied = co_await (*lease)->perform(call, answer_within, newest);
+      const bool is_lookup = place.kind == Place::Kind::any && call.api() == wire::ApiKey::metadata;
+      const Nanos timeout =
+          is_lookup ? std::min(answer_within, lookup_timeout(connector_, *lease)) : answer_within;
+      const Status replied = co_await (*lease)->perform(call, timeout, newest);
       const wire::ErrorCode code = replied ? call.error_code() : wire::ErrorCode::none;
       if (!replied) trouble = broken(replied.error());
       maybe_done = maybe_done || trouble.passes || may_be_done(code);
       const bool elsewhere = !replied || client::remedy_for(code) == client::Remedy::another_node;
-      if (elsewhere && place.kind == Place::Kind::any) ask_others();
+      if (elsewhere && place.kind == Place::Kind::any) avoid((*lease)->address());
       if (replied && (!client::passes(code) || std::chrono::steady_clock::now() >= end)) {
         if (place.changes && maybe_done && code != wire::ErrorCode::none)
           co_return std::unexpected(unknown(trouble_of(code, place.name)));
@@ -82,8 +94,8 @@ Task<Outcome<Kafka::Lease>> Kafka::connect(std::string address) {
                                address, whom, link.error().message));
 }
 
-void Kafka::ask_others() {
-  contacts_.avoid(asked_, std::chrono::steady_clock::now());
+void Kafka::avoid(const std::string& address) {
+  contacts_.avoid(address, std::chrono::steady_clock::now());
 }
 
 // This node; while it does not take clients, or is cut off, one of the others.
@@ -96,7 +108,7 @@ Task<Outcome<Kafka::Lease>> Kafka::any() {
     Outcome<Lease> lease = co_await connect(address);
     asked_ = address;
     if (lease) co_return std::move(*lease);
-    ask_others();
+    avoid(address);
     last = std::move(lease.error());
   }
   co_return std::unexpected(std::move(last));
@@ -138,7 +150,7 @@ Task<Outcome<std::string>> Kafka::leader_of(const Place& place) {
   if (place.number < 0 || static_cast<std::size_t>(place.number) >= map.leaders.size())
     co_return refuse(404, 40402, fmt::format("topic {} has no partition {}", place.name, place.number));
   if (const client::Node* const leader = map.leader(place.number)) co_return leader->address;
-  ask_others();
+  avoid(asked_);
   co_return not_now(fmt::format("partition {} of topic {} has no leader", place.number, place.name));
 }
 
@@ -147,11 +159,15 @@ Task<Outcome<std::string>> Kafka::coordinator_of(const Place& place) {
   const wire::FindCoordinatorRequest request = client::ask_for_coordinator(group);
   Outcome<Lease> lease = co_await any();
   if (!lease) co_return std::unexpected(std::move(lease.error()));
-  const auto reply = co_await (*lease)->call<wire::FindCoordinatorResponse>(request, kPatience);
-  if (!reply) co_return not_now(reply.error().message);
+  const auto reply =
+      co_await (*lease)->call<wire::FindCoordinatorResponse>(request, lookup_timeout(connector_, *lease));
+  if (!reply) {
+    avoid((*lease)->address());
+    co_return not_now(reply.error().message);
+  }
   client::Coordinator found = client::coordinator_in(reply->message);
   if (found.error == ErrorCode::none) co_return std::move(found.address);
-  ask_others();
+  avoid((*lease)->address());
   co_return std::unexpected(trouble_of(found.error, "group " + place.name));
 }
 

@@ -1,2 +1,2 @@
-test_sources = files('login_test.cpp')
+test_sources = files('kafka_test.cpp', 'login_test.cpp')
 test_deps = [dep_ssl, dep_crypto]

@@ -127,8 +127,8 @@ class Kafka {
                                             Nanos answer_within);
   [[nodiscard]] Task<Outcome<Lease>> find(const Place& place);
   [[nodiscard]] Task<Outcome<Lease>> any();
-  // Who was asked last knows nothing right now: for a moment others are asked first.
-  void ask_others();
+  // For one second, any() prefers the other nodes.
+  void avoid(const std::string& address);
   [[nodiscard]] Task<Outcome<std::string>> address_of(const Place& place);
   [[nodiscard]] Task<Outcome<std::string>> leader_of(const Place& place);
   [[nodiscard]] Task<Outcome<std::string>> coordinator_of(const Place& place);

@@ -445,12 +445,15 @@ def events_are_stored_once_while_leaders_die_or_their_outcome_is_told_as_unknown
     def leads() -> int:
         return cluster.leaders("t").index(1)  # a partition of the node that is asked
 
+    # For one second after an election, node 1 gets metadata from the other nodes. If they were paused then, it would never send the record.
+    time.sleep(1)
+    cluster.balance()
     partition = eventually(lambda: leads() + 1 if 1 in cluster.leaders("t") else None, 60, what="node 1 leads a partition") - 1
     for number in (2, 3):
         cluster[number].pause()
     try:
         alone = webs[0].ask("POST", f"{base}/records", {"partition_id": partition, "value": {"data": "alone"}})
-        check_equal((alone.status, alone.json["error_code"]), (500, 50003), "the leader has it, and no majority")
+        check_equal((alone.status, alone.json["error_code"]), (500, 50003), f"the leader has it, and no majority: {alone.json}")
         check("Nobody knows" in alone.json["message"], f"{alone.json}")
     finally:
         for number in (2, 3):
