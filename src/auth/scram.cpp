@@ -173,8 +173,9 @@ Result<std::string> ScramServer::finish(std::string_view client_final) {
     if (each == nullptr) continue;
     const std::string signature = hmac(each->hash, each->stored_key, text);
     if (proof->size() != signature.size()) return no_scram("the proof is of another mechanism");
-    if (same_secret(digest(each->hash, either_or(*proof, signature)), each->stored_key))
-      return "v=" + to_base64(hmac(each->hash, each->server_key, text));
+    if (!same_secret(digest(each->hash, either_or(*proof, signature)), each->stored_key)) continue;
+    used_former_ = each != &credential_;
+    return "v=" + to_base64(hmac(each->hash, each->server_key, text));
   }
   return fail(Errc::invalid_argument, "there is no such user with this password");
 }

@@ -250,6 +250,7 @@ TEST(ScramServer, takes_a_former_password_beside_the_new_one) {
     ASSERT_TRUE(answer.has_value());
     const auto proof = server.finish(*answer);
     ASSERT_EQ(proof.has_value(), password != "chalk");
+    EXPECT_EQ(server.used_former(), password == "crayon");
     if (proof) {
       EXPECT_TRUE(client.verify(*proof).has_value()) << "the server knows this one, too";
     }

@@ -77,6 +77,7 @@ struct LoggingIn : ::testing::Test {
     const wire::SaslAuthenticateRequest request{.auth_bytes = as_bytes(message)};
     const auto answer = call<wire::SaslAuthenticateResponse>(request, 2);
     failure = answer.error_message.value_or("");
+    session_lifetime_ms = answer.session_lifetime_ms;
     return answer;
   }
   ErrorCode log_in(std::string_view mechanism, std::string_view name, std::string_view password = kPassword,
@@ -117,6 +118,7 @@ struct LoggingIn : ::testing::Test {
   World world{1, with_logins()};
   std::uint32_t connection = 0;
   std::string failure;  // what the last answer says
+  std::int64_t session_lifetime_ms = 0;
 };
 
 TEST_F(LoggingIn, works_by_each_mechanism) {
@@ -151,6 +153,33 @@ TEST_F(LoggingIn, by_the_password_before_is_possible_while_that_counts) {
     SCOPED_TRACE(mechanism);
     EXPECT_EQ(code(mechanism, kPassword), ErrorCode::sasl_authentication_failed);
     EXPECT_EQ(code(mechanism, "new"), ErrorCode::none);
+  }
+}
+
+TEST_F(LoggingIn, a_session_expires_with_the_old_password_that_it_used) {
+  for (const std::string_view mechanism : {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"}) {
+    SCOPED_TRACE(mechanism);
+    replica::User ann = user("ann", "new");
+    for (const auth::Credential& credential : user("ann").credentials)
+      ann.former.push_back({.credential = credential, .ends_ms = world.time() + 1'000});
+    world.apply_metadata(replica::SetUser{ann});
+    dial(kPrivate);
+    ASSERT_EQ(log_in(mechanism, "ann", "new"), ErrorCode::none);
+    EXPECT_EQ(session_lifetime_ms, 0);
+    const std::uint32_t with_new_password = connection;
+
+    dial(kPrivate);
+    ASSERT_EQ(log_in(mechanism, "ann"), ErrorCode::none);
+    EXPECT_GT(session_lifetime_ms, 0);
+    EXPECT_LE(session_lifetime_ms, 1'000);
+    EXPECT_EQ(count_topics(), 1u);
+    world.turn_for(kSecond);
+    world.ask(wire::MetadataRequest{}, 12, connection);
+    EXPECT_TRUE(world.turn_until([&] { return closed(); }));
+    EXPECT_FALSE(world.answered());
+
+    world.net.collected = connection = with_new_password;
+    EXPECT_EQ(count_topics(), 1u);
   }
 }
 

@@ -63,6 +63,8 @@ class ScramServer {
   // Errc::invalid_argument: a wrong password, or another nonce than was sent. With Errc::corruption: no
   // SCRAM. A challenge can be answered once.
   [[nodiscard]] Result<std::string> finish(std::string_view client_final);
+  // True if finish() has accepted a proof of the former password and not of the current one.
+  [[nodiscard]] bool used_former() const { return used_former_; }
 
  private:
   std::string client_first_bare_;
@@ -72,6 +74,7 @@ class ScramServer {
   std::string nonce_;  // of both
   Credential credential_;
   std::optional<Credential> former_;
+  bool used_former_ = false;
   Planted<Plant> plant_;
 };
 

@@ -196,6 +196,7 @@ void answer_challenge(Broker& broker, Request& request, std::string_view message
   const auto last = challenge->scram.finish(message);
   if (!claim.objection.empty()) return refuse(broker, request, claim.name, claim.objection);
   if (!last) return refuse(broker, request, claim.name, last.error().message);
+  if (challenge->scram.used_former()) claim.ends_at = claim.former_ends_at;
   admit(broker, request, std::move(claim), *last);
 }
 
@@ -232,9 +233,11 @@ void authenticate_plain(Broker& broker, Request& request, std::string_view messa
   check->password = told->password;
   check->run = [](SideCall& call) {
     auto& self = static_cast<PasswordCheck&>(call);
-    const Claim& claim = self.claim;
-    self.right = auth::is_password_of(claim.credential, self.password) ||
-                 (claim.former && auth::is_password_of(*claim.former, self.password));
+    Claim& claim = self.claim;
+    self.right = auth::is_password_of(claim.credential, self.password);
+    if (self.right || !claim.former) return;
+    self.right = auth::is_password_of(*claim.former, self.password);
+    claim.ends_at = claim.former_ends_at;
   };
   check->done = &end_check;
   check->of_strangers = true;

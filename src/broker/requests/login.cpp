@@ -51,12 +51,14 @@ const auth::Credential* find_credential(const replica::User& user, Mechanism mec
   return found == user.credentials.end() ? nullptr : &*found;
 }
 
-// The password before that one, while it counts.
-std::optional<auth::Credential> find_former(const replica::User& user, auth::Hash hash, WallMs now) {
-  const auto found = std::ranges::find_if(user.former, [&](const auth::FormerCredential& each) {
-    return each.credential.hash == hash && each.ends_ms > now;
-  });
-  return found == user.former.end() ? std::nullopt : std::optional(found->credential);
+// Adds the user's previous password to the claim, unless that password has expired.
+void add_former(Claim& claim, const replica::User& user, auth::Hash hash, CoreContext& context) {
+  for (const auth::FormerCredential& each : user.former) {
+    const WallMs remaining_ms = each.ends_ms - context.router().time();
+    if (each.credential.hash != hash || remaining_ms <= 0) continue;
+    claim.former = each.credential;
+    claim.former_ends_at = context.env().clock.now() + remaining_ms * kMillisecond;
+  }
 }
 
 }  // namespace
@@ -123,7 +125,7 @@ std::optional<Claim> Logins::examine(Mechanism mechanism, std::string_view name,
     if (claim.client_host.empty())
       claim.objection = "the client host that the node sent is not an IP address";
   }
-  if (credential != nullptr) claim.former = find_former(*asker, credential->hash, context_.router().time());
+  if (credential != nullptr) add_former(claim, *asker, credential->hash, context_);
   claim.credential =
       credential != nullptr ? *credential : auth::unknown_user(scram_hash(mechanism), strangers_key_, name);
   return claim;

@@ -42,11 +42,12 @@ struct Claim {
   std::string name{};  // whose password counts
   Mechanism mechanism{};
   auth::Credential credential{};             // where there is none, one that no password fits
-  std::optional<auth::Credential> former{};  // one that is as good
+  std::optional<auth::Credential> former{};  // the password that --keep-old has kept
+  Nanos former_ends_at = 0;                  // when that password expires
   std::string_view objection{};  // why it is refused whatever the password is; empty: nothing is known
   replica::User user{};          // who the client is then: that one, or for whom a node acts
   KnownBy known_by{};            // user: `user` is in the catalog, exactly so
-  Nanos ends_at = 0;             // with the token; 0: never
+  Nanos ends_at = 0;             // when the token or the kept password expires; 0: never
   std::string client_host{};     // the HTTP client for which a node connects; empty: none
   std::string token_failure{};   // see auth::NodeExtensions
 
@@ -78,7 +79,7 @@ inline constexpr std::string_view kLogInFirst =
     "this listener needs a login, and the client has not logged in: set its security.protocol to SASL_SSL "
     "(SASL_PLAINTEXT without TLS), and its user and password";
 inline constexpr std::string_view kLogInAgain =
-    "the token that the client had logged in by has ended, and it has not logged in again";
+    "the client's token or old password has expired, and the client has not authenticated again";
 // Of who came by the node's own socket. No user has this name: see auth::kNodeUserPrefix.
 inline constexpr std::string_view kSocketPrincipal = "User:__node-socket";
 
