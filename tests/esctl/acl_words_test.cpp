@@ -27,6 +27,12 @@ TEST(AclWords, are_rules_for_each_resource) {
             "describe-configs topic a, alter-configs topic a");
 }
 
+TEST(AclWords, give_delete_on_the_cluster_only_if_no_other_resource_is_named) {
+  EXPECT_EQ(taken({.user = "a", .operations = {"delete"}, .cluster = true}), "delete cluster");
+  EXPECT_EQ(taken({.user = "a", .operations = {"delete", "describe"}, .topics = {"t"}, .cluster = true}),
+            "delete topic t, describe topic t, describe cluster");
+}
+
 TEST(AclWords, name_what_a_consumer_and_a_producer_need) {
   EXPECT_EQ(taken({.user = "a", .operations = {"consume"}, .topics = {"orders"}, .groups = {"billing"}}),
             "read topic orders, read group billing");

@@ -83,10 +83,13 @@ AclResource named_resource(ResourceType type, std::string_view text) {
   return {type, is_prefix ? auth::PatternType::prefixed : auth::PatternType::literal, typed(text)};
 }
 
-// Those that the word means for a resource of this type.
-std::uint32_t operations_for(const OperationWord& word, ResourceType type) {
+// Returns the operations that the word means for a resource of this type.
+// Delete on the cluster covers every topic, so a command must name the cluster alone to get it.
+std::uint32_t operations_for(const OperationWord& word, ResourceType type, bool is_only_resource) {
   if ((word.types & type_bit(type)) == 0) return 0;
-  return word.operations & (auth::operations_of(type) | bit(Operation::all));
+  std::uint32_t valid = auth::operations_of(type) | bit(Operation::all);
+  if (type == ResourceType::cluster && is_only_resource) valid |= bit(Operation::remove);
+  return word.operations & valid;
 }
 
 Status check_needs(const OperationWord& word, const std::vector<AclResource>& resources) {
@@ -115,7 +118,7 @@ Result<std::vector<std::uint32_t>> operations_of_each(const std::vector<AclResou
     if (Status status = check_needs(*word, resources); !status) return std::unexpected(status.error());
     std::uint32_t found = 0;
     for (std::size_t i = 0; i < resources.size(); ++i) {
-      const std::uint32_t operations = operations_for(*word, resources[i].type);
+      const std::uint32_t operations = operations_for(*word, resources[i].type, resources.size() == 1);
       wanted[i] |= operations;
       found |= operations;
     }
