@@ -106,6 +106,10 @@ Result<Token> read_claims(const Json& claims, const TokenRules& rules, WallMs no
   const Json* const subject = find_claim(claims, rules.claim);
   std::string user = subject != nullptr && subject->is_string() ? subject->get<std::string>() : "";
   if (user.empty()) return no_token("the token has no user in the claim that oauth.claim names");
+  // Some issuers send this boolean as a string.
+  const auto verified = claims.find("email_verified");
+  if (rules.needs_verified_email && verified != claims.end() && *verified != true && *verified != "true")
+    return no_token("the issuer has not verified the user's email address");
   user = rules.prefix + user;
   if (user.size() > kNameBytesMax) return no_token("the name of the token's user is too long");
   auto groups = read_groups(claims, rules);
@@ -212,7 +216,7 @@ bool needs_user_info(std::string_view text, const TokenRules& rules) {
     return !name.empty() && find_claim(jwt->claims, name) == nullptr;
   };
   return jwt && (lacks(rules.claim) || lacks(rules.groups_claim) ||
-                 (rules.claim == "email" && lacks("email_verified")));
+                 (rules.needs_verified_email && lacks("email_verified")));
 }
 
 Result<Token> check_id_token(const IdToken& token, const TokenKeys& keys, const TokenRules& rules,
@@ -229,10 +233,6 @@ Result<Token> check_id_token(const IdToken& token, const TokenKeys& keys, const 
     if (Status status = add_user_info(claims, *token.user_info, rules); !status)
       return std::unexpected(std::move(status.error()));
   }
-  // Some issuers send this boolean as a string.
-  const auto verified = claims.find("email_verified");
-  if (rules.claim == "email" && verified != claims.end() && *verified != true && *verified != "true")
-    return no_token("the issuer has not verified the user's email address");
   return check_jwt(*jwt, keys, rules, now);
 }
 

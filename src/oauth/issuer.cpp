@@ -69,7 +69,9 @@ auth::TokenRules Issuer::rules(const std::string& audience) const {
           .audience = audience,
           .claim = config_.claim,
           .groups_claim = config_.groups_claim,
-          .prefix = config_.prefix};
+          .prefix = config_.prefix,
+          // Without single sign-on the node ignores email_verified, as Kafka and earlier releases do.
+          .needs_verified_email = config_.claim == "email" && config_.offers_login()};
 }
 
 std::shared_ptr<const auth::TokenKeys> Issuer::keys() {

@@ -131,6 +131,23 @@ TEST_F(IssuerKeysTest, accept_no_access_token_without_an_audience) {
   EXPECT_FALSE(keys.judge(token(key), kNow).has_value());
 }
 
+TEST_F(IssuerKeysTest, accept_no_unverified_email_address_if_the_issuer_has_single_sign_on) {
+  const SigningKey key("P-256", "first");
+  publish(auth::test::jwks_of(key.jwk()));
+  config.claim = "email";
+  const auto is_accepted = [&](const std::string& verified) {
+    Issuers keys = issuers({config});
+    EXPECT_TRUE(keys.open().has_value());
+    const std::string claims = R"({"iss":"joe","aud":"events","exp":1800000600,"email":"a@b")";
+    return keys.judge(key.token("ES256", claims + verified + "}"), kNow).has_value();
+  };
+  EXPECT_TRUE(is_accepted(R"(,"email_verified":false)")) << "a released configuration keeps its meaning";
+  config.client_id = "console";
+  EXPECT_FALSE(is_accepted(R"(,"email_verified":false)"));
+  EXPECT_TRUE(is_accepted(R"(,"email_verified":true)"));
+  EXPECT_TRUE(is_accepted(""));
+}
+
 TEST_F(IssuerKeysTest, are_known_to_lack_a_key_while_discovery_fails) {
   const client::test::Port away;
   publish(auth::test::jwks_of(SigningKey("P-256", "first").jwk()));

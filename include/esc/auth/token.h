@@ -67,6 +67,7 @@ struct TokenRules {
   std::string claim = "sub";   // has the name of the user
   std::string groups_claim{};  // has the user's groups; empty: tokens give no groups
   std::string prefix{};        // precedes the names of the user and of the groups
+  bool needs_verified_email = false;  // rejects a token whose email_verified is present and not true
 };
 
 struct Token {
