@@ -68,8 +68,7 @@ std::vector<replica::User> node_users(const std::string& secret, const std::stri
     const auth::NodeAccess access = auth::node_access(*each);
     // A random salt would be another one on each node, and so would what brokers make of the credential: the
     // salts of users who do not exist.
-    const std::string salt = auth::salted_password(auth::Hash::sha_256, access.password, access.user, 1)
-                                 .substr(0, auth::kSaltBytes);
+    const std::string salt = auth::keyed_hash(access.password, access.user).substr(0, auth::kSaltBytes);
     users.push_back(
         {.name = access.user,
          .administrator = true,

@@ -30,6 +30,10 @@ std::string salted_password(Hash hash, std::string_view password, std::string_vi
   return pbkdf2(hash, password, salt, iterations);
 }
 
+std::string keyed_hash(std::string_view key, std::string_view text) {
+  return pbkdf2(Hash::sha_256, key, text, 1);
+}
+
 Credential credential_of(Hash hash, std::string_view salted, std::string_view salt, std::int32_t iterations) {
   return {.hash = hash,
           .iterations = iterations,

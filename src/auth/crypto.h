@@ -14,8 +14,6 @@ namespace esc::auth {
 [[nodiscard]] std::string hmac(Hash hash, std::string_view key, std::string_view message);
 [[nodiscard]] std::string pbkdf2(Hash hash, std::string_view password, std::string_view salt,
                                  std::int32_t iterations);
-// In a time that tells nothing of their contents.
-[[nodiscard]] bool same_secret(std::string_view a, std::string_view b);
 
 // What a client proves that it knows. A server keeps its digest only.
 [[nodiscard]] inline std::string client_key(Hash hash, std::string_view salted) {

@@ -7,6 +7,7 @@
 
 #include "administrator.h"
 #include "commands.h"
+#include "esc/client/acls.h"
 #include "esc/wire/api/create_acls.h"
 #include "esc/wire/api/delete_acls.h"
 #include "esc/wire/api/describe_acls.h"
@@ -30,17 +31,6 @@ wire::AclFilter filter_for(const AclResource& resource) {
           .permission_type = std::to_underlying(auth::Permission::any)};
 }
 
-// Both answers tell rules so; in one a rule is its own resource.
-auth::Rule rule_from(const auto& resource, const auto& acl) {
-  return {.type = static_cast<auth::ResourceType>(resource.resource_type),
-          .pattern = static_cast<auth::PatternType>(resource.pattern_type),
-          .resource = std::string(resource.resource_name),
-          .principal = std::string(acl.principal),
-          .host = std::string(acl.host),
-          .operation = static_cast<auth::Operation>(acl.operation),
-          .permission = static_cast<auth::Permission>(acl.permission_type)};
-}
-
 // `may_have_none`: a Kafka without an authorizer knows no rules, and says so by an error.
 Status add_matching(Client& client, const wire::AclFilter& filter, Rules& rules, bool may_have_none = false) {
   const auto reply = client.call<wire::DescribeAclsResponse>(wire::DescribeAclsRequest{filter});
@@ -50,9 +40,7 @@ Status add_matching(Client& client, const wire::AclFilter& filter, Rules& rules,
   if (answer.error_code != wire::ErrorCode::none)
     return std::unexpected(
         server_error("cannot list rules", answer.error_code, answer.error_message.value_or("")));
-  for (const auto& resource : answer.resources) {
-    for (const auto& acl : resource.acls) rules.insert(rule_from(resource, acl));
-  }
+  rules.merge(client::acls_in(answer));
   return {};
 }
 
@@ -200,7 +188,7 @@ Status acl_remove(const Options& options, const Rules& rules) {
     if (result.error_code != wire::ErrorCode::none) return failure(result.error_code, result.error_message);
     for (const auto& acl : result.matching_acls) {
       if (acl.error_code != wire::ErrorCode::none) return failure(acl.error_code, acl.error_message);
-      removed.insert(rule_from(acl, acl));
+      removed.insert(client::acl_from(acl, acl));
     }
   }
   if (removed.empty())

@@ -56,6 +56,11 @@ struct FormerCredential {
 // Kafka does no SASLprep.
 [[nodiscard]] std::string salted_password(Hash hash, std::string_view password, std::string_view salt,
                                           std::int32_t iterations);
+// Returns a 32-byte MAC of the text. It is one iteration of PBKDF2 with SHA-256, which is an HMAC. Nodes of
+// different releases compare results, so the construction must not change.
+[[nodiscard]] std::string keyed_hash(std::string_view key, std::string_view text);
+// Compares in constant time.
+[[nodiscard]] bool same_secret(std::string_view a, std::string_view b);
 // As Kafka's tools send it: the password salted by them.
 [[nodiscard]] Credential credential_of(Hash hash, std::string_view salted, std::string_view salt,
                                        std::int32_t iterations);

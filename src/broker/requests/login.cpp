@@ -24,17 +24,12 @@ std::string random_key(const Prng& prng, std::uint64_t stream) {
   return std::string(as_text(key));
 }
 
-// One iteration is the HMAC of the text.
-std::string keyed_hash(std::string_view key, std::string_view text) {
-  return auth::salted_password(auth::Hash::sha_256, key, text, 1);
-}
-
 // A user who does not exist has the same salt wherever and whenever one asks, or strangers would find out by
 // asking twice. What all nodes know, and nobody else, is the password of their own users.
 std::string key_for_strangers(const BrokerOptions& options, const Prng& prng) {
   for (const replica::User& user : options.node_users) {
     for (const auth::Credential& credential : user.credentials)
-      return keyed_hash(credential.server_key, "users who do not exist");
+      return auth::keyed_hash(credential.server_key, "users who do not exist");
   }
   return random_key(prng, kStrangersStream);
 }
@@ -78,7 +73,7 @@ bool Claim::is_provisional() const {
 Logins::Logins(CoreContext& context)
     : context_(context),
       strangers_key_(key_for_strangers(context.options(), context.env().prng)),
-      nonce_key_(keyed_hash(
+      nonce_key_(auth::keyed_hash(
           strangers_key_, random_key(context.env().prng, kNoncesStream) + context.options().nonce_entropy)) {
   std::vector<PrincipalMapping> mappings = context.options().principal_mappings;
   mappings.resize(context.options().listener_rules.size());
@@ -176,7 +171,7 @@ bool Logins::holds(const Claim& claim) const {
 std::string Logins::mark_of(const replica::User& user) const {
   std::string text = "mark ";
   for (const auth::Credential& credential : user.credentials) text += credential.stored_key;
-  return keyed_hash(strangers_key_, text + user.name);
+  return auth::keyed_hash(strangers_key_, text + user.name);
 }
 
 const replica::User* Logins::find_node_user(std::string_view name) const {
@@ -186,11 +181,11 @@ const replica::User* Logins::find_node_user(std::string_view name) const {
 }
 
 std::string Logins::new_nonce() {
-  return in_hex(keyed_hash(nonce_key_, std::to_string(++nonces_)));
+  return in_hex(auth::keyed_hash(nonce_key_, std::to_string(++nonces_)));
 }
 
 std::uint32_t Logins::new_number() {
-  return load_be<std::uint32_t>(as_bytes(keyed_hash(nonce_key_, std::to_string(++nonces_))).data());
+  return load_be<std::uint32_t>(as_bytes(auth::keyed_hash(nonce_key_, std::to_string(++nonces_))).data());
 }
 
 }  // namespace esc::broker

@@ -6,6 +6,7 @@
 
 #include "../services.h"
 #include "esc/async_client/configs.h"
+#include "esc/client/acls.h"
 #include "esc/wire/api/describe_acls.h"
 #include "esc/wire/api/describe_users.h"
 
@@ -69,19 +70,7 @@ Task<std::optional<std::set<auth::Rule>>> read_acls(const Kafka::Lease& broker, 
   request.permission_type = std::to_underlying(auth::Permission::any);
   const auto reply = co_await broker->call<wire::DescribeAclsResponse>(request, kPermissionsTimeout);
   if (!reply || reply->message.error_code != wire::ErrorCode::none) co_return std::nullopt;
-  std::set<auth::Rule> acls;
-  for (const auto& resource : reply->message.resources) {
-    for (const auto& acl : resource.acls) {
-      acls.insert({.type = static_cast<auth::ResourceType>(resource.resource_type),
-                   .pattern = static_cast<auth::PatternType>(resource.pattern_type),
-                   .resource = std::string(resource.resource_name),
-                   .principal = std::string(principal),
-                   .host = std::string(acl.host),
-                   .operation = static_cast<auth::Operation>(acl.operation),
-                   .permission = static_cast<auth::Permission>(acl.permission_type)});
-    }
-  }
-  co_return std::move(acls);
+  co_return client::acls_in(reply->message);
 }
 
 Task<std::optional<monitor::Permissions>> read_permissions(House& house, const async_client::Caller& caller) {

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "esc/auth/credential.h"
 #include "esc/auth/rule.h"
 #include "esc/base/base64.h"
 #include "esc/base/quantity.h"
-#include "session.h"
 
 namespace esc::http {
 
@@ -17,7 +17,7 @@ std::string peer_host(const ops::HttpRequest& request) {
 // The format is "TIME SIGNATURE HOST".
 std::string ClientAddresses::sign(std::string_view user, std::string_view host, WallMs now) const {
   const std::string text = fmt::format("client address {} {} {}", now, host, user);
-  return fmt::format("{} {} {}", now, to_base64(hmac_sha256(key_, text)), host);
+  return fmt::format("{} {} {}", now, to_base64(auth::keyed_hash(key_, text)), host);
 }
 
 Outcome<std::string> ClientAddresses::of(const ops::HttpRequest& request, std::string_view user,
@@ -26,7 +26,7 @@ Outcome<std::string> ClientAddresses::of(const ops::HttpRequest& request, std::s
   if (field.empty()) return peer_host(request);
   const auto time = parse_integer(field.substr(0, field.find(' ')));
   const std::string_view host = field.substr(field.rfind(' ') + 1);
-  if (!key_.empty() && time && *time > now - kLifeMs && is_same_secret(field, sign(user, host, *time)))
+  if (!key_.empty() && time && *time > now - kLifeMs && auth::same_secret(field, sign(user, host, *time)))
     return std::string(host);
   // Anonymous requests are served only while ACLs are not enforced. They keep working while the nodes change
   // their secret.

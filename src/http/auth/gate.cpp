@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client_address.h"
+#include "esc/auth/credential.h"
 #include "esc/auth/user_group.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
@@ -41,7 +42,7 @@ Gate::Gate(const SiteOptions& options, Kafka& nodes, std::string key)
   if (options.issuers == nullptr) return;
   for (const oauth::Issuer& issuer : options.issuers->all()) {
     const oauth::IssuerConfig& config = issuer.config();
-    issuer_ids_[config.issuer] = hmac_sha256(
+    issuer_ids_[config.issuer] = auth::keyed_hash(
         "the settings of an issuer", auth::encode_names({config.issuer, config.client_id, config.claim,
                                                          config.groups_claim, config.prefix}));
   }
@@ -196,7 +197,7 @@ Task<Outcome<Gate::Known>> Gate::look_up(std::string user, bool is_local) {
 Task<Outcome<std::string>> Gate::check(const BasicLogin& login, const ops::HttpRequest& request) {
   const auto known = co_await look_up(login.user, true);
   if (!known) co_return std::unexpected(known.error());
-  const std::string hash = hmac_sha256(password_key_, login.password);
+  const std::string hash = auth::keyed_hash(password_key_, login.password);
   if (!known->mark.empty() && hash == known->password) co_return known->mark;
   // Whoever guesses takes turns with the others, and keeps nobody out.
   async::Turns::Place place(checks_);

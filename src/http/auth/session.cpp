@@ -1,7 +1,6 @@
 #include "session.h"
 
 #include <fmt/format.h>
-#include <openssl/crypto.h>
 #include <strings.h>
 
 #include <algorithm>
@@ -48,15 +47,6 @@ std::string_view take_word(std::string_view& text, char separator = '.') {
 
 }  // namespace
 
-// One iteration of PBKDF2 is an HMAC.
-std::string hmac_sha256(std::string_view key, std::string_view text) {
-  return auth::salted_password(auth::Hash::sha_256, key, text, 1);
-}
-
-bool is_same_secret(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && ::CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
-}
-
 std::optional<BasicLogin> basic_login(const ops::HttpRequest& request) {
   const auto text = from_base64(behind_scheme(request.field("Authorization"), kBasic));
   if (!text) return std::nullopt;
@@ -79,8 +69,8 @@ std::string Sessions::cookie_name(const BrowserWay& way) const {
 }
 
 std::string Sessions::sum(const Visitor& visitor) const {
-  const std::string key_of_day = hmac_sha256(key_, fmt::format("sessions of day {}", visitor.until / kDayMs));
-  return to_base64(hmac_sha256(
+  const std::string key_of_day = auth::keyed_hash(key_, fmt::format("sessions of day {}", visitor.until / kDayMs));
+  return to_base64(auth::keyed_hash(
       key_of_day, fmt::format("{}{} {}{}", visitor.until, token_part(visitor), visitor.mark, visitor.user)));
 }
 
@@ -103,7 +93,7 @@ std::optional<Visitor> Sessions::read(std::string_view session) {
 
 bool Sessions::is_genuine(std::string_view session, const Visitor& visitor) const {
   if (key_.empty() || visitor.mark.empty()) return false;
-  return is_same_secret(session, seal(visitor));
+  return auth::same_secret(session, seal(visitor));
 }
 
 std::string Sessions::in_cookie(const ops::HttpRequest& request) const {

@@ -26,10 +26,6 @@ struct Visitor {
   [[nodiscard]] bool is_local() const { return issuer.empty(); }
 };
 
-[[nodiscard]] std::string hmac_sha256(std::string_view key, std::string_view text);
-// Compares in constant time.
-[[nodiscard]] bool is_same_secret(std::string_view a, std::string_view b);
-
 // HTTP Basic (RFC 7617).
 struct BasicLogin {
   std::string user;

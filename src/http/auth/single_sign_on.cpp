@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "../call.h"
+#include "esc/auth/credential.h"
 #include "esc/base/base64.h"
 #include "esc/base/quantity.h"
 #include "esc/base/random_bytes.h"
@@ -100,7 +101,7 @@ std::vector<oauth::Issuer*> SingleSignOn::issuers() const {
 }
 
 std::string SingleSignOn::derive(std::string_view purpose, std::string_view text) const {
-  return in_hex(hmac_sha256(key_, fmt::format("single sign-on {} {}", purpose, text)));
+  return in_hex(auth::keyed_hash(key_, fmt::format("single sign-on {} {}", purpose, text)));
 }
 
 // The format is EXPIRY.RANDOM.SIGNATURE, and `head` is its first two parts.
@@ -112,7 +113,7 @@ std::string SingleSignOn::signed_state(const SsoAttempt& attempt, std::string_vi
 }
 
 Outcome<void> SingleSignOn::check_state(const SsoAttempt& attempt, std::string_view state) const {
-  if (!is_same_secret(state, signed_state(attempt, state.substr(0, state.rfind('.')))))
+  if (!auth::same_secret(state, signed_state(attempt, state.substr(0, state.rfind('.')))))
     return refuse(401, 40101, "this login did not start in this browser. Allow cookies, and log in again");
   if (parse_integer(state.substr(0, state.find('.'))).value_or(0) <= options_.time())
     return refuse(401, 40101, "the login took more than 30 minutes. Log in again");

@@ -1,0 +1,31 @@
+// Converts the ACLs in Kafka responses to auth::Rule. Pure.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "esc/auth/rule.h"
+#include "esc/wire/api/describe_acls.h"
+
+namespace esc::client {
+
+// DescribeAcls lists the entries under their resource. In DeleteAcls, one struct is both arguments.
+[[nodiscard]] auth::Rule acl_from(const auto& resource, const auto& entry) {
+  return {.type = static_cast<auth::ResourceType>(resource.resource_type),
+          .pattern = static_cast<auth::PatternType>(resource.pattern_type),
+          .resource = std::string(resource.resource_name),
+          .principal = std::string(entry.principal),
+          .host = std::string(entry.host),
+          .operation = static_cast<auth::Operation>(entry.operation),
+          .permission = static_cast<auth::Permission>(entry.permission_type)};
+}
+
+[[nodiscard]] inline std::set<auth::Rule> acls_in(const wire::DescribeAclsResponse& response) {
+  std::set<auth::Rule> acls;
+  for (const auto& resource : response.resources) {
+    for (const auto& entry : resource.acls) acls.insert(acl_from(resource, entry));
+  }
+  return acls;
+}
+
+}  // namespace esc::client
