@@ -307,7 +307,8 @@ TEST(IdToken, takes_only_missing_claims_from_the_user_info_of_its_subject) {
   std::string many = R"({"sub":"7","email":"c@d","access":{"groups":["a")";
   for (int i = 0; i < 100; ++i) many += ",\"" + std::string(200, 'g') + std::to_string(i) + "\"";
   EXPECT_TRUE(id_token_result("", many + "]}}").contains("exceed 12 KiB"));
-  EXPECT_TRUE(needs_user_info(rsa().token("RS256", claims("7", R"(,"email":"a@b")")), {.claim = "email", .needs_verified_email = true}));
+  EXPECT_TRUE(needs_user_info(rsa().token("RS256", claims("7", R"(,"email":"a@b")")),
+                              {.claim = "email", .needs_verified_email = true}));
   EXPECT_FALSE(needs_user_info(rsa().token("RS256", claims()), kRules));
   EXPECT_TRUE(needs_user_info(rsa().token("RS256", claims()), {.groups_claim = "groups"}));
 }

@@ -64,9 +64,9 @@ struct TokenRules {
   std::string issuer{};
   std::string audience{};
   // A claim is a member of the token with exactly this name, or else a path such as realm_access.roles.
-  std::string claim = "sub";   // has the name of the user
-  std::string groups_claim{};  // has the user's groups; empty: tokens give no groups
-  std::string prefix{};        // precedes the names of the user and of the groups
+  std::string claim = "sub";          // has the name of the user
+  std::string groups_claim{};         // has the user's groups; empty: tokens give no groups
+  std::string prefix{};               // precedes the names of the user and of the groups
   bool needs_verified_email = false;  // rejects a token whose email_verified is present and not true
 };
 

@@ -69,7 +69,8 @@ std::string Sessions::cookie_name(const BrowserWay& way) const {
 }
 
 std::string Sessions::sum(const Visitor& visitor) const {
-  const std::string key_of_day = auth::keyed_hash(key_, fmt::format("sessions of day {}", visitor.until / kDayMs));
+  const std::string key_of_day =
+      auth::keyed_hash(key_, fmt::format("sessions of day {}", visitor.until / kDayMs));
   return to_base64(auth::keyed_hash(
       key_of_day, fmt::format("{}{} {}{}", visitor.until, token_part(visitor), visitor.mark, visitor.user)));
 }
