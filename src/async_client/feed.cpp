@@ -1,7 +1,8 @@
 #include "esc/async_client/feed.h"
 
 #include <algorithm>
-#include <set>
+
+#include "esc/auth/rule.h"
 
 namespace esc::async_client {
 
@@ -62,9 +63,11 @@ Task<Outcome<std::map<std::string, Feed::Spots>>> Feed::leaders() {
   std::map<std::string, Spots> leaders;
   for (const auto& topic : metadata->message.topics) {
     const std::string name(topic.name.value_or(""));
-    refused_ = refused_ || topic.error_code == ErrorCode::topic_authorization_failed;
-    if (topic.error_code == ErrorCode::unknown_topic_or_partition)
+    if (topic.error_code == ErrorCode::topic_authorization_failed) denied_topics_.insert(name);
+    if (topic.error_code == ErrorCode::unknown_topic_or_partition) {
+      denied_topics_.erase(name);
       std::erase_if(fetched_, [&name](const auto& entry) { return entry.first.topic == name; });
+    }
     grow(topic);
     for (const auto& partition : topic.partitions) {
       const Spot spot{name, partition.partition_index};
@@ -139,7 +142,10 @@ void Feed::take(const Spot& spot, const wire::FetchResponse::Partition& partitio
     position->second =
         lost || !options_.restart_at_end ? std::max<std::int64_t>(partition.log_start_offset, 0) : end;
   }
-  refused_ = partition.error_code == ErrorCode::topic_authorization_failed;
+  if (partition.error_code == ErrorCode::topic_authorization_failed)
+    denied_topics_.insert(spot.topic);
+  else
+    denied_topics_.erase(spot.topic);
   if (partition.error_code != ErrorCode::none) return;
   ReadAnswer answer{.records = {}, .next = position->second};
   // What cannot be read holds nobody up: it is passed over like a batch without records.
@@ -175,6 +181,19 @@ bool Feed::past(const std::map<Spot, std::int64_t>& ends) const {
     return position == fetched_.end() || position->second >= end.second;
   };
   return held_.empty() && std::ranges::all_of(ends, is_past);
+}
+
+Task<bool> Feed::may_read_held() {
+  std::set<std::string> names;
+  for (const ReadRecord& record : held_) names.insert(record.topic);
+  if (names.empty()) co_return true;
+  const std::vector<std::string> topics(names.begin(), names.end());
+  const auto metadata = co_await kafka_.metadata(&topics);
+  const auto is_readable = [](const wire::MetadataResponse::Topic& topic) {
+    const auto operations = static_cast<std::uint32_t>(topic.topic_authorized_operations);
+    return (operations & auth::bit(auth::Operation::read)) != 0;
+  };
+  co_return metadata&& std::ranges::all_of(metadata->message.topics, is_readable);
 }
 
 Task<std::vector<ReadRecord>> Feed::next(Nanos at_most, std::size_t bytes_max) {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -53,7 +54,9 @@ class Feed {
   // The topics are gone.
   [[nodiscard]] bool ended() const { return fetched_.empty(); }
   // The user may not read a topic, or not any more.
-  [[nodiscard]] bool refused() const { return refused_; }
+  [[nodiscard]] bool refused() const { return !denied_topics_.empty(); }
+  // Asks a broker whether the user may still read the prefetched records. Also false if no broker responds.
+  [[nodiscard]] Task<bool> may_read_held();
 
  private:
   using Spots = std::vector<Spot>;
@@ -72,7 +75,7 @@ class Feed {
   std::map<Spot, std::int64_t> ends_;  // as the brokers have told
   std::chrono::steady_clock::time_point rests_until_{};
   int rests_ = 0;
-  bool refused_ = false;
+  std::set<std::string> denied_topics_;
   std::deque<ReadRecord> held_;
   std::size_t held_bytes_ = 0;
   async::Alarm arrived_;

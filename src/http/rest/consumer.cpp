@@ -109,6 +109,13 @@ Task<Outcome<void>> Consumer::prepare(Nanos at_most) {
   co_return Outcome<void>();
 }
 
+Task<void> Consumer::authorize_prefetched() {
+  co_await settle();
+  if (feed_ == nullptr) co_return;
+  const bool is_allowed = co_await feed_->may_read_held();
+  if (!is_allowed) feed_.reset();
+}
+
 Task<Outcome<std::vector<async_client::ReadRecord>>> Consumer::next(Nanos at_most, std::size_t bytes_max) {
   if (membership_ == nullptr && assigned_.empty())
     co_return refuse(409, 40903, "this consumer has no subscription and no partitions yet");

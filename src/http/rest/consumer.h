@@ -56,6 +56,8 @@ class Consumer {
 
   // The next records come from there.
   [[nodiscard]] Task<void> seek(const async_client::Offsets& offsets);
+  // Drops the prefetched records unless the ACLs still allow reading them. next() then fetches them again.
+  [[nodiscard]] Task<void> authorize_prefetched();
   // Who asks for more has done what it got before.
   [[nodiscard]] Task<Outcome<std::vector<async_client::ReadRecord>>> next(Nanos at_most,
                                                                           std::size_t bytes_max);

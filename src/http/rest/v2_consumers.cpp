@@ -132,6 +132,7 @@ Task<Outcome<std::shared_ptr<Delivery>>> give_records(Call& call, ops::HttpExcha
   const std::int64_t bytes = std::min(query.number("max_bytes", 1).value_or(kMiB), kBytesMax);
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   const Nanos wait = wait_ms ? std::min(*wait_ms, kWaitMsMax) * kMillisecond : options.wait;
+  if (call.services.options.needs_login()) co_await (*consumer)->authorize_prefetched();
   const auto records = co_await (*consumer)->next(wait, static_cast<std::size_t>(bytes));
   if (!records) co_return std::unexpected(records.error());
   const v2::Embedded embedded = v2::embed(*records, options.format);

@@ -250,3 +250,32 @@ def acls_and_the_audit_log_use_the_address_of_the_client(context: Context) -> No
     moved = Client(ports[1], "ann", ELSEWHERE)
     check_equal(eventually(lambda: moved.get(f"{instance}/records"), what="a record")[0]["offset"], 1, "the next record, at another allowed address")
     check_equal(ann.ask("DELETE", instance).status, 204, "the consumer closes")
+
+
+# --- a consumer's prefetched records --------------------------------------------------------------------
+
+
+@test(timeout=120)
+def a_consumer_gets_no_prefetched_record_after_its_acl_is_removed(context: Context) -> None:
+    cluster = Cluster(context, nodes=1, tuning=ADMIN + STEADY)
+    cluster.start()
+    for topic in ("a", "b"):
+        cluster.create_topic(topic, 1)
+    read_a = acl("ann", "READ", "TOPIC", "a")
+    root, base = enforce(cluster, [read_a, acl("ann", "DESCRIBE", "TOPIC", "a"), acl("ann", "READ", "TOPIC", "b"),
+                                   acl("ann", "READ", "GROUP", "g")], "ann")
+    root.post("/topics/a", {"records": [{"value": number} for number in range(3)]}, kind=JSON_EVENTS)
+    ann, instance = Client(root.port, "ann"), "/consumers/g/instances/one"
+    ann.post("/consumers/g", {"name": "one", "format": "json", "auto.offset.reset": "earliest", "auto.commit.enable": False})
+    ann.post(f"{instance}/assignments", {"partitions": [{"topic": topic, "partition": 0} for topic in ("a", "b")]}, 204)
+    check_equal(eventually(lambda: ann.get(f"{instance}/records?max_bytes=1"), what="a record")[0]["offset"], 0, "the first record")
+
+    def poll() -> Any:
+        response = ann.ask("GET", f"{instance}/records")
+        return response.json if response.status == 200 else response.status
+
+    check_equal(len(root.ask("DELETE", f"{base}/acls?{urlencode(read_a)}").json["data"]), 1, "the removed ACLs")
+    check_equal(eventually(poll, what="a denial"), 403, "a poll while one of two topics is denied")
+    root.post(f"{base}/acls", read_a, 201)
+    records = eventually(lambda: found if isinstance(found := poll(), list) else None, what="records with the ACL restored")
+    check_equal([record["offset"] for record in records], [1, 2], "the remaining records")
