@@ -20,6 +20,8 @@ namespace esc::esctl {
                                           std::string_view password);
 // With an empty password the user gets no credentials.
 [[nodiscard]] Status create_user(Client& client, const std::string& name, std::string_view password);
+// Locks the user, and creates it without credentials if it does not exist. Returns true if it is new.
+[[nodiscard]] Result<bool> lock_user(Client& client, const std::string& name);
 [[nodiscard]] Result<Reply<wire::DescribeUsersResponse>> describe_user(Client& client, wire::String name);
 
 // All rules that the server has, which may be Kafka's own.

@@ -185,6 +185,15 @@ Status create_user(Client& client, const std::string& name, std::string_view pas
                           : change_with_password(client, request, password, "create");
 }
 
+Result<bool> lock_user(Client& client, const std::string& name) {
+  Status status = change(client, {.name = name, .action = UserChange::kCreate, .locked = 1}, "create");
+  if (status) return true;
+  if (status.error().code == Errc::already_exists)
+    status = change(client, {.name = name, .action = UserChange::kChange, .locked = 1}, "lock");
+  if (!status) return std::unexpected(status.error());
+  return false;
+}
+
 Status user_create(const Options& options, const UserPasswordOptions& user) {
   const auto password = wanted_password(user);
   if (!password) return std::unexpected(password.error());

@@ -1,7 +1,8 @@
 // user import: copies the ACLs, quotas and users of a Kafka cluster.
 //
-// Restrictions are created first: DENY ACLs, then quotas, then ALLOW ACLs, then users. An import that fails
-// halfway therefore grants nothing that the source forbids, and the same command completes it.
+// Restrictions are created first: DENY ACLs, quotas and locked users, then ALLOW ACLs and the other users. An
+// import that fails halfway therefore grants nothing that the source forbids, and the same command completes
+// it.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -31,7 +32,8 @@ using QuotaOwner = std::map<std::string, std::optional<std::string>>;
 using QuotaTable = std::map<QuotaOwner, std::map<std::string, double>>;
 
 struct ImportSource {
-  std::vector<std::string> users;  // those with SCRAM credentials
+  std::vector<std::string> users;  // those with SCRAM credentials that are not locked
+  std::set<std::string> locked;    // only escd can lock a user
   AclImport acls;
   Result<QuotaTable> quotas;
 };
@@ -40,6 +42,7 @@ struct ImportedUser {
   std::string name;
   std::string password;  // empty if none was generated
   bool is_new = true;
+  bool is_locked = false;
 };
 
 struct ImportReport {
@@ -62,10 +65,11 @@ Result<HostMatching> host_matching_of(Client& source) {
   return reply->message.finalized_features.empty() ? HostMatching::text : HostMatching::native;
 }
 
-Result<QuotaTable> all_quotas(Client& client) {
+Result<QuotaTable> all_quotas(Client& client, bool* is_denied = nullptr) {
   const auto reply = client.call<wire::DescribeClientQuotasResponse>(wire::DescribeClientQuotasRequest{});
   if (!reply) return std::unexpected(reply.error());
   const auto& response = reply->message;
+  if (is_denied != nullptr) *is_denied = response.error_code == wire::ErrorCode::cluster_authorization_failed;
   if (response.error_code != wire::ErrorCode::none)
     return std::unexpected(server_error("cannot list quotas, which needs DescribeConfigs on the cluster",
                                         response.error_code, response.error_message.value_or("")));
@@ -77,6 +81,20 @@ Result<QuotaTable> all_quotas(Client& client) {
     for (const auto& [key, value] : entry.values) quotas[owner].emplace(key, value);
   }
   return quotas;
+}
+
+Result<std::set<std::string>> locked_users(Client& source) {
+  std::set<std::string> names;
+  if (!source.offers(wire::ApiKey::describe_users)) return names;
+  const auto reply =
+      source.call<wire::DescribeUsersResponse>(wire::DescribeUsersRequest{.users = std::nullopt});
+  if (!reply) return std::unexpected(reply.error());
+  if (reply->message.error_code != wire::ErrorCode::none)
+    return std::unexpected(server_error("cannot list the source's users", reply->message.error_code,
+                                        reply->message.error_message));
+  for (const auto& user : reply->message.users)
+    if (user.locked) names.emplace(user.name);
+  return names;
 }
 
 Result<ImportSource> read_source(const Options& options, const UserImportOptions& from) {
@@ -97,8 +115,12 @@ Result<ImportSource> read_source(const Options& options, const UserImportOptions
   if (users->message.error_code != wire::ErrorCode::none)
     return std::unexpected(server_error("cannot list Kafka's users", users->message.error_code,
                                         users->message.error_message.value_or("")));
+  auto locked = locked_users(*kafka);
+  if (!locked) return std::unexpected(locked.error());
   ImportSource source;
-  for (const auto& user : users->message.results) source.users.emplace_back(user.user);
+  source.locked = *std::move(locked);
+  for (const auto& user : users->message.results)
+    if (!source.locked.contains(std::string(user.user))) source.users.emplace_back(user.user);
   const auto matching = host_matching_of(*kafka);
   if (!matching) return std::unexpected(matching.error());
   const auto rules = rules_of(*kafka);
@@ -106,7 +128,12 @@ Result<ImportSource> read_source(const Options& options, const UserImportOptions
   auto acls = plan_acl_import(*rules, *matching, from.with_groups);
   if (!acls) return std::unexpected(acls.error());
   source.acls = *std::move(acls);
-  source.quotas = all_quotas(*kafka);
+  kafka->set_deadline(options.deadline());
+  // Earlier releases imported without DescribeConfigs, so a denial only leaves the quotas out.
+  bool is_denied = false;
+  source.quotas = all_quotas(*kafka, &is_denied);
+  if (!source.quotas && !is_denied && kafka->offers(wire::ApiKey::describe_client_quotas))
+    return std::unexpected(source.quotas.error());
   return source;
 }
 
@@ -123,6 +150,7 @@ struct Importer {
   Status add_acls(const std::set<auth::Rule>& rules, auth::Permission permission);
   Status add_quotas(const Result<QuotaTable>& quotas);
   Status add_quota(const QuotaOwner& owner, const std::string& key, double value);
+  Status add_locked_users(const std::set<std::string>& names);
   Status add_users(const std::vector<std::string>& names, bool generate);
   void leave_out(const QuotaOwner& owner, const std::string& key, std::string_view reason);
   void warn_unless_enforced();
@@ -184,6 +212,16 @@ void Importer::leave_out(const QuotaOwner& owner, const std::string& key, std::s
   report.left_out.push_back(fmt::format("{}: {}", shown(quota), reason));
 }
 
+// The lock also rejects certificates and tokens with the user's name.
+Status Importer::add_locked_users(const std::set<std::string>& names) {
+  for (const std::string& name : names) {
+    const Result<bool> is_new = lock_user(target(), name);
+    if (!is_new) return std::unexpected(is_new.error());
+    report.users.push_back({.name = name, .password = "", .is_new = *is_new, .is_locked = true});
+  }
+  return {};
+}
+
 Status Importer::add_users(const std::vector<std::string>& names, bool generate) {
   for (const std::string& name : names) {
     const std::string password = generate ? make_password() : std::string();
@@ -216,7 +254,7 @@ void print_import(const Options& options, const ImportReport& report) {
     Json users = Json::array();
     for (const ImportedUser& each : report.users) {
       Json user = Json::object();
-      user.set("user", each.name).set("created", each.is_new);
+      user.set("user", each.name).set("created", each.is_new).set("locked", each.is_locked);
       users.push(user.set("password", each.password.empty() ? Json() : Json(each.password)));
     }
     Json left_out = Json::array();
@@ -228,7 +266,8 @@ void print_import(const Options& options, const ImportReport& report) {
   }
   Table table({{"USER"}, {"PASSWORD"}});
   for (const ImportedUser& each : report.users) {
-    table.add({each.name, !each.is_new            ? "unchanged: the user already exists"
+    table.add({each.name, each.is_locked          ? "locked, as at the source"
+                          : !each.is_new          ? "unchanged: the user already exists"
                           : each.password.empty() ? "none yet: esctl user password"
                                                   : each.password});
   }
@@ -248,6 +287,7 @@ Status user_import(const Options& options, const UserImportOptions& from) {
   importer.report.left_out = source->acls.left_out;
   Status status = importer.add_acls(source->acls.rules, auth::Permission::deny);
   if (status) status = importer.add_quotas(source->quotas);
+  if (status) status = importer.add_locked_users(source->locked);
   if (status) status = importer.add_acls(source->acls.rules, auth::Permission::allow);
   if (!status) return status;
   status = importer.add_users(source->users, from.generate);

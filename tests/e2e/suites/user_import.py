@@ -57,6 +57,19 @@ def nothing_is_imported_if_a_deny_cannot_be_enforced(context: Context) -> None:
 
 
 @test()
+def locked_users_stay_locked(context: Context) -> None:
+    """An earlier import has created one of them at the target."""
+    migration = Migration(context, (ALLOW, "User:*", "*", "salaries"))
+    change(migration.source, context, "create", "ann", password="old")
+    migration.run()
+    change(migration.source, context, "create", "bob", password="old")
+    for user in ("ann", "bob"):
+        change(migration.source, context, "alter", user, "--lock")
+    check_equal(migration.run().count("locked, as at the source"), 2, "the reported locks")
+    check_equal({each["user"]: each["locked"] for each in migration.listed("user")}, {"ann": True, "bob": True, "root": False}, "the locks")
+
+
+@test()
 def more_acls_than_fit_into_one_request_are_imported(context: Context) -> None:
     migration = Migration(context, *((ALLOW, f"User:{number:0200}", "*", "t" * 240) for number in range(2500)))
     migration.run()
