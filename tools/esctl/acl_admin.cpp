@@ -51,8 +51,9 @@ AclResource anything() {
 // Returns the principals whose ACLs apply to this one. Kafka has no DescribeUsers, and no user groups.
 Result<std::set<std::string>> principals_for(Client& client, const std::string& principal) {
   std::set<std::string> principals{principal, std::string(auth::kEverybody)};
-  if (!principal.starts_with(auth::kPrincipalPrefix) || !client.offers(wire::ApiKey::describe_users))
-    return principals;
+  const auto kind = identify_server(client);
+  if (!kind) return std::unexpected(kind.error());
+  if (!kind->is_escd || !principal.starts_with(auth::kPrincipalPrefix)) return principals;
   const auto reply = describe_user(client, std::string_view(principal).substr(auth::kPrincipalPrefix.size()));
   if (!reply) return std::unexpected(reply.error());
   for (const auto& user : reply->message.users) {
@@ -127,6 +128,16 @@ Status acl_list(const Options& options, const AclWords& about) {
   }
   print_rules(options, {"rules", ""}, rules);
   return {};
+}
+
+// Kafka with KRaft finalizes metadata.version, escd only other features, and Kafka with ZooKeeper none.
+Result<ServerKind> identify_server(Client& client) {
+  const auto reply = client.call<wire::ApiVersionsResponse>(
+      wire::ApiVersionsRequest{.client_software_name = "esctl", .client_software_version = "1"});
+  if (!reply) return std::unexpected(reply.error());
+  for (const auto& feature : reply->message.finalized_features)
+    if (feature.name == "metadata.version") return ServerKind{.metadata_version = feature.max_version_level};
+  return ServerKind{.is_escd = !reply->message.finalized_features.empty()};
 }
 
 Result<Rules> rules_of(Client& client) {

@@ -1,6 +1,7 @@
 // The way to a node for commands that need an administrator.
 #pragma once
 
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -23,6 +24,13 @@ namespace esc::esctl {
 // Locks the user, and creates it without credentials if it does not exist. Returns true if it is new.
 [[nodiscard]] Result<bool> lock_user(Client& client, const std::string& name);
 [[nodiscard]] Result<Reply<wire::DescribeUsersResponse>> describe_user(Client& client, wire::String name);
+
+struct ServerKind {
+  bool is_escd =
+      false;  // from feature level 2 on; Kafka closes the connection at a request for escd's own APIs
+  std::int16_t metadata_version = 0;  // of Kafka with KRaft
+};
+[[nodiscard]] Result<ServerKind> identify_server(Client& client);
 
 // All rules that the server has, which may be Kafka's own.
 [[nodiscard]] Result<std::set<auth::Rule>> rules_of(Client& client);

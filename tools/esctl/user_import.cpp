@@ -52,17 +52,10 @@ struct ImportReport {
   std::vector<std::string> left_out;
 };
 
-// Kafka with KRaft finalizes metadata.version, escd only other features, and Kafka with ZooKeeper none.
-Result<HostMatching> host_matching_of(Client& source) {
-  const auto reply = source.call<wire::ApiVersionsResponse>(
-      wire::ApiVersionsRequest{.client_software_name = "esctl", .client_software_version = "1"});
-  if (!reply) return std::unexpected(reply.error());
-  for (const auto& feature : reply->message.finalized_features) {
-    if (feature.name != "metadata.version") continue;
-    return feature.max_version_level >= kMetadataVersionWithRanges ? HostMatching::text_and_ranges
-                                                                   : HostMatching::text;
-  }
-  return reply->message.finalized_features.empty() ? HostMatching::text : HostMatching::native;
+HostMatching host_matching_of(const ServerKind& source) {
+  if (source.is_escd) return HostMatching::native;
+  return source.metadata_version >= kMetadataVersionWithRanges ? HostMatching::text_and_ranges
+                                                               : HostMatching::text;
 }
 
 Result<QuotaTable> all_quotas(Client& client, bool* is_denied = nullptr) {
@@ -84,14 +77,13 @@ Result<QuotaTable> all_quotas(Client& client, bool* is_denied = nullptr) {
 }
 
 Result<std::set<std::string>> locked_users(Client& source) {
-  std::set<std::string> names;
-  if (!source.offers(wire::ApiKey::describe_users)) return names;
   const auto reply =
       source.call<wire::DescribeUsersResponse>(wire::DescribeUsersRequest{.users = std::nullopt});
   if (!reply) return std::unexpected(reply.error());
   if (reply->message.error_code != wire::ErrorCode::none)
     return std::unexpected(server_error("cannot list the source's users", reply->message.error_code,
                                         reply->message.error_message));
+  std::set<std::string> names;
   for (const auto& user : reply->message.users)
     if (user.locked) names.emplace(user.name);
   return names;
@@ -115,17 +107,17 @@ Result<ImportSource> read_source(const Options& options, const UserImportOptions
   if (users->message.error_code != wire::ErrorCode::none)
     return std::unexpected(server_error("cannot list Kafka's users", users->message.error_code,
                                         users->message.error_message.value_or("")));
-  auto locked = locked_users(*kafka);
+  const auto kind = identify_server(*kafka);
+  if (!kind) return std::unexpected(kind.error());
+  auto locked = kind->is_escd ? locked_users(*kafka) : std::set<std::string>();
   if (!locked) return std::unexpected(locked.error());
   ImportSource source;
   source.locked = *std::move(locked);
   for (const auto& user : users->message.results)
     if (!source.locked.contains(std::string(user.user))) source.users.emplace_back(user.user);
-  const auto matching = host_matching_of(*kafka);
-  if (!matching) return std::unexpected(matching.error());
   const auto rules = rules_of(*kafka);
   if (!rules) return std::unexpected(rules.error());
-  auto acls = plan_acl_import(*rules, *matching, from.with_groups);
+  auto acls = plan_acl_import(*rules, host_matching_of(*kind), from.with_groups);
   if (!acls) return std::unexpected(acls.error());
   source.acls = *std::move(acls);
   kafka->set_deadline(options.deadline());

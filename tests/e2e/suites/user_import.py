@@ -1,8 +1,9 @@
-"""`esctl user import` copies ACLs and quotas, and never grants more than the source. Another escd node is the source."""
+"""`esctl user import` copies ACLs and quotas, and never grants more than the source, which is escd or a real Kafka."""
 
 import json
 
-from harness.cases import Context, check, check_equal, test
+from harness.cases import Context, check, check_equal, eventually, test
+from harness.kafka import real_kafka
 from harness.protocol import RawClient
 from suites.logins import change, esctl, properties
 
@@ -74,3 +75,21 @@ def more_acls_than_fit_into_one_request_are_imported(context: Context) -> None:
     migration = Migration(context, *((ALLOW, f"User:{number:0200}", "*", "t" * 240) for number in range(2500)))
     migration.run()
     check_equal(len(migration.listed("acl")), 2500, "ACLs")
+
+
+@test(timeout=400, long_only=True)
+def esctl_lists_and_imports_the_acls_of_a_real_kafka(context: Context) -> None:
+    """Kafka closes the connection if esctl sends a request that only escd knows."""
+    settings = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
+    target = context.start()
+    with real_kafka(context.dir, 1, settings) as ports:
+        source = f"127.0.0.1:{ports[0]}"
+        with RawClient(ports[0]) as client:
+            acls = ((ALLOW, "User:ann", "*", "salaries"), (DENY, "User:ann", "127.0.0.0/8", "salaries"))
+            check_equal(create_acls(client, *acls), [0, 0], "Kafka stores the ACLs")
+        esctl(context, "--bootstrap", source, "quota", "set", "--user", "ann", "producer_byte_rate=2000")
+        eventually(lambda: "ann" in esctl(context, "--bootstrap", source, "quota", "list"), what="Kafka applies the quota")
+        listed = esctl(context, "--bootstrap", source, "--output", "json", "acl", "list", "--user", "ann")
+        report = json.loads(esctl(context, "--output", "json", "user", "--socket", target.own_socket, "import", "--from", source))
+    check_equal([report["rules"], report["quotas"], report["left_out"]], [2, 1, []], "the report")
+    check_equal(esctl(context, "--output", "json", "acl", "--socket", target.own_socket, "list"), listed, "the imported ACLs")
