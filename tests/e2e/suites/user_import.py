@@ -80,7 +80,8 @@ def more_acls_than_fit_into_one_request_are_imported(context: Context) -> None:
 @test(timeout=400, long_only=True)
 def esctl_lists_and_imports_the_acls_of_a_real_kafka(context: Context) -> None:
     """Kafka closes the connection if esctl sends a request that only escd knows."""
-    settings = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
+    settings: dict[str, object] = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                                   "super.users": "User:ANONYMOUS"}
     target = context.start()
     with real_kafka(context.dir, 1, settings) as ports:
         source = f"127.0.0.1:{ports[0]}"
