@@ -193,7 +193,7 @@ Task<bool> Feed::may_read_held() {
     const auto operations = static_cast<std::uint32_t>(topic.topic_authorized_operations);
     return (operations & auth::bit(auth::Operation::read)) != 0;
   };
-  co_return metadata&& std::ranges::all_of(metadata->message.topics, is_readable);
+  co_return metadata.has_value() && std::ranges::all_of(metadata->message.topics, is_readable);
 }
 
 Task<std::vector<ReadRecord>> Feed::next(Nanos at_most, std::size_t bytes_max) {

@@ -51,9 +51,10 @@ AclResource anything() {
 // Returns the principals whose ACLs apply to this one. Kafka has no DescribeUsers, and no user groups.
 Result<std::set<std::string>> principals_for(Client& client, const std::string& principal) {
   std::set<std::string> principals{principal, std::string(auth::kEverybody)};
+  if (!principal.starts_with(auth::kPrincipalPrefix)) return principals;
   const auto kind = identify_server(client);
   if (!kind) return std::unexpected(kind.error());
-  if (!kind->is_escd || !principal.starts_with(auth::kPrincipalPrefix)) return principals;
+  if (!kind->is_escd) return principals;
   const auto reply = describe_user(client, std::string_view(principal).substr(auth::kPrincipalPrefix.size()));
   if (!reply) return std::unexpected(reply.error());
   for (const auto& user : reply->message.users) {

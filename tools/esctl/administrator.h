@@ -26,8 +26,9 @@ namespace esc::esctl {
 [[nodiscard]] Result<Reply<wire::DescribeUsersResponse>> describe_user(Client& client, wire::String name);
 
 struct ServerKind {
-  bool is_escd =
-      false;  // from feature level 2 on; Kafka closes the connection at a request for escd's own APIs
+  // True for escd from feature level 2 on. Kafka closes the connection at a request for one of escd's own
+  // APIs.
+  bool is_escd = false;
   std::int16_t metadata_version = 0;  // of Kafka with KRaft
 };
 [[nodiscard]] Result<ServerKind> identify_server(Client& client);

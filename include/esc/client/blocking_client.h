@@ -51,7 +51,8 @@ class BlockingClient {
     if (!reply) return unreadable(Request::kApi, reply.error);
     return reply;
   }
-  // False when the server does not offer the API at a version we speak.
+  // False when the server does not offer the API at a version we speak. Always true for escd's own APIs,
+  // which ApiVersions does not list.
   [[nodiscard]] bool offers(wire::ApiKey api) const {
     return pick_version(versions_.message, api, wire::api_info(api).max).has_value();
   }
