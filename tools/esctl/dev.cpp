@@ -106,6 +106,8 @@ Status all_answer(const LocalCluster& cluster, Deadline deadline) {
 // A node that was about to end when it was found running is started as well; one that ends after its start
 // here is an error.
 Status start_all(const LocalCluster& cluster, Deadline deadline, Nodes& started) {
+  const auto reservations = cluster.reserve_ports();
+  if (!reservations) return std::unexpected(reservations.error());
   while (true) {
     if (const auto status = start_missing(cluster, started); !status) return status;
     const auto ready = wait_until_ready(cluster, deadline);

@@ -12,7 +12,6 @@
 
 #include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
-#include "ports.h"
 
 namespace esc::esctl {
 
@@ -191,6 +190,24 @@ std::uint32_t LocalCluster::running() const {
   std::uint32_t count = 0;
   for (std::uint32_t node = 1; node <= nodes(); ++node) count += process(node) ? 1 : 0;
   return count;
+}
+
+Result<std::vector<PortReservation>> LocalCluster::reserve_ports() const {
+  std::vector<std::uint16_t> ports;
+  for (std::uint32_t node = 1; node <= nodes(); ++node) {
+    ports.push_back(kafka_port(node));
+    if (nodes() > 1) ports.push_back(peer_port(node));
+    if (metrics_url(node)) ports.push_back(admin_port(node));
+  }
+  // With one order for all processes, one of two that compete gets all its ports.
+  std::ranges::sort(ports);
+  std::vector<PortReservation> reservations;
+  for (const std::uint16_t port : ports) {
+    auto reservation = PortReservation::acquire(port);
+    if (!reservation) return std::unexpected(reservation.error());
+    reservations.push_back(std::move(*reservation));
+  }
+  return reservations;
 }
 
 Status LocalCluster::check_ports(std::uint32_t node) const {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "esc/base/result.h"
+#include "ports.h"
 #include "process.h"
 
 namespace esc::esctl {
@@ -55,6 +56,8 @@ class LocalCluster {
   // The node's process, if it runs.
   [[nodiscard]] std::optional<ProcessIdentity> process(std::uint32_t node) const;
   [[nodiscard]] std::uint32_t running() const;
+  // Reserves the ports of all nodes. Errc::already_exists if another esctl is starting nodes on one of them.
+  [[nodiscard]] Result<std::vector<PortReservation>> reserve_ports() const;
   // Errc::already_exists when somebody else has a port of the node.
   [[nodiscard]] Status check_ports(std::uint32_t node) const;
   // Does not wait for the node to serve.

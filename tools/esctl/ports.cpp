@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -99,6 +100,12 @@ int try_bind(std::uint16_t port) {
 // its end; on a disk that stands still the moment is long.
 constexpr auto kAfterlife = std::chrono::seconds(15);
 
+std::unexpected<Error> port_in_use(const std::string& port, std::string_view user) {
+  return fail(
+      Errc::already_exists,
+      fmt::format("port {} is in use by {}; stop it, or choose other ports with --kafka-port", port, user));
+}
+
 }  // namespace
 
 Status check_port_free(std::uint16_t port, const std::string& purpose) {
@@ -114,9 +121,25 @@ Status check_port_free(std::uint16_t port, const std::string& purpose) {
   if (error == 0) return {};
   if (error != EADDRINUSE)
     return fail(Errc::io_error, fmt::format("port {} ({}): {}", port, purpose, std::strerror(error)));
-  return fail(Errc::already_exists,
-              fmt::format("port {} ({}) is in use by {}; stop it, or choose other ports with --kafka-port",
-                          port, purpose, who.empty() ? "what a killed process has left" : who));
+  return port_in_use(fmt::format("{} ({})", port, purpose),
+                     who.empty() ? "a socket of a killed process" : who);
+}
+
+Result<PortReservation> PortReservation::acquire(std::uint16_t port) {
+  PortReservation reservation(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  fmt::format_to(&address.sun_path[1], "esctl-dev-port-{}", port);  // the leading zero makes it abstract
+  if (reservation.descriptor_ >= 0 &&
+      ::bind(reservation.descriptor_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
+    return reservation;
+  if (errno == EADDRINUSE)
+    return port_in_use(std::to_string(port), "a cluster that another esctl is starting");
+  return fail(Errc::io_error, fmt::format("cannot reserve port {}: {}", port, std::strerror(errno)));
+}
+
+PortReservation::~PortReservation() {
+  if (descriptor_ >= 0) ::close(descriptor_);
 }
 
 }  // namespace esc::esctl

@@ -1,8 +1,9 @@
-// Whether TCP ports of this machine are free, and who has them.
+// Checks and reserves TCP ports on this machine.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "esc/base/result.h"
 
@@ -11,5 +12,22 @@ namespace esc::esctl {
 // Errc::already_exists when a listener on 127.0.0.1 could not have that port; the message names the port,
 // `purpose`, the process as far as this user may see it, and what to do.
 [[nodiscard]] Status check_port_free(std::uint16_t port, const std::string& purpose);
+
+// Keeps other esctl processes from choosing a port between the check that it is free and the node's bind().
+// The reservation is an abstract Unix socket (unix(7)), so it ends with the process and, like the port,
+// belongs to the network namespace.
+class PortReservation {
+ public:
+  // Errc::already_exists if another process has reserved the port.
+  [[nodiscard]] static Result<PortReservation> acquire(std::uint16_t port);
+  PortReservation(PortReservation&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
+  PortReservation& operator=(PortReservation&&) = delete;
+  ~PortReservation();
+
+ private:
+  explicit PortReservation(int descriptor) : descriptor_(descriptor) {}
+
+  int descriptor_;
+};
 
 }  // namespace esc::esctl

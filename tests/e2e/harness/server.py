@@ -54,6 +54,14 @@ def free_ports(count, host="127.0.0.1"):
     return found
 
 
+def claim_dev_ports(nodes=3):
+    """Claims all ports that `esctl dev up` derives from its --kafka-port, and returns that port."""
+    while True:
+        port = free_ports(1)[0]
+        if all(claim_port(first + n) for first in (port, port + 10000, port + 552) for n in range(nodes) if first + n != port):
+            return port
+
+
 class Escd:
     """One server process on loopback. The port is picked at the first start and kept for the restarts."""
 

@@ -10,10 +10,11 @@ import subprocess
 import threading
 import time
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 from harness.cases import check, check_equal, eventually, test
 from harness.disk import SmallDisk
-from harness.server import claim_port, free_ports
+from harness.server import claim_dev_ports
 from harness.protocol import RawClient
 from harness.records import batch_of
 
@@ -25,13 +26,8 @@ class Dev:
 
     def __init__(self, context, nodes=3, parent=None):
         self.context, self.directory = context, (parent or context.dir) / "dev"
-        self.port = next(p for p in (free_ports(1)[0] for _ in range(50)) if self._all_free(p, nodes))
+        self.port = claim_dev_ports(nodes)
         context.defer(lambda: self.run("dev", "down", "--dir", self.directory, "--timeout", "2"))
-
-    @staticmethod
-    def _all_free(port, nodes):
-        """Those that `esctl dev` counts from this one."""
-        return all(claim_port(first + n) for first in (port, port + 10000, port + 552) for n in range(nodes) if first + n != port)
 
     def run(self, *args, timeout=120):
         done = subprocess.run([str(self.context.esctl), *map(str, args)], capture_output=True, text=True, timeout=timeout)
@@ -120,6 +116,19 @@ def dev_up_explains_what_is_in_its_way(context):
     code, _, errors = dev.run("dev", "up", "--dir", foreign)
     check_equal(code, FAILURE, errors)
     check(str(foreign) in errors and list(foreign.iterdir()) == [foreign / "precious"], errors)
+
+
+@test()
+def one_of_two_simultaneous_clusters_gets_the_ports(context):
+    port = claim_dev_ports()
+    for attempt in range(5):
+        clusters = [Dev(context, parent=context.dir / f"{attempt}-{number}") for number in range(2)]
+        with ThreadPoolExecutor() as pool:
+            results = list(pool.map(lambda dev: dev.run("dev", "up", "--dir", dev.directory, "--kafka-port", port, "--timeout", "30"), clusters))
+        check_equal(sorted(code for code, _, _ in results), [OK, FAILURE], results)
+        for dev, (code, _, errors) in zip(clusters, results, strict=True):
+            check(code == OK or "is in use by" in errors, errors)
+            check_equal(dev.dev("down", "--remove-data")["stopped"], 3 if code == OK else 0, "nodes that were running")
 
 
 @test()
