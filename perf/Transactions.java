@@ -39,7 +39,7 @@ public class Transactions {
       pool.shutdown();
       var times = new ArrayList<Long>();
       for (var one : running) times.addAll(one.get());
-      if (times.isEmpty()) throw new IllegalStateException("no transaction has ended in the time");
+      if (times.isEmpty()) throw new IllegalStateException("no transaction completed during the run");
       times.sort(null);
       readAll();
       admin.deleteTopics(List.of(topic)).all().get();

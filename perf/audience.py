@@ -33,7 +33,7 @@ def search(port: int, topic: str, over: threading.Event | None = None) -> dict[s
         connection.request("GET", "/stream/search?" + urlencode({"topic": topic, "text": NOWHERE}))
         answer = connection.getresponse()
         if answer.status != 200:
-            raise RuntimeError(f"a search: {answer.status} {answer.read()!r}")
+            raise RuntimeError(f"a search failed: {answer.status} {answer.read()!r}")
         event = ""
         for line in answer:
             name, _, value = line.decode().rstrip().partition(": ")
@@ -44,7 +44,7 @@ def search(port: int, topic: str, over: threading.Event | None = None) -> dict[s
                 return end
             if over and over.is_set():
                 return {}
-        raise RuntimeError("a search was cut off")
+        raise RuntimeError("a search ended prematurely")
     finally:
         connection.close()
 
@@ -109,6 +109,6 @@ class Audience:
         for thread in self.threads:
             thread.join()
         if not self.trouble and 0 in self.received:
-            self.trouble = f"nothing came from {self.streams[self.received.index(0)]}"
+            self.trouble = f"no data was received from {self.streams[self.received.index(0)]}"
         if self.trouble:
             raise RuntimeError(self.trouble)

@@ -8,7 +8,7 @@ from pathlib import Path
 
 def openssl(*words: str | Path) -> None:
     if shutil.which("openssl") is None:
-        raise RuntimeError("openssl is missing: it makes the certificates of the nodes")
+        raise RuntimeError("cannot create the node certificates: install openssl")
     done = subprocess.run(["openssl", *words], capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise RuntimeError(f"openssl {words[0]}: {done.stderr.strip()}")

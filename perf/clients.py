@@ -118,7 +118,7 @@ class Writers:
     def write(self, client: Client) -> None:
         code = client.produce(self.topic, 0, self.event)["error_code"]
         if code != 0:
-            raise ProtocolError(f"an event is refused: {code}")
+            raise ProtocolError(f"a record was rejected with error code {code}")
 
     def find_leader(self) -> Client:
         """Any node is asked, by one connection, until it names a leader that answers. It may be that one itself."""
@@ -137,7 +137,7 @@ class Writers:
                 guide.close()
                 return leader
             self.over.wait(AGAIN_S)
-        raise ProtocolError("nobody looks for the leader any more")
+        raise ProtocolError("the search for the leader was stopped")
 
     def wait_served(self, since: float) -> list[float]:
         """Seconds from then until each wrote by a new connection, the quickest first."""

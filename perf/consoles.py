@@ -103,16 +103,16 @@ def keep_a_week(hand: Hand) -> None:
 
 
 HERE: dict[str, Task] = {
-    "see that all nodes answer": lambda hand: hand.see("3 nodes answer"),
-    "see the newest event of a topic": see_newest,
-    "find an event by a word": search_by("With the text", "Meier", GIFT),
+    "check that all nodes are up": lambda hand: hand.see("3 nodes answer"),
+    "view the newest record of a topic": see_newest,
+    "find a record by a word": search_by("With the text", "Meier", GIFT),
     "find it by two fields": search_by("Where", "status = DECLINED and total > 5000", STOLEN),
-    "see what came since a time": search_by("From", "", SHIFT),
-    "send an event": send,
-    "see how far a group is behind": see_lag,
-    "let a group begin anew": reset,
+    "view records since a time": search_by("From", "", SHIFT),
+    "produce a record": send,
+    "view consumer lag": see_lag,
+    "reset consumer group offsets": reset,
     "create a topic": create,
-    "keep a topic's events for a week": keep_a_week,
+    "set retention to one week": keep_a_week,
 }
 
 
@@ -163,11 +163,11 @@ def kafdrop_create(hand: Hand) -> None:
 
 
 KAFDROP: dict[str, Task] = {
-    "see that all nodes answer": lambda hand: hand.page.locator("#brokers tbody tr").nth(2).wait_for(),
-    "see the newest event of a topic": kafdrop_newest,
-    "find an event by a word": lambda hand: kafdrop_search(hand, "Meier", GIFT),
-    "see what came since a time": lambda hand: kafdrop_search(hand, "id", f"{hand.since}:0", f"{hand.since}:00.000"),  # in one partition
-    "send an event": kafdrop_send,
-    "see how far a group is behind": kafdrop_lag,
+    "check that all nodes are up": lambda hand: hand.page.locator("#brokers tbody tr").nth(2).wait_for(),
+    "view the newest record of a topic": kafdrop_newest,
+    "find a record by a word": lambda hand: kafdrop_search(hand, "Meier", GIFT),
+    "view records since a time": lambda hand: kafdrop_search(hand, "id", f"{hand.since}:0", f"{hand.since}:00.000"),  # in one partition
+    "produce a record": kafdrop_send,
+    "view consumer lag": kafdrop_lag,
     "create a topic": kafdrop_create,
 }

@@ -1,4 +1,4 @@
-"""perf/run --links: the same loads with each way between nodes, in turns, on three nodes in network namespaces."""
+"""perf/run --links: the same loads with each transport between nodes, alternating, on three nodes in network namespaces."""
 
 import argparse
 import contextlib
@@ -24,9 +24,9 @@ Metrics = dict[str, float]
 Round = dict[str, dict[str, Metrics]]  # by way, then by load
 RunLoad = Callable[[str, Servers, int], Metrics]  # a scenario of perf/run, and the number of the round
 
-OF_LOADS = {"events_per_s": "events/s", "p50_us": "p50 us", "p99_us": "p99 us", "p999_us": "p99.9 us", "cpu_us_per_event": "CPU us/event",
-            "by_lane_percent": "by lane %", "poured_percent": "poured %", "steal_percent": "steal %"}
-OF_ONE_EVENT = {"mean_us": "in all", "client_us": "client", "flush_us": "flush", "between_us": "between nodes"}
+OF_LOADS = {"events_per_s": "records/s", "p50_us": "p50 us", "p99_us": "p99 us", "p999_us": "p99.9 us", "cpu_us_per_event": "CPU us/record",
+            "by_lane_percent": "datagram %", "poured_percent": "resent by TCP %", "steal_percent": "steal %"}
+OF_ONE_EVENT = {"mean_us": "total", "client_us": "client", "flush_us": "flush", "between_us": "between nodes"}
 
 
 def settings_of(network: Network, number: int, way: str) -> dict[str, str]:
@@ -34,7 +34,7 @@ def settings_of(network: Network, number: int, way: str) -> dict[str, str]:
 
 
 def round_trip(network: Network, way: str, options: argparse.Namespace) -> Metrics:
-    """Of a link alone, with a CPU for each end."""
+    """Measures a link alone, with a CPU for each end."""
     ends = []
     for number, cpu in zip((2, 1), sorted(os.sched_getaffinity(0)) * 2, strict=False):
         settings = settings_of(network, number, way)
@@ -43,15 +43,15 @@ def round_trip(network: Network, way: str, options: argparse.Namespace) -> Metri
                                       settings.get("lane_address", network.hosts[number - 1])], stdout=subprocess.PIPE, text=True))
     said = [end.communicate()[0] for end in ends][1]
     if not said:
-        raise RuntimeError(f"no round trip by {way}")
+        raise RuntimeError(f"the round-trip measurement over {way} failed")
     times: Metrics = json.loads(said)
     if way != "tcp" and times["by_lane"] <= times["by_tcp"]:
-        raise RuntimeError(f"the lane by {way} is not used: {said}")
+        raise RuntimeError(f"the {way} datagram path carried no more messages than TCP: {said}")
     return times
 
 
 def counts_of(servers: Servers) -> Metrics:
-    """Of all nodes."""
+    """Returns the counters, summed over all nodes."""
     pages = []
     for node in servers.nodes:
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
@@ -85,9 +85,9 @@ def measure_way(network: Network, way: str, run: RunLoad, options: argparse.Name
     try:
         servers.wait_ready()
         if " no_lane " in servers.log():
-            raise RuntimeError(f"no lane by {way}:\n{servers.log_tail()}")
+            raise RuntimeError(f"the {way} datagram path is unavailable:\n{servers.log_tail()}")
         for load in options.only or LOADS:
-            print(f"  {load} by {way}, round {number}", flush=True)
+            print(f"  {load} over {way}, round {number}", flush=True)
             found[load] = run_load(run, load, servers, number)
             servers.wait_until_removed()
     finally:
@@ -126,8 +126,8 @@ def compare_links(options: argparse.Namespace, run: RunLoad) -> None:
             rounds.append({way: found[way] for way in options.links})
     (options.out / "links.json").write_text(json.dumps(rounds, indent=1) + "\n")
     print(f"\nMedians of {options.repeat}, profile {options.profile}, 3 nodes with a data core each")
-    show("link alone, there and back", rounds, "link", {"p50_us": "p50 us", "p99_us": "p99 us"}, "p50_us")
+    show("link round trip", rounds, "link", {"p50_us": "p50 us", "p99_us": "p99 us"}, "p50_us")
     for load in options.only or LOADS:
         show(load, rounds, load, OF_LOADS, "events_per_s" if load == "peak" else "p50_us")
     if "sync1" in rounds[0][options.links[0]]:
-        show("one event, mean us", rounds, "sync1", OF_ONE_EVENT, "between_us")
+        show("one record, mean us", rounds, "sync1", OF_ONE_EVENT, "between_us")

@@ -47,9 +47,9 @@ def mount_own_disk(parent, gigabytes):
         raise RuntimeError("needs root and mkfs.ext4")
     free = shutil.disk_usage(parent).free >> 30
     if free <= gigabytes:
-        raise RuntimeError(f"{parent} has {free} GB free, not more than {gigabytes}")
+        raise RuntimeError(f"{parent} has {free} GB free, but more than {gigabytes} GB are needed")
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
-        raise RuntimeError(f"no mount namespace: {os.strerror(ctypes.get_errno())}")
+        raise RuntimeError(f"cannot create a mount namespace: {os.strerror(ctypes.get_errno())}")
     run("mount", "--make-rprivate", "/")
     with tempfile.TemporaryFile(dir=parent, buffering=0) as file:
         write_whole(file, gigabytes)

@@ -1,4 +1,4 @@
-"""The load as a user who needs rights, so that what their checks cost can be measured."""
+"""Creates users and ACLs for the scenarios that measure the cost of authorization."""
 
 import time
 from pathlib import Path
@@ -9,7 +9,7 @@ HEARD_S = 1  # other nodes hear of a new user a moment later
 
 
 def make_user(servers: Servers, name: str, *words: str) -> Path:
-    """The file that he logs in by."""
+    """Creates a user and returns its client properties file."""
     socket = servers.nodes[0].directory / "data" / "admin.sock"
     password = servers.esctl("user", "--socket", str(socket), "create", name, "--generate", *words)["password"]
     file: Path = servers.directory / f"{name}.properties"
@@ -19,13 +19,14 @@ def make_user(servers: Servers, name: str, *words: str) -> Path:
 
 
 def log_in(servers: Servers, rights: str) -> Path:
-    """The file that the load logs in by. With rights `on` it may write to topics that begin with `rights-`, and do nothing else."""
+    """Returns the properties file of the load's user. With authorization on, that user may only produce to `rights-*` topics."""
     if servers.administrator is None:
         administrator = make_user(servers, "admin", "--administrator")
         servers.load = make_user(servers, "load")
         time.sleep(HEARD_S)
         servers.administrator = administrator
         servers.esctl("acl", "allow", "load", "produce", "--topic", "rights-*")
+    # This is the old name of kafka.authorization, because --beside may run an earlier release.
     servers.esctl("config", "set", f"kafka.rights={rights}")
     load: Path = servers.load
     return load

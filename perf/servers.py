@@ -33,7 +33,7 @@ def free_ports(count):
                 continue
         if len(found) == count:
             return found
-    raise RuntimeError(f"no {count} free ports")
+    raise RuntimeError(f"cannot find {count} free ports")
 
 
 def stolen_and_all_ticks():
@@ -205,7 +205,7 @@ class Servers:
                 if node.number == leader:
                     return node
             time.sleep(0.1)
-        raise RuntimeError(f"nobody leads {topic}")
+        raise RuntimeError(f"topic {topic} has no leader")
 
     def follower_of(self, topic):
         """A node that leads no partition of the topic, and of those the one that leads the fewest groups."""

@@ -68,4 +68,5 @@ def run_simulator(runner: Runner) -> Outcome:
         lambda: run_seeds(runner, RELEASE, SEEDS_TWICE),
         lambda: run_seeds(runner, RELEASE, SEEDS_ONCE, "--once"),
         lambda: run_listed(runner, r"^(\d+) listed seeds passed", r"^seed .*", "--regress", "tests/sim/seeds.txt"),
-        lambda: run_listed(runner, r"^(\d+) of \d+ plants found", r".*(?:NOT FOUND|without it).*", "--check-plants", "--jobs", str(JOBS)))
+        lambda: run_listed(runner, r"^(\d+) of \d+ injected bugs found", r".*(?:NOT FOUND|without the bug).*",
+                           "--check-bugs", "--jobs", str(JOBS)))

@@ -126,7 +126,7 @@ Status Run::wait_until(Nanos time) {
     auto& write = *static_cast<Write*>(::io_uring_cqe_get_data(entry));
     const int written = entry->res;
     ::io_uring_cqe_seen(&ring_, entry);
-    if (written < 0) return fail(errc_from_errno(-written), "synchronous write in " + load_.dir);
+    if (written < 0) return fail(errc_from_errno(-written), "a synchronous write failed in " + load_.dir);
     write.done = true;
     Stream& stream = *write.stream;
     while (!stream.writes.empty() && stream.writes.front().done) {

@@ -31,14 +31,15 @@ std::string explain(const client::Trouble& trouble) {
       return "cannot resolve " + trouble.address.substr(0, trouble.address.rfind(':')) + ": " + trouble.cause;
     case not_connected: return "cannot connect to " + trouble.address + ": " + trouble.cause;
     case bad_certificates: return "cannot load the trust store: " + trouble.cause;
-    case no_tls: return trouble.address + " does not speak TLS";
+    case no_tls:
+      return trouble.address + " does not use TLS; check security.protocol in the --command-config file";
     case wants_tls:
       return trouble.address +
-             " closed the connection at the first request; if it wants TLS, --command-config "
-             "names a file that says so";
-    case no_agreement: return "no agreement on TLS with " + trouble.address + ": " + trouble.cause;
+             " closed the connection at the first request. If the listener requires TLS, set "
+             "security.protocol in a --command-config file";
+    case no_agreement: return "TLS handshake failed with " + trouble.address + ": " + trouble.cause;
     case not_trusted: return "the certificate of " + trouble.address + " is not trusted: " + trouble.cause;
-    case other_host: return "the certificate of " + trouble.address + " is for another host";
+    case other_host: return "the certificate of " + trouble.address + " does not match the host name";
     case bad_key_store: return "cannot load the client certificate: " + trouble.cause;
     case wants_certificate:
       return trouble.address + " requires a TLS client certificate: see --command-config";
@@ -46,18 +47,20 @@ std::string explain(const client::Trouble& trouble) {
       return trouble.address + " rejected the TLS client certificate: " + trouble.cause;
     case wants_authentication:
       return trouble.address +
-             " closed the connection, as a listener does that requires authentication: see --command-config";
+             " closed the connection. The listener probably requires authentication; pass credentials with "
+             "--command-config";
     case no_token: return "cannot get an OAuth token from " + trouble.cause;
     case login_refused:
-      return "SASL authentication failed: " + trouble.address + " refused the login: " + trouble.cause;
-    case no_version: return call + "the server does not offer it in a version that esc-bench speaks";
-    case request_too_long: return "request does not fit";
-    case no_answer: return call + "the server did not answer in time";
+      return "SASL authentication failed: " + trouble.address + " reported: " + trouble.cause;
+    case no_version: return call + "the server and esc-bench have no version of this API in common";
+    case request_too_long: return "the request is too large";
+    case no_answer: return call + "the request timed out";
     case not_sent:
     case closed: return call + "the server closed the connection";
-    case not_kafka: return call + "the server sent an impossible frame size";
-    case foreign_answer: return call + "the server's answer has no valid header";
-    case malformed_answer: return call + "the server's answer is malformed: " + trouble.cause;
+    case not_kafka:
+      return call + "the response has an invalid size; check that the address is a Kafka listener";
+    case foreign_answer: return call + "the response has an invalid header";
+    case malformed_answer: return call + "the response is malformed: " + trouble.cause;
   }
   return trouble.cause;
 }
@@ -111,7 +114,7 @@ Status ClusterClient::create_topic() {
   for (const std::string& config : options_.topic_configs) {
     const std::size_t equals = config.find('=');
     if (equals == std::string::npos)
-      return fail(Errc::invalid_argument, "--topic-config " + config + ": KEY=VALUE is expected");
+      return fail(Errc::invalid_argument, "--topic-config " + config + ": expected KEY=VALUE");
     configs.push_back({.name = std::string_view(config).substr(0, equals),
                        .value = std::string_view(config).substr(equals + 1)});
   }

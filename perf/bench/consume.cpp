@@ -136,14 +136,14 @@ void VerifyingSink::check_event(std::uint32_t partition, std::int64_t offset, By
   Partition& state = partitions_[partition];
   if (!checker_.valid(value)) {
     ++report_.damaged;
-    note("partition " + std::to_string(partition) + ": damaged event at offset " + std::to_string(offset));
+    note("partition " + std::to_string(partition) + ": damaged record at offset " + std::to_string(offset));
     return;
   }
   const Event event = *read_event(value);
   if (event.partition != partition) {
     ++report_.misplaced;
     note("partition " + std::to_string(partition) + ": offset " + std::to_string(offset) +
-         " holds an event of partition " + std::to_string(event.partition));
+         " holds a record that was sent to partition " + std::to_string(event.partition));
   }
   check_acked(state, partition, offset, event);
   check_order(state, partition, offset, event);
@@ -168,7 +168,8 @@ void VerifyingSink::check_acked(Partition& state, std::uint32_t partition, std::
   ++report_.wrong;
   note("partition " + std::to_string(partition) + ": offset " + std::to_string(offset) + " holds sequence " +
        std::to_string(event.sequence) + " of producer " + std::to_string(event.producer) +
-       ", acknowledged was " + std::to_string(sequence) + " of producer " + std::to_string(range.producer));
+       ", but was acknowledged for sequence " + std::to_string(sequence) + " of producer " +
+       std::to_string(range.producer));
 }
 
 void VerifyingSink::check_order(Partition& state, std::uint32_t partition, std::int64_t offset,
@@ -190,7 +191,8 @@ void VerifyingSink::check_order(Partition& state, std::uint32_t partition, std::
   }
   ++report_.reordered;
   note("partition " + std::to_string(partition) + ": sequence " + std::to_string(event.sequence) +
-       " of producer " + std::to_string(event.producer) + " came late, at offset " + std::to_string(offset));
+       " of producer " + std::to_string(event.producer) + " is out of order at offset " +
+       std::to_string(offset));
 }
 
 void VerifyingSink::finish() {
@@ -205,7 +207,7 @@ void VerifyingSink::finish() {
   const std::uint64_t explained = report_.acked_found + report_.wrong + report_.lost;
   if (explained >= report_.acked_events) return;
   report_.lost = report_.acked_events - report_.acked_found - report_.wrong;
-  note("acknowledged but missing in the middle of the log: " +
+  note("acknowledged records missing from the middle of a partition log: " +
        std::to_string(report_.acked_events - explained));
 }
 

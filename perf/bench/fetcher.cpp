@@ -95,7 +95,7 @@ Status Fetcher::ask(Channel& channel) {
   request.max_bytes = static_cast<std::int32_t>(options.fetch_max_bytes);
   request.topics = topics;
   const ByteView bytes = channel.dialogue.ask(channel.request, request, kFetchVersion);
-  if (bytes.empty()) return fail(Errc::too_large, "fetch request does not fit");
+  if (bytes.empty()) return fail(Errc::too_large, "the fetch request is too large");
   channel.session->socket()->queue(bytes);
   if (!channel.session->socket()->flush())
     return fail(Errc::closed, "the server closed a consumer's connection");
@@ -115,10 +115,10 @@ void Fetcher::deliver(std::uint32_t partition, ByteView records, Nanos received)
 Status Fetcher::take(Channel& channel, ByteView frame) {
   const Nanos received = monotonic_nanos();
   const auto answer = channel.dialogue.take(frame);
-  if (!answer) return fail(Errc::corruption, "the server answered a fetch that was not asked");
+  if (!answer) return fail(Errc::corruption, "the server sent a response that matches no fetch request");
   arena_.reset();
   const auto body = wire::decode<wire::FetchResponse>(*answer, kFetchVersion, arena_);
-  if (!body) return fail(Errc::corruption, std::string("malformed fetch answer: ") + body.error().reason);
+  if (!body) return fail(Errc::corruption, std::string("malformed fetch response: ") + body.error().reason);
   if (body->error_code != wire::ErrorCode::none) {
     return fail(Errc::invalid_argument, "fetch: " + std::string(wire::to_string(body->error_code)));
   }
@@ -126,7 +126,8 @@ Status Fetcher::take(Channel& channel, ByteView frame) {
   for (const auto& topic : body->responses) {
     for (const auto& partition : topic.partitions) {
       const auto index = static_cast<std::uint32_t>(partition.partition_index);
-      if (index >= positions_.size()) return fail(Errc::corruption, "fetch answer for an unknown partition");
+      if (index >= positions_.size())
+        return fail(Errc::corruption, "the fetch response contains an unknown partition");
       if (partition.error_code == wire::ErrorCode::none) {
         deliver(index, partition.records.bytes, received);
       } else if (client::passes(partition.error_code)) {
@@ -149,7 +150,8 @@ Status Fetcher::refresh() {
   auto map = ClusterClient(*plan_.options, plan_.map).wait_for_leaders(10 * kSecond);
   if (!map) return std::unexpected(map.error());
   if (map->leaders.size() != plan_.map.leaders.size())
-    return fail(Errc::closed, "no broker knows who leads the partitions");
+    return fail(Errc::closed,
+                "cannot find the partition leaders: the metadata has a different partition count");
   plan_.map = std::move(*map);
   if (const Status status = prepare(); !status) return status;
   for (const auto& channel : channels_) {
@@ -163,7 +165,7 @@ Status Fetcher::stalled() const {
     if (done(i)) continue;
     return fail(Errc::timeout,
                 "partition " + std::to_string(i) + " ends at offset " + std::to_string(plan_.to[i]) +
-                    ", but the server serves nothing from offset " + std::to_string(positions_[i]));
+                    ", but the server returns no records from offset " + std::to_string(positions_[i]));
   }
   return {};
 }

@@ -46,38 +46,43 @@ void add_choice(CLI::App& app, const std::string& name, T& value, const std::map
       ->type_name(names);
 }
 
+// Accepts the name that an option had in earlier releases. The empty group hides it from the help.
+template <class T>
+CLI::Option& add_alias(CLI::App& app, const std::string& name, T& value) {
+  return *app.add_option(name, value)->group("");
+}
+
 void add_common(CLI::App& app, Options& o) {
-  app.add_option("-b,--bootstrap", o.bootstrap, "Brokers of the cluster; one is enough")
+  app.add_option("-b,--bootstrap", o.bootstrap, "Bootstrap brokers; one is enough")
       ->envname("ESC_BOOTSTRAP")
       ->type_name("HOST:PORT[,...]")
       ->capture_default_str();
   app.add_option("--command-config", o.command_config,
-                 "How to log in, and TLS: a file of properties as Kafka's own tools take it")
+                 "Kafka client properties file with TLS and authentication settings")
       ->envname("ESC_COMMAND_CONFIG")
       ->type_name("FILE");
   app.add_option("-t,--topic", o.topic, "Topic")->capture_default_str();
   app.add_option("--json", o.json_path, "Also write the result as JSON to this file; - for stdout");
-  app.add_option("--label", o.label, "Name of the scenario: the table of the budget, and the label in JSON");
-  app.add_flag("-q,--quiet", o.quiet, "Print only what went wrong");
+  app.add_option("--label", o.label,
+                 "Scenario name, which selects the --budget table and labels the JSON result");
+  app.add_flag("-q,--quiet", o.quiet, "Do not print the report of each run");
 }
 
 void add_measuring(CLI::App& app, Options& o) {
-  app.add_option(
-         "--floor-dir", o.floor_dir,
-         "Measure the floors (a 16 KiB dsync write here, a loopback round trip) and this device's counters. "
-         "Use the file system of the server's data")
+  app.add_option("--floor-dir", o.floor_dir,
+                 "Measure the latency floor (a durable 16 KiB write in this directory plus a loopback round "
+                 "trip) and read the device's counters. Use the file system of the server's data")
       ->check(CLI::ExistingDirectory);
-  app.add_option(
-         "--floor-nodes", o.floor_nodes,
-         "Measure also the writes of an open loop (--rate) into bare logs, without a server: of 1 node, or "
-         "3 on this disk, of which 2 must have them")
+  app.add_option("--floor-nodes", o.floor_nodes,
+                 "With --rate and --floor-dir, also measure the same writes without a server, as if a "
+                 "majority of this many nodes had to store them on this disk")
       ->check(CLI::Range(1u, 5u));
-  app.add_option("--server-pid", o.server_pid, "Report CPU and memory of this process");
-  app.add_option("--repeat", o.repeat, "Measure this often; report min, median and max")
+  app.add_option("--server-pid", o.server_pid, "Report the CPU and memory usage of this process");
+  app.add_option("--repeat", o.repeat, "Number of runs; the summary shows the minimum, median and maximum")
       ->check(CLI::Range(1u, 1000u))
       ->capture_default_str();
   app.add_option("--budget", o.budget_path,
-                 "TOML file of limits for the medians; exit 1 when one is exceeded")
+                 "TOML file with limits for the medians; exit with code 1 if a limit is violated")
       ->check(CLI::ExistingFile);
   app.add_option("-d,--duration", o.duration_s, "Seconds to measure")
       ->check(CLI::Range(0.05, 86400.0))
@@ -85,110 +90,123 @@ void add_measuring(CLI::App& app, Options& o) {
 }
 
 void add_fetching(CLI::App& app, Options& o) {
-  app.add_option("--fetch-max-bytes", o.fetch_max_bytes, "Largest fetch answer")->capture_default_str();
-  app.add_option("--fetch-partition-bytes", o.fetch_partition_bytes, "... per partition")
+  app.add_option("--fetch-max-bytes", o.fetch_max_bytes, "Maximum size of a fetch response")
       ->capture_default_str();
-  app.add_option("--fetch-min-bytes", o.fetch_min_bytes, "The server waits for so many bytes")
+  app.add_option("--fetch-partition-bytes", o.fetch_partition_bytes,
+                 "Maximum bytes per partition in a fetch response")
       ->capture_default_str();
-  app.add_option("--fetch-wait-ms", o.fetch_wait_ms, "... at most so long")->capture_default_str();
+  app.add_option("--fetch-min-bytes", o.fetch_min_bytes,
+                 "Minimum bytes that the broker waits for before it responds to a fetch")
+      ->capture_default_str();
+  app.add_option("--fetch-wait-ms", o.fetch_wait_ms,
+                 "Maximum time that the broker waits for --fetch-min-bytes")
+      ->capture_default_str();
 }
 
 void add_topic(CLI::App& app, Options& o) {
   app.add_option("-p,--partitions", o.partitions,
-                 "Partitions of the topic; it is created when it does not exist")
+                 "Number of partitions; the topic is created if it does not exist")
       ->check(CLI::Range(1u, 100'000u))
       ->capture_default_str();
   app.add_option("--replication", o.replication,
-                 "Replication factor of a new topic; -1: the server's default")
+                 "Replication factor of a new topic; -1 uses the broker's default")
       ->capture_default_str();
-  app.add_option("--topic-config", o.topic_configs, "KEY=VALUE of a topic that is created; may be repeated");
+  app.add_option("--topic-config", o.topic_configs, "Setting of a new topic, as KEY=VALUE; may be repeated");
   app.add_flag("!--no-create", o.create_topic, "Fail when the topic does not exist");
 }
 
 // What an open loop brings, with a server or without.
 void add_stream(CLI::App& app, Options& o) {
-  app.add_option("-s,--event-bytes", o.event_bytes, "Size of an event's value")
+  app.add_option("-s,--record-bytes", o.event_bytes, "Size of each record's value")
       ->check(CLI::Range(kEventBytesMin, 1'000'000u))
       ->capture_default_str();
+  add_alias(app, "--event-bytes", o.event_bytes).check(CLI::Range(kEventBytesMin, 1'000'000u));
   app.add_option("-r,--rate", o.rate,
-                 "Open loop: events per second; latency counts from the moment an event is due")
+                 "Open loop: records per second. Latency is measured from each record's intended send time")
       ->check(CLI::NonNegativeNumber);
-  app.add_option("--linger-us", o.linger_us, "Open loop: longest wait for a batch to fill")
+  app.add_option("--linger-us", o.linger_us, "Open loop: maximum time to wait for a batch to fill")
       ->capture_default_str();
 }
 
 void add_load(CLI::App& app, Options& o, std::string& preset) {
   app.add_option("--preset", preset,
-                 "Closed loop: sync1, b64x1, b64x16 (batch size x in flight), c64x1 (connections)")
+                 "Closed loop: sync1 (one record in flight), b64x1 or b64x16 (1 or 16 batches of 64 in "
+                 "flight), c64x1 (64 connections with one record each)")
       ->check(CLI::IsMember(kPresets).description(""))
       ->type_name("NAME");
   app.add_option("--window", o.window, "Closed loop: batches in flight per connection")
       ->check(CLI::Range(1u, 100'000u))
       ->capture_default_str();
-  app.add_option("--batch-events", o.batch_events, "Events per batch, in open loop at most")
+  app.add_option("--batch-records", o.batch_events, "Records per batch; a maximum in an open loop")
       ->check(CLI::Range(1u, 100'000u))
       ->capture_default_str();
+  add_alias(app, "--batch-events", o.batch_events).check(CLI::Range(1u, 100'000u));
   app.add_option("--request-batches", o.request_batches,
-                 "Closed loop: batches of several partitions in one request")
+                 "Closed loop: batches per request, each for a different partition")
       ->check(CLI::Range(1u, 10'000u))
       ->capture_default_str();
-  app.add_option("--max-request-bytes", o.request_bytes_max, "Open loop: size of a request")
+  app.add_option("--max-request-bytes", o.request_bytes_max, "Open loop: maximum request size")
       ->capture_default_str();
   app.add_option("--in-flight", o.requests_in_flight, "Open loop: requests in flight per connection")
       ->check(CLI::Range(1u, 100'000u))
       ->capture_default_str();
-  app.add_option("-c,--connections", o.connections, "Producing connections; they share the rate")
+  app.add_option("-c,--connections", o.connections,
+                 "Number of producer connections; the rate is divided among them")
       ->check(CLI::Range(1u, 100'000u))
       ->capture_default_str();
-  app.add_option("--threads", o.threads, "Producing threads; they share the connections")
+  app.add_option("--threads", o.threads, "Number of producer threads; the connections are divided among them")
       ->check(CLI::Range(1u, 64u))
       ->capture_default_str();
   app.add_option("-w,--warm-up", o.warm_up_s, "Seconds of load before measuring")->capture_default_str();
-  app.add_option("--drain", o.drain_s, "Longest wait for outstanding acknowledgements at the end, seconds")
+  app.add_option("--drain", o.drain_s, "Maximum seconds to wait for outstanding acknowledgments at the end")
       ->capture_default_str();
-  app.add_option("-n,--events", o.events,
-                 "End after so many events (all connections together), or the duration");
-  app.add_flag("--spin", o.spin, "Poll the sockets instead of sleeping (needs a core of its own)");
+  app.add_option("-n,--records", o.events,
+                 "Stop after this many records in total, unless --duration ends first");
+  add_alias(app, "--events", o.events);
+  app.add_flag("--spin", o.spin, "Poll the sockets instead of sleeping (needs a dedicated CPU)");
 }
 
 void add_events(CLI::App& app, Options& o) {
-  app.add_flag("-k,--keyed", o.keyed, "Events carry a key, and the key decides their partition");
-  app.add_flag("--event-ids", o.event_ids, "Events carry a header event-id, different in each");
-  app.add_option("--keys", o.key_count, "Number of different keys")->capture_default_str();
+  app.add_flag("-k,--keyed", o.keyed, "Give each record a key, which determines its partition");
+  app.add_flag("--event-ids", o.event_ids, "Give each record a unique event-id header");
+  app.add_option("--keys", o.key_count, "Number of distinct keys")->capture_default_str();
   add_choice(app, "--partitioner", o.partitioner, kPartitioners,
-             "Events without key: sticky fills a batch, then moves on");
-  add_choice(app, "-a,--acks", o.acks, kAcks, "Who has stored an event before it is acknowledged");
-  add_choice(app, "-z,--compression", o.codec, kCodecs, "How batches are compressed");
-  app.add_option("--ack-log", o.ack_logs, "Append what was acknowledged to this file, for `verify`")
+             "Partitioner for records without a key; sticky changes partition after each batch");
+  add_choice(app, "-a,--acks", o.acks, kAcks, "The producer's acks setting (default: all)");
+  add_choice(app, "-z,--compression", o.codec, kCodecs, "Compression codec (default: none)");
+  app.add_option("--ack-log", o.ack_logs, "Append the acknowledged offsets to this file, for `verify`")
       ->expected(1);
   add_choice(app, "--on-disconnect", o.on_disconnect, kOnDisconnect,
-             "stop: end the run, exit 0 (chaos tests); reconnect: go on with whoever leads then");
-  app.add_option("--consumers", o.consumers, "Consuming connections beside the producers, in one thread")
+             "Action after a lost connection: fail (default), stop with exit code 0, or reconnect to the "
+             "current leader");
+  app.add_option("--consumers", o.consumers,
+                 "Number of consumer connections, which run in one thread alongside the producers")
       ->capture_default_str();
   app.add_flag("--consumers-late", o.consumers_late,
-               "They begin when the warm-up ends, and have all that came in it to catch up with");
-  app.add_flag("--check", o.check_crc, "Consumers check every CRC and every event");
+               "Start the consumers after the warm-up, so that they have to catch up");
+  app.add_flag("--check", o.check_crc, "Make the consumers validate every CRC and every record");
   app.add_flag("--require-durable", o.require_durable,
-               "Fail unless the device was flushed for every acknowledgement (one in flight), or at all");
+               "Fail unless the device was flushed for every request (with one in flight) or at least once "
+               "(with more). Requires --floor-dir");
 }
 
 int run(int argc, char** argv) {
   Options o;
   std::string preset;
   CLI::App app{
-      "Load, latency and proof for Kafka-compatible event logs.\n"
-      "Exit codes: 0 ok, 1 failed, over budget or not sound, 2 usage.",
+      "Benchmark a Kafka-compatible broker and verify that it loses no records.\n"
+      "Exit codes: 0 success; 1 run failed, budget violated or verification failed; 2 usage error.",
       "esc-bench"};
   app.set_version_flag("--version", app::version_line("esc-bench"));
   app.require_subcommand(1);
   CLI::App& produce =
-      *app.add_subcommand("produce", "Produce; measure throughput and acknowledgement latency");
-  CLI::App& end_to_end = *app.add_subcommand("e2e", "Produce and consume; measure until events are received");
+      *app.add_subcommand("produce", "Measure producer throughput and acknowledgment latency");
+  CLI::App& end_to_end = *app.add_subcommand("e2e", "Measure end-to-end latency from producer to consumer");
   CLI::App& consume =
-      *app.add_subcommand("consume", "Consume a topic from its beginning; measure throughput");
+      *app.add_subcommand("consume", "Measure consumer throughput from the beginning of a topic");
   CLI::App& verify = *app.add_subcommand(
-      "verify", "Read a topic completely; prove that nothing acknowledged is missing or changed");
-  CLI::App& floors = *app.add_subcommand("floor", "Measure only the floors");
+      "verify", "Read a whole topic and check that no acknowledged record is missing or changed");
+  CLI::App& floors = *app.add_subcommand("floor", "Measure disk and loopback latency without a server");
   for (CLI::App* each : {&produce, &end_to_end, &consume, &verify, &floors}) add_common(*each, o);
   for (CLI::App* each : {&produce, &end_to_end, &consume, &floors}) add_measuring(*each, o);
   for (CLI::App* each : {&produce, &end_to_end, &consume, &verify}) add_fetching(*each, o);
@@ -199,9 +217,9 @@ int run(int argc, char** argv) {
     add_load(*each, o, preset);
   }
   for (CLI::App* each : {&consume, &verify}) {
-    each->add_option("--consumers", o.consumers, "Consuming connections")->capture_default_str();
+    each->add_option("--consumers", o.consumers, "Number of consumer connections")->capture_default_str();
   }
-  consume.add_flag("--check", o.check_crc, "Check every CRC and every event");
+  consume.add_flag("--check", o.check_crc, "Validate every CRC and every record");
   verify.add_option("--ack-log", o.ack_logs, "Files written by `produce --ack-log`")
       ->check(CLI::ExistingFile);
   verify.add_flag("--from-acked", o.verify_from_acked,
@@ -224,15 +242,15 @@ int run(int argc, char** argv) {
     if (o.label.empty()) o.label = preset;
   }
   if (!preset.empty() && o.rate > 0) {
-    std::fprintf(stderr, "esc-bench: --preset is closed loop and --rate open loop: give one of them\n");
+    std::fprintf(stderr, "esc-bench: --preset (closed loop) and --rate (open loop) cannot be combined\n");
     return kExitUsage;
   }
   if (o.mode == Mode::floors && o.floor_dir.empty()) {
-    std::fprintf(stderr, "esc-bench: floor needs --floor-dir\n");
+    std::fprintf(stderr, "esc-bench: the floor command requires --floor-dir\n");
     return kExitUsage;
   }
   if (!o.budget_path.empty() && o.label.empty()) {
-    std::fprintf(stderr, "esc-bench: --budget needs --label, the table to compare with\n");
+    std::fprintf(stderr, "esc-bench: --budget requires --label, which selects a table in the budget file\n");
     return kExitUsage;
   }
   const auto access = client::use_command_config(o.mode == Mode::floors ? std::string() : o.command_config);

@@ -157,7 +157,7 @@ void wait_until(Nanos when, const Threads& threads, const std::vector<std::uniqu
     if (!progress || monotonic_nanos() < next_line) continue;
     std::uint64_t acked = 0;
     for (const auto& load : loads) acked += load->acked_so_far();
-    fmt::print(stderr, "\r  {} events/s   ", acked - before);
+    fmt::print(stderr, "\r  {} records/s   ", acked - before);
     std::fflush(stderr);
     before = acked;
     next_line += kSecond;
@@ -208,8 +208,8 @@ void add_consume_metrics(RunResult& result, const ConsumeStats& stats, double se
   add_latency(metrics, "e2e_", stats.latency.total());
   result.end_to_end_seconds = rows_of(stats.latency);
   if (stats.offset_errors > 0)
-    result.error = fmt::format("{} batches were not at their offset", stats.offset_errors);
-  if (stats.bad_events > 0) result.error = fmt::format("{} consumed events are damaged", stats.bad_events);
+    result.error = fmt::format("{} consumed batches had an unexpected offset", stats.offset_errors);
+  if (stats.bad_events > 0) result.error = fmt::format("{} consumed records are damaged", stats.bad_events);
 }
 
 // Waits for the consumer to have everything that was acknowledged, as long as it gets on.
@@ -224,7 +224,8 @@ void catch_up(const MeasuringSink& sink, std::uint64_t acked, RunResult& result)
     sleep_until(now + 5 * kMillisecond);
   }
   if (sink.run_events() < acked && result.error.empty()) {
-    result.error = fmt::format("the consumer got {} of {} acknowledged events", sink.run_events(), acked);
+    result.error =
+        fmt::format("the consumer received only {} of {} acknowledged records", sink.run_events(), acked);
   }
 }
 

@@ -50,7 +50,7 @@ Status measure_writes(Floors& floors, const std::string& dir, Nanos span) {
   if (!file) return std::unexpected(file.error());
   const bool good = write_durably(file->fd(), block.get(), kWriteBytes, span, floors.write) &&
                     write_durably(file->fd(), block.get(), kStreamBytes, span, floors.stream);
-  if (!good) return std::unexpected(system_error("synchronous write in " + dir));
+  if (!good) return std::unexpected(system_error("a synchronous write failed in " + dir));
   return {};
 }
 
@@ -79,7 +79,7 @@ Status measure_trips(obs::Histogram& histogram, std::uint32_t message_bytes, Nan
   auto* generic = reinterpret_cast<sockaddr*>(&address);
   if (listener < 0 || ::bind(listener, generic, length) != 0 || ::listen(listener, 1) != 0 ||
       ::getsockname(listener, generic, &length) != 0) {
-    return std::unexpected(system_error("loopback listener"));
+    return std::unexpected(system_error("cannot listen on the loopback interface"));
   }
   std::thread echo([&] {
     const int fd = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);

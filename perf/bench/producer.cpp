@@ -302,7 +302,7 @@ Producer::Outcome Producer::answer(Link& link, ByteView frame, Nanos now) {
   Reader reader(frame);
   const auto correlation = reader.take<std::int32_t>();
   if (link.in_flight.empty() || link.in_flight.front().correlation != correlation) {
-    stats.error = "the server answered a request that was not its turn";
+    stats.error = "the server sent a response with an unexpected correlation id";
     return Outcome::failed;
   }
   ProduceCall call = std::move(link.in_flight.front());
@@ -341,7 +341,7 @@ Producer::Outcome Producer::answer(Link& link, ByteView frame, Nanos now) {
     }
   }
   if (matched != call.batches.size()) {
-    stats.error = "the server's answer to a produce request leaves out partitions";
+    stats.error = "the produce response omits partitions of the request";
     return Outcome::failed;
   }
   if (context_.window->measures(now)) {

@@ -135,7 +135,7 @@ void print_server(const Lines& m, const RunResult& run) {
   for (const ThreadShare& thread : run.server_threads) {
     if (thread.cores >= 0.01) threads += fmt::format(" {} {:.2f}", thread.name, thread.cores);
   }
-  Lines::line("server", fmt::format("CPU {:.2f} us/event, {:.2f} cores ({}), RSS {:.0f} MB, peak {:.0f} MB",
+  Lines::line("server", fmt::format("CPU {:.2f} us/record, {:.2f} cores ({}), RSS {:.0f} MB, peak {:.0f} MB",
                                     m("server_cpu_us_per_event"), m("server_cores"),
                                     threads.empty() ? "" : threads.substr(1), m("server_rss_mb"),
                                     m("server_rss_peak_mb")));
@@ -186,15 +186,15 @@ std::vector<std::pair<std::string, Spread>> Report::spread() const {
 }
 
 std::string describe(const Options& o) {
-  if (o.mode == Mode::floors) return "floor: what no durable produce can avoid";
+  if (o.mode == Mode::floors) return "floor: disk and loopback latency without a server";
   if (o.mode == Mode::consume) {
     return fmt::format("consume: topic {}, {} connection(s){}", o.topic, std::max(o.consumers, 1u),
-                       o.check_crc ? ", every event checked" : "");
+                       o.check_crc ? ", validating every record" : "");
   }
   const std::string load =
-      o.rate > 0 ? fmt::format("open loop {} events/s, linger {} us", grouped(o.rate), o.linger_us)
+      o.rate > 0 ? fmt::format("open loop {} records/s, linger {} us", grouped(o.rate), o.linger_us)
                  : fmt::format("closed loop {} in flight", o.window);
-  return fmt::format("{}: {}, batches of {}, {} B events{}, {} partition(s), {} connection(s), acks={}{}{}",
+  return fmt::format("{}: {}, batches of {}, {} B records{}, {} partition(s), {} connection(s), acks={}{}{}",
                      mode_name(o.mode), load, o.batch_events, o.event_bytes, o.keyed ? " with keys" : "",
                      o.partitions, o.connections, o.acks == -1 ? "all" : std::to_string(o.acks),
                      o.codec == wire::Codec::none ? "" : fmt::format(", {}", codec_name(o.codec)),
@@ -205,19 +205,19 @@ void print_run(const Options& options, const RunResult& run, std::uint32_t numbe
   const Lines m(run.metrics);
   fmt::print("{} [run {}/{}]\n", describe(options), number, options.repeat);
   if (m.has("events_per_s")) {
-    Lines::line("acked", fmt::format("{} events/s, {:.1f} MB/s, {} requests/s", grouped(m("events_per_s")),
+    Lines::line("acked", fmt::format("{} records/s, {:.1f} MB/s, {} requests/s", grouped(m("events_per_s")),
                                      m("mb_per_s"), grouped(m("requests_per_s"))));
   }
   print_latency(m, "ack", "", "from the intended send time");
   if (m("unfinished_events") > 0) {
-    Lines::line("unfinished",
-                grouped(m("unfinished_events")) + " events were never acknowledged (in the latencies)");
+    Lines::line("unfinished", grouped(m("unfinished_events")) +
+                                  " records were never acknowledged (included in the latencies)");
   }
   if (m.has("consumed_events_per_s")) {
-    Lines::line("consumed", fmt::format("{} events/s, {:.1f} MB/s", grouped(m("consumed_events_per_s")),
+    Lines::line("consumed", fmt::format("{} records/s, {:.1f} MB/s", grouped(m("consumed_events_per_s")),
                                         m("consumed_mb_per_s")));
   }
-  print_latency(m, "end to end", "e2e_", "until the consumer has it");
+  print_latency(m, "end to end", "e2e_", "until the consumer receives the record");
   if (m.has("floor_p50_us")) {
     std::string text = fmt::format(
         "16 KiB dsync write p50 {:.0f} p99 {:.0f}, round trip p50 {:.0f} p99 {:.0f} us, 1 MiB writes {:.0f} "
@@ -230,19 +230,18 @@ void print_run(const Options& options, const RunResult& run, std::uint32_t numbe
     }
     Lines::line("floor", text);
     if (m.has("load_floor_p99_us")) {
-      Lines::line("bare logs",
-                  fmt::format("the same bytes without a server: p50 {:.0f}  p99 {:.0f}  p99.9 {:.0f} us",
+      Lines::line("load floor",
+                  fmt::format("the same writes without a server: p50 {:.0f}  p99 {:.0f}  p99.9 {:.0f} us",
                               m("load_floor_p50_us"), m("load_floor_p99_us"), m("load_floor_p999_us")));
     }
   }
   print_server(m, run);
   if (m.has("device_flushes_per_request")) {
-    Lines::line(
-        "device",
-        fmt::format("{:.3f} flushes and {:.3f} writes per request, {:.4f} flushes per event, "
-                    "{:.2f} bytes per byte of payload, {:.0f} MB/s",
-                    m("device_flushes_per_request"), m("device_writes_per_request"),
-                    m("device_flushes_per_event"), m("device_bytes_per_payload_byte"), m("device_mb_per_s")));
+    Lines::line("device", fmt::format("{:.3f} flushes and {:.3f} writes per request, {:.4f} flushes per "
+                                      "record, {:.2f} bytes per byte of payload, {:.0f} MB/s",
+                                      m("device_flushes_per_request"), m("device_writes_per_request"),
+                                      m("device_flushes_per_event"), m("device_bytes_per_payload_byte"),
+                                      m("device_mb_per_s")));
   }
   if (!run.error.empty()) Lines::line("FAILED", run.error);
   std::fflush(stdout);
@@ -319,8 +318,8 @@ Status check_budget(const std::string& path, const std::string& label, Report& r
     const double value = found->second.median;
     const bool good = upper ? value <= *limit : value >= *limit;
     if (!good) {
-      report.violations.push_back(
-          fmt::format("{} is {:.6g}, {} is {:.6g}", metric, value, upper ? "at most" : "at least", *limit));
+      report.violations.push_back(fmt::format("{} is {:.6g}, but must be {} {:.6g}", metric, value,
+                                              upper ? "at most" : "at least", *limit));
     }
   }
   return {};

@@ -59,7 +59,7 @@ void check_durable(const Options& options, Report& report) {
       report.violations.push_back(
           fmt::format("only {:.3f} device flushes per acknowledged request", *flushes));
     } else if (*flushes <= 0) {
-      report.violations.push_back("no device flush at all while events were acknowledged");
+      report.violations.push_back("records were acknowledged, but the device was never flushed");
     }
   }
 }
@@ -166,14 +166,15 @@ int run_verify(const Options& options) {
   const VerifyingSink::Report& found = sink.report();
   const bool sound = found.sound();
   if (!options.quiet || !sound) {
-    fmt::print("verify: {} events in {} partitions, {} of {} acknowledged found\n", found.events,
-               map->leaders.size(), found.acked_found, found.acked_events);
+    fmt::print("verify: read {} records in {} partitions, found {} of {} acknowledged records\n",
+               found.events, map->leaders.size(), found.acked_found, found.acked_events);
     fmt::print("  lost {}, wrong {}, damaged {}, misplaced {}, offset gaps {}, reordered {}\n", found.lost,
                found.wrong, found.damaged, found.misplaced, found.offset_gaps, found.reordered);
-    fmt::print("  sent twice {}, present but not in the ack log {} (both allowed)\n", found.duplicates,
+    fmt::print("  duplicates {}, present but not in the ack log {} (both allowed)\n", found.duplicates,
                found.unacknowledged);
     for (const std::string& example : found.examples) fmt::print("  {}\n", example);
-    fmt::print("{}\n", sound ? "sound: nothing acknowledged is missing" : "NOT SOUND");
+    fmt::print("{}\n", sound ? "PASSED: no acknowledged record is missing or changed"
+                             : "FAILED: records are missing, damaged or out of order");
   }
   if (!options.json_path.empty()) {
     Report report;

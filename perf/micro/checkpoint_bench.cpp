@@ -1,5 +1,5 @@
 // What checkpoints cost a data core whose Raft group has much state, at feature levels 3 and 4, on a real
-// directory (ESC_BENCH_DIR, default: the current one). docs/PERFORMANCE.md explains the counters.
+// directory (ESC_BENCH_DIR, default: the current one). perf/README.md explains the counters.
 #include <benchmark/benchmark.h>
 #include <unistd.h>
 

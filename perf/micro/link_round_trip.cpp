@@ -105,7 +105,7 @@ Status measure(const std::vector<std::string>& words) {
   end.links.set_peer({.node = end.other, .host = words[1], .port = kPort});
   end.run();
   if (!end.asks) return {};
-  if (end.times.empty()) return fail(Errc::timeout, "the other end does not answer");
+  if (end.times.empty()) return fail(Errc::timeout, "the peer does not respond");
   std::ranges::sort(end.times);
   const auto us = [&](std::size_t percent) {
     return static_cast<double>(end.times[end.times.size() * percent / 100]) / 1e3;

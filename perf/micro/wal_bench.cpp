@@ -82,7 +82,7 @@ class Bench {
     }
     state.counters["created"] = static_cast<double>(log_->stats().segments_created);
     state.counters["recycled"] = static_cast<double>(log_->stats().segments_recycled);
-    if (log_->failed()) state.SkipWithError("the log failed");
+    if (log_->failed()) state.SkipWithError("the WAL failed");
   }
   wal::Log& log() { return *log_; }
 

@@ -154,17 +154,17 @@ void Client::create_topic(std::span<const wire::CreateTopicsRequest::Config> con
                      if (body == nullptr) return done(false);
                      const Reply<wire::CreateTopicsResponse> answer(*body, kCreateTopicsVersion);
                      if (!answer || answer->topics.size() != 1)
-                       return world_.model.fail(name_ + ": malformed CreateTopics answer");
+                       return world_.model.fail(name_ + ": malformed CreateTopics response");
                      const wire::ErrorCode code = answer->topics[0].error_code;
                      done(code == wire::ErrorCode::none || code == wire::ErrorCode::topic_already_exists);
                    });
 }
 
 std::string Client::state() const {
-  std::string text = fmt::format("{}{}:", name_, asking_ ? " (asks for metadata)" : "");
+  std::string text = fmt::format("{}{}:", name_, asking_ ? " (requesting metadata)" : "");
   for (const auto& [node, link] : links_)
     text +=
-        fmt::format(" link to {}: {}, {} unanswered;", node, link->dead() ? "dead" : "open", link->waiting());
+        fmt::format(" link to {}: {}, {} in flight;", node, link->dead() ? "dead" : "open", link->waiting());
   for (const auto& [partition, node] : leaders_) text += fmt::format(" {}@{}", partition, node);
   return text;
 }
@@ -194,7 +194,7 @@ Nanos Admin::work(Nanos now) {
     if (body == nullptr) return;
     const Reply<wire::CreateTopicsResponse> answer(*body, kCreateTopicsVersion);
     if (!answer || answer->topics.size() != 1)
-      return world_.model.fail(name_ + ": malformed CreateTopics answer");
+      return world_.model.fail(name_ + ": malformed CreateTopics response");
     const wire::ErrorCode code = answer->topics[0].error_code;
     world_.trace.event(name_, "topic {}: {}", kTopic, wire::to_string(code));
     created_ = code == wire::ErrorCode::none || code == wire::ErrorCode::topic_already_exists;

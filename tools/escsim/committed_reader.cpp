@@ -97,7 +97,7 @@ void CommittedReader::fetch(KafkaLink& link, const Asked& asked) {
     if (body == nullptr || asked.auditing != auditing_) return;
     const Reply<wire::FetchResponse> answer(*body, kCommittedFetchVersion);
     if (!answer || answer->responses.size() != 1 || answer->responses[0].partitions.size() != 1)
-      return fail(asked, "malformed Fetch answer");
+      return fail(asked, "malformed Fetch response");
     if (served(answer->responses[0].partitions[0].error_code))
       take(asked, answer->responses[0].partitions[0]);
   });
@@ -113,7 +113,7 @@ void CommittedReader::ask_end(KafkaLink& link, const Asked& asked) {
     if (body == nullptr) return;
     const Reply<wire::ListOffsetsResponse> answer(*body, kCommittedEndVersion);
     if (!answer || answer->topics.size() != 1 || answer->topics[0].partitions.size() != 1)
-      return fail(asked, "malformed ListOffsets answer");
+      return fail(asked, "malformed ListOffsets response");
     if (served(answer->topics[0].partitions[0].error_code))
       take_stable(asked, answer->topics[0].partitions[0].offset);
   });
@@ -147,7 +147,8 @@ void CommittedReader::take(const Asked& asked, const wire::FetchResponse::Partit
   wire::BatchIterator batches(result.records.bytes);
   while (const auto batch = batches.next()) {
     if (!batch->crc_valid()) return fail(asked, "a damaged batch is served");
-    if (batch->base_offset() >= result.last_stable_offset) return fail(asked, "what is not stable is served");
+    if (batch->base_offset() >= result.last_stable_offset)
+      return fail(asked, "a batch at or above the last stable offset was returned");
     // The broker may skip aborted batches before the first one. Ledger::check finds a skipped committed
     // record.
     if (position > asked.offset && batch->base_offset() > position && !world_.scenario.output_compacted)
@@ -158,7 +159,8 @@ void CommittedReader::take(const Asked& asked, const wire::FetchResponse::Partit
     if (!batch->control()) {
       take_records(asked, *batch, batch->transactional() && dropping.contains(batch->producer_id()));
     } else if (!is_abort_marker(*batch) || dropping.erase(batch->producer_id()) == 0) {
-      return fail(asked, fmt::format("the marker at {} ends nothing that is listed", batch->base_offset()));
+      return fail(asked,
+                  fmt::format("the marker at {} ends no listed aborted transaction", batch->base_offset()));
     }
     position = std::max(position, batch->next_offset());
   }

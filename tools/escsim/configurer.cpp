@@ -70,11 +70,11 @@ void Configurer::ask() {
     next_ = loop_->now() + kConfigRetry;
     if (body == nullptr) {
       lost_at_ = loop_->now();
-      return world_.trace.event(name_, "no answer to a change of rules");
+      return world_.trace.event(name_, "no response to a change of the segment settings");
     }
     const Reply<wire::IncrementalAlterConfigsResponse> answer(*body, kAlterVersion);
     if (!answer || answer->responses.size() != 1)
-      return world_.model.fail(name_ + ": malformed IncrementalAlterConfigs answer");
+      return world_.model.fail(name_ + ": malformed IncrementalAlterConfigs response");
     answered(rules, answer->responses[0].error_code);
   });
 }
@@ -87,7 +87,8 @@ void Configurer::answered(const store::RollRules& rules, ErrorCode code) {
     settled_ = last_.has_value();
     next_ = loop_->now() + prng_.between(50, 900) * kMillisecond;
   } else if (!is_passing(code)) {
-    world_.model.fail(fmt::format("{}: a change of rules is refused: {}", name_, wire::to_string(code)));
+    world_.model.fail(
+        fmt::format("{}: a change of the segment settings was rejected: {}", name_, wire::to_string(code)));
   }
 }
 

@@ -121,7 +121,7 @@ void Consumer::on_answer(const Question& asked, const ByteView* body) {
   const Reply<wire::FetchResponse> answer(*body, kFetchVersion);
   const std::size_t topics = asked.passing.empty() ? 1 : 2;
   if (!answer || answer->responses.size() != topics)
-    return world_.model.fail(name_ + ": malformed Fetch answer");
+    return world_.model.fail(name_ + ": malformed Fetch response");
   bool data = false;
   bool behind = false;
   for (std::size_t t = 0; t < topics; ++t) {
@@ -131,7 +131,7 @@ void Consumer::on_answer(const Question& asked, const ByteView* body) {
     if (topic.topic != (passing ? kPassingTopic : kTopic) ||
         !std::ranges::equal(wanted, topic.partitions, {}, &Wanted::partition,
                             &wire::FetchResponse::Partition::partition_index))
-      return world_.model.fail(name_ + ": other partitions are answered than were asked for");
+      return world_.model.fail(name_ + ": the partitions of the response differ from those of the request");
     for (std::size_t i = 0; i < wanted.size(); ++i) {
       const auto& result = topic.partitions[i];
       data = data || !result.records.bytes.empty();
@@ -142,7 +142,7 @@ void Consumer::on_answer(const Question& asked, const ByteView* body) {
   }
   // However low the limits: one batch at least.
   if (behind && !data)
-    world_.model.fail(fmt::format("{}: nothing is served although there is something", name_));
+    world_.model.fail(fmt::format("{}: a fetch returned no records although records are available", name_));
 }
 
 // Told in which epoch it was asked, a leader has all that any leader before it has served.
@@ -175,7 +175,7 @@ void Consumer::take(const Question& asked, const Wanted& wanted,
   while (const auto batch = batches.next()) {
     if (batch->last_offset() < position) continue;
     if (batch->base_offset() > position) {
-      return world_.model.fail(fmt::format("{}: partition {}: asked for offset {}, was given {}", name_,
+      return world_.model.fail(fmt::format("{}: partition {}: requested offset {}, received {}", name_,
                                            partition, position, batch->base_offset()));
     }
     if (batch->last_offset() >= result.high_watermark) {
@@ -198,7 +198,7 @@ void Consumer::take_passing(const Wanted& wanted, const wire::FetchResponse::Par
   while (const auto batch = batches.next())
     world_.model.fetched_passing(std::nullopt, wanted.partition, *batch);
   if (batches.end_reason() != Errc::ok)
-    world_.model.fail(fmt::format("{}: damaged records of the passing topic were served", name_));
+    world_.model.fail(fmt::format("{}: damaged records of the temporary topic were served", name_));
 }
 
 }  // namespace esc::escsim

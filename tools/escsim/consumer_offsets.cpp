@@ -41,7 +41,7 @@ void Consumer::on_offsets(const std::vector<Wanted>& asked, const ByteView* body
   if (!answer || answer->topics.size() != 1 ||
       !std::ranges::equal(asked, answer->topics[0].partitions, {}, &Wanted::partition,
                           &Result::partition_index))
-    return world_.model.fail(name_ + ": malformed ListOffsets answer");
+    return world_.model.fail(name_ + ": malformed ListOffsets response");
   for (std::size_t i = 0; i < asked.size(); ++i) {
     const Result& result = answer->topics[0].partitions[i];
     if (result.error_code == wire::ErrorCode::none) {
@@ -69,9 +69,9 @@ void Consumer::judge_offset(const Wanted& asked, const Result& result) {
     right = right || result.offset == first || (result.offset == -1 && first >= reached);
   }
   if (!right)
-    world_.model.fail(
-        fmt::format("{}: partition {}: time {} is said to be at offset {}; read up to {}, first {}, end {}",
-                    name_, asked.partition, asked.offset, result.offset, reached, first, end));
+    world_.model.fail(fmt::format(
+        "{}: partition {}: ListOffsets maps time {} to offset {}; read up to {}, first {}, end {}", name_,
+        asked.partition, asked.offset, result.offset, reached, first, end));
 }
 
 }  // namespace esc::escsim

@@ -72,7 +72,8 @@ void Diarist::on_written(Nanos sent, const ByteView* body) {
   const auto result = body == nullptr ? std::nullopt : outcome(*body);
   if (!result || result->code != ErrorCode::none) {
     if (result && result->code == ErrorCode::invalid_timestamp)
-      world_.model.fail(name_ + ": an event is refused for its time, which is right");
+      world_.model.fail(name_ +
+                        ": a record with a correct timestamp was rejected with INVALID_TIMESTAMP (32)");
     forget_leaders();
     next_ = loop_->now() + kDiaryRetry;
     return;
@@ -83,8 +84,9 @@ void Diarist::on_written(Nanos sent, const ByteView* body) {
   const WallMs now_ms = loop_->wall_ms();
   const WallMs sent_ms = now_ms - (loop_->now() - sent) / kMillisecond;
   if (result->append_time < sent_ms - kLateMs || result->append_time > now_ms + kLateMs) {
-    world_.model.fail(fmt::format("{}: the event at offset {} got a time that is {} ms from when it was sent",
-                                  name_, result->base_offset, result->append_time - sent_ms));
+    world_.model.fail(
+        fmt::format("{}: the append time of the record at offset {} differs from its send time by {} ms",
+                    name_, result->base_offset, result->append_time - sent_ms));
   }
 }
 
@@ -100,7 +102,7 @@ void Diarist::look() {
     if (body == nullptr) return forget_leaders();
     const Reply<wire::ListOffsetsResponse> answer(*body, kStartVersion);
     if (!answer || answer->topics.size() != 1 || answer->topics[0].partitions.size() != 1)
-      return world_.model.fail(name_ + ": malformed ListOffsets answer");
+      return world_.model.fail(name_ + ": malformed ListOffsets response");
     const auto& result = answer->topics[0].partitions[0];
     if (result.error_code != ErrorCode::none) return forget_leaders();
     on_start(result.offset);
@@ -113,8 +115,8 @@ void Diarist::on_start(std::int64_t start) {
     entries_.pop_front();
     const Nanos age = loop_->now() - gone.sent;
     if (age >= world_.scenario.expires_after - kLateMs * kMillisecond) continue;
-    return world_.model.fail(fmt::format("{}: the event at offset {} is gone after {} ms, not {}", name_,
-                                         gone.offset, age / kMillisecond,
+    return world_.model.fail(fmt::format("{}: the record at offset {} was deleted after {} ms instead of {}",
+                                         name_, gone.offset, age / kMillisecond,
                                          world_.scenario.expires_after / kMillisecond));
   }
 }

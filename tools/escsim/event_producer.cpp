@@ -60,7 +60,7 @@ void EventProducer::on_answer(std::int32_t partition, const std::vector<std::uin
   const auto result = body == nullptr ? std::nullopt : outcome(*body);
   if (!result) return;
   if (result->code != wire::ErrorCode::none) {
-    world_.trace.event(name_, "partition {}: events {}.. refused: {}", partition, numbers.front(),
+    world_.trace.event(name_, "partition {}: records {}.. rejected: {}", partition, numbers.front(),
                        wire::to_string(result->code));
     forget_leaders();
     next_send_ = loop_->now() + kErrorPause;
@@ -68,7 +68,7 @@ void EventProducer::on_answer(std::int32_t partition, const std::vector<std::uin
   }
   acknowledged_ += numbers.size();
   world_.trace.fold(numbers.front(), static_cast<std::uint64_t>(result->base_offset));
-  world_.trace.note(name_, "partition {}: {} events from {} on acknowledged at offset {}", partition,
+  world_.trace.note(name_, "partition {}: {} records starting with {} acknowledged at offset {}", partition,
                     numbers.size(), numbers.front(), result->base_offset);
   for (const std::uint64_t number : numbers) world_.model.acknowledged_event(partition, number);
 }

@@ -34,7 +34,7 @@ struct Message {
   Nanos virtual_time = 0;
   char reason[kReasonBytes] = {};
 };
-static_assert(sizeof(Message) <= 4096, "written to a pipe at once");
+static_assert(sizeof(Message) <= 4096, "must fit into one atomic pipe write");
 
 struct Worker {
   pid_t pid = -1;
@@ -170,7 +170,7 @@ void Farm::on_death(Worker& worker) {
     if (::pread(worker.errors, text, sizeof text - 1, from) < 0) text[0] = '\0';
     std::string reason =
         WIFSIGNALED(status) && WTERMSIG(status) == SIGPROF
-            ? fmt::format("takes more than {} s", kStuckSeconds)
+            ? fmt::format("timed out after {} s of CPU time", kStuckSeconds)
             : fmt::format("the process died ({} {}): {}", WIFSIGNALED(status) ? "signal" : "exit code",
                           WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status), text);
     while (!reason.empty() && reason.back() == '\n') reason.pop_back();
@@ -183,7 +183,7 @@ void Farm::on_death(Worker& worker) {
 void Farm::summarise(double seconds) const {
   fmt::print(
       "{} seeds passed, {} failed in {:.1f} s ({:.1f} seeds/s with {} jobs); {:.0f} virtual s, {} records "
-      "acknowledged, {} events; commit {}\n",
+      "acknowledged, {} simulation events; commit {}\n",
       passed_, failed_, seconds, static_cast<double>(passed_ + failed_) / seconds, options_.jobs,
       static_cast<double>(virtual_time_) / 1e9, acknowledged_, events_, app::build_commit());
 }
@@ -258,7 +258,7 @@ int run_list(const std::string& path, const FarmOptions& options) {
     farm.jobs = 1;
     farm.quiet = true;
     if (!parse_entry(line, farm)) {
-      fmt::print(stderr, "escsim: {}: not a seed: {}\n", path, line);
+      fmt::print(stderr, "escsim: {}: invalid seed entry: {}\n", path, line);
       return 2;
     }
     const FarmResult result = run_seeds(farm);
@@ -276,7 +276,7 @@ int check_plants(const FarmOptions& options) {
   for (const Plant& plant : plants()) {
     if (options.simulation.plant != nullptr && options.simulation.plant != &plant) continue;
     if (plant.seeds == 0) {
-      fmt::print("{:<28} not demanded: no seed is known to find it\n", plant.name);
+      fmt::print("{:<28} skipped: no known seed finds this bug\n", plant.name);
       continue;
     }
     ++demanded;
@@ -300,18 +300,18 @@ int check_plants(const FarmOptions& options) {
     fmt::print("{:<28} {} {}\n", plant.name,
                found.failed == 0 ? fmt::format("NOT FOUND in {} seeds", plant.seeds)
                : clean           ? fmt::format("found by seed {}:", found.first_failed)
-                                 : fmt::format("seed {} FAILS without it, too:", found.first_failed),
+                                 : fmt::format("seed {} also FAILS without the bug:", found.first_failed),
                found.reason.substr(0, found.reason.find('\n')));
     std::fflush(stdout);
   }
-  fmt::print("{} of {} plants found\n", demanded - missed, demanded);
+  fmt::print("{} of {} injected bugs found\n", demanded - missed, demanded);
   return missed == 0 ? 0 : 1;
 }
 
 std::string describe(std::uint64_t seed, const SimulationReport& report) {
   return fmt::format(
-      "seed {} {} at {}: {}{}hash {:016x}, {} records acknowledged, {} leaders, {} boots, {} events, "
-      "{:.3f} virtual s",
+      "seed {} {} at {}: {}{}hash {:016x}, {} records acknowledged, {} leaders, {} boots, {} simulation "
+      "events, {:.3f} virtual s",
       seed, report.ok ? "passed" : "FAILED", app::build_commit(), report.reason, report.ok ? "" : "; ",
       report.hash, report.acknowledged, report.leaders, report.boots, report.events,
       static_cast<double>(report.virtual_time) / 1e9);

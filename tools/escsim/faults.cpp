@@ -99,7 +99,7 @@ void Faults::supervise() {
 
 void Faults::heal() {
   active_ = false;
-  world_.trace.event("faults", "everything heals");
+  world_.trace.event("faults", "all faults end");
   world_.network.unblock_all();
   world_.datagrams.mend_all();
   if (wrong_by_ != 0) set_clock_right(*wrong_clock_);
@@ -144,7 +144,7 @@ void Faults::isolate(Host& host) {
     world_.network.block(peer, host.number());
     world_.network.block(host.number(), peer);
   }
-  world_.trace.event(host.name(), "is cut off from the other nodes");
+  world_.trace.event(host.name(), "is isolated from the other nodes");
   later(prng_.between(50, 1200) * kMillisecond, &Faults::reconnect, host);
 }
 
@@ -159,7 +159,7 @@ void Faults::stall_ambushed(Host& host) {
   if (!host.running()) return;
   const Nanos time = prng_.between(20, prng_.chance(1, 2) ? 2500 : 500) * kMillisecond;
   const bool wal = prng_.chance(1, 2);
-  world_.trace.event(host.name(), "its {} stalls for {} ms", wal ? "log device" : "disk",
+  world_.trace.event(host.name(), "its {} stalls for {} ms", wal ? "WAL device" : "disk",
                      time / kMillisecond);
   host.stall_disk(world_.clock.now() + time, wal ? "/wal" : "");
   const std::uint64_t draw = prng_.below(3);
@@ -219,11 +219,11 @@ void Faults::partition() {
     if (kind != 0) world_.network.block(host->number(), peer);
   }
   states_[host->number() - 1].isolated = true;
-  world_.trace.event(host->name(), "is cut off {} {}{}",
-                     kind == 0   ? "(nothing comes in)"
-                     : kind == 1 ? "(nothing goes out)"
+  world_.trace.event(host->name(), "is isolated {} {}{}",
+                     kind == 0   ? "(inbound)"
+                     : kind == 1 ? "(outbound)"
                                  : "(both ways)",
-                     alone ? "from everybody" : "from one node", clients ? " and from clients" : "");
+                     alone ? "from all nodes" : "from one node", clients ? " and from clients" : "");
   later(prng_.between(20, 2500) * kMillisecond, &Faults::reconnect, *host);
 }
 
@@ -240,7 +240,7 @@ void Faults::sever() {
   State& state = states_[host->number() - 1];
   state.isolated = true;
   state.severed_from = (*leader)->number();
-  world_.trace.event(host->name(), "hears nothing from {}", (*leader)->name());
+  world_.trace.event(host->name(), "receives nothing from {}", (*leader)->name());
   world_.network.block(state.severed_from, host->number());
   later(prng_.between(0, 2500) * kMillisecond, &Faults::let_through, *host);
 }
@@ -329,7 +329,7 @@ void Faults::fill_disks() {
 }
 
 void Faults::empty_disk(Host& host) {
-  world_.trace.event(host.name(), "its disk has room again");
+  world_.trace.event(host.name(), "its disk has free space again");
   host.fill_disk(false);
 }
 
@@ -354,7 +354,7 @@ void Faults::shift_by_days(Host& host) {
 }
 
 void Faults::set_clock_right(Host& host) {
-  world_.trace.event(host.name(), "its wall clock is set right");
+  world_.trace.event(host.name(), "its wall clock is corrected");
   host.shift_wall(-std::exchange(wrong_by_, 0));
   later(kSecond, &Faults::trust_clock, host);
 }
@@ -474,7 +474,8 @@ std::string unsettled(const Scenario& scenario, const std::vector<std::unique_pt
                        (members.incarnations.empty() || members.incarnation_of(member->node()) == shown));
              });
     });
-    if (!settled) return fmt::format("group {}: not every node is a voter as it is now", id);
+    if (!settled)
+      return fmt::format("Raft group {}: not every node is a voter with its current incarnation", id);
   }
   return {};
 }

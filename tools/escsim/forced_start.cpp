@@ -47,10 +47,10 @@ Status Host::want_seats() {
 
 void Host::go_on_alone() {
   ESC_ASSERT(!running());
-  world_.trace.event(name_, "is to go on alone");
+  world_.trace.event(name_, "is chosen for a forced start");
   heal();  // the operator sees to it that the disk works
   if (const Status wanted = want_seats(); !wanted)
-    return world_.model.fail(name_ + " cannot go on alone: " + wanted.error().message);
+    return world_.model.fail(name_ + " cannot prepare a forced start: " + wanted.error().message);
   incarnations_.clear();  // it will be another member
 }
 
@@ -81,7 +81,7 @@ void Faults::give_up_others(Host& left) {
       host->replace_disk();
       continue;
     }
-    world_.trace.event(host->name(), "is forgotten, and keeps its data");
+    world_.trace.event(host->name(), "is left out of the forced start and keeps its data");
     states_[host->number() - 1].empty_at = world_.clock.now() + prng_.between(1, kForgottenMax);
   }
 }

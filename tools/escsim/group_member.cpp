@@ -48,7 +48,7 @@ bool GroupMember::judge(ErrorCode code) {
       // What it has read so far it may still commit while the others join.
       step_ = Step::join;
       break;
-    default: world_.model.fail(fmt::format("{}: the coordinator says {}", name_, wire::to_string(code)));
+    default: world_.model.fail(fmt::format("{}: the coordinator returned {}", name_, wire::to_string(code)));
   }
   next_ = loop_->now() + kPause;
   return false;
@@ -104,7 +104,7 @@ void GroupMember::find() {
     if (body == nullptr) return;
     const Reply<wire::FindCoordinatorResponse> answer(*body, 4);
     if (!answer || answer->coordinators.size() != 1)
-      return world_.model.fail(name_ + ": malformed FindCoordinator answer");
+      return world_.model.fail(name_ + ": malformed FindCoordinator response");
     if (answer->coordinators[0].error_code == ErrorCode::none) coordinator_ = answer->coordinators[0].node_id;
   });
 }
@@ -125,7 +125,7 @@ void GroupMember::join() {
     if (step_ == Step::audit) return;
     if (body == nullptr) return lose_coordinator();
     const Reply<wire::JoinGroupResponse> answer(*body, 9);
-    if (!answer) return world_.model.fail(name_ + ": malformed JoinGroup answer");
+    if (!answer) return world_.model.fail(name_ + ": malformed JoinGroup response");
     if (answer->error_code == ErrorCode::member_id_required) {
       member_ = answer->member_id;
       return;
@@ -157,7 +157,7 @@ void GroupMember::sync() {
     if (step_ == Step::audit) return;
     if (body == nullptr) return lose_coordinator();
     const Reply<wire::SyncGroupResponse> answer(*body, 5);
-    if (!answer) return world_.model.fail(name_ + ": malformed SyncGroup answer");
+    if (!answer) return world_.model.fail(name_ + ": malformed SyncGroup response");
     if (judge(answer->error_code)) take_assignment(answer->assignment);
   });
 }
@@ -167,7 +167,7 @@ void GroupMember::take_assignment(ByteView assignment) {
     world_.model.assigned(generation_, digit - '0', member_);
     positions_[digit - '0'] = 0;
   }
-  world_.trace.event(name_, "generation {} gives {}", generation_, as_text(assignment));
+  world_.trace.event(name_, "generation {} assigns {}", generation_, as_text(assignment));
   step_ = Step::fetch;
 }
 
@@ -187,7 +187,7 @@ void GroupMember::fetch(bool final) {
     if (body == nullptr) return lose_coordinator();
     const Reply<wire::OffsetFetchResponse> answer(*body, 7);
     if (!answer || answer->topics.size() != 1)
-      return world_.model.fail(name_ + ": malformed OffsetFetch answer");
+      return world_.model.fail(name_ + ": malformed OffsetFetch response");
     if (answer->error_code != ErrorCode::none) return lose_coordinator();
     for (const auto& partition : answer->topics[0].partitions) {
       const auto floor = floors.find(partition.partition_index);
@@ -229,7 +229,7 @@ void GroupMember::commit() {
     }
     const Reply<wire::OffsetCommitResponse> answer(*body, 8);
     if (!answer || answer->topics.size() != 1 || answer->topics[0].partitions.size() != sent.size())
-      return world_.model.fail(name_ + ": malformed OffsetCommit answer");
+      return world_.model.fail(name_ + ": malformed OffsetCommit response");
     const ErrorCode code = answer->topics[0].partitions[0].error_code;
     if (code == ErrorCode::unknown_topic_or_partition) return;  // a node that does not know the topic yet
     if (code == ErrorCode::none) {
@@ -253,7 +253,7 @@ void GroupMember::heartbeat() {
     if (step_ == Step::audit) return;
     if (body == nullptr) return lose_coordinator();
     const Reply<wire::HeartbeatResponse> answer(*body, 4);
-    if (!answer) return world_.model.fail(name_ + ": malformed Heartbeat answer");
+    if (!answer) return world_.model.fail(name_ + ": malformed Heartbeat response");
     (void)judge(answer->error_code);
   });
 }

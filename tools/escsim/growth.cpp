@@ -30,7 +30,7 @@ void Growth::advance(bool now_at_last) {
   if (!grows_) {
     if ((now < restart_at_ && !now_at_last) || !serves()) return;
     grows_ = true;
-    world_.trace.event("growth", "the first node is given others");
+    world_.trace.event("growth", "the single node grows into a cluster");
     hosts_.front()->configure(Role::member);
     restart_at_ = now + prng_.between(0, 300) * kMillisecond;
     for (std::size_t i = 1; i < hosts_.size(); ++i)

@@ -111,9 +111,9 @@ void Guest::say(const std::string& message, std::function<void(std::string_view)
   const wire::SaslAuthenticateRequest request{.auth_bytes = as_bytes(message)};
   call(request, kGuestAuthenticate, [this, then = std::move(then)](const ByteView* body) {
     const Reply<wire::SaslAuthenticateResponse> answer(*body, kGuestAuthenticate);
-    if (!answer) return world_.model.fail(name_ + ": malformed SaslAuthenticate answer");
+    if (!answer) return world_.model.fail(name_ + ": malformed SaslAuthenticate response");
     if (answer->error_code == ErrorCode::none) return then(as_text(answer->auth_bytes));
-    world_.trace.event(name_, "cannot log in: {}", wire::to_string(answer->error_code));
+    world_.trace.event(name_, "authentication failed: {}", wire::to_string(answer->error_code));
     leaves_ = true;
   });
 }
@@ -134,14 +134,14 @@ std::string Guest::forge(std::string_view challenge) const {
 }
 
 void Guest::logged_in() {
-  world_.trace.event(name_, "has logged in");
-  if (forges_) return world_.model.fail(name_ + ": may log in with another nonce than he was sent");
-  if (standing_->locked_out) judge(dialled_at_, "may log in");
+  world_.trace.event(name_, "has authenticated");
+  if (forges_) return world_.model.fail(name_ + ": authenticated with a nonce that the server did not send");
+  if (standing_->locked_out) judge(dialled_at_, "authentication succeeded");
 }
 
 void Guest::judge(Nanos asked_at, std::string_view what) {
   if (standing_->revoked_at == 0 || asked_at < standing_->revoked_at) return;
-  world_.model.fail(fmt::format("{}: {}, asked {} ms after the answer that he has no right to it any more",
+  world_.model.fail(fmt::format("{}: {}, although it began {} ms after the revocation was acknowledged",
                                 name_, what, (asked_at - standing_->revoked_at) / kMillisecond));
 }
 
@@ -172,20 +172,22 @@ void Guest::read() {
 
 void Guest::on_read(Nanos asked_at, ByteView body) {
   const Reply<wire::FetchResponse> answer(body, kGuestFetch);
-  if (!answer || answer->responses.size() != 1) return world_.model.fail(name_ + ": malformed Fetch answer");
+  if (!answer || answer->responses.size() != 1)
+    return world_.model.fail(name_ + ": malformed Fetch response");
   for (const auto& result : answer->responses[0].partitions) {
     const auto at = static_cast<std::size_t>(result.partition_index);
-    if (at >= positions_.size()) return world_.model.fail(name_ + ": another partition is answered");
+    if (at >= positions_.size())
+      return world_.model.fail(name_ + ": the response contains an unknown partition");
     if (result.error_code == ErrorCode::topic_authorization_failed) continue;
     led_here_[at] = result.error_code == ErrorCode::none;
     if (!led_here_[at]) continue;
-    judge(asked_at, "may read");
+    judge(asked_at, "a fetch succeeded");
     wire::BatchIterator batches(result.records.bytes);
     while (const auto batch = batches.next()) {
       if (standing_->revoked_at != 0 && batch->max_timestamp() > standing_->revoked_ms) {
         world_.model.fail(
-            fmt::format("{}: gets an event that was made {} ms after he had lost his right to it", name_,
-                        batch->max_timestamp() - standing_->revoked_ms));
+            fmt::format("{}: received a record that was created {} ms after its permission was revoked",
+                        name_, batch->max_timestamp() - standing_->revoked_ms));
       }
       positions_[at] = std::max(positions_[at], batch->next_offset());
     }
@@ -212,7 +214,7 @@ void Guest::on_written(Nanos asked_at, std::int32_t partition, const std::vector
   if (!result) return;
   if (result->code == ErrorCode::none) {
     acknowledged_ += numbers.size();
-    judge(asked_at, "may write");
+    judge(asked_at, "a produce request succeeded");
     return tell_acknowledged(partition, result->base_offset, numbers);
   }
   world_.trace.event(name_, "partition {}: {}", partition, wire::to_string(result->code));

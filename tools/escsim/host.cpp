@@ -226,7 +226,7 @@ void Host::after_step(std::uint32_t core) {
   for (const auto& group : shards_[core]->groups()) observe_group(*group);
   // Raft would get over it.
   if (shards_[core]->lane_metrics().broken.value() > 0)
-    world_.model.fail(fmt::format("{} is told nonsense on a link with a lane", name_));
+    world_.model.fail(fmt::format("{} received invalid data on a link with a datagram path", name_));
   const bool failed = control_->failed.load();
   if (!failed && !std::ranges::all_of(finished_, [](bool done) { return done; })) return;
   // Not from inside the loop's own callback.
@@ -242,9 +242,9 @@ void Host::after_step(std::uint32_t core) {
 
 void Host::exit_process(const std::string& why) {
   if (control_->starts_anew.load() && !rotten() && excused_.empty())
-    world_.model.fail(fmt::format("{} finds damage where there is none: {}", name_, why));
+    world_.model.fail(fmt::format("{} reports damage, but none was injected: {}", name_, why));
   if (why.find("start the newer release") != std::string::npos)
-    world_.model.fail(fmt::format("{} finds what its release cannot read: {}", name_, why));
+    world_.model.fail(fmt::format("{} found data that its release cannot read: {}", name_, why));
   world_.trace.event(name_, "exits: {}", why);
   last_failure_ = why;
   crash(sim::CrashKind::process);
@@ -361,7 +361,7 @@ bool Host::copy_is_old(const std::vector<std::unique_ptr<Host>>& hosts) const {
 // What this node has promised since is gone. It must notice, put the data aside, and learn them again.
 void Host::put_back_copy() {
   ESC_ASSERT(!running() && copied_);
-  world_.trace.event(name_, "gets back the copy of its disk from {} boot {}",
+  world_.trace.event(name_, "its disk is restored from a copy taken {} boot {}",
                      copied_->ran ? "during" : "after", copied_->boots);
   files_.put_back(copied_->disk);
   promises_.clear();
@@ -403,12 +403,12 @@ std::string Host::state() const {
                         loops_[core]->disk_ops_in_flight(), loops_[core]->connections_open(),
                         loops_[core]->receive_buffers_lent());
     for (const auto& group : shards_[core]->groups()) {
-      text += fmt::format(" group {}: {} commit {} last {} durable {} wal in flight {} live {} space {}{};",
-                          group->id().value(), to_string(group->accepting()), group->commit_index().value(),
-                          group->core().last_index().value(), group->core().durable_index().value(),
-                          group->wal().in_flight(), group->wal().live_bytes(),
-                          group->wal().space() == wal::Space::ok ? "ok" : "low",
-                          group->wal().can_write(kBlockBytes) ? "" : " cannot write");
+      text += fmt::format(
+          " Raft group {}: {} commit {} last {} durable {} wal in flight {} live {} space {}{};",
+          group->id().value(), to_string(group->accepting()), group->commit_index().value(),
+          group->core().last_index().value(), group->core().durable_index().value(), group->wal().in_flight(),
+          group->wal().live_bytes(), group->wal().space() == wal::Space::ok ? "ok" : "low",
+          group->wal().can_write(kBlockBytes) ? "" : " cannot write");
       if (group->stats().appends_dropped > 0) {
         text +=
             fmt::format(" {} appends dropped; free in memory: {} of {} bytes, {} entries, {} frames;",
@@ -458,9 +458,9 @@ void Host::observe_group(replica::Group& group) {
   incarnations_[group.id()] = group.incarnation();
   if (fresh) compare_with_promise(group);
   if (core.term() < seen.term)
-    world_.model.fail(fmt::format("{}: the term of group {} went back", name_, group.id().value()));
+    world_.model.fail(fmt::format("{}: the term of Raft group {} went back", name_, group.id().value()));
   if (core.leader() != seen.leader || core.term() != seen.term || group.leading() != seen.leading || fresh) {
-    world_.trace.event(name_, "group {}: term {} leader {}{} last {} commit {}", group.id().value(),
+    world_.trace.event(name_, "Raft group {}: term {} leader {}{} last {} commit {}", group.id().value(),
                        core.term().value(), core.leader().value(), group.leading() ? " (leading)" : "",
                        core.last_index().value(), group.commit_index().value());
   }
@@ -474,13 +474,14 @@ void Host::observe_group(replica::Group& group) {
   if (commit == seen.commit) return;
   // Raft 5.4.2: what a leader commits by counting is of its own term.
   if (led_before && core.log().term_at(commit) != core.term()) {
-    world_.model.fail(fmt::format("{}: group {}: the leader of term {} has committed entry {} of term {}",
-                                  name_, group.id().value(), core.term().value(), commit.value(),
-                                  core.log().term_at(commit).value()));
+    world_.model.fail(fmt::format(
+        "{}: Raft group {}: the leader of term {} has committed entry {} of term {}", name_,
+        group.id().value(), core.term().value(), commit.value(), core.log().term_at(commit).value()));
   }
   if (led_before) world_.model.counted(group.id(), commit, core.term(), node(), seen.members, before);
   if (commit < seen.commit)
-    world_.model.fail(fmt::format("{}: the commit index of group {} went back", name_, group.id().value()));
+    world_.model.fail(
+        fmt::format("{}: the commit index of Raft group {} went back", name_, group.id().value()));
   world_.trace.fold(number_, group.id().value(), commit.value());
   for (Index at = std::max(seen.commit.next(), core.log().snapshot_index().next()); at <= commit; ++at) {
     world_.model.committed_entry(group.id(), at, core.log().term_at(at), checksum_of(group.ring(), at),
@@ -608,14 +609,15 @@ void Host::compare_with_promise(const replica::Group& group) {
   const raft::HardState then = promise.hard_state;
   if (now.term < then.term || (now.term == then.term && then.vote != NodeId(0) && now.vote != then.vote)) {
     return world_.model.fail(fmt::format(
-        "{}: group {}: the vote for node {} in term {} was durable, now it is node {} in term {}", name_,
+        "{}: Raft group {}: the vote for node {} in term {} was durable, now it is node {} in term {}", name_,
         group.id().value(), then.vote.value(), then.term.value(), now.vote.value(), now.term.value()));
   }
   const bool known = promise.index > core.log().snapshot_index();
   if (core.last_index() < promise.index ||
       (known && promise.term != Term(0) && core.log().term_at(promise.index) != promise.term)) {
-    world_.model.fail(fmt::format("{}: group {}: entry {} of term {} was durable and is not there any more",
-                                  name_, group.id().value(), promise.index.value(), promise.term.value()));
+    world_.model.fail(
+        fmt::format("{}: Raft group {}: entry {} of term {} was durable and is not there any more", name_,
+                    group.id().value(), promise.index.value(), promise.term.value()));
   }
 }
 

@@ -27,7 +27,7 @@ void IdempotentProducer::ask_id() {
     ask_id_at_ = loop_->now() + kErrorPause;
     if (body == nullptr) return;
     const Reply<wire::InitProducerIdResponse> answer(*body, kInitVersion);
-    if (!answer) return world_.model.fail(name_ + ": malformed InitProducerId answer");
+    if (!answer) return world_.model.fail(name_ + ": malformed InitProducerId response");
     world_.trace.event(name_, "producer id {}: {}", answer->producer_id, wire::to_string(answer->error_code));
     if (answer->error_code != wire::ErrorCode::none) return;
     id_ = answer->producer_id;
@@ -98,15 +98,15 @@ void IdempotentProducer::on_answer(std::int32_t partition, std::uint64_t ticket,
     }
     return;
   }
-  world_.trace.event(name_, "partition {}: records {}.. refused: {}", partition,
+  world_.trace.event(name_, "partition {}: records {}.. rejected: {}", partition,
                      pending.batch.numbers.front(), wire::to_string(result->code));
   // Everything before the oldest is acknowledged, so it follows, or it is one of the last five.
   const bool sequence_error = result->code == wire::ErrorCode::out_of_order_sequence_number ||
                               result->code == wire::ErrorCode::invalid_producer_epoch;
   if (sequence_error && pending.sent_as_oldest) {
-    return world_.model.fail(fmt::format("{}: partition {}: records {}..: the server lost its place: {}",
-                                         name_, partition, pending.batch.numbers.front(),
-                                         wire::to_string(result->code)));
+    return world_.model.fail(
+        fmt::format("{}: partition {}: records {}..: the server lost the producer's sequence number: {}",
+                    name_, partition, pending.batch.numbers.front(), wire::to_string(result->code)));
   }
   if (!sequence_error) forget_leaders();
   lane.not_before = loop_->now() + kErrorPause;

@@ -41,7 +41,7 @@ void Jobs::heal() {
 }
 
 std::string Jobs::unhealed() const {
-  if (!reader_.quiet()) return "the output of the jobs is not there";
+  if (!reader_.quiet()) return "the output topic of the jobs does not exist";
   // A new cluster that loses its processes in its first moments may not have risen by itself.
   const bool offered = std::ranges::any_of(hosts_, [](const auto& host) {
     const replica::Group* const group = host->group(GroupId(0));

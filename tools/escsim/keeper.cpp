@@ -66,7 +66,7 @@ void Keeper::put() {
     const auto result = body == nullptr ? std::nullopt : outcome(*body);
     value.in_doubt = !result || result->code != ErrorCode::none;
     world_.trace.note(name_, "{} is {}{}", key, value.text ? value.text->substr(0, 8) : "deleted",
-                      value.in_doubt ? ", perhaps" : "");
+                      value.in_doubt ? " (outcome unknown)" : "");
     if (value.in_doubt) {
       keys_[place] = "key" + std::to_string(kKeys + puts_);
       forget_leaders();

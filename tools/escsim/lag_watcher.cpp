@@ -46,7 +46,7 @@ void LagWatcher::ask(std::int32_t number, Node& node) {
     --node.unanswered;
     if (body == nullptr) return;
     const Reply<wire::OffsetFetchResponse> answer(*body, 7);
-    if (!answer) return world_.model.fail(name_ + ": malformed OffsetFetch answer");
+    if (!answer) return world_.model.fail(name_ + ": malformed OffsetFetch response");
     if (answer->error_code != wire::ErrorCode::none) return;
     for (const auto& topic_answer : answer->topics) {
       for (const auto& partition : topic_answer.partitions) {

@@ -36,9 +36,10 @@ void Ledger::decide(std::uint64_t transaction, bool committed, std::string_view 
   if (known == nullptr || known->committed == committed) return;
   if (known->committed)
     return model_.fail(
-        fmt::format("transaction {} has two verdicts: {}, and {}", transaction, known->how, how));
+        fmt::format("transaction {} has conflicting outcomes: {}, and {}", transaction, known->how, how));
   if (committed && known->to < 0)
-    return model_.fail(fmt::format("nobody has asked to commit transaction {}, but {}", transaction, how));
+    return model_.fail(
+        fmt::format("no client requested a commit of transaction {}, but {}", transaction, how));
   known->committed = committed;
   known->how = how;
   if (!committed) return;
@@ -55,8 +56,8 @@ void Ledger::decide(std::uint64_t transaction, bool committed, std::string_view 
 void Ledger::read(const Posting& posting, bool dropped) {
   decide(posting.transaction, !dropped, dropped ? "a record of it is dropped" : "a record of it is read");
   if (dropped || model_.failed() || posting.input >= transactions_[posting.transaction].from) return;
-  model_.fail(fmt::format("transaction {}: the event of input offset {} stands twice", posting.transaction,
-                          posting.input));
+  model_.fail(fmt::format("transaction {}: the record for input offset {} is stored twice",
+                          posting.transaction, posting.input));
 }
 
 void Ledger::offset_read(std::uint32_t job, std::int64_t offset, std::uint64_t transaction,

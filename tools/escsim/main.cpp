@@ -63,37 +63,43 @@ int list_plants() {
 int run(int argc, char** argv) {
   Options options;
   CLI::App app{
-      "Runs whole clusters on virtual time, each from one seed, with faults, and checks what must hold."};
+      "Simulate whole clusters deterministically in virtual time, inject faults and check invariants. Each "
+      "run is determined by its seed."};
   app.set_version_flag("--version", app::version_line("escsim"));
   app.add_option("--seeds", options.seeds, "Run these seeds: A..B");
   app.add_option("--regress", options.list, "Run the seeds listed in this file");
   app.add_option("--seed", options.seed, "Replay one seed and print its trace")
       ->each([&](const std::string&) { options.one = true; });
-  app.add_option("--jobs", options.farm.jobs, "Processes for --seeds")->check(CLI::Range(1, 256));
-  app.add_option("--nodes", options.farm.simulation.nodes, "Nodes of every cluster; 0: the seed decides")
+  app.add_option("--jobs", options.farm.jobs, "Number of parallel processes")->check(CLI::Range(1, 256));
+  app.add_option("--nodes", options.farm.simulation.nodes,
+                 "Nodes per cluster; 0 derives the number from the seed")
       ->check(CLI::Range(0, 5));
-  app.add_option("--time", options.seconds, "Virtual seconds with faults; 0: the seed decides");
-  app.add_option("--plant", options.plant, "Plant a bug, see --list-plants");
-  app.add_flag("--list-plants", options.list_plants, "List the bugs that can be planted");
-  app.add_flag("--check-plants", options.check_plants,
-               "Show that every planted bug is found, or that of --plant");
-  app.add_option("--stop-after", options.farm.seconds_max,
-                 "Real seconds, after which no further seed is begun");
+  app.add_option("--time", options.seconds,
+                 "Virtual seconds of fault injection; 0 derives the time from the seed");
+  app.add_option("--inject", options.plant, "Inject the named bug; see --list-bugs");
+  app.add_flag("--list-bugs", options.list_plants, "List the bugs that can be injected");
+  app.add_flag("--check-bugs", options.check_plants,
+               "Check that the simulator finds every injected bug, or only the one named by --inject");
+  app.add_option("--stop-after", options.farm.seconds_max, "Stop after this many seconds of real time");
   for (const AgeName& age : kAges) {
     app.add_flag_callback(
         fmt::format("--{}", age.name), [&options, &age] { options.farm.simulation.age = age.age; }, age.what);
   }
-  app.add_flag("--transactions", options.farm.simulation.transactions, "With transactions in every seed");
-  app.add_flag("--once", options.farm.once, "Do not run every seed twice");
+  app.add_flag("--transactions", options.farm.simulation.transactions, "Use transactions in every seed");
+  app.add_flag("--once", options.farm.once, "Skip the second run of each seed, which checks determinism");
   app.add_flag("--keep-going", options.farm.keep_going, "Do not stop at the first failing seed");
-  app.add_flag("--logs", options.logs, "With --seed: the nodes' own log lines on standard error");
+  app.add_flag("--logs", options.logs, "With --seed, print the server logs on standard error");
+  // Aliases from earlier releases. The empty group hides them from the help.
+  app.add_option("--plant", options.plant)->group("");
+  app.add_flag("--list-plants", options.list_plants)->group("");
+  app.add_flag("--check-plants", options.check_plants)->group("");
   CLI11_PARSE(app, argc, argv);
   if (options.list_plants) return list_plants();
   options.farm.simulation.chaos_time = options.seconds * kSecond;
   if (!options.plant.empty()) {
     const Plant* const plant = plant_named(options.plant);
     if (plant == nullptr) {
-      fmt::print(stderr, "escsim: there is no plant '{}'; --list-plants shows them\n", options.plant);
+      fmt::print(stderr, "escsim: unknown bug '{}'; run --list-bugs for the names\n", options.plant);
       return 2;
     }
     options.farm.simulation.plant = plant;
@@ -104,7 +110,7 @@ int run(int argc, char** argv) {
   if (!options.list.empty()) return run_list(options.list, options.farm);
   if (options.one) return replay(options);
   if (options.seeds.empty() || !parse_range(options.seeds, options.farm)) {
-    fmt::print(stderr, "escsim: give --seeds A..B or --seed S\n");
+    fmt::print(stderr, "escsim: specify --seeds A..B or --seed S\n");
     return 2;
   }
   return run_farm(options.farm);

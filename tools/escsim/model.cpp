@@ -12,7 +12,7 @@ namespace esc::escsim {
 void Model::leader(GroupId group, Term term, NodeId node, std::uint64_t boot) {
   const auto [found, fresh] = leaders_.emplace(std::pair{group, term}, std::pair{node, boot});
   if (!fresh && found->second != std::pair{node, boot}) {
-    fail(fmt::format("two leaders in term {} of group {}: node {} (boot {}) and node {} (boot {})",
+    fail(fmt::format("two leaders in term {} of Raft group {}: node {} (boot {}) and node {} (boot {})",
                      term.value(), group.value(), found->second.first.value(), found->second.second,
                      node.value(), boot));
   }
@@ -25,7 +25,8 @@ void Model::complete(GroupId group, Term term, NodeId node, const raft::TermRuns
     if (entry.term == Term(0) || entry.shown >= term) continue;
     if (at <= log.last_index() && log.term_at(at) == entry.term) continue;
     return fail(fmt::format(
-        "node {} leads group {} in term {} without entry {} of term {}, which node {} has shown committed",
+        "node {} leads Raft group {} in term {} without entry {} of term {}, which node {} has shown "
+        "committed",
         node.value(), group.value(), term.value(), at.value(), entry.term.value(), entry.node.value()));
   }
 }
@@ -38,15 +39,16 @@ void Model::committed_entry(GroupId group, Index index, Term term, std::optional
   if (entry.term == Term(0)) {
     entry = {term, node, now, {}};
   } else if (entry.term != term) {
-    fail(fmt::format("entry {} of group {} is committed with term {} at node {} and with term {} at node {}",
-                     index.value(), group.value(), entry.term.value(), entry.node.value(), term.value(),
-                     node.value()));
+    fail(fmt::format(
+        "entry {} of Raft group {} is committed with term {} at node {} and with term {} at node {}",
+        index.value(), group.value(), entry.term.value(), entry.node.value(), term.value(), node.value()));
   }
   // Raft 5.3, log matching: what has the same index and term is the same.
   if (!entry.checksum) entry.checksum = checksum;
   if (checksum && checksum != entry.checksum) {
-    fail(fmt::format("entry {} of group {} is not the same at node {} as where it was shown committed before",
-                     index.value(), group.value(), node.value()));
+    fail(fmt::format(
+        "entry {} of Raft group {} is not the same at node {} as where it was shown committed before",
+        index.value(), group.value(), node.value()));
   }
 }
 
@@ -68,8 +70,9 @@ void Model::counted(GroupId group, Index index, Term term, NodeId leader, const 
     return static_cast<std::size_t>(std::ranges::count_if(members.voters, has)) >= members.majority();
   };
   if (enough(now) || enough(before)) return;
-  fail(fmt::format("node {} commits entry {} of group {} in term {}, which no majority of the voters has",
-                   leader.value(), index.value(), group.value(), term.value()));
+  fail(
+      fmt::format("node {} commits entry {} of Raft group {} in term {}, which no majority of the voters has",
+                  leader.value(), index.value(), group.value(), term.value()));
 }
 
 std::uint64_t Model::committed_end(GroupId group) const {
@@ -130,7 +133,7 @@ void Model::add(std::int32_t partition, const wire::BatchView& batch, const std:
     const Place place{partition, base + static_cast<std::int64_t>(i)};
     const auto [found, first] = places_.emplace(fresh.numbers[i], place);
     if (!first) {
-      return fail(fmt::format("record {} stands twice: partition {} offset {} and partition {} offset {}",
+      return fail(fmt::format("record {} is stored twice: partition {} offset {} and partition {} offset {}",
                               fresh.numbers[i], found->second.partition, found->second.offset, partition,
                               place.offset));
     }
@@ -158,7 +161,7 @@ void Model::acknowledged(std::int32_t partition, std::int64_t offset, std::uint6
   }
   if (found->second != place) {
     fail(fmt::format(
-        "record {} was acknowledged at partition {} offset {}, but it stands at partition {} offset {}",
+        "record {} was acknowledged at partition {} offset {}, but is stored at partition {} offset {}",
         number, partition, offset, found->second.partition, found->second.offset));
   }
 }
@@ -167,7 +170,7 @@ void Model::acknowledged_event(std::int32_t partition, std::uint64_t number) {
   ++acknowledgements_;
   const auto found = places_.find(number);
   if (found == places_.end() || found->second.partition != partition) {
-    return fail(fmt::format("event {} was acknowledged in partition {}, but no node has committed it there",
+    return fail(fmt::format("record {} was acknowledged in partition {}, but no node has committed it there",
                             number, partition));
   }
   acknowledged_.emplace(number, found->second);
@@ -189,8 +192,8 @@ std::int64_t Model::end(std::int32_t partition) const {
 void Model::assigned(std::int32_t generation, std::int32_t partition, const std::string& member) {
   const auto [owner, fresh] = owners_.emplace(std::pair{generation, partition}, member);
   if (!fresh && owner->second != member) {
-    fail(fmt::format("generation {} of the group gave partition {} to {} and to {}", generation, partition,
-                     owner->second, member));
+    fail(fmt::format("generation {} of the consumer group assigned partition {} to both {} and {}",
+                     generation, partition, owner->second, member));
   }
 }
 
@@ -201,8 +204,9 @@ std::int64_t Model::committed_floor(std::int32_t partition) const {
 
 void Model::offset_committed(std::int32_t partition, std::int64_t offset, std::int64_t floor) {
   if (offset < floor) {
-    fail(fmt::format("partition {}: the group's offset went back: {} was accepted after {} was acknowledged",
-                     partition, offset, floor));
+    fail(fmt::format(
+        "partition {}: the consumer group's offset went back: {} was accepted after {} was acknowledged",
+        partition, offset, floor));
   }
   auto& known = floors_.try_emplace(partition, -1).first->second;
   known = std::max(known, offset);
@@ -214,8 +218,8 @@ void Model::offset_read(std::int32_t partition, std::int64_t offset, std::int64_
     floors_[partition] = offset;
     return;
   }
-  fail(fmt::format("partition {}: the group's offset is lost: {} was acknowledged, {} is read", partition,
-                   floor, offset));
+  fail(fmt::format("partition {}: the consumer group's offset is lost: {} was acknowledged, but {} was read",
+                   partition, floor, offset));
 }
 
 void Model::check_partition(std::int32_t partition, std::int64_t end) {
@@ -236,9 +240,9 @@ void Model::check_final(const std::vector<std::int64_t>& ends) {
   for (const auto& [number, place] : acknowledged_) {
     const auto index = static_cast<std::size_t>(place.partition);
     if (place.partition < kPartitionsPerTopic && (index >= ends.size() || place.offset >= ends[index])) {
-      return fail(
-          fmt::format("record {} was acknowledged at partition {} offset {}, and is lost: the log ends at {}",
-                      number, place.partition, place.offset, index < ends.size() ? ends[index] : 0));
+      return fail(fmt::format(
+          "record {} was acknowledged at partition {} offset {}, but is lost: the partition log ends at {}",
+          number, place.partition, place.offset, index < ends.size() ? ends[index] : 0));
     }
   }
   for (std::size_t index = 0; index < ends.size(); ++index)
@@ -270,7 +274,7 @@ void Model::acknowledged_passing(std::int32_t index, std::int64_t base_offset,
     if (found->second.partition < kPartitionsPerTopic ||
         found->second.partition % kPartitionsPerTopic != index || found->second.offset != offset) {
       return fail(fmt::format(
-          "record {} was acknowledged at offset {} of partition {} of the passing topic, and is not there",
+          "record {} was acknowledged at offset {} of partition {} of the temporary topic, and is not there",
           numbers[i], offset, index));
     }
     acknowledged(found->second.partition, offset, numbers[i]);
@@ -282,28 +286,28 @@ void Model::fetched_passing(const std::optional<replica::TopicId>& live, std::in
   if (live) {
     const auto known = passing_.find(*live);
     if (known == passing_.end()) return fail("a topic is served that no node has shown");
-    return add(known->second + index, batch, "a consumer of the passing topic");
+    return add(known->second + index, batch, "a consumer of the temporary topic");
   }
   std::vector<std::uint64_t> numbers;
-  if (!read_numbers(batch, numbers)) return fail("a damaged batch of the passing topic is served");
+  if (!read_numbers(batch, numbers)) return fail("a damaged batch of the temporary topic is served");
   const auto found = places_.find(numbers.front());
   if (found == places_.end()) return;  // committed while its node started: the files show it
   if (found->second.partition < kPartitionsPerTopic || found->second.partition % kPartitionsPerTopic != index)
     return fail(
-        fmt::format("record {} is served in partition {} of the passing topic", numbers.front(), index));
-  add(found->second.partition, batch, "a consumer of the passing topic");
+        fmt::format("record {} is served in partition {} of the temporary topic", numbers.front(), index));
+  add(found->second.partition, batch, "a consumer of the temporary topic");
 }
 
 void Model::check_passing(const std::optional<replica::TopicId>& live,
                           const std::vector<std::int64_t>& ends) {
   if (failed() || !live) return;
   const auto known = passing_.find(*live);
-  if (known == passing_.end()) return fail("the passing topic is there, and no node has a partition of it");
+  if (known == passing_.end()) return fail("the temporary topic exists, but no node has a partition of it");
   for (const auto& [number, place] : acknowledged_) {
     const std::int32_t index = place.partition - known->second;
     if (index < 0 || index >= kPartitionsPerTopic) continue;
     if (place.offset >= ends[static_cast<std::size_t>(index)])
-      return fail(fmt::format("record {} was acknowledged at offset {} of the passing topic, and is lost",
+      return fail(fmt::format("record {} was acknowledged at offset {} of the temporary topic, and is lost",
                               number, place.offset));
   }
   for (std::size_t index = 0; index < ends.size(); ++index)

@@ -106,7 +106,7 @@ void Mover::send(std::int32_t node, const Call& call, bool may_be_late, Hear hea
   const bool trouble = may_be_late && troubled_;
   const auto late = [call](KafkaLink& link) { call(link, [](const Told&) {}); };
   if (trouble && prng_.chance(1, 20) && call_late(node, prng_.between(1, 250) * kMillisecond, late)) {
-    world_.trace.event(name_, "step {}: the request to node {} is held up", static_cast<int>(step_), node);
+    world_.trace.event(name_, "step {}: the request to node {} is delayed", static_cast<int>(step_), node);
     return hear({});
   }
   const bool lost = trouble && prng_.chance(1, 30);
@@ -114,7 +114,7 @@ void Mover::send(std::int32_t node, const Call& call, bool may_be_late, Hear hea
   call(*link_to(node), [this, node, lost, hear = std::move(hear)](const Told& told) {
     --asking_;
     world_.trace.fold(static_cast<std::uint64_t>(told.code), static_cast<std::uint64_t>(told.number));
-    world_.trace.note(name_, "step {}, epoch {}: node {} says {} {} {}{}", static_cast<int>(step_),
+    world_.trace.note(name_, "step {}, epoch {}: node {} returns {} {} {}{}", static_cast<int>(step_),
                       who_.epoch, node, wire::to_string(told.code), told.number, told.epoch,
                       lost ? ", which is lost" : "");
     hear(lost ? Told{} : told);
@@ -149,8 +149,8 @@ void Mover::proceed(const Told& told, Step next) {
 
 void Mover::refused(ErrorCode code) {
   if (!says_fenced(code) && !says_abort(code)) {
-    return world_.model.fail(fmt::format("{}: step {} is answered with {}", name_, static_cast<int>(step_),
-                                         wire::to_string(code)));
+    return world_.model.fail(
+        fmt::format("{}: step {} failed with {}", name_, static_cast<int>(step_), wire::to_string(code)));
   }
   // Other partitions may still answer. If it is fenced, the coordinator says so again.
   if (!open_) return restart();
@@ -192,7 +192,7 @@ void Mover::locate() {
   const std::int64_t floor = stable ? ledger_.moved(job_) : trusts ? *floor_at_init_ : 0;
   ask_coordinator(true, fetch_offset_call(who_, input_, stable), [this, floor](const Told& told) {
     if (told.code != ErrorCode::none)
-      return world_.model.fail(fmt::format("{}: OffsetFetch says {}", name_, wire::to_string(told.code)));
+      return world_.model.fail(fmt::format("{}: OffsetFetch returned {}", name_, wire::to_string(told.code)));
     ledger_.offset_read(job_, told.number, told.transaction, floor);
     const std::int64_t offset = std::max<std::int64_t>(told.number, 0);
     if (step_ == Step::peek) return before_end();
@@ -357,7 +357,7 @@ void Mover::on_ended(const Told& told) {
     // Who is fenced cannot learn what became of an earlier copy. Nor who keeps its epoch: a late
     // AddPartitionsToTxn may have begun another transaction since.
     const bool certain = !open_->repeated || (second && says_abort(told.code));
-    if (commits && certain) ledger_.decide(open_->number, false, "its commit is refused");
+    if (commits && certain) ledger_.decide(open_->number, false, "its commit is rejected");
     if (!commits || !certain || says_fenced(told.code)) open_.reset();
     return refused(told.code);
   }

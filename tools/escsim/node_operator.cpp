@@ -49,7 +49,7 @@ void NodeOperator::ask(std::int8_t action, std::uint32_t node) {
     next_ = loop_->now() + kAlterNodesRetry;
     if (body == nullptr) return;
     const Reply<wire::AlterNodesResponse> answer(*body, kAlterNodesVersion);
-    if (!answer) return world_.model.fail(name_ + ": malformed answer");
+    if (!answer) return world_.model.fail(name_ + ": malformed response");
     answered(action, node, answer->error_code);
   });
 }
@@ -62,7 +62,8 @@ void NodeOperator::answered(std::int8_t action, std::uint32_t node, wire::ErrorC
   if (code == wire::ErrorCode::none) {
     // Also what is as it was asked for is committed once more.
     if (world_.model.committed_end(GroupId(0)) <= committed_)
-      world_.model.fail(name_ + ": a change is answered, and nothing was committed since it was asked for");
+      world_.model.fail(
+          name_ + ": a membership change was acknowledged, but no entry was committed after the request");
     if (adds) {
       out_.erase(node);
       // What was answered holds: it need not be asked for again.
@@ -72,7 +73,7 @@ void NodeOperator::answered(std::int8_t action, std::uint32_t node, wire::ErrorC
     }
     next_ = loop_->now() + prng_.between(0, adds ? 2000 : 1500) * kMillisecond;
   } else if (adds) {
-    world_.model.fail(name_ + ": an addition is refused");
+    world_.model.fail(name_ + ": a request to add a node was rejected");
   } else {
     next_ = loop_->now() + prng_.between(50, 300) * kMillisecond;
   }

@@ -118,7 +118,7 @@ void Officer::take() {
 
 void Officer::taken(ErrorCode code) {
   const Nanos now = loop_->now();
-  world_.trace.event(name_, "takes a right away ({}): {}", static_cast<int>(way_), wire::to_string(code));
+  world_.trace.event(name_, "revokes access ({}): {}", static_cast<int>(way_), wire::to_string(code));
   // Not found: an earlier try has done it, and nobody has said since when.
   if (code != ErrorCode::none && code != ErrorCode::resource_not_found) return;
   taking_ = false;
@@ -137,7 +137,7 @@ void Officer::give(Way way, Done done) {
   guest_->password = password_;
   using User = wire::AlterUserRequest;
   const Done told = [this, way, done = std::move(done)](ErrorCode code) {
-    world_.trace.event(name_, "gives a right ({}): {}", static_cast<int>(way), wire::to_string(code));
+    world_.trace.event(name_, "grants access ({}): {}", static_cast<int>(way), wire::to_string(code));
     const bool there = (way == Way::deletion && code == ErrorCode::duplicate_resource) ||
                        (way == Way::denial && code == ErrorCode::resource_not_found);
     done(there ? ErrorCode::none : code);
@@ -167,7 +167,7 @@ void Officer::ask(const Request& request, std::int16_t version, Look look, Done 
                      ErrorCode code = ErrorCode::request_timed_out;
                      if (body != nullptr) {
                        const Reply<Response> answer(*body, version);
-                       if (!answer) return world_.model.fail(name_ + ": malformed answer");
+                       if (!answer) return world_.model.fail(name_ + ": malformed response");
                        code = look(*answer.operator->());
                      }
                      if (code == ErrorCode::request_timed_out)

@@ -148,7 +148,7 @@ constexpr Plant of_lanes(std::string_view name, std::string_view what, std::uint
           .what = what,
           .seeds = seeds,
           .apply = [](shard::ShardOptions& options) { options.group.lane.plant = kPlant; },
-          .sign = "on a link with a lane",
+          .sign = "on a link with a datagram path",
           .age = Age::lanes};
 }
 
@@ -166,20 +166,20 @@ constexpr std::array kPlants = std::to_array<Plant>({
      Mistake::none,
      Age::fresh,
      hold_up_logs},
-    {"old_term_commit", "entries of earlier terms are committed by counting", 300,
+    {"old_term_commit", "entries of earlier terms are committed by counting replicas", 300,
      [](shard::ShardOptions& options) { options.group.plant = raft::Plant::old_term_commit; }},
     {"conflict_off_by_one", "a follower keeps the first conflicting entry", 60,
      [](shard::ShardOptions& options) { options.group.plant = raft::Plant::conflict_off_by_one; }},
-    {"vote_without_log_check", "votes for candidates with a shorter log", 60,
+    {"vote_without_log_check", "a node votes for a candidate with a shorter Raft log", 60,
      [](shard::ShardOptions& options) { options.group.plant = raft::Plant::vote_without_log_check; }},
-    {"prefix_unchecked", "entries are appended whatever precedes them", 100,
+    {"prefix_unchecked", "a follower appends entries without checking the preceding entry", 100,
      [](shard::ShardOptions& options) { options.group.plant = raft::Plant::prefix_unchecked; }},
-    {"progress_outlives_disk", "what a replaced disk had acknowledged still counts", 60,
+    {"progress_outlives_disk", "a node's acknowledgments still count after its disk was replaced", 60,
      [](shard::ShardOptions& options) { options.group.plant = raft::Plant::progress_outlives_disk; },
      "are older than those that"},
     {"learner_counted", "learners count for commits", 60,
      [](shard::ShardOptions& options) { options.group.plant = raft::Plant::learner_counted; }},
-    {"incarnation_ignored", "answers count whoever has the node's disk now", 1200,
+    {"incarnation_ignored", "responses count regardless of the sender's incarnation", 1200,
      [](shard::ShardOptions& options) { options.group.replica_plant = replica::Plant::incarnation_ignored; }},
     {"blank_disk_is_member", "a blank disk votes under its old id at once", 150,
      [](shard::ShardOptions& options) {
@@ -199,11 +199,11 @@ constexpr std::array kPlants = std::to_array<Plant>({
      [](shard::ShardOptions& options) {
        options.group.replica_plant = replica::Plant::waiters_done_at_step_down;
      }},
-    {"replay_applies_uncommitted", "a restart takes everything durable for committed", 100,
+    {"replay_applies_uncommitted", "a restart treats every durable entry as committed", 100,
      [](shard::ShardOptions& options) {
        options.group.replica_plant = replica::Plant::replay_applies_uncommitted;
      }},
-    {"checkpoint_past_durable", "the checkpoint covers what the own log does not have", 900,
+    {"checkpoint_past_durable", "a checkpoint covers entries that are not durable in the local WAL", 900,
      [](shard::ShardOptions& options) {
        options.group.replica_plant = replica::Plant::checkpoint_past_durable;
      },
@@ -213,7 +213,7 @@ constexpr std::array kPlants = std::to_array<Plant>({
        options.group.replica_plant = replica::Plant::checkpoint_without_sync;
      },
      "the checkpoint says"},
-    {"offsets_kept_at_step_down", "offsets of uncommitted records are not taken back", 100,
+    {"offsets_kept_at_step_down", "offsets of uncommitted records are not rolled back", 100,
      [](shard::ShardOptions& options) {
        options.group.replica_plant = replica::Plant::offsets_kept_at_step_down;
      },
@@ -230,17 +230,18 @@ constexpr std::array kPlants = std::to_array<Plant>({
      [](shard::ShardOptions& options) {
        options.group.replica_plant = replica::Plant::producers_kept_at_step_down;
      }},
-    {"vote_not_repeated", "frames after the vote forget it", 60,
+    {"vote_not_repeated", "WAL frames written after a vote omit the vote", 60,
      [](shard::ShardOptions& options) { options.group.wal.plant = wal::Plant::vote_not_repeated; }},
     {"commit_recorded_early", "frames record everything written as committed", 150,
      [](shard::ShardOptions& options) { options.group.wal.plant = wal::Plant::commit_recorded_early; }},
-    {"damage_taken_for_tail", "a log ends at its first bad frame, also when that was durable", 100,
+    {"damage_taken_for_tail",
+     "recovery ends the WAL at the first damaged frame, even if that frame was durable", 100,
      [](shard::ShardOptions& options) { options.group.wal.plant = wal::Plant::damage_taken_for_tail; }},
-    {"damage_keeps_incarnation", "who puts damaged data aside stays the member that he was", 100,
+    {"damage_keeps_incarnation", "a replica keeps its incarnation after it quarantines damaged data", 100,
      [](shard::ShardOptions& options) {
        options.group.replica_plant = replica::Plant::damage_keeps_incarnation;
      }},
-    {"watermark_early", "frames in flight are called durable", 200,
+    {"watermark_early", "frames in flight are recorded as durable", 200,
      [](shard::ShardOptions& options) { options.group.wal.plant = wal::Plant::watermark_early; },
      "was durable; nothing has been changed"},
     {"event_ids_not_in_checkpoint", "event ids are forgotten with every restart and snapshot", 200,
@@ -251,13 +252,13 @@ constexpr std::array kPlants = std::to_array<Plant>({
      [](shard::ShardOptions& options) {
        options.group.replica_plant = replica::Plant::event_id_without_commit;
      }},
-    {"produce_without_commit", "producers are answered when their records are appended", 60,
+    {"produce_without_commit", "records are acknowledged when they are appended, before the commit", 60,
      [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::produce_without_commit; }},
     {"groups_not_saved", "consumer groups are left out of checkpoints", 60,
      [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::groups_not_saved; }},
-    {"nodes_changed_early", "an operator is answered when a change of the nodes is proposed", 60,
+    {"nodes_changed_early", "a membership change is acknowledged when it is proposed", 60,
      [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::nodes_changed_early; }},
-    {"deleted_partitions_stay", "groups do not follow the deletion of a topic", 60,
+    {"deleted_partitions_stay", "Raft groups keep the partitions of a deleted topic", 60,
      [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::deleted_partitions_stay; },
      "of a deleted topic are still there"},
     {"fetch_parts_overlap", "one partition's records are read over the end of another's", 30,
@@ -266,15 +267,15 @@ constexpr std::array kPlants = std::to_array<Plant>({
      [](shard::ShardOptions& options) {
        options.broker.groups_options.plant = coord::Plant::sync_before_commit;
      }},
-    {"generation_not_fenced", "offsets of members of old generations are taken", 150,
+    {"generation_not_fenced", "offset commits from old generations are accepted", 150,
      [](shard::ShardOptions& options) {
        options.broker.groups_options.plant = coord::Plant::generation_not_fenced;
      }},
-    {"old_copy_is_member", "data that went back in time take part as if they had not", 400,
+    {"old_copy_is_member", "a replica restored from an old copy participates as if it were current", 400,
      [](shard::ShardOptions& options) { options.group.replica_plant = replica::Plant::old_copy_is_member; },
      "still has damaged data"},
     {.name = "own_clock_expires",
-     .what = "event ids end by the leader's own clock, whatever the others say",
+     .what = "event ids expire by the leader's clock alone",
      .seeds = 100,
      .apply = expire_by_own_clock,
      .nodes = 3,
@@ -285,14 +286,14 @@ constexpr std::array kPlants = std::to_array<Plant>({
            s.wall_every = 300 * kMillisecond;
          }},
     {.name = "own_clock_stamps",
-     .what = "append times are the leader's own clock, whatever the others say",
+     .what = "append times come from the leader's clock alone",
      .seeds = 100,
      .apply =
          [](shard::ShardOptions& options) { options.group.replica_plant = replica::Plant::own_clock_stamps; },
      .nodes = 3,
      .surround = keep_a_diary},
     {.name = "own_clock_deletes",
-     .what = "events are deleted by the leader's own clock, whatever the others say",
+     .what = "retention deletes records by the leader's clock alone",
      .seeds = 100,
      .apply = expire_by_own_clock,
      .nodes = 3,
@@ -302,7 +303,7 @@ constexpr std::array kPlants = std::to_array<Plant>({
            s.event_producers = 0;
          }},
     {.name = "own_clock_judges",
-     .what = "events are refused that are ahead of the leader's own clock",
+     .what = "record timestamps are validated against the leader's clock alone",
      .seeds = 100,
      .apply = [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::own_clock_judges; },
      .nodes = 3,
@@ -312,7 +313,7 @@ constexpr std::array kPlants = std::to_array<Plant>({
            s.append_time = false;
          }},
     {.name = "renewals_ignored",
-     .what = "the copy of a node that ran is taken for its newest data",
+     .what = "a copy taken from a running node is treated as its newest data",
      .seeds = 100,
      .apply =
          [](shard::ShardOptions& options) { options.group.replica_plant = replica::Plant::renewals_ignored; },
@@ -328,7 +329,7 @@ constexpr std::array kPlants = std::to_array<Plant>({
            s.chaos_time = 5 * kSecond;
          }},
     {.name = "compaction_not_told",
-     .what = "a snapshot does not say up to where its records were compacted",
+     .what = "a snapshot omits the offset up to which its records were compacted",
      .seeds = 60,
      .apply =
          [](shard::ShardOptions& options) {
@@ -338,7 +339,7 @@ constexpr std::array kPlants = std::to_array<Plant>({
      .nodes = 3,
      .surround = learn_and_forget},
     {.name = "log_start_not_told",
-     .what = "whoever learns a partition has its deleted records, too",
+     .what = "a resynchronized replica also has the partition's deleted records",
      .seeds = 400,
      .apply =
          [](shard::ShardOptions& options) {
@@ -348,7 +349,7 @@ constexpr std::array kPlants = std::to_array<Plant>({
      .nodes = 3,
      .surround = learn_and_forget},
     {.name = "full_disk_forgets",
-     .what = "a checkpoint that a full disk has refused counts as written",
+     .what = "a checkpoint that failed on a full disk counts as written",
      .seeds = 60,
      .apply =
          [](shard::ShardOptions& options) {
@@ -367,109 +368,115 @@ constexpr std::array kPlants = std::to_array<Plant>({
            s.chaos_time = 6 * kSecond;
          }},
     {.name = "last_change_forgotten",
-     .what = "a controller that loses its office takes its last change for not made",
+     .what = "a controller that loses leadership assumes that its last change was not applied",
      .seeds = 400,
      .apply =
          [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::last_change_forgotten; },
      .surround = lose_offices},
     {.name = "forced_start_loses",
-     .what = "a forced start with a node that lacks something committed",
+     .what = "a forced start uses a node that lacks committed entries",
      .seeds = 400,
      .mistake = Mistake::wrong_survivor,
      .age = Age::forced},
     {.name = "forced_start_repeated",
-     .what = "every start gives up the other nodes",
+     .what = "every start repeats the forced reconfiguration",
      .seeds = 60,
      .mistake = Mistake::at_every_start,
      .age = Age::forced},
     {.name = "lease_from_answer",
-     .what = "a node goes by its rules for five seconds from the answer of the leader, not from its question",
+     .what = "the five-second authorization lease starts at the leader's response instead of the request",
      .seeds = 0,  // the answer has to be a second late, and nothing may follow it
      .apply = [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::lease_from_answer; },
      .nodes = 3,
      .age = Age::secured,
      .surround = change_rights},
     {.name = "revoked_early",
-     .what = "the change of a right is answered while nodes may go by the old one",
+     .what = "a revocation is acknowledged while nodes may still use the old permission",
      .seeds = 200,
      .apply = [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::revoked_early; },
      .nodes = 3,
      .age = Age::secured,
      .surround = change_rights},
     {.name = "old_rights_stay",
-     .what = "what rules have allowed somebody once outlives them",
+     .what = "a permission outlives the ACL that granted it",
      .seeds = 30,
      .apply = [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::old_rights_stay; },
      .age = Age::secured},
     {.name = "parked_fetch_unchecked",
-     .what = "a fetch that has waited is answered whatever has changed meanwhile",
+     .what = "a delayed fetch completes without being authorized again",
      .seeds = 100,
      .apply =
          [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::parked_fetch_unchecked; },
      .age = Age::secured,
      .surround = change_rights},
     {.name = "allow_before_deny",
-     .what = "a rule that allows wins over one that denies",
+     .what = "an ALLOW ACL overrides a DENY ACL",
      .seeds = 30,
      .apply = [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::allow_before_deny; },
      .age = Age::secured},
     {.name = "half_a_change",
-     .what = "of several rules that are made at once some are lost",
+     .what = "some ACLs are lost when several are created at once",
      .seeds = 30,
      .apply = [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::half_a_change; },
      .age = Age::secured},
     {.name = "nonce_by_suffix",
-     .what = "a login may answer another challenge that only ends like the one that was sent",
+     .what = "SCRAM accepts a nonce that merely ends with the one that the server sent",
      .seeds = 30,
      .apply = [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::nonce_by_suffix; },
      .age = Age::secured},
     {.name = "level_raised_early",
-     .what = "a cluster gets a new level while some node cannot read it",
+     .what = "the feature level is raised before every node supports it",
      .seeds = 30,
      .apply = [](shard::ShardOptions& options) { options.broker.plant = broker::Plant::level_raised_early; },
      .age = Age::upgraded},
     of_transactions<txn::Plant::end_before_commit>(
-        "end_before_commit", "an EndTxn is answered when its decision is appended", 200, jobs_lose_leaders),
+        "end_before_commit", "EndTxn is acknowledged when its decision is appended, before the commit", 200,
+        jobs_lose_leaders),
     of_transactions<txn::Plant::ends_not_resent>(
-        "ends_not_resent", "a new coordinator does not tell other groups of earlier ends", 200,
+        "ends_not_resent", "a new coordinator does not resend earlier outcomes to other Raft groups", 200,
         jobs_lose_leaders),
     of_transactions<txn::Plant::old_epoch_joins>("old_epoch_joins",
-                                                 "a group joins a transaction with an epoch that is over", 60,
+                                                 "a Raft group joins a transaction with a stale epoch", 60,
                                                  only_jobs, "did not end"),
     of_transactions<txn::Plant::over_instead_of_end>(
-        "over_instead_of_end", "a group that joins after a commit is told to abort", 200, jobs_lose_leaders),
+        "over_instead_of_end", "a Raft group that joins after a commit receives an abort", 200,
+        jobs_lose_leaders),
     of_transactions<txn::Plant::late_end_taken>(
         "late_end_taken", "an EndTxn of an older connection ends the next transaction", 60),
     of_transactions<txn::Plant::init_before_done>(
-        "init_before_done", "an epoch is given before all groups know the last end", 60),
+        "init_before_done", "a new epoch is assigned before all Raft groups have the previous outcome", 60),
     of_transactions<txn::Plant::add_before_done>(
-        "add_before_done", "the next transaction of an epoch begins before all groups know the last end", 60),
+        "add_before_done",
+        "the next transaction of an epoch begins before all Raft groups have the previous outcome", 60),
     of_transactions<replica::Plant::batch_ahead_of_end>(
         "batch_ahead_of_end", "a producer's next batch overtakes the end of its last transaction", 60),
     of_transactions<replica::Plant::ends_without_number>(
-        "ends_without_number", "a late copy of an end ends the next transaction of its epoch", 200,
-        jobs_hear_late),
+        "ends_without_number", "a delayed duplicate of an outcome ends the next transaction of its epoch",
+        200, jobs_hear_late),
     of_transactions<replica::Plant::transactions_not_in_checkpoint>(
         "transactions_not_in_checkpoint", "restarts and snapshots forget transactions", 60,
         jobs_lose_leaders),
     of_transactions<replica::Plant::aborted_keys_compacted>(
         "aborted_keys_compacted", "aborted values replace committed ones", 60, jobs_are_compacted),
     of_transactions<replica::Plant::survivors_stay_transactional>(
-        "survivors_stay_transactional", "what compaction keeps is taken for part of an aborted transaction",
-        60, jobs_are_compacted),
+        "survivors_stay_transactional",
+        "records that survive compaction are treated as part of an aborted transaction", 60,
+        jobs_are_compacted),
     of_transactions<replica::Plant::aborted_ids_kept>(
-        "aborted_ids_kept", "the ids of aborted events count as seen", 60, jobs_have_ids),
+        "aborted_ids_kept", "the event ids of aborted records count as seen", 60, jobs_have_ids),
     of_transactions<broker::Plant::join_not_awaited>(
-        "join_not_awaited", "a batch is acknowledged before the coordinator knows of its group", 60,
-        jobs_lose_leaders),
-    of_transactions<broker::Plant::stable_is_high_watermark>("stable_is_high_watermark",
-                                                             "readers are served what is not decided", 60),
+        "join_not_awaited", "a batch is acknowledged before the coordinator has registered its Raft group",
+        60, jobs_lose_leaders),
+    of_transactions<broker::Plant::stable_is_high_watermark>(
+        "stable_is_high_watermark", "read_committed consumers receive records of open transactions", 60),
     of_transactions<broker::Plant::staged_offsets_stable>(
-        "staged_offsets_stable", "offsets of a transaction that is not over count as stable", 60),
-    of_lanes<peer::Plant::not_poured>("lane_not_poured", "a send by TCP leaves open parcels behind", 150),
-    of_lanes<peer::Plant::frames_counted>("lane_frames_counted", "a doubled frame stands for a lost one", 60),
-    of_lanes<peer::Plant::held_acknowledged>("lane_held_acknowledged",
-                                             "a parcel is acknowledged before those in front of it", 60),
+        "staged_offsets_stable", "offsets of an open transaction count as stable", 60),
+    of_lanes<peer::Plant::not_poured>(
+        "lane_not_poured", "a TCP send does not first resend unacknowledged datagram messages", 150),
+    of_lanes<peer::Plant::frames_counted>("lane_frames_counted",
+                                          "a duplicated frame is counted in place of a lost one", 60),
+    of_lanes<peer::Plant::held_acknowledged>(
+        "lane_held_acknowledged", "a datagram message is acknowledged before earlier messages", 60),
 });
 
 }  // namespace
@@ -481,7 +488,7 @@ std::span<const Plant> plants() {
 bool is_sign_of(const Plant& plant, std::string_view reason) {
   if (!plant.sign.empty()) return reason.find(plant.sign) != std::string_view::npos;
   constexpr std::string_view kOther[] = {"no progress", "the process died", "not deterministic",
-                                         "takes more than"};
+                                         "timed out after"};
   return std::ranges::none_of(kOther, [&](std::string_view start) { return reason.starts_with(start); });
 }
 

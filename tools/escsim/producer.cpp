@@ -80,7 +80,7 @@ std::optional<std::vector<Sender::Outcome>> Sender::outcomes(ByteView body, std:
                            ? answer->responses[0].partition_responses
                            : wire::Array<wire::ProduceResponse::Partition>{};
   if (!std::ranges::equal(parts, results, {}, &Part::partition, &wire::ProduceResponse::Partition::index)) {
-    world_.model.fail(name_ + ": malformed Produce answer");
+    world_.model.fail(name_ + ": malformed Produce response");
     return std::nullopt;
   }
   std::vector<Outcome> out;
@@ -92,7 +92,7 @@ std::optional<std::vector<Sender::Outcome>> Sender::outcomes(ByteView body, std:
 std::optional<Sender::Outcome> Sender::outcome(ByteView body) {
   const Reply<wire::ProduceResponse> answer(body, kProduceVersion);
   if (!answer || answer->responses.size() != 1 || answer->responses[0].partition_responses.size() != 1) {
-    world_.model.fail(name_ + ": malformed Produce answer");
+    world_.model.fail(name_ + ": malformed Produce response");
     return std::nullopt;
   }
   const auto& result = answer->responses[0].partition_responses[0];
@@ -130,7 +130,7 @@ void Producer::on_answer(std::span<const Part> parts, const ByteView* body) {
 
 void Producer::on_outcome(const Part& part, const Outcome& result) {
   if (result.code != wire::ErrorCode::none) {
-    world_.trace.event(name_, "partition {}: records {}.. refused: {}", part.partition,
+    world_.trace.event(name_, "partition {}: records {}.. rejected: {}", part.partition,
                        part.batch.numbers.front(), wire::to_string(result.code));
     forget_leaders();
     next_send_ = loop_->now() + kErrorPause;

@@ -72,7 +72,7 @@ bool Host::lose_block(const std::string& path, std::uint64_t at, const std::stri
       files_.corrupt(path, i, static_cast<std::uint8_t>(mask));
   }
   world_.trace.event(name_, "the block at byte {} of {} {}", at, path,
-                     other == nullptr ? "was never written" : "holds what belongs elsewhere");
+                     other == nullptr ? "was never written" : "holds a misdirected write");
   return true;
 }
 
@@ -158,7 +158,7 @@ void Host::judge_unreadable() {
   const bool met = files_.fault_for(io::DiskOp::Kind::read, latent_->path) == ENODATA;
   if (!met) return calm_unreadable();
   if (paused_ || !std::exchange(latent_->met, true)) return;
-  world_.model.fail(fmt::format("{}: {} could not be read, and nobody took notice", name_, latent_->path));
+  world_.model.fail(fmt::format("{}: the node ignored a read error in {}", name_, latent_->path));
 }
 
 // A replay may have written the bytes anew, retention may have removed them.
@@ -178,7 +178,7 @@ void Host::calm() {
   const auto bytes = io::read_whole_file(files, latent_->path, kFileBytesMax);
   if (bytes && latent_->at < bytes->size() && (*bytes)[latent_->at] == latent_->flipped)
     files_.corrupt(latent_->path, latent_->at, latent_->mask);
-  world_.trace.event(name_, "the bit in {} is well again", latent_->path);
+  world_.trace.event(name_, "the flipped bit in {} is restored", latent_->path);
   latent_.reset();
 }
 
@@ -202,7 +202,8 @@ void Host::check_repair(const replica::Group& group) {
   const auto rotten = rotten_.find(group.id());
   const raft::Incarnation known = incarnation(group.id());
   if (latent_ && latent_->group == group.id() && latent_->incarnation != group.incarnation()) {
-    world_.trace.event(name_, "group {} has put its data aside, found by a reader", group.id().value());
+    world_.trace.event(name_, "Raft group {} has quarantined its data after a read found damage",
+                       group.id().value());
     promises_.erase(group.id());
     if (latent_->unreadable) files_.clear_faults();
     latent_.reset();
@@ -218,15 +219,15 @@ void Host::check_repair(const replica::Group& group) {
   }
   if (rotten == rotten_.end()) {
     if (known != raft::Incarnation(0) && known != group.incarnation())
-      world_.model.fail(fmt::format("{}: group {} has another incarnation, although nothing was damaged",
+      world_.model.fail(fmt::format("{}: Raft group {} has another incarnation, although nothing was damaged",
                                     name_, group.id().value()));
     return;
   }
   if (rotten->second == group.incarnation()) {
     world_.model.fail(
-        fmt::format("{}: group {} goes on with data that are damaged", name_, group.id().value()));
+        fmt::format("{}: Raft group {} continues with damaged data", name_, group.id().value()));
   }
-  world_.trace.event(name_, "group {} has put its data aside", group.id().value());
+  world_.trace.event(name_, "Raft group {} has quarantined its data", group.id().value());
   promises_.erase(group.id());
   rotten_.erase(rotten);
 }

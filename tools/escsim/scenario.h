@@ -136,24 +136,32 @@ struct AgeName {
   const char* what;
 };
 inline constexpr std::array kAges = {
-    AgeName{Age::plain, "plain", "Without ambushes, as the first regression seeds"},
-    AgeName{Age::sound, "sound", "Without bit flips, as the seeds before those"},
-    AgeName{Age::steady, "steady", "Without topics that come and go, as the seeds before those"},
-    AgeName{
-        Age::fixed, "fixed",
-        "Without rules of segments that change, and sectors that cannot be read, as the seeds before those"},
-    AgeName{Age::narrow, "narrow", "Without requests for several partitions, as the seeds before those"},
-    AgeName{Age::whole, "whole", "Without clusters that begin as one node, as the seeds before those"},
+    AgeName{Age::plain, "plain",
+            "For old regression seeds: like --sound, and without targeted crashes, lost disks, consumer "
+            "groups or deduplication"},
+    AgeName{Age::sound, "sound", "For old regression seeds: like --steady, and without bit flips"},
+    AgeName{Age::steady, "steady",
+            "For old regression seeds: like --fixed, and without repeated topic creation and deletion"},
+    AgeName{Age::fixed, "fixed",
+            "For old regression seeds: like --narrow, and without changing segment settings or unreadable "
+            "sectors"},
+    AgeName{Age::narrow, "narrow",
+            "For old regression seeds: like --whole, and without multi-partition requests"},
+    AgeName{Age::whole, "whole",
+            "For old regression seeds: like --fresh, and without clusters that begin as one node"},
     AgeName{Age::fresh, "fresh",
-            "Without data and clocks that go back, full clusters, and topics that forget, as the seeds "
-            "before those"},
-    AgeName{Age::lasting, "lasting",
-            "Without events that expire, and copies of nodes that run, as the seeds before those"},
-    AgeName{Age::direct, "direct", "Without transactions, as the seeds before those"},
-    AgeName{Age::forced, "forced", "With forced starts, when a majority's disks are lost"},
-    AgeName{Age::upgraded, "upgraded", "With nodes of the release before, upgraded one by one and set back"},
-    AgeName{Age::secured, "secured", "With users who log in, and lose their rights and get them back"},
-    AgeName{Age::lanes, "lanes", "With lanes, whose datagrams are lost, doubled, damaged and overtaken"},
+            "For old regression seeds: like --lasting, and without data or clock rollbacks, full clusters, "
+            "compaction or record deletion"},
+    AgeName{
+        Age::lasting, "lasting",
+        "For old regression seeds: like --direct, and without expiring records or copies of running nodes"},
+    AgeName{Age::direct, "direct", "For old regression seeds: run without transactions"},
+    AgeName{Age::forced, "forced", "Lose the disks of a majority and recover with a forced start"},
+    AgeName{Age::upgraded, "upgraded",
+            "Start nodes on an earlier release, then upgrade and downgrade them one by one"},
+    AgeName{Age::secured, "secured", "Authenticate users, and revoke and restore their permissions"},
+    AgeName{Age::lanes, "lanes",
+            "Enable the datagram path, and drop, duplicate, damage and reorder datagrams"},
 };
 
 // The same seed always gives the same scenario. `nodes` 0: the seed decides.

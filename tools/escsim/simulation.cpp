@@ -306,17 +306,18 @@ std::string Simulation::unhealthy() const {
 // Whom the cluster does not serve as it did before, or nothing.
 std::string Simulation::unhealed() const {
   if (std::string why = unhealthy(); !why.empty()) return why;
-  if (!faults_.done()) return "no node was forced to go on alone";
-  if (!admin_.quiet()) return "the topic is not there";
+  if (!faults_.done()) return "the forced start has not happened";
+  if (!admin_.quiet()) return "the topic does not exist";
   if (operator_ != nullptr && !operator_->quiet()) return "the operator is not done";
   if (upgrader_ != nullptr && !upgrader_->quiet()) return "the upgrade is not finalized";
   if (tenant_ != nullptr && tenant_->changes() <= changes_at_heal_)
-    return "the passing topic does not change";
-  if (configurer_ != nullptr && !configurer_->quiet()) return "the rules of the topic are not settled";
-  if (officer_ != nullptr && !officer_->quiet()) return "the guest does not have his rights back";
+    return "the temporary topic does not change";
+  if (configurer_ != nullptr && !configurer_->quiet())
+    return "the segment settings of the topic are still changing";
+  if (officer_ != nullptr && !officer_->quiet()) return "the guest's permissions have not been restored";
   for (std::size_t i = 0; i < producers_.size(); ++i) {
     if (producers_[i]->acknowledged() <= acknowledged_at_heal_[i])
-      return fmt::format("producer {} gets no acknowledgement", i);
+      return fmt::format("producer {} receives no acknowledgment", i);
   }
   if (!members_.empty() && commits() <= commits_at_heal_) return "no member commits its offsets";
   return jobs_ == nullptr ? "" : jobs_->unhealed();
@@ -330,7 +331,7 @@ std::string_view Simulation::unfinished() const {
   if (busy(watcher_)) return "a request for consumer lag has no response";
   if (busy(keeper_)) return "the producer of the compacted topic is not done";
   if (busy(diarist_)) return "expired records are not deleted";
-  if (busy(tenant_)) return "the passing topic is still changing";
+  if (busy(tenant_)) return "the temporary topic is still changing";
   return busy(jobs_) ? "a transactional job is not done" : "";
 }
 
@@ -343,27 +344,28 @@ std::string Simulation::converged() const {
     const replica::Group* first = nullptr;
     for (const auto& host : hosts_) {
       const replica::Group* group = host->group(GroupId(id));
-      if (group == nullptr) return host->name() + " has no group " + std::to_string(id);
+      if (group == nullptr) return host->name() + " has no Raft group " + std::to_string(id);
       if (first == nullptr) first = group;
       if (group->commit_index() != first->commit_index()) {
-        return fmt::format("group {}: commit {} at {}, {} at {}", id, first->commit_index().value(),
+        return fmt::format("Raft group {}: commit {} at {}, {} at {}", id, first->commit_index().value(),
                            hosts_[0]->name(), group->commit_index().value(), host->name());
       }
       // A new cluster that loses its processes in its first moments may not have risen by itself.
       if (upgrader_ != nullptr && group->level() != kLevelMax)
-        return fmt::format("group {}: level {} at {}", id, group->level().value(), host->name());
+        return fmt::format("Raft group {}: feature level {} at {}", id, group->level().value(), host->name());
       if (group->partitions().size() != first->partitions().size())
-        return fmt::format("group {}: replicas have different partitions", id);
+        return fmt::format("Raft group {}: replicas have different partitions", id);
       for (const replica::Partition* partition : group->partitions()) {
         const replica::Partition* twin = first->find(partition->id());
         if (twin == nullptr || twin->high_watermark() != partition->high_watermark() ||
             twin->log_start_offset() != partition->log_start_offset())
-          return fmt::format("group {}: partition {} differs at {}", id, partition->identity().index,
+          return fmt::format("Raft group {}: partition {} differs at {}", id, partition->identity().index,
                              host->name());
         if (configurer_ != nullptr && !configurer_->holds(*partition))
-          return fmt::format("group {}: segments of partition {} end by other rules at {}: {} bytes, {} ms",
-                             id, partition->identity().index, host->name(), partition->log().rolling().bytes,
-                             partition->log().rolling().ms);
+          return fmt::format(
+              "Raft group {}: partition {} has different segment settings at {}: {} bytes, {} ms", id,
+              partition->identity().index, host->name(), partition->log().rolling().bytes,
+              partition->log().rolling().ms);
       }
     }
   }
@@ -384,7 +386,7 @@ std::string Simulation::passing_topic() const {
     }
   }
   if (partitions == 0 || partitions == kPassingPartitions) return {};
-  return fmt::format("{} of {} partitions of the passing topic are there", partitions, kPassingPartitions);
+  return fmt::format("only {} of {} partitions of the temporary topic exist", partitions, kPassingPartitions);
 }
 
 SimulationReport Simulation::run() {

@@ -92,8 +92,8 @@ void Tenant::changed(ErrorCode code, ErrorCode already, Step next) {
   if (code != ErrorCode::none && code != already) return;
   const bool may_be_late = lost_at_ != 0 && loop_->now() <= lost_at_ + kTenantLost;
   if (code == already && !in_doubt_ && !may_be_late)
-    world_.model.fail(
-        fmt::format("{}: is told {}, and nobody else changes its topic", name_, wire::to_string(code)));
+    world_.model.fail(fmt::format("{}: received {}, although no other client changes its topic", name_,
+                                  wire::to_string(code)));
   in_doubt_ = false;
   ++changes_;
   step_ = next;
@@ -125,7 +125,7 @@ void Tenant::create() {
     if (body == nullptr) return lose();
     const Reply<wire::CreateTopicsResponse> answer(*body, kCreateVersion);
     if (!answer || answer->topics.size() != 1)
-      return world_.model.fail(name_ + ": malformed CreateTopics answer");
+      return world_.model.fail(name_ + ": malformed CreateTopics response");
     const auto& topic = answer->topics[0];
     if (topic.error_code == ErrorCode::request_timed_out) lose();
     if (topic.error_code == ErrorCode::none) world_.model.created(topic.topic_id.bytes);
@@ -145,7 +145,7 @@ void Tenant::remove() {
     if (body == nullptr) return lose();
     const Reply<wire::DeleteTopicsResponse> answer(*body, kDeleteVersion);
     if (!answer || answer->responses.size() != 1)
-      return world_.model.fail(name_ + ": malformed DeleteTopics answer");
+      return world_.model.fail(name_ + ": malformed DeleteTopics response");
     const ErrorCode code = answer->responses[0].error_code;
     if (code == ErrorCode::request_timed_out) lose();
     // A stopped tenant has its last topic deleted or leaves it, as the moment has it.
@@ -205,10 +205,10 @@ void Tenant::produce(std::int32_t partition) {
                         numbers.front(), numbers.back(), result->base_offset);
       return world_.model.acknowledged_passing(partition, result->base_offset, numbers);
     }
-    world_.trace.event(name_, "partition {}: records {}.. refused: {}", partition, numbers.front(),
+    world_.trace.event(name_, "partition {}: records {}.. rejected: {}", partition, numbers.front(),
                        wire::to_string(result->code));
     if (!is_expected(result->code))
-      world_.model.fail(fmt::format("{}: a producer is told {}", name_, wire::to_string(result->code)));
+      world_.model.fail(fmt::format("{}: a producer received {}", name_, wire::to_string(result->code)));
     forget_leaders();
   });
 }
@@ -235,7 +235,7 @@ void Tenant::on_trimmed(std::int32_t partition, std::int64_t offset, const ByteV
   if (body == nullptr) return;
   const Reply<wire::DeleteRecordsResponse> answer(*body, kTrimVersion);
   if (!answer || answer->topics.size() != 1 || answer->topics[0].partitions.size() != 1)
-    return world_.model.fail(name_ + ": malformed DeleteRecords answer");
+    return world_.model.fail(name_ + ": malformed DeleteRecords response");
   if (answer->topics[0].partitions[0].error_code != ErrorCode::none) return;
   world_.trace.event(name_, "partition {} begins at offset {} now", partition, offset);
   std::int64_t& trimmed = trimmed_[static_cast<std::size_t>(partition)];
@@ -250,7 +250,7 @@ bool Tenant::judge_start(std::int32_t partition, std::int64_t start, std::int64_
                     name_, partition, floor, start));
   if (start > asked)
     world_.model.fail(
-        fmt::format("{}: partition {} begins at offset {}, and nobody has deleted records behind {}", name_,
+        fmt::format("{}: partition {} begins at offset {}, but no client deleted records beyond {}", name_,
                     partition, start, asked));
   return start >= floor && start <= asked;
 }
@@ -282,7 +282,7 @@ void Tenant::on_fetched(std::int32_t partition, std::int64_t floor, const ByteVi
   if (body == nullptr) return;
   const Reply<wire::FetchResponse> answer(*body, kTenantFetchVersion);
   if (!answer || answer->responses.size() != 1 || answer->responses[0].partitions.size() != 1)
-    return world_.model.fail(name_ + ": malformed Fetch answer");
+    return world_.model.fail(name_ + ": malformed Fetch response");
   const auto& result = answer->responses[0].partitions[0];
   std::int64_t& position = positions_[static_cast<std::size_t>(partition)];
   const bool trimmed =
@@ -295,7 +295,7 @@ void Tenant::on_fetched(std::int32_t partition, std::int64_t floor, const ByteVi
     // A node that does not know yet of the new topic has shown the old one, and deleted records of that.
     const bool beyond = result.error_code == ErrorCode::offset_out_of_range && step_ == Step::use;
     if (!beyond && !is_expected(result.error_code))
-      world_.model.fail(fmt::format("{}: a consumer is told {}", name_, wire::to_string(result.error_code)));
+      world_.model.fail(fmt::format("{}: a consumer received {}", name_, wire::to_string(result.error_code)));
     if (beyond) position = trimmed_[static_cast<std::size_t>(partition)] = 0;
     forget_leaders();
     return;
@@ -312,7 +312,7 @@ void Tenant::take(std::int32_t partition, ByteView records) {
   while (const auto batch = batches.next()) {
     if (batch->last_offset() < position) continue;
     if (batch->base_offset() > position) {
-      return world_.model.fail(fmt::format("{}: partition {}: asked for offset {}, was given {}", name_,
+      return world_.model.fail(fmt::format("{}: partition {}: requested offset {}, received {}", name_,
                                            partition, position, batch->base_offset()));
     }
     world_.model.fetched_passing(id, partition, *batch);

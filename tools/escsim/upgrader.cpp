@@ -66,7 +66,7 @@ void Upgrader::replace_one() {
   if (left.empty()) return;
   Host& host = *left[prng_.below(left.size())];
   host.install(goal_);
-  world_.trace.event(name_, "{} gets the release that can do level {}", host.name(), goal_.value());
+  world_.trace.event(name_, "{} gets the release that supports feature level {}", host.name(), goal_.value());
   host.terminate();
 }
 
@@ -78,16 +78,17 @@ void Upgrader::ask() {
     next_ = loop_->now() + kUpgradeRetry;
     if (body == nullptr) return;
     const Reply<wire::UpgradeResponse> answer(*body, kUpgradeVersion);
-    if (!answer) return world_.model.fail(name_ + ": malformed answer");
+    if (!answer) return world_.model.fail(name_ + ": malformed response");
     answered(answer->error_code, Level(static_cast<std::uint16_t>(answer->level)));
   });
 }
 
 void Upgrader::answered(wire::ErrorCode code, Level level) {
-  world_.trace.event(name_, "finalize: {}, level {}", wire::to_string(code), level.value());
+  world_.trace.event(name_, "finalize: {}, feature level {}", wire::to_string(code), level.value());
   // A release before does not know the question, or how far this one goes.
   if (code != wire::ErrorCode::none || level < kLevelMax) return;
-  if (!all_replaced()) return world_.model.fail(name_ + ": finalized, and not every node can follow");
+  if (!all_replaced())
+    return world_.model.fail(name_ + ": the upgrade was finalized before every node supported it");
   finalized_ = true;
 }
 
