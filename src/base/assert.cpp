@@ -9,7 +9,7 @@ namespace esc {
 void assert_failed(const char* expression, const char* file, int line, const char* message) {
   char text[512];
   const int length = std::snprintf(
-      text, sizeof text, "escd: internal invariant broken, aborting to protect the log: %s (%s:%d) %s\n",
+      text, sizeof text, "escd: internal invariant broken, aborting to protect the data: %s (%s:%d) %s\n",
       expression, file, line, message);
   if (length > 0) {
     const auto size =

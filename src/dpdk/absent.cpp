@@ -5,10 +5,9 @@ namespace esc::dpdk {
 namespace {
 
 auto absent() {
-  return fail(
-      Errc::unsupported,
-      "this escd was built without DPDK: take tuning.net.lane = \"xdp\", or install libdpdk-dev and build "
-      "again in an empty build directory");
+  return fail(Errc::unsupported,
+              "this escd was built without DPDK: set tuning.net.datagram_path = \"xdp\", or install "
+              "libdpdk-dev and rebuild in an empty build directory");
 }
 
 }  // namespace

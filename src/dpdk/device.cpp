@@ -66,7 +66,8 @@ class Complaints {
 
 Status refused(const std::string& what, int error) {
   return fail(Errc::unsupported, what + " (" + Complaints::all().first_or(error) +
-                                     "): see BYPASS.md for what DPDK needs, and which cards it drives here");
+                                     "): see /usr/share/doc/escd/reference/kernel-bypass.md for DPDK's "
+                                     "requirements and the supported network cards");
 }
 
 std::atomic<bool>& reset_flag() {
@@ -104,8 +105,8 @@ Status start_dpdk(const io::Card& card, const std::vector<std::uint32_t>& cpus) 
   Complaints::all().begin();
   const int result = rte_eal_init(static_cast<int>(arguments.size()), arguments.data());
   (void)::sched_setaffinity(0, sizeof before, &before);
-  if (result < 0) return refused("DPDK does not start", rte_errno);
-  if (rte_eth_dev_count_avail() == 0) return refused("DPDK has no driver that takes " + card.name, ENODEV);
+  if (result < 0) return refused("cannot initialize DPDK", rte_errno);
+  if (rte_eth_dev_count_avail() == 0) return refused("DPDK has no driver for " + card.name, ENODEV);
   return {};
 }
 
@@ -125,34 +126,37 @@ Status may_open_ports(const std::string& device) {
 #ifdef __x86_64__
   if (!__builtin_cpu_supports("sse4.2"))
     return fail(Errc::unsupported,
-                "DPDK needs a processor with SSE 4.2: give a virtual machine that of its host");
+                "DPDK needs a processor with SSE 4.2: in a virtual machine, use the host's CPU model");
 #endif
   if (const auto card = io::find_pci_card(device)) {
     if (card->driver != "vfio-pci")
       return fail(Errc::unsupported,
-                  device + " is not bound to vfio-pci: driverctl set-override " + device + " vfio-pci");
+                  device + " is not bound to vfio-pci: run driverctl set-override " + device + " vfio-pci");
     std::error_code error;
     const std::string group =
         "/dev/vfio" /
         std::filesystem::read_symlink("/sys/bus/pci/devices/" + device + "/iommu_group", error).filename();
     if (error || ::access(group.c_str(), R_OK | W_OK) != 0)
-      return fail(Errc::unsupported, "this process may not use the IOMMU group of " + device +
-                                         ": switch the IOMMU on, and give " + group +
-                                         " to its user, as BYPASS.md does");
+      return fail(Errc::unsupported,
+                  "this process cannot access the IOMMU group of " + device +
+                      ": enable the IOMMU, and make " + group +
+                      " accessible to the service user (see /usr/share/doc/escd/reference/kernel-bypass.md)");
     if (has_huge_pages()) return {};
-    return fail(Errc::unsupported,
-                "there are no huge pages, and DPDK needs them for a card: sysctl vm.nr_hugepages=256");
+    return fail(
+        Errc::unsupported,
+        "no huge pages are available, and DPDK needs them for a PCI device: run sysctl vm.nr_hugepages=256");
   }
   if (device.contains(':'))
     return fail(Errc::unsupported, "there is no PCI device \"" + device +
-                                       "\": correct tuning.net.lane_device; lspci -D lists them");
+                                       "\": correct tuning.net.datagram_device; lspci -D lists the devices");
   if (device.find_first_of(",=[]") != std::string::npos)
-    return fail(Errc::unsupported, "DPDK cannot be told the name \"" + device + "\": rename the interface");
+    return fail(Errc::unsupported,
+                "DPDK does not accept the interface name \"" + device + "\": rename the interface");
   const int socket = ::socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0);
   if (socket < 0)
     return fail(Errc::unsupported,
-                "this process may not open packet sockets: give the service the drop-in of BYPASS.md, or run "
-                "as root");
+                "this process may not open packet sockets: install the systemd drop-in "
+                "/usr/share/escd/kernel-bypass.conf, or run as root");
   ::close(socket);
   return {};
 }

@@ -54,11 +54,11 @@ std::unexpected<Error> listen_failure(int error, const std::string& host, std::u
   const std::string name = host.find(':') == std::string::npos ? host : "[" + host + "]";
   std::string message = "cannot listen on " + name + ":" + std::to_string(port) + ": " + std::strerror(error);
   if (error == EADDRINUSE) {
-    message += "; another process has this port: stop it (ss -ltnp shows it) or choose another port";
+    message += "; another process uses this port, so stop it (ss -ltnp shows it) or choose another port";
     return fail(Errc::already_exists, std::move(message));
   }
   if (error == EADDRNOTAVAIL) message += "; this machine has no such address (ip address lists them)";
-  if (error == EACCES) message += "; ports below 1024 need CAP_NET_BIND_SERVICE: choose a higher port";
+  if (error == EACCES) message += "; ports below 1024 need CAP_NET_BIND_SERVICE, so choose a higher port";
   return fail(errc_from_errno(error), std::move(message));
 }
 

@@ -344,7 +344,7 @@ void NetEngine::detach(ConnectionId id) {
   Connection* const connection = table_.find(id);
   if (connection == nullptr || connection->closing || connection->detaching) return;
   ESC_ASSERT_MSG(connection->connected && !connection->sending && !connection->paused,
-                 "only a quiet connection can change hands");
+                 "only an idle connection can be detached");
   ESC_ASSERT(connection->link != nullptr);
   connection->detaching = true;
   if (connection->linked()) connection->unlink();  // starved

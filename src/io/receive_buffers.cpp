@@ -34,7 +34,7 @@ Status ReceiveBuffers::open(SubmissionRing& ring) {
   memory_ = static_cast<std::byte*>(map_pages(std::size_t{count_} * buffer_bytes_));
   shared_ = static_cast<io_uring_buf_ring*>(map_pages(offered_ * sizeof(io_uring_buf)));
   if (memory_ == nullptr || shared_ == nullptr) {
-    return fail(Errc::no_space, "no memory for " + std::to_string(count_) + " receive buffers of " +
+    return fail(Errc::no_space, "cannot allocate " + std::to_string(count_) + " receive buffers of " +
                                     std::to_string(buffer_bytes_) + " bytes: lower their number");
   }
   io_uring_buf_reg registration{};
@@ -44,7 +44,7 @@ Status ReceiveBuffers::open(SubmissionRing& ring) {
   const int result = io_uring_register_buf_ring(&ring.raw(), &registration, 0);
   if (result < 0) {
     return fail(Errc::unsupported,
-                std::string("the kernel refuses a ring of receive buffers: ") + std::strerror(-result));
+                std::string("cannot register the ring of receive buffers: ") + std::strerror(-result));
   }
   io_uring_buf_ring_init(shared_);
   is_lent_.assign(count_, false);

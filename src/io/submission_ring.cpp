@@ -122,7 +122,7 @@ void SubmissionRing::start() {
   // Not io_uring_enable_rings(): the shared library of liburing 2.3 forgets to export it.
   const int result =
       io_uring_register(static_cast<unsigned>(ring_.ring_fd), IORING_REGISTER_ENABLE_RINGS, nullptr, 0);
-  ESC_ASSERT_MSG(result == 0, "io_uring refuses to start");
+  ESC_ASSERT_MSG(result == 0, "cannot enable the io_uring");
   // Optional comfort: without it every enter looks the descriptor up.
   (void)io_uring_register_ring_fd(&ring_);
   limit_workers();

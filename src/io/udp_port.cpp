@@ -94,9 +94,9 @@ Result<std::unique_ptr<Port>> open_udp_port(const PortsWanted& wanted, std::uint
   if (!socket.valid() || when_released(EADDRINUSE, [&] { return ::bind(socket.get(), any, bytes); }) != 0 ||
       ::getsockname(socket.get(), any, &bytes) != 0) {
     const std::string why = std::strerror(errno);
-    return fail(Errc::io_error, "UDP port " + std::to_string(port) + " of " + ipv4_text(wanted.ip) +
-                                    " is not to be had (" + why +
-                                    "): choose another tuning.net.lane_port, or 0 for any that is free");
+    return fail(Errc::io_error, "UDP port " + std::to_string(port) + " on " + ipv4_text(wanted.ip) +
+                                    " is not available (" + why +
+                                    "): choose another tuning.net.datagram_port, or 0 for any free port");
   }
   // A lost fragment would cost the whole datagram, and ports that bypass the kernel take none.
   const int never_fragment = IP_PMTUDISC_PROBE;

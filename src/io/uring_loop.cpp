@@ -151,7 +151,7 @@ Status UringLoopImpl::open() {
   wake_fd_ = ::eventfd(0, EFD_CLOEXEC);
   if (wake_fd_ < 0) {
     return fail(Errc::io_error,
-                std::string("cannot make an eventfd: ") + std::strerror(errno) + "; raise RLIMIT_NOFILE");
+                std::string("cannot create an eventfd: ") + std::strerror(errno) + "; raise RLIMIT_NOFILE");
   }
   listen_for_wakes();
   // While the kernel polls, nobody would look at a port that wakes nobody.

@@ -61,7 +61,7 @@ Result<std::vector<std::byte>> read_whole_file(Files& files, const std::string& 
   if (!size) return std::unexpected(size.error());
   if (*size > bytes_max) {
     return fail(Errc::too_large, path + " has " + std::to_string(*size) + " bytes, more than the " +
-                                     std::to_string(bytes_max) + " that this kind of file may have");
+                                     std::to_string(bytes_max) + " allowed for this kind of file");
   }
   std::vector<std::byte> contents(*size);
   const Result<std::uint64_t> read = files.read(file.handle(), 0, contents);

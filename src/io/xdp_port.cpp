@@ -181,7 +181,7 @@ Status XdpPort::open(const PortsWanted& wanted, std::uint32_t queue) {
   if (!socket_.valid() || !share_memory(receive_chunks)) {
     const std::string why = std::strerror(errno);
     return fail(Errc::no_space,
-                "AF_XDP gets no memory (" + why + "): raise the limit of locked memory by " +
+                "cannot allocate memory for AF_XDP (" + why + "): raise the locked memory limit by " +
                     std::to_string(std::uint64_t{receive_chunks + kChunks} * kChunkBytes / kMiB) +
                     " MiB for each core");
   }
@@ -201,11 +201,13 @@ Status XdpPort::open(const PortsWanted& wanted, std::uint32_t queue) {
   if (when_released(EBUSY, bind) == 0) return program_->add(queue, socket_.get());
   const bool copies_only = wanted.zero_copy && errno == EOPNOTSUPP;
   const std::string why = std::strerror(errno);
-  return fail(Errc::unsupported,
-              "queue " + std::to_string(queue) + " of " + wanted.card.name + " takes no AF_XDP socket (" +
-                  why +
-                  (copies_only ? "): its driver has no zero copy, set tuning.net.lane_zero_copy = false"
-                               : "): no other program may have one there"));
+  return fail(
+      Errc::unsupported,
+      "cannot bind an AF_XDP socket to queue " + std::to_string(queue) + " of " + wanted.card.name + " (" +
+          why +
+          (copies_only
+               ? "): set tuning.net.datagram_zero_copy = false, because the driver does not support zero copy"
+               : "): check that no other program has an AF_XDP socket on this queue"));
 }
 
 // The names of those that are missing.
@@ -224,12 +226,13 @@ std::string missing_capabilities() {
 }  // namespace
 
 Status may_open_xdp_ports() {
-  constexpr std::string_view kFix = "give the service the drop-in of BYPASS.md, or run as root";
+  constexpr std::string_view kFix =
+      "install the systemd drop-in /usr/share/escd/kernel-bypass.conf, or run as root";
   if (const std::string missing = missing_capabilities(); !missing.empty())
     return fail(Errc::unsupported, "this process lacks" + missing + ": " + std::string(kFix));
   if (Descriptor(::socket(AF_XDP, SOCK_RAW | SOCK_CLOEXEC, 0)).valid()) return {};
   const std::string why = std::strerror(errno);
-  return fail(Errc::unsupported, "there are no AF_XDP sockets (" + why +
+  return fail(Errc::unsupported, "cannot create an AF_XDP socket (" + why +
                                      "): the kernel needs CONFIG_XDP_SOCKETS; " + std::string(kFix));
 }
 

@@ -14,7 +14,8 @@
 namespace esc::io {
 namespace {
 
-constexpr std::string_view kAllowBpf = "allow the system call bpf, as the drop-in in BYPASS.md does";
+constexpr std::string_view kAllowBpf =
+    "allow the bpf system call, as the systemd drop-in /usr/share/escd/kernel-bypass.conf does";
 
 int bpf(bpf_cmd command, bpf_attr& attributes) {
   return static_cast<int>(::syscall(SYS_bpf, command, &attributes, sizeof attributes));
@@ -103,7 +104,7 @@ Status XdpProgram::attach(const PortsWanted& wanted) {
   map.key_size = map.value_size = sizeof(std::uint32_t);
   map.max_entries = wanted.count;
   sockets_ = Descriptor(bpf(BPF_MAP_CREATE, map));
-  if (!sockets_.valid()) return refused("the kernel makes no table of AF_XDP sockets", kAllowBpf);
+  if (!sockets_.valid()) return refused("cannot create the BPF map of AF_XDP sockets", kAllowBpf);
   // The program reads only the headers, so it also works on packets that span several buffers.
   if (wanted.card.mtu > kXdpBufferMtu && load_and_link(wanted, BPF_F_XDP_HAS_FRAGS)) return {};
   return load_and_link(wanted, 0);
@@ -120,7 +121,7 @@ Status XdpProgram::load_and_link(const PortsWanted& wanted, std::uint32_t flags)
   program.license = reinterpret_cast<std::uintptr_t>("Apache-2.0");
   std::ranges::copy(std::string_view("escd_lane"), program.prog_name);
   program_ = Descriptor(bpf(BPF_PROG_LOAD, program));
-  if (!program_.valid()) return refused("the kernel does not take the lane's XDP program", kAllowBpf);
+  if (!program_.valid()) return refused("cannot load the XDP program", kAllowBpf);
 
   bpf_attr link = no_attributes();
   link.link_create.prog_fd = static_cast<std::uint32_t>(program_.get());
@@ -128,8 +129,8 @@ Status XdpProgram::load_and_link(const PortsWanted& wanted, std::uint32_t flags)
   link.link_create.attach_type = BPF_XDP;
   link_ = Descriptor(when_released(EBUSY, [&] { return bpf(BPF_LINK_CREATE, link); }));
   if (link_.valid()) return {};
-  return refused(wanted.card.name + " does not take the lane's XDP program",
-                 "it must have no other one (ip link shows it), mlx5 needs lro and rx-gro-hw off (ethtool "
+  return refused(wanted.card.name + " rejects the XDP program",
+                 "detach any other XDP program (ip link shows it); mlx5 needs lro and rx-gro-hw off (ethtool "
                  "--features), and older drivers need an MTU of 3046 at most");
 }
 
@@ -139,7 +140,7 @@ Status XdpProgram::add(std::uint32_t queue, int socket) {
   entry.key = reinterpret_cast<std::uintptr_t>(&queue);
   entry.value = reinterpret_cast<std::uintptr_t>(&socket);
   if (bpf(BPF_MAP_UPDATE_ELEM, entry) == 0) return {};
-  return refused("the XDP program does not take a socket", "see dmesg");
+  return refused("cannot add a socket to the XDP program's map", "see dmesg");
 }
 
 }  // namespace esc::io

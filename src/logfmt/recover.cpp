@@ -75,16 +75,18 @@ Status Recoverer::check_segment(const SegmentFile& file, const SegmentHeader& he
   const LogIdentity found = header.identity();
   if (found.cluster_id != identity_.cluster_id || found.node != identity_.node ||
       found.group != identity_.group)
-    return fail(Errc::invalid_argument,
-                fmt::format("{} at byte 0: segment of cluster {:016x} node {} group {}, but this is cluster "
-                            "{:016x} node {} group {}; the file was copied or written to the wrong place",
-                            file.name, found.cluster_id, found.node.value(), found.group.value(),
-                            identity_.cluster_id, identity_.node.value(), identity_.group.value()));
+    return fail(
+        Errc::invalid_argument,
+        fmt::format(
+            "{} at byte 0: the segment belongs to cluster {:016x} node {} Raft group {}, but this is cluster "
+            "{:016x} node {} Raft group {}; the file was copied or written to the wrong place",
+            file.name, found.cluster_id, found.node.value(), found.group.value(), identity_.cluster_id,
+            identity_.node.value(), identity_.group.value()));
   if (log_.log_id == 0) log_.log_id = found.log_id;
   if (log_.log_id != found.log_id)
     return fail(Errc::invalid_argument,
-                fmt::format("{} at byte 0: log id {:016x}, other segments have {:016x}; files of "
-                            "two logs are mixed in one directory",
+                fmt::format("{} at byte 0: the WAL id is {:016x}, but other segments have {:016x}; files of "
+                            "two WALs are mixed in one directory",
                             file.name, found.log_id, log_.log_id));
   if (file.bytes != header.segment_bytes)
     return fail(Errc::corruption,
@@ -103,11 +105,11 @@ Status Recoverer::read_headers() {
         block->size() < sizeof header ? HeaderState::damaged : read_segment_header(*block, header);
     if (state == HeaderState::unsupported)
       return fail(Errc::unsupported,
-                  fmt::format("{} at byte 0: format version {}, this program reads {} to {}", files_[i].name,
-                              header.version, kFormatVersionMin, kFormatVersion));
+                  fmt::format("{} at byte 0: format version {}, but this program reads {} to {}",
+                              files_[i].name, header.version, kFormatVersionMin, kFormatVersion));
     // Files get their size before their name, so that a short one has been cut.
     if (files_[i].bytes < 2 * kSegmentHeaderBytes)
-      return fail(Errc::corruption, fmt::format("{} at byte {}: the file has been cut to {} bytes",
+      return fail(Errc::corruption, fmt::format("{} at byte {}: the file has been truncated to {} bytes",
                                                 files_[i].name, files_[i].bytes, files_[i].bytes));
     if (state != HeaderState::valid) {
       unreadable_.push_back(i);
@@ -250,14 +252,15 @@ Status Recoverer::describe_end(Candidate& segment) {
   const FoundFrame& f = **found;
   const FrameHeader& h = f.header;
   if (f.state == HeaderState::unsupported)
-    return fail(Errc::unsupported, fmt::format("{}: frame of format version {}, this program reads {} to {}",
-                                               place_of_end(), h.version, kFormatVersionMin, kFormatVersion));
+    return fail(Errc::unsupported,
+                fmt::format("{}: frame of format version {}, but this program reads {} to {}", place_of_end(),
+                            h.version, kFormatVersionMin, kFormatVersion));
   if (f.state != HeaderState::valid) {
     end_detail_ = "the header checksum is wrong";
     note_torn(fmt::format("{}: {}", place_of_end(), end_detail_));
   } else if (h.identity() != identity_) {
-    end_detail_ = fmt::format("a frame of cluster {:016x} node {} group {} was written here", h.cluster_id,
-                              h.node, h.group);
+    end_detail_ = fmt::format("a frame of cluster {:016x} node {} Raft group {} was written here",
+                              h.cluster_id, h.node, h.group);
     note_torn(fmt::format("{}: {}", place_of_end(), end_detail_));
   } else if (h.generation != segment.header.generation || h.epoch < log_.last.epoch ||
              h.lsn <= log_.last.lsn) {
@@ -285,12 +288,11 @@ Status Recoverer::weigh_leftover(const Candidate& segment, const FoundFrame& fou
   if (hole_proven_)
     return fail(
         Errc::corruption,
-        fmt::format(
-            "{}: frame LSN {} is missing or damaged ({}), although frame LSN {} in {} at byte {} says "
-            "that everything through LSN {} was durable; nothing has been changed",
-            place_of_end(), log_.last.lsn + 1, end_detail_, h.lsn, name(segment), found.position,
-            h.durable_lsn));
-  note_torn(fmt::format("{}: {}; LSN {} in {} at byte {} was in flight behind it", place_of_end(),
+        fmt::format("{}: frame LSN {} is missing or damaged ({}), although frame LSN {} in {} at byte {} "
+                    "records that everything through LSN {} was durable; nothing has been changed",
+                    place_of_end(), log_.last.lsn + 1, end_detail_, h.lsn, name(segment), found.position,
+                    h.durable_lsn));
+  note_torn(fmt::format("{}: {}; the later frame LSN {} in {} at byte {} was still in flight", place_of_end(),
                         end_detail_, h.lsn, name(segment), found.position));
   return {};
 }

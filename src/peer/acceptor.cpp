@@ -58,8 +58,9 @@ class Acceptor::Pending final : public io::TransportHandler {
   }
   void garbage() {
     ++acceptor_.stats_.garbage;
-    acceptor_.refuse("something that is not an escd node has connected to the peer port",
-                     "point clients at the kafka address of cluster.nodes, nodes at the peer address");
+    acceptor_.refuse(
+        "a program that is not an escd node connected to the peer port",
+        "connect clients to the kafka address in cluster.nodes; the peer address is only for nodes");
     close();
   }
   void on_sent() override {}
@@ -97,12 +98,13 @@ void Acceptor::on_accepted(io::AcceptedSocket socket) {
   }
   if (slot == pending_.end()) {
     ++stats_.overflows;
-    refuse("too many connections to the peer port that say nothing", "keep strangers off the peer port");
+    refuse("too many connections to the peer port have not sent a handshake",
+           "allow only cluster nodes to reach the peer port");
     return discard_->drop(socket);
   }
   if (!(*slot)->begin(socket)) {
     ++stats_.overflows;
-    refuse("all connection slots of the core are used", "raise limits.connections");
+    refuse("all connection slots of the core are in use", "raise tuning.limits.connections_max");
   }
 }
 
@@ -112,8 +114,8 @@ std::uint32_t Acceptor::do_work(Nanos now) {
     if (now < pending->deadline()) continue;
     ++work;
     ++stats_.timeouts;
-    refuse("a connection to the peer port has not said who it is in time",
-           "keep strangers off the peer port");
+    refuse("a connection to the peer port did not send a handshake in time",
+           "allow only cluster nodes to reach the peer port");
     pending->close();
   }
   return work;

@@ -120,12 +120,12 @@ Nanos Links::Channel::deadline() const {
     case State::refusing:
     case State::ready: return deadline_;
   }
-  ESC_UNREACHABLE("a channel in no state");
+  ESC_UNREACHABLE("unknown channel state");
 }
 
 void Links::Channel::expire() {
   if (state_ == State::hello_sent || state_ == State::challenge_sent) {
-    return fail_handshake("the other side does not answer in time");
+    return fail_handshake("the peer did not respond in time");
   }
   if (state_ == State::ready && peer_->active != nullptr) links_.log_twin(*peer_, from());
   close(Errc::timeout);
@@ -165,7 +165,7 @@ ByteView Links::Channel::take_handshake(ByteView bytes) {
 // The dialler's side.
 void Links::Channel::handle_challenge() {
   const auto challenge = decode_challenge(handshake_in_);
-  if (!challenge) return fail_handshake("what answers at this address is not an escd node");
+  if (!challenge) return fail_handshake("the server at this address is not an escd node");
   challenge_ = *challenge;
   const LinkOptions& options = links_.options_;
   if (challenge_.refusal != Refusal::none) {
@@ -173,7 +173,7 @@ void Links::Channel::handle_challenge() {
     refused_ = true;
     std::string detail;
     if (challenge_.refusal == Refusal::version)
-      detail = "it speaks " + std::to_string(challenge_.version_min) + " to " +
+      detail = "the peer supports protocol versions " + std::to_string(challenge_.version_min) + " to " +
                std::to_string(challenge_.version_max);
     const bool asked = challenge_.refusal == Refusal::direction && !links_.dials(peer_->address.node) &&
                        challenge_.incarnation != kTwinMark;
@@ -182,7 +182,7 @@ void Links::Channel::handle_challenge() {
     if (!asked) links_.log_refusal(peer_, peer_->address.node, why, true, detail);
     return close(Errc::closed);
   }
-  if (sending_) return fail_handshake("an answer before the Hello was sent");
+  if (sending_) return fail_handshake("the peer responded before the Hello message was sent");
   if (challenge_.version < links_.version_min_ || challenge_.version > options.version_max)
     return refuse(Refusal::version);
   if (challenge_.cluster_id != options.cluster_id) return refuse(Refusal::cluster);
@@ -228,7 +228,7 @@ void Links::Channel::take_wrong_secret(NodeId node, bool by_peer) {
 // The acceptor's side.
 void Links::Channel::handle_confirm() {
   const auto confirm = decode_confirm(std::span(handshake_in_).first<kConfirmBytes>());
-  if (!confirm) return fail_handshake("the handshake ended in bytes that make no sense");
+  if (!confirm) return fail_handshake("the last handshake message is malformed");
   const bool proved = equal(confirm->proof, prove(secret_, Role::dialler, hello_, challenge_));
   if (confirm->refusal != Refusal::none || !proved) {
     ++links_.stats_.handshake_failures;
@@ -282,8 +282,8 @@ void Links::Channel::on_zero_copy_ended(bool copied) {
   peer_->zero_copy_said = true;
   links_.log_.info("peer_zero_copy_off", {{"group", links_.options_.group},
                                           {"peer", peer_->address.node},
-                                          {"cause", copied ? "the kernel copies on the way to this peer"
-                                                           : "the kernel refuses it"}});
+                                          {"cause", copied ? "the kernel copies data sent to this peer anyway"
+                                                           : "the kernel rejects zero-copy sends"}});
 }
 
 void Links::Channel::send(std::span<const Outgoing> messages) {
@@ -393,9 +393,9 @@ bool Links::Channel::is_sound(const Header& header, ByteView payload) {
   const Route expected{
       .from = peer_->address.node, .to = links_.options_.self, .group = links_.options_.group};
   if (header.route != expected) {
-    protocol_error("a message of or for somebody else");
+    protocol_error("a message has the wrong sender, receiver or Raft group");
   } else if (crc32c(payload) != header.payload.crc) {
-    protocol_error("a payload whose checksum is wrong");
+    protocol_error("payload checksum mismatch");
   }
   return up();
 }
@@ -417,7 +417,7 @@ void Links::Channel::protocol_error(std::string_view what) {
       {{"group", links_.options_.group},
        {"peer", peer_->address.node},
        {"cause", what},
-       {"fix", "nothing once; when it repeats, check the network between the nodes and their releases"}});
+       {"fix", "if this repeats, check the network between the nodes and the releases that they run"}});
   close(Errc::corruption);
 }
 

@@ -66,11 +66,13 @@ void Links::Channel::take_parcels() {
   for (ByteView parcel; up();) {
     if (parcel.empty()) parcel = lane_->next_parcel(now());
     if (parcel.empty()) return;
-    if (parcel.size() < kHeaderBytes) return protocol_error("a parcel that ends in a header");
+    if (parcel.size() < kHeaderBytes)
+      return protocol_error("a message on the datagram path has a truncated header");
     const auto header = decode(parcel.first<kHeaderBytes>(), links_.options_.payload_bytes_max);
     if (!header) return protocol_error(header.error());
     const std::size_t total = kHeaderBytes + header->payload.bytes;
-    if (parcel.size() < total) return protocol_error("a parcel that ends in a payload");
+    if (parcel.size() < total)
+      return protocol_error("a message on the datagram path has a truncated payload");
     const ByteView payload = parcel.subspan(kHeaderBytes, header->payload.bytes);
     if (!is_sound(*header, payload)) return;
     parcel = parcel.subspan(total);
@@ -90,7 +92,7 @@ bool Links::Channel::is_for_lane(const Header& header, ByteView payload) {
   } else if (kind == kServiceLaneOffer) {
     const auto offer = decode_offer(payload);
     if (!offer || !lane_->meet(*offer, links_.env_.clock.exact()))
-      protocol_error("an offer of a lane that does not fit");
+      protocol_error("the peer's datagram path parameters are invalid");
     watch_lane();
   } else {
     const Lane::Turn turn = lane_->arrives_by_tcp(kHeaderBytes + payload.size());
@@ -136,10 +138,10 @@ void Links::Channel::tell_of_lane() {
                      {{"group", group},
                       {"peer", peer},
                       {"to", text_of(lane_->other_end())},
-                      {"cause", "datagrams do not get there, or not back: all goes by TCP"},
+                      {"cause", "datagrams to or from the peer are lost, so all messages use TCP"},
                       {"fix",
-                       "let UDP through between the lanes' ports; xdp and dpdk need both nodes on one "
-                       "switched network, and each port on the queue that escd --print-plan names"}});
+                       "allow UDP between the nodes' datagram ports; xdp and dpdk need both nodes on one "
+                       "switched network, and each port steered to the queue that escd --print-plan shows"}});
   }
 }
 

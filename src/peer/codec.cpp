@@ -59,7 +59,7 @@ class FieldReader {
   std::uint8_t u8() { return get<std::uint8_t>(); }
   bool flag() {
     const auto value = get<std::uint8_t>();
-    if (value > 1) fail("a flag that is neither 0 nor 1");
+    if (value > 1) fail("a flag is neither 0 nor 1");
     return value == 1;
   }
   void fail(std::string_view what) {
@@ -69,7 +69,7 @@ class FieldReader {
   [[nodiscard]] std::string_view finish() {
     const auto rest = bytes_.subspan(at_);
     if (std::ranges::any_of(rest, [](std::byte b) { return b != std::byte{0}; }))
-      fail("reserved bytes that are not zero");
+      fail("reserved bytes are not zero");
     return error_;
   }
 
@@ -145,7 +145,7 @@ void get_members(FieldReader& in, std::size_t count, FixedVector<NodeId, Capacit
   for (std::size_t i = 0; i < count; ++i) {
     const NodeId node(in.u32());
     if (node == NodeId(0) || (!into.empty() && into.back() >= node))
-      in.fail("members that are not ascending");
+      in.fail("member ids are not in ascending order");
     into.push_back(node);
   }
 }
@@ -153,13 +153,13 @@ void get_members(FieldReader& in, std::size_t count, FixedVector<NodeId, Capacit
 void get_configuration(FieldReader& in, raft::Configuration& into) {
   const std::size_t voters = in.u8();
   const std::size_t learners = in.u8();
-  if (in.u8() != 0) in.fail("reserved bytes that are not zero");
+  if (in.u8() != 0) in.fail("reserved bytes are not zero");
   if (voters == 0 || voters > raft::kVotersMax || learners > raft::kLearnersMax)
-    return in.fail("a configuration with an impossible number of members");
+    return in.fail("a configuration has an invalid number of members");
   get_members(in, voters, into.voters);
   get_members(in, learners, into.learners);
   if (std::ranges::any_of(into.learners, [&into](NodeId node) { return into.is_voter(node); }))
-    in.fail("a configuration with a member that is voter and learner");
+    in.fail("a configuration lists a member as both voter and learner");
 }
 
 void get(FieldReader& in, raft::AppendEntries& m) {
@@ -172,9 +172,9 @@ void get(FieldReader& in, raft::AppendEntries& m) {
   m.count = in.u32();
   const bool with_configuration = in.flag();
   if (m.prev_index.value() > std::numeric_limits<std::uint64_t>::max() - m.count)
-    in.fail("an index range that overflows");
+    in.fail("an index range overflows");
   if (!with_configuration) return;
-  if (m.count != 1) in.fail("a configuration that does not travel alone");
+  if (m.count != 1) in.fail("a configuration is not the only entry of its message");
   get_configuration(in, m.configuration.emplace());
 }
 void get(FieldReader& in, raft::AppendReply& m) {
@@ -265,11 +265,11 @@ std::expected<Header, std::string_view> decode_raft(HeaderView bytes, Header hea
   get(in, payload);
   if (const std::string_view error = in.finish(); !error.empty()) return std::unexpected(error);
   if (load_le<std::uint16_t>(bytes.data() + kKindAt) != 0)
-    return std::unexpected("reserved bytes that are not zero");
+    return std::unexpected("reserved bytes are not zero");
   if (header.payload.bytes != 0) {
     bool has_entries = false;
     if constexpr (std::is_same_v<Alternative, raft::AppendEntries>) has_entries = payload.count > 0;
-    if (!has_entries) return std::unexpected("a payload behind a message without entries");
+    if (!has_entries) return std::unexpected("a message without entries has a payload");
   }
   const Term term(load_le<std::uint64_t>(bytes.data() + kTermAt));
   header.message = raft::Message{header.route.from, header.route.to, term, payload};
@@ -307,20 +307,20 @@ void encode(const Route& route, const Service& service, PayloadInfo payload, Hea
 
 std::expected<Header, std::string_view> decode(HeaderView bytes, std::uint32_t payload_bytes_max) {
   if (load_le<std::uint32_t>(bytes.data() + kMagicAt) != kMessageMagic)
-    return std::unexpected("no message magic");
+    return std::unexpected("wrong magic number");
   if (load_le<std::uint32_t>(bytes.data() + kHeaderCrcAt) != crc32c(bytes.subspan(kVersionAt)))
-    return std::unexpected("a header whose checksum is wrong");
+    return std::unexpected("header checksum mismatch");
   if (load_le<std::uint8_t>(bytes.data() + kVersionAt) != kMessageLayout)
-    return std::unexpected("a version that was not agreed on");
+    return std::unexpected("the message version differs from the negotiated version");
   Header header;
   header.payload = {.bytes = load_le<std::uint32_t>(bytes.data() + kPayloadBytesAt),
                     .crc = load_le<std::uint32_t>(bytes.data() + kPayloadCrcAt)};
   header.route = {.from = NodeId(load_le<std::uint32_t>(bytes.data() + kFromAt)),
                   .to = NodeId(load_le<std::uint32_t>(bytes.data() + kToAt)),
                   .group = GroupId(load_le<std::uint32_t>(bytes.data() + kGroupAt))};
-  if (header.payload.bytes > payload_bytes_max) return std::unexpected("a payload above the limit");
+  if (header.payload.bytes > payload_bytes_max) return std::unexpected("the payload exceeds the size limit");
   if (header.payload.bytes == 0 && header.payload.crc != 0)
-    return std::unexpected("a checksum without a payload");
+    return std::unexpected("an empty payload has a checksum");
   switch (static_cast<MessageType>(load_le<std::uint8_t>(bytes.data() + kTypeAt))) {
     case MessageType::append_entries: return decode_raft<raft::AppendEntries>(bytes, header);
     case MessageType::append_reply: return decode_raft<raft::AppendReply>(bytes, header);
@@ -333,7 +333,7 @@ std::expected<Header, std::string_view> decode(HeaderView bytes, std::uint32_t p
     case MessageType::snapshot_failed: return decode_raft<raft::SnapshotFailed>(bytes, header);
     case MessageType::service: return decode_service(bytes, header);
   }
-  return std::unexpected("an unknown message type");
+  return std::unexpected("unknown message type");
 }
 
 }  // namespace esc::peer

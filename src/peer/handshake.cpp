@@ -80,17 +80,17 @@ std::string_view cause(Refusal refusal) {
   switch (refusal) {
     case Refusal::none: return "none";
     case Refusal::version:
-      return "one of the two nodes runs a release that is too old for the level that the cluster has";
+      return "one of the two nodes runs a release that is too old for the cluster's feature level";
     case Refusal::cluster: return "the nodes belong to different clusters";
     case Refusal::secret: return "the nodes have different cluster secrets";
-    case Refusal::unknown_node: return "the dialling node is not a member here";
+    case Refusal::unknown_node: return "the connecting node is not a member of the cluster";
     case Refusal::wrong_node: return "another node was expected at this address";
-    case Refusal::wrong_group: return "the node has not opened this group";
-    case Refusal::direction: return "the node with the lower id dials, not the other one";
-    case Refusal::busy: return "the node is shutting down or has too many handshakes going on";
-    case Refusal::removed: return "the dialling node was removed from the cluster";
-    case Refusal::group_count: return "the clusters of the nodes began with different numbers of groups";
-    case Refusal::twin: return "another node with the same id is running, and has this link";
+    case Refusal::wrong_group: return "the node has not opened this Raft group";
+    case Refusal::direction: return "the node with the lower id must open the connection";
+    case Refusal::busy: return "the node is shutting down or has too many handshakes in progress";
+    case Refusal::removed: return "the connecting node was removed from the cluster";
+    case Refusal::group_count: return "the nodes have different initial numbers of Raft groups";
+    case Refusal::twin: return "another node with the same id is already connected";
   }
   return "unknown";
 }
@@ -99,26 +99,27 @@ std::string_view fix(Refusal refusal) {
   switch (refusal) {
     case Refusal::none: return "nothing";
     case Refusal::version:
-      return "start the newer release on the older node: once an upgrade is finalized there is no way back";
+      return "start the newer release on the older node; a finalized upgrade cannot be rolled back";
     case Refusal::cluster:
       return "set the same cluster.id on all nodes, or correct the peer addresses in cluster.nodes";
     case Refusal::secret:
-      return "set the same cluster.secret on all nodes; to change it node by node: "
-             "cluster.previous_secret_file";
+      return "set the same cluster.secret on all nodes; use cluster.previous_secret_file to rotate it one "
+             "node at a time";
     case Refusal::unknown_node:
-      return "add the node: esctl node add; of a cluster that is being founded: the same cluster.nodes on "
+      return "add the node with esctl node add; to bootstrap a new cluster, set the same cluster.nodes on "
              "every node";
     case Refusal::wrong_node: return "correct the peer addresses and ids in cluster.nodes";
-    case Refusal::wrong_group: return "restart that node: it opens the groups that the cluster has";
-    case Refusal::direction: return "give every node its own node.id, the same in every cluster.nodes";
-    case Refusal::busy: return "nothing; it is tried again";
-    case Refusal::removed: return "stop the removed node; to take it in again: esctl node add";
+    case Refusal::wrong_group: return "restart that node, so that it opens all Raft groups of the cluster";
+    case Refusal::direction:
+      return "give every node a unique node.id, and use the same ids in cluster.nodes on all nodes";
+    case Refusal::busy: return "no action is needed; the node retries";
+    case Refusal::removed: return "stop the removed node, or add it again with esctl node add";
     case Refusal::group_count:
-      return "remove the key groups from the configuration of the node that is new: it takes the cluster's "
-             "number; while a cluster is being founded, set the same on all nodes";
+      return "remove raft_groups from the new node's configuration, so that it adopts the cluster's number; "
+             "to bootstrap a new cluster, set the same value on all nodes";
     case Refusal::twin:
-      return "stop the one that is a copy of the other, of its machine or its data; as a node of its own it "
-             "needs its own node.id and an empty data directory: esctl node add";
+      return "stop the node that was cloned from the other's machine or data; to use it as a separate node, "
+             "give it a unique node.id and an empty data directory, and run esctl node add";
   }
   return "nothing";
 }

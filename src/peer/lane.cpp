@@ -219,17 +219,19 @@ void Lane::set_open(bool open) {
 }
 
 LaneMetrics::LaneMetrics(obs::Scope& scope)
-    : small_by_lane(scope.counter(
-          "esc_lane_small_messages_total",
-          "Messages of up to 16 KiB from nodes that have a lane, by the way that brought them first.",
-          {{"way", "lane"}})),
+    : small_by_lane(scope.counter("esc_lane_small_messages_total",
+                                  "Messages of up to 16 KiB from peers with a datagram path, by the "
+                                  "transport that delivered them first.",
+                                  {{"way", "lane"}})),
       small_by_tcp(scope.counter("esc_lane_small_messages_total", "", {{"way", "tcp"}})),
-      poured_late(scope.counter("esc_lane_poured_total", "Sends by the lane that were repeated by TCP.",
+      poured_late(scope.counter("esc_lane_poured_total",
+                                "Messages resent by TCP after they were sent on the datagram path.",
                                 {{"cause", "late"}})),
       poured_followed(scope.counter("esc_lane_poured_total", "", {{"cause", "followed"}})),
-      refused(scope.counter("esc_lane_refused_total", "Datagrams that were damaged or forged.")),
+      refused(scope.counter("esc_lane_refused_total", "Datagrams rejected as damaged or forged.")),
       broken(scope.counter("esc_lane_broken_links_total",
-                           "Links with a lane that were closed because what came made no sense.")),
-      open(scope.gauge("esc_lane_open_links", "Links to other nodes whose small sends take the lane now.")) {}
+                           "Peer connections with a datagram path that were closed after a protocol error.")),
+      open(scope.gauge("esc_lane_open_links",
+                       "Peer connections that currently send small messages on the datagram path.")) {}
 
 }  // namespace esc::peer

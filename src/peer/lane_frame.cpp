@@ -60,7 +60,7 @@ std::uint32_t FrameSeal::write(const Frame& frame, ByteSpan into) {
   const ByteSpan sealed = into.first(kFrameHeadBytes + frame.body.size());
   if (cipher_ != nullptr) {
     const bool encrypted = crypt(sealed, frame.body);
-    ESC_ASSERT_MSG(encrypted, "AES-GCM fails");
+    ESC_ASSERT_MSG(encrypted, "AES-GCM encryption failed");
     return static_cast<std::uint32_t>(sealed.size() + kFrameTailBytes);
   }
   std::ranges::copy(frame.body, head + kFrameHeadBytes);
@@ -129,7 +129,7 @@ FrameSeal::FrameSeal(const LaneOffer& end, Use use, std::uint64_t last_serial)
   const bool ready =
       cipher_ != nullptr && EVP_CipherInit_ex2(cipher_.get(), EVP_aes_128_gcm(), octets(end.key->data()),
                                                nullptr, use == Use::write ? 1 : 0, nullptr) == 1;
-  ESC_ASSERT_MSG(ready, "the cipher of the link's TLS is not to be had");
+  ESC_ASSERT_MSG(ready, "cannot initialize AES-128-GCM");
 }
 
 void FrameSeal::Free::operator()(evp_cipher_ctx_st* context) const {

@@ -29,10 +29,9 @@ obs::Level gravity(Refusal refusal) {
 
 std::string_view cause_of(Errc reason) {
   switch (reason) {
-    case Errc::io_error: return "nothing listens there, or the host is not reachable";
-    case Errc::not_found: return "no name server and no /etc/hosts here knows this host";
-    case Errc::timeout:
-      return "no answer in time from the host, or from the name servers that were asked for it";
+    case Errc::io_error: return "the connection was refused, or the host is unreachable";
+    case Errc::not_found: return "the host name was not found in DNS or /etc/hosts";
+    case Errc::timeout: return "the connection or the DNS lookup timed out";
     default: return to_string(reason);
   }
 }
@@ -271,9 +270,11 @@ void Links::tell_refusal(Peer* peer, const Hello& hello, Refusal refusal) {
   if (refusal == Refusal::twin || (refusal == Refusal::direction && peer != nullptr)) return;
   std::string detail;
   if (refusal == Refusal::version)
-    detail = "it speaks " + std::to_string(hello.version_min) + " to " + std::to_string(hello.version_max);
-  if (refusal == Refusal::wrong_node) detail = "it looked for node " + std::to_string(hello.to.value());
-  if (refusal == Refusal::wrong_group) detail = "it looked for group " + std::to_string(hello.group.value());
+    detail = "the peer supports protocol versions " + std::to_string(hello.version_min) + " to " +
+             std::to_string(hello.version_max);
+  if (refusal == Refusal::wrong_node) detail = "the peer expected node " + std::to_string(hello.to.value());
+  if (refusal == Refusal::wrong_group)
+    detail = "the peer requested Raft group " + std::to_string(hello.group.value());
   // A node that joins asks why nobody dials it, before it is added. One with this node's own id is a mistake.
   const bool joins = refusal == Refusal::direction && hello.from > options_.self;
   log_refusal(peer, hello.from, joins ? Refusal::unknown_node : refusal, false, detail);
@@ -343,8 +344,8 @@ bool Links::agrees(Peer& peer, const About& theirs) {
       settled ? !theirs.settled : theirs.settled && handler_.on_other_group_count(theirs.groups);
   if (!adapts)
     log_refusal(&peer, peer.address.node, Refusal::group_count, false,
-                "its cluster began with " + std::to_string(theirs.groups) + ", that of this node with " +
-                    std::to_string(options_.groups));
+                "the peer's cluster was bootstrapped with " + std::to_string(theirs.groups) +
+                    ", this node's cluster with " + std::to_string(options_.groups));
   return false;
 }
 
@@ -431,28 +432,27 @@ void Links::log_refusal(Peer* peer, NodeId node, Refusal refusal, bool by_peer, 
 }
 
 void Links::log_twin(Peer& peer, const std::string& from) {
-  log_.log_limited(
-      peer.twin_limiter, obs::Level::error, "two_nodes_with_one_id",
-      {{"group", options_.group},
-       {"peer", peer.address.node},
-       {"from", std::string_view(from)},
-       {"cause",
-        "two nodes with this id are running: the one that was there first keeps its link, and the "
-        "one at this address is refused"},
-       {"fix", fix(Refusal::twin)}});
+  log_.log_limited(peer.twin_limiter, obs::Level::error, "two_nodes_with_one_id",
+                   {{"group", options_.group},
+                    {"peer", peer.address.node},
+                    {"from", std::string_view(from)},
+                    {"cause",
+                     "two nodes with this id are running; the first stays connected, and the one at this "
+                     "address is rejected"},
+                    {"fix", fix(Refusal::twin)}});
 }
 
 void Links::log_moved(const Peer& peer) {
-  log_.info(
-      "peer_moved",
-      {{"group", options_.group},
-       {"peer", peer.address.node},
-       {"host", std::string_view(peer.address.host)},
-       {"port", peer.address.port},
-       {"cause", "this node has not reached it at this address, and it has dialled this one itself"},
-       {"fix",
-        "nothing, whether it has moved or the network was cut: the others learn from its own file where it "
-        "lives"}});
+  log_.info("peer_moved",
+            {{"group", options_.group},
+             {"peer", peer.address.node},
+             {"host", std::string_view(peer.address.host)},
+             {"port", peer.address.port},
+             {"cause",
+              "this node could not reach the peer at this address, but the peer has connected to this node"},
+             {"fix",
+              "no action is needed; if the peer's address has changed, the peer advertises the address in "
+              "its own cluster.nodes"}});
 }
 
 void Links::log_failed_handshake(Peer* peer, NodeId node, std::string_view what) {
@@ -461,7 +461,7 @@ void Links::log_failed_handshake(Peer* peer, NodeId node, std::string_view what)
       {{"group", options_.group},
        {"peer", node},
        {"cause", what},
-       {"fix", "check that the peer addresses in cluster.nodes lead to running nodes of this cluster"}});
+       {"fix", "check that the peer addresses in cluster.nodes belong to running nodes of this cluster"}});
 }
 
 // Once for each outage, whoever dials. It is a warning of group 0 only, which every node has.
@@ -474,8 +474,8 @@ void Links::log_unreachable(Peer& peer, Errc reason) {
                     {"port", peer.target().port},
                     {"cause", cause_of(reason)},
                     {"fix",
-                     "start the node, or mend the network between the two; one that runs and has moved makes "
-                     "itself known, if the peer address in its own file is right"}});
+                     "start the node, or repair the network between the nodes; if the node's address has "
+                     "changed, update cluster.nodes on that node"}});
 }
 
 }  // namespace esc::peer

@@ -39,9 +39,9 @@ template <class T>
 
 [[nodiscard]] inline std::unexpected<Error> reject_password(const KeyStore& store) {
   const bool missing = store.password.empty() && store.key_password.empty();
-  return reject(store,
-                (missing ? "is locked by a password: set " : "cannot be decrypted: check the password in ") +
-                    store.password_setting);
+  return reject(
+      store, (missing ? "is protected by a password: set " : "cannot be decrypted: check the password in ") +
+                 store.password_setting);
 }
 
 }  // namespace esc::pki

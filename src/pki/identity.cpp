@@ -81,8 +81,9 @@ Result<Identity> read_identity(const KeyStore& certificates, const KeyStore& key
   const Certificate leaf =
       take_first(*pool, [&](const Certificate& each) { return key_for(each) != keys->end(); });
   if (leaf == nullptr)
-    return reject(key,
-                  "has a key that is not that of the certificate: both have to come from the same request");
+    return reject(
+        key,
+        "has a key that does not match the certificate: use the key of the certificate's signing request");
   Identity identity{.key = *key_for(leaf), .chain = {leaf}};
   add_issuers(identity, std::move(*pool), now);
   ERR_clear_error();
@@ -95,7 +96,7 @@ Status check_validity(const Certificate& certificate, WallMs now) {
   const auto text = own(BIO_new(BIO_s_mem()), BIO_free);
   BIO_puts(text.get(), "the certificate ");
   X509_NAME_print_ex(text.get(), X509_get_subject_name(certificate.get()), 0, XN_FLAG_RFC2253);
-  BIO_puts(text.get(), expired ? " expired at " : " is not yet valid: it begins at ");
+  BIO_puts(text.get(), expired ? " expired at " : " is not yet valid: its validity begins at ");
   ASN1_TIME_print_ex(text.get(), (expired ? X509_get0_notAfter : X509_get0_notBefore)(certificate.get()),
                      ASN1_DTFLGS_ISO8601);
   std::string message(BIO_ctrl_pending(text.get()), '\0');

@@ -199,7 +199,7 @@ Status Catalog::load(ByteView state) {
   const auto version = reader.number<std::uint32_t>();
   if (version < kStateVersion || version > kStateVersionOfLevel4) {
     return fail(Errc::unsupported, "the metadata in the checkpoint has version " + std::to_string(version) +
-                                       ", this build reads versions 1 to 5: use the build that wrote it");
+                                       ", but this build reads versions 1 to 5; use the build that wrote it");
   }
   topics_.clear();
   names_.clear();
@@ -240,7 +240,7 @@ Status Catalog::load(ByteView state) {
     for (auto& each : read_fields<std::vector<std::pair<std::string, Logouts>>>(reader))
       logouts_.insert(std::move(each));
   }
-  if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint does not decode");
+  if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint cannot be decoded");
   return {};
 }
 

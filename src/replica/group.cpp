@@ -23,17 +23,16 @@ Status put_aside_damaged(io::Files& files, obs::LogSource log, const GroupOption
       static_cast<void>(io::write_file_atomically(files, options.data_directory + "/incarnation", *kept));
     }
   }
-  log.warn("group_put_aside",
-           {{"group", options.id},
-            {"cause", std::string_view((*moved)->cause)},
-            {"moved_to", std::string_view((*moved)->data)},
-            {"log_moved_to", std::string_view((*moved)->wal)},
-            {"next",
-             "the group begins blank here; its leader takes this node in as a learner, sends it "
-             "everything, and makes it a voter again"},
-            {"fix",
-             "check the disk (SMART, dmesg); remove what was put aside when esctl cluster status is "
-             "healthy again"}});
+  log.warn("group_put_aside", {{"group", options.id},
+                               {"cause", std::string_view((*moved)->cause)},
+                               {"moved_to", std::string_view((*moved)->data)},
+                               {"log_moved_to", std::string_view((*moved)->wal)},
+                               {"next",
+                                "the replica starts empty; the leader adds it as a learner, resynchronizes "
+                                "it and promotes it to voter"},
+                               {"fix",
+                                "check the disk (SMART, dmesg); remove the quarantined directories when "
+                                "esctl cluster status is healthy again"}});
   return {};
 }
 
@@ -53,7 +52,7 @@ Result<std::unique_ptr<Group>> Group::open(io::Env env, obs::LogSource log, cons
     // Peers have what is damaged here. What has been replayed so far has gone up to the floors above: they
     // begin anew, too, and then nothing of it is left.
     if (Status marked = mark_damaged(env.files, options.data_directory, status.error().message); !marked) {
-      status.error().message += "; and marking it failed: " + marked.error().message;
+      status.error().message += "; the quarantine marker could not be written: " + marked.error().message;
     } else {
       owner.on_damaged(options.id, status.error().message);
     }

@@ -47,7 +47,7 @@ void GroupParts::report_damage(std::string_view what) {
 // anything else.
 void GroupParts::leave_damaged(const std::string& what) {
   if (Status marked = mark_damaged(context.env.files, context.options.data_directory, what); !marked) {
-    return fail(what + "; the mark for putting it aside could not be written: " + marked.error().message);
+    return fail(what + "; the quarantine marker could not be written: " + marked.error().message);
   }
   context.failed = true;
   leading = false;
@@ -82,28 +82,27 @@ void GroupParts::on_peer_regressed(NodeId peer) {
       "peer_lost_data",
       {{"group", context.options.id},
        {"node", peer},
-       {"what", "it no longer has entries that it had acknowledged as durable"},
-       {"next", "it is told so, puts its data of the group aside, and learns them again"},
-       {"fix", "unless a copy was put back there: its disk is not to be trusted, replace it"}});
+       {"what", "the node has lost entries that it had acknowledged as durable"},
+       {"next", "that node quarantines its data of the Raft group and resynchronizes"},
+       {"fix", "replace the disk of that node, unless the node was restored from a backup"}});
   membership->distrust(peer);
 }
 
 void GroupParts::on_contradiction(const raft::Contradiction& found) {
   const auto text = [](const auto& value) { return std::to_string(value.value()); };
-  const std::string what =
-      found.ours == Term(0) ? "this node leads without entry " + text(found.index) + ", which node " +
-                                  text(found.with) + " knows to be committed"
-                            : "node " + text(found.with) + " leads with another entry " + text(found.index) +
-                                  " (of term " + text(found.theirs) +
-                                  ") than the one that is committed here (of term " + text(found.ours) + ")";
-  fail("group " + text(context.options.id) + ": " + what +
-       ": a majority of the nodes has lost events that were acknowledged, since older copies of their data "
-       "were put "
-       "back. This node stops, and keeps what it has in " +
+  const std::string what = found.ours == Term(0)
+                               ? "this node is the leader but lacks entry " + text(found.index) +
+                                     ", which node " + text(found.with) + " has committed"
+                               : "node " + text(found.with) + " is the leader, and its entry " +
+                                     text(found.index) + " (term " + text(found.theirs) +
+                                     ") differs from the entry committed on this node (term " +
+                                     text(found.ours) + ")";
+  fail("Raft group " + text(context.options.id) + ": " + what +
+       ". A majority of the nodes has lost acknowledged records because older copies of their data were "
+       "restored. This node stops and keeps its data in " +
        context.options.data_directory +
-       ". Decide which node's data count: stop the others, start that one with --force-sole-voter, and the "
-       "others "
-       "with empty directories");
+       ". Choose the node whose data you want to keep, stop the others, start that node with "
+       "--force-sole-voter, and start the others with empty directories");
 }
 
 }  // namespace esc::replica

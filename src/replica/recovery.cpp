@@ -66,9 +66,9 @@ Status Recovery::load_checkpoint() {
   if (!*found) return parts_.memories.ids().load_files();
   checkpoint_ = std::move(**found);
   if (checkpoint_.group != group) {
-    return fail(Errc::invalid_argument, "checkpoint " + path + " belongs to group " +
+    return fail(Errc::invalid_argument, "checkpoint " + path + " belongs to Raft group " +
                                             std::to_string(checkpoint_.group.value()) +
-                                            ": directories were mixed up");
+                                            "; check whether directories were mixed up");
   }
   newest_time_ = checkpoint_.log_ms;
   parts_.machine.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
@@ -125,7 +125,7 @@ Status Recovery::replay(const wal::RecoveredFrame& frame) {
     return fail(Errc::corruption, "the write-ahead log in " + options.wal.directory + " has a gap: index " +
                                       std::to_string(last_index_.value()) + " is followed by " +
                                       std::to_string(frame.first_index.value()) +
-                                      "; a segment file is missing: restore it, nothing was changed");
+                                      "; restore the missing segment file. Nothing was changed");
   }
   if (frame.first_index <= last_index_) truncate(frame.first_index);
   logfmt::EntryReader reader(frame.payload);
@@ -141,10 +141,9 @@ Status Recovery::replay(const wal::RecoveredFrame& frame) {
     ++entries_;
   }
   if (reader.malformed()) {
-    return fail(Errc::unsupported, "frame " + std::to_string(frame.lsn.value()) + " in " +
-                                       options.wal.directory +
-                                       " has a valid checksum but malformed entries: it was written by an "
-                                       "incompatible build");
+    return fail(Errc::unsupported,
+                "frame " + std::to_string(frame.lsn.value()) + " in " + options.wal.directory +
+                    " has a valid checksum but malformed entries; it was written by an incompatible build");
   }
   parts_.log.end_replayed_frame();
   return commit(std::min(frame.commit, last_index_));
@@ -159,11 +158,11 @@ Status Recovery::replay(const logfmt::EntryView& entry, Term term) {
     ByteReader reader(entry.body);
     const auto configuration = decode_configuration(reader);
     if (!configuration || configuration->voters.empty())
-      return fail(Errc::unsupported, name + " holds no list of members");
+      return fail(Errc::unsupported, name + " does not contain a valid member list");
     configurations_.push_back({Index(entry.header.index), *configuration});
   }
   if (entry.header.kind == logfmt::EntryKind::batch && !wire::BatchView::parse(entry.body))
-    return fail(Errc::unsupported, name + " holds no record batch");
+    return fail(Errc::unsupported, name + " does not contain a valid record batch");
   return {};
 }
 
@@ -187,8 +186,8 @@ Status Recovery::make_room_for(const logfmt::EntryView& entry, bool& apart) {
       if (!has_records()) {
         return fail(Errc::too_large,
                     "the entries of " + parts_.context.options.wal.directory +
-                        " that are not known to be committed do not fit into memory: raise "
-                        "tuning.memory.frame_arena_bytes to what it was when they were written");
+                        " that are not known to be committed do not fit into memory; raise "
+                        "tuning.memory.frame_arena_bytes to the value that it had when they were written");
       }
       apart = true;
       return {};
@@ -202,13 +201,13 @@ Status Recovery::make_room_for(const logfmt::EntryView& entry, bool& apart) {
 Status Recovery::make_room() {
   GroupContext& context = parts_.context;
   const auto failed = [] {
-    return fail(Errc::io_error, "replaying the write-ahead log failed, see the line before");
+    return fail(Errc::io_error, "replaying the write-ahead log failed; see the previous message");
   };
   if (context.failed) return failed();
   if (parts_.segments.disk_full()) {
     return fail(Errc::no_space, "the disk of " + context.options.data_directory +
-                                    " is full and the write-ahead log cannot be replayed into segments: free "
-                                    "some space, then start again; nothing is lost");
+                                    " is full, so the write-ahead log cannot be replayed into segments; free "
+                                    "some space, then restart the node. No data is lost");
   }
   pump_();
   if (context.failed) return failed();
@@ -221,7 +220,7 @@ Status Recovery::make_room() {
 Status Recovery::commit(Index index) {
   if (index > parts_.commit) parts_.machine.advance(index);
   if (parts_.context.failed)
-    return fail(Errc::io_error, "replaying the write-ahead log failed, see the line before");
+    return fail(Errc::io_error, "replaying the write-ahead log failed; see the previous message");
   return {};
 }
 
@@ -272,11 +271,10 @@ Status Recovery::check_never_member() const {
   const auto exists = context.env.files.exists(context.options.data_directory + "/incarnation");
   if (!exists) return std::unexpected(exists.error());
   if (!*exists) return {};
-  return fail(
-      Errc::invalid_argument,
-      context.options.data_directory +
-          " belongs to a member of a cluster, but cluster.nodes lists this node only: list the others, "
-          "too; when they are lost for good see --force-sole-voter in escd(8)");
+  return fail(Errc::invalid_argument,
+              context.options.data_directory +
+                  " belongs to a member of a cluster, but cluster.nodes lists only this node; add the other "
+                  "nodes or, if they are permanently lost, see --force-sole-voter in escd(8)");
 }
 
 void Recovery::start_core(const wal::RecoveryReport& report) {

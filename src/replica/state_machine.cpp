@@ -57,7 +57,7 @@ void StateMachine::carry_out(std::uint64_t serial) {
     case logfmt::EntryKind::sequence: parts_.memories.remember_sequence(record); break;
     case logfmt::EntryKind::producer_ids: {
       const auto block = decode_producer_ids(body);
-      ESC_ASSERT_MSG(block.has_value(), "a committed producer_ids entry decodes");
+      ESC_ASSERT_MSG(block.has_value(), "a committed producer_ids entry cannot be decoded");
       parts_.memories.producers().commit(record.index, *block);
       break;
     }
@@ -99,7 +99,7 @@ void StateMachine::commit_batch(std::uint64_t serial) {
 void StateMachine::commit_share(const EntryRecord& record) {
   ByteReader reader(ByteView(record.body, record.body_bytes));
   const auto entry = read_fields<ShareEntry>(reader);
-  ESC_ASSERT_MSG(reader.at_end(), "a committed share entry decodes");
+  ESC_ASSERT_MSG(reader.at_end(), "a committed transaction branch entry cannot be decoded");
   parts_.memories.shares().remember(record.index, header_of(record).timestamp_ms, entry);
   parts_.participant.committed(entry);
 }
@@ -120,13 +120,13 @@ Status StateMachine::take_offsets(std::uint64_t serial) {
   }
   const GroupOptions& options = parts_.context.options;
   return fail(Errc::corruption,
-              "entry " + std::to_string(record.index.value()) + " of group " +
+              "entry " + std::to_string(record.index.value()) + " of Raft group " +
                   std::to_string(options.id.value()) + " for " + partition->identity().topic + "-" +
                   std::to_string(partition->identity().index) + " should start at offset " +
                   std::to_string(partition->next_offset().value()) + " but " +
-                  (batch ? "starts at " + std::to_string(batch->base_offset()) : "is no record batch") +
-                  ": segment files and log do not belong together; restore the directory " +
-                  options.data_directory + " or replace this node's data from its peers");
+                  (batch ? "starts at " + std::to_string(batch->base_offset()) : "is not a record batch") +
+                  ". The segment files do not match the WAL; restore the directory " +
+                  options.data_directory + " or resynchronize this node from its peers");
 }
 
 void StateMachine::adopt_level(Level level, WallMs at_ms) {
@@ -141,7 +141,7 @@ void StateMachine::adopt_level(Level level, WallMs at_ms) {
 
 void StateMachine::create_partition(Index index, PartitionId id, ByteView body) {
   const auto identity = decode_identity(id, body);
-  ESC_ASSERT_MSG(identity.has_value(), "a committed partition_create entry decodes");
+  ESC_ASSERT_MSG(identity.has_value(), "a committed partition_create entry cannot be decoded");
   if (!parts_.partitions.highest_id().raise(id, index)) return;
   // A checkpoint may name what was created a little later.
   if (parts_.partitions.find(id) == nullptr) create_partition(*identity);

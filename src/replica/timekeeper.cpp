@@ -98,23 +98,24 @@ void Timekeeper::report(WallMs ahead_ms) {
   if (differs_ && !was_off) ++context.stats.clock_differences;
   if (context.options.id != GroupId(0)) return;
   if (!differs_) {
-    context.logger.info("clock_agrees", {{"what", "this node's clock is what it goes by again"}});
+    context.logger.info("clock_agrees", {{"what", "this node uses its own clock again"}});
     return;
   }
   if (was_off) {
-    return context.logger.info("clock_waits", {{"seconds_ahead", ahead_ms / 1000},
-                                               {"what",
-                                                "the node was off: nothing is deleted by age until a "
-                                                "producer confirms the time, or for an hour"}});
+    return context.logger.info("clock_waits",
+                               {{"seconds_ahead", ahead_ms / 1000},
+                                {"what",
+                                 "the node was down, so time-based deletion is paused until a producer's "
+                                 "timestamp confirms the clock, for at most an hour"}});
   }
   context.logger.warn(
       "clock_differs",
       {{"seconds_ahead", ahead_ms / 1000},
-       {"cause", alone ? "this node's clock has jumped, and no producer has confirmed it"
-                       : "this node's clock is not where a majority of the nodes' clocks are"},
+       {"cause", alone
+                     ? "this node's clock has jumped, and no producer's timestamp has confirmed the new time"
+                     : "this node's clock differs from the clocks of a majority of the nodes"},
        {"effect",
-        "records, event ids and offsets are kept by the time that the clocks agreed on; a "
-        "node alone believes its "
+        "records, event ids and offsets expire by the previously agreed time; a single node accepts its new "
         "clock after an hour"},
        {"fix", "check the time service (chronyc tracking, timedatectl)"}});
 }

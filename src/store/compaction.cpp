@@ -152,7 +152,7 @@ void Compaction::arrived() {
   std::uint64_t at = 0;
   if (!walk(bytes, at)) return;
   if (at == 0) {  // one batch larger than a slice; follows() bounded it
-    if (bytes.size() < kBatchHeaderBytes) return damaged(0, "a piece of a record batch at the end");
+    if (bytes.size() < kBatchHeaderBytes) return damaged(0, "the last record batch is incomplete");
     buffer_.resize(load_batch_header(bytes.data()).bytes);
     return next_chunk();
   }
@@ -170,7 +170,7 @@ bool Compaction::walk(ByteView bytes, std::uint64_t& at) {
     const BatchHeader header = load_batch_header(&bytes[at]);
     const std::uint64_t left = source().bytes - (position_ + at);
     if (!follows(header, expected_, left) || !source().epoch_plausible(header.leader_epoch)) {
-      damaged(at, "no record batch with the expected offset, epoch and a sane length");
+      damaged(at, "no record batch with the expected offset, epoch and a valid length");
       return false;
     }
     if (header.bytes > bytes.size() - at) break;

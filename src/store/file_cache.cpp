@@ -77,7 +77,7 @@ bool FileCache::close(CachedFile& file, detail::FileWaiter& waiter) {
   file.kept = false;
   switch (file.state) {
     case CachedFile::State::closed: return true;
-    case CachedFile::State::opening: ESC_UNREACHABLE("closing a file that is being opened for nobody");
+    case CachedFile::State::opening: ESC_UNREACHABLE("closing a file that is still being opened");
     case CachedFile::State::open:
       file.closer = &waiter;
       if (file.linked()) file.unlink();

@@ -139,7 +139,7 @@ void Reader::arrived(ReadOp& op) {
     const BatchHeader header = load_batch_header(&bytes[at]);
     if (!follows(header, state.expected, state.end - (state.position + at)) ||
         !segment.epoch_plausible(header.leader_epoch)) {
-      damage = "no record batch with the expected offset, epoch and a sane length";
+      damage = "no record batch with the expected offset, epoch and a valid length";
       break;
     }
     const bool wanted = header.last_offset >= op.offset;
@@ -165,7 +165,7 @@ void Reader::arrived(ReadOp& op) {
     return end(Errc::ok);
   }
   if (damage == nullptr && at == 0 && op.first_batch_bytes > 0) return end(Errc::ok);
-  if (damage == nullptr && at == 0) damage = "a piece of a record batch at the end";
+  if (damage == nullptr && at == 0) damage = "the last record batch is incomplete";
   if (damage != nullptr) {
     log_.files.describe(segment, state.position + at, damage);
     return end(Errc::corruption);
@@ -173,7 +173,7 @@ void Reader::arrived(ReadOp& op) {
   // Closer to the wanted batch now, and this read starts with one.
   state.position += at;
   if (state.position >= state.end) {
-    log_.files.describe(segment, state.position, "the offset that must be in this segment is not");
+    log_.files.describe(segment, state.position, "the segment does not contain the expected offset");
     return end(Errc::corruption);
   }
   submit(op);

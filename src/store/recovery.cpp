@@ -27,23 +27,23 @@ std::optional<SegmentName> parse_segment_name(std::string_view text, std::string
 Status check_state(const std::string& directory, const PartitionState& state) {
   const auto wrong = [&](const char* what) {
     return fail(Errc::corruption,
-                "the checkpoint's description of " + directory + " contradicts itself: " + what);
+                "the checkpoint's description of " + directory + " is inconsistent: " + what);
   };
   if (state.log_start_offset < Offset(0) || state.log_start_offset > state.next_offset) {
-    return wrong("the log start is not between 0 and the log end");
+    return wrong("the log start offset is not between 0 and the log end offset");
   }
   for (std::size_t i = 0; i < state.segments.size(); ++i) {
     const auto& segment = state.segments[i];
     const Offset end = i + 1 < state.segments.size() ? state.segments[i + 1].base_offset : state.next_offset;
     if (segment.base_offset < Offset(0) || segment.base_offset >= end)
       return wrong("segments overlap or are empty");
-    if (segment.bytes == 0 || segment.bytes > kSegmentBytesMax)
-      return wrong("a segment's size is impossible");
+    if (segment.bytes == 0 || segment.bytes > kSegmentBytesMax) return wrong("a segment's size is invalid");
   }
   if (!state.segments.empty() && state.segments.front().base_offset > state.log_start_offset) {
-    return wrong("the log starts before its first segment");
+    return wrong("the log start offset precedes the first segment");
   }
-  if (state.compacted_until > state.next_offset) return wrong("more is compacted than there is");
+  if (state.compacted_until > state.next_offset)
+    return wrong("the compacted range exceeds the log end offset");
   return {};
 }
 
@@ -87,7 +87,7 @@ Status Recovery::list_files() {
     } else if (const auto index_name = parse_segment_name(entry.name, ".index")) {
       (void)present_.try_emplace(*index_name, 0);  // perhaps all that is left of a removed segment
     } else {
-      notes_.push_back(directory + "/" + entry.name + " is not a file of this partition; it is left alone");
+      notes_.push_back(directory + "/" + entry.name + " does not belong to this partition and is ignored");
     }
   }
   return {};
@@ -104,8 +104,8 @@ Status Recovery::find_segment(std::size_t at) {
                 path(name) +
                     (file_bytes == 0 ? " is missing or empty"
                                      : " has only " + std::to_string(file_bytes) + " bytes") +
-                    "; the checkpoint says " + std::to_string(segment.bytes) +
-                    " bytes; restore the file from a replica or a backup, nothing was changed");
+                    "; the checkpoint expects " + std::to_string(segment.bytes) +
+                    " bytes; restore the file from a replica or a backup. Nothing was changed");
   }
   if (Status opened = open_segment(at, file_bytes); !opened) return opened;
   present_.erase(file);
@@ -134,8 +134,8 @@ Status Recovery::open_segment(std::size_t at, std::uint64_t file_bytes) {
   }
   if (segment->next != end) {
     return fail(Errc::corruption, path(name) + " ends at offset " + std::to_string(segment->next.value()) +
-                                      "; the checkpoint says " + std::to_string(end.value()) +
-                                      "; nothing was changed");
+                                      "; the checkpoint expects " + std::to_string(end.value()) +
+                                      ". Nothing was changed");
   }
   if (state.first_timestamp >= 0) segment->first_timestamp = state.first_timestamp;
   segment->appended_ms = state.appended_ms;
@@ -169,7 +169,7 @@ Status Recovery::sort_rest() {
       log_.remover.leave_alone(name);
       if (file_bytes == 0) continue;
       notes_.push_back(path(name) + " (" + std::to_string(file_bytes) +
-                       " bytes) is not named by the checkpoint; it is left alone");
+                       " bytes) is not listed in the checkpoint and is ignored");
     }
   }
   return {};

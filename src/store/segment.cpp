@@ -14,7 +14,7 @@ constexpr std::size_t kScanBytes = 1 * kMiB;
 std::unexpected<Error> damaged(const Segment& segment, std::uint64_t position, const char* what) {
   return fail(Errc::corruption, segment.path(".log") + " is damaged at byte " + std::to_string(position) +
                                     ": " + what +
-                                    "; restore the file from a replica or a backup, nothing was changed");
+                                    "; restore the file from a replica or a backup. Nothing was changed");
 }
 
 }  // namespace
@@ -49,12 +49,12 @@ Status scan_segment(io::Files& files, io::FileHandle file, Segment& segment, std
     const std::uint64_t want = std::min<std::uint64_t>(buffer.size(), bytes - start);
     const auto got = files.read(file, start, ByteSpan(buffer).first(want));
     if (!got) return std::unexpected(got.error());
-    if (*got < want) return damaged(segment, start + *got, "the file ends before the checkpoint's end of it");
+    if (*got < want) return damaged(segment, start + *got, "the file is shorter than the checkpoint expects");
     std::uint64_t at = 0;
     while (want - at >= kBatchHeaderBytes) {
       const BatchHeader header = load_batch_header(&buffer[at]);
       if (!follows(header, segment.next, bytes - segment.bytes)) {
-        return damaged(segment, segment.bytes, "no record batch with the expected offset and a sane length");
+        return damaged(segment, segment.bytes, "no record batch with the expected offset and a valid length");
       }
       if (header.bytes > want - at) break;
       if (!crc_matches(header, ByteView(buffer).subspan(at, header.bytes))) {
@@ -65,7 +65,7 @@ Status scan_segment(io::Files& files, io::FileHandle file, Segment& segment, std
     }
     if (at > 0) continue;
     if (want < kBatchHeaderBytes)
-      return damaged(segment, segment.bytes, "a piece of a record batch at the end");
+      return damaged(segment, segment.bytes, "the last record batch is incomplete");
     // One batch larger than the buffer; follows() bounded it by the segment.
     buffer.resize(load_batch_header(buffer.data()).bytes);
   }

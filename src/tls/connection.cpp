@@ -74,7 +74,7 @@ void Connection::on_received(ByteView bytes, io::ReceiveLoan loan) {
   if (!handshake_.is_away() && session_->state() == Session::State::open) return receive(bytes, loan);
   if (std::exchange(is_new_, false) && bytes.front() != kHandshakeRecord) {
     net_.inner_.release(loan);
-    refuse("the client does not speak TLS, and this port does",
+    refuse("the client sent plaintext to a TLS listener",
            "set security.protocol=SSL in the client, or connect it to a listener without TLS");
     closing_ = true;
     // An alert would be the length of an answer to it: Java asks for 336 MB of memory then.
@@ -124,8 +124,8 @@ void Connection::watch_certificate() {
         std::min<WallMs>(certificate_ends_ - now, kCertificateEvery / kMillisecond) * kMillisecond;
     return net_.clock_.arm(timer_, net_.clock_.now() + left);
   }
-  refuse("the client's certificate holds no longer",
-         "give the client a new one, of a CA that is in tls.client_ca_file or the listener's own "
+  refuse("the client's certificate has expired or is no longer trusted",
+         "give the client a new certificate from a CA in tls.client_ca_file or the listener's own "
          "client_ca_file");
   part();
 }
@@ -198,15 +198,14 @@ void Connection::refuse_failed() {
 void Connection::log_failure() {
   const Session::Failure& failure = session_->failure();
   if (certificate_is_refused(failure.reason)) {
-    refuse("the client refuses the certificate of this node: " + std::string(failure.text),
-           "give the client the CA of the certificate (ssl.ca.location, ssl.truststore.location), and let it "
-           "connect "
-           "to a name that is in the certificate");
+    refuse("the client rejected the certificate of this node: " + std::string(failure.text),
+           "configure the client to trust the certificate's CA (ssl.ca.location, ssl.truststore.location) "
+           "and to connect to a host name that the certificate lists");
   } else if (failure.reason == SSL_R_CERTIFICATE_VERIFY_FAILED ||
              failure.reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) {
-    refuse("the client's certificate is refused: " + std::string(failure.text),
-           "give the client a certificate of a CA that is in tls.client_ca_file or the listener's own "
-           "client_ca_file, and its key");
+    refuse("the client's certificate was rejected: " + std::string(failure.text),
+           "give the client a key and a certificate from a CA in tls.client_ca_file or the listener's own "
+           "client_ca_file");
   } else if (failure.reason == SSL_R_UNSUPPORTED_PROTOCOL &&
              credentials_->min_version() == Version::tls_1_3) {
     refuse("the client does not offer TLS 1.3, which tls.min_version requires",

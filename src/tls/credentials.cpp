@@ -38,8 +38,7 @@ Status Credentials::use(std::string_view certificate, std::string_view key, std:
       {.name = "the key file", .bytes = std::string(key), .password_setting = "tls.key_password_file"}, 0);
   if (!identity) return std::unexpected(identity.error());
   if (client_cas.empty()) return use(*identity, {});
-  const auto cas =
-      pki::read_certificates({.name = "the file of the clients' CAs", .bytes = std::string(client_cas)});
+  const auto cas = pki::read_certificates({.name = "the client CA file", .bytes = std::string(client_cas)});
   if (!cas) return std::unexpected(cas.error());
   return use(*identity, *cas);
 }
@@ -50,7 +49,7 @@ Status Credentials::use(const pki::Identity& identity, const pki::Certificates& 
   const int oldest = min_version_ == Version::tls_1_3 ? TLS1_3_VERSION : TLS1_2_VERSION;
   if (context == nullptr || SSL_CTX_set_min_proto_version(context.get(), oldest) != 1 ||
       SSL_CTX_set_cipher_list(context.get(), kCiphers) != 1)
-    return refuse("OpenSSL has no TLS 1.2 with AES-GCM here");
+    return refuse("the installed OpenSSL does not support TLS 1.2 with AES-GCM");
   SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET |
                                          SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
   SSL_CTX_set_num_tickets(context.get(), 0);

@@ -9,8 +9,8 @@ namespace esc::tls {
 namespace {
 
 constexpr std::string_view kOneSecret =
-    "set the same cluster.secret on all nodes; while it is changed node by node, by "
-    "cluster.previous_secret_file, this passes by itself";
+    "set the same cluster.secret on all nodes; this warning is temporary during a rotation with "
+    "cluster.previous_secret_file";
 
 }  // namespace
 
@@ -68,9 +68,9 @@ void Link::on_received(ByteView bytes, io::ReceiveLoan loan) {
     if (bytes.front() == kHandshakeRecord) {
       begin_handshake(Session::Role::server);
     } else if (transport_.security_.policy == LinkPolicy::require) {
-      transport_.complain("a node dials without TLS, and this one requires it", "",
+      transport_.complain("a peer connected without TLS, but this node requires TLS", "",
                           transport_.inner_.peer_address(inner_),
-                          "set peer.tls = \"require\" on all nodes, first \"prefer\" on each of them");
+                          "set peer.tls = \"prefer\" on all nodes before you set \"require\" on any of them");
       leave();
     } else {
       begin_plainly();
@@ -109,7 +109,7 @@ void Link::on_step() {
   if (closed_) return end();
   if (session_->state() == Session::State::shakes_hands) return;
   if (host_.empty() && session_->state() == Session::State::failed)
-    transport_.complain("who dials does not know this cluster's secret", session_->failure().text,
+    transport_.complain("the connecting peer does not have this cluster's secret", session_->failure().text,
                         transport_.inner_.peer_address(inner_), kOneSecret);
   leave();
 }
@@ -152,9 +152,9 @@ void Link::receive(ByteView bytes, io::ReceiveLoan loan) {
   }
   if (after == Session::State::open || state_ != State::open) return;
   if (after == Session::State::failed)
-    transport_.complain("a link between nodes brings bytes that the other node has not sent",
-                        session_->failure().text, transport_.inner_.peer_address(inner_),
-                        "nothing once; when it repeats, check the network between the nodes");
+    transport_.complain("data from the peer failed the TLS integrity check", session_->failure().text,
+                        transport_.inner_.peer_address(inner_),
+                        "if this repeats, check the network between the nodes");
   leave();
 }
 
@@ -198,7 +198,7 @@ void Link::on_sent() {
 // The end of the handshake may still be on its way.
 void Link::detach() {
   if (state_ == State::leaves || detaches_) return;
-  ESC_ASSERT_MSG(!owner_sends_, "only a quiet connection can change hands");
+  ESC_ASSERT_MSG(!owner_sends_, "only an idle connection can be detached");
   detaches_ = true;
   if (!sending_) transport_.inner_.detach(inner_);
 }
@@ -272,8 +272,9 @@ void Link::explain(Errc reason) {
     transport_.complain("the nodes have different cluster secrets", session_->failure().text, peer,
                         kOneSecret);
   } else if (!heard_ && reason != Errc::timeout) {
-    transport_.complain("the other node hangs up instead of speaking TLS", "", peer,
-                        "start this release on that node; until all nodes have it: peer.tls = \"prefer\"");
+    transport_.complain(
+        "the peer closed the connection before the TLS handshake", "", peer,
+        "upgrade that node to this release; set peer.tls = \"prefer\" until all nodes run it");
   }
 }
 

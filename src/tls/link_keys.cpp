@@ -137,7 +137,8 @@ ssl_ctx_st* LinkKeys::context(bool previous) {
   context.reset(SSL_CTX_new(TLS_method()));
   ESC_ASSERT(context != nullptr);
   accept_in(context.get());
-  ESC_ASSERT_MSG(offer_in(context.get(), previous), "OpenSSL has no TLS 1.3 with AES-GCM and P-256 here");
+  ESC_ASSERT_MSG(offer_in(context.get(), previous),
+                 "the installed OpenSSL does not support TLS 1.3 with AES-GCM and P-256");
   SSL_CTX_set_options(context.get(), SSL_OP_NO_TICKET);
   SSL_CTX_set_num_tickets(context.get(), 0);
   SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);

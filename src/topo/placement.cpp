@@ -106,18 +106,17 @@ Status Planner::check_request() {
                 "no CPU is allowed: widen the affinity mask (taskset) or the cgroup's cpuset");
   }
   if (request_.cores > kCoresMax) {
-    return fail(Errc::invalid_argument,
-                fmt::format("cores = {} is more than the limit of {} data cores of one node", request_.cores,
-                            kCoresMax));
+    return fail(Errc::invalid_argument, fmt::format("cores = {} exceeds the limit of {} data cores per node",
+                                                    request_.cores, kCoresMax));
   }
   if (auto why = why_unusable(topology_, request_.cpu_list); !why.empty()) {
     return fail(Errc::invalid_argument,
-                fmt::format("cpu_list = {}: {}; allowed are {}", request_.cpu_list.to_string(), why,
+                fmt::format("cpu_list = {}: {}; the allowed CPUs are {}", request_.cpu_list.to_string(), why,
                             allowed_.to_string()));
   }
   if (auto why = why_unusable(topology_, request_.housekeeping_cpus); !why.empty()) {
     return fail(Errc::invalid_argument,
-                fmt::format("housekeeping_cpu_list = {}: {}; allowed are {}",
+                fmt::format("housekeeping_cpu_list = {}: {}; the allowed CPUs are {}",
                             request_.housekeeping_cpus.to_string(), why, allowed_.to_string()));
   }
   const std::size_t listed = request_.cpu_list.count();
@@ -164,7 +163,7 @@ void Planner::decide_core_count() {
         physical >= kPhysicalCoresWithRoomMin && request_.housekeeping_cpus.empty() && !slow_ones_help;
     count = room ? physical - 1 : physical;
     reason(fmt::format("Automatic: {} physical core{} allowed{}.", physical, physical == 1 ? " is" : "s are",
-                       room ? ", one of them is left to housekeeping" : ""));
+                       room ? ", and one is reserved for housekeeping" : ""));
   }
   if (topology_.quota) {
     const auto whole = static_cast<std::size_t>(std::max(1.0, topology_.quota->cpus()));
@@ -243,10 +242,10 @@ void Planner::place_unpinned() {
   for (std::uint32_t core = 0; core < cores_; ++core) {
     plan_.cores.push_back({.core = core, .numa_node = node});
   }
-  reason(fmt::format("Data cores float over CPUs {}: pinning is off.", floating.to_string()));
+  reason(fmt::format("Data cores run on any of CPUs {} because pinning is off.", floating.to_string()));
   if (request_.pin == PinMode::off && cores_ > floating.count()) {
-    warn(fmt::format("{} data cores on {} CPU{}: they take turns; lower cores to {}.", cores_,
-                     floating.count(), floating.count() == 1 ? "" : "s", floating.count()));
+    warn(fmt::format("{} data cores compete for {} CPU{}; lower cores to {}.", cores_, floating.count(),
+                     floating.count() == 1 ? "" : "s", floating.count()));
   }
 }
 
@@ -322,10 +321,10 @@ void Planner::explain_pinned(const std::vector<Cpu>& chosen) {
   const CpuSet slow = plan_.data_cpus & topology_.slow;
   if (!slow.empty() && slow != plan_.data_cpus) {
     warn(fmt::format(
-        "CPUs {} are slow cores of a hybrid processor, and hold up the others: lower cores to {}.",
+        "CPUs {} are slow cores of a hybrid processor and delay the other data cores; lower cores to {}.",
         slow.to_string(), (plan_.data_cpus - slow).count()));
   } else if (!topology_.slow.empty() && slow.empty()) {
-    reason(fmt::format("The processor is a hybrid: its slow cores (CPUs {}) are left to other work.",
+    reason(fmt::format("The slow cores of this hybrid processor (CPUs {}) run no data core.",
                        topology_.slow.to_string()));
   }
   if (!isolated.empty()) reason(fmt::format("CPUs {} are isolated from other tasks.", isolated.to_string()));
@@ -334,10 +333,10 @@ void Planner::explain_pinned(const std::vector<Cpu>& chosen) {
                      exposed.to_string(), cores_, (topology_.isolated & allowed_).to_string()));
   }
   if (std::ranges::any_of(plan_.cores, &CorePlacement::shares_physical_core)) {
-    warn(fmt::format(
-        "Some data cores share a physical core with another one (SMT): {} data cores, {} physical cores; "
-        "expect about a quarter more throughput from the second, and longer tails.",
-        cores_, physical_core_count(topology_, plan_.data_cpus)));
+    warn(
+        fmt::format("Some data cores share a physical core with another one (SMT): {} data cores, {} "
+                    "physical cores. The second thread adds about 25% throughput and increases tail latency.",
+                    cores_, physical_core_count(topology_, plan_.data_cpus)));
   }
   const CpuSet not_quiet = plan_.data_cpus - topology_.nohz_full;
   if (plan_.idle == IdleStrategy::spin && !topology_.nohz_full.empty() && !not_quiet.empty()) {
@@ -347,11 +346,11 @@ void Planner::explain_pinned(const std::vector<Cpu>& chosen) {
   std::set<std::uint32_t> nodes;
   for (const Cpu& cpu : chosen) nodes.insert(cpu.numa_node);
   if (topology_.numa_nodes.size() > 1) {
-    reason(
-        fmt::format("Home memory node is {} of {}.", home_node(candidates()), topology_.numa_nodes.size()));
+    reason(fmt::format("The preferred NUMA node is {} (the machine has {}).", home_node(candidates()),
+                       topology_.numa_nodes.size()));
   }
   if (nodes.size() > 1)
-    warn(fmt::format("Data cores span {} memory nodes: rings between them cost more.", nodes.size()));
+    warn(fmt::format("Data cores span {} NUMA nodes, which slows down messages between them.", nodes.size()));
   const std::pair<std::string_view, std::optional<std::uint32_t>> devices[] = {
       {"WAL device", topology_.wal_numa_node},
       {"data device", topology_.data_numa_node},
@@ -359,9 +358,9 @@ void Planner::explain_pinned(const std::vector<Cpu>& chosen) {
   for (const auto& [what, node] : devices) {
     if (!node || topology_.numa_nodes.size() < 2) continue;
     if (nodes.contains(*node)) {
-      reason(fmt::format("The {} is on memory node {}.", what, *node));
+      reason(fmt::format("The {} is on NUMA node {}.", what, *node));
     } else {
-      warn(fmt::format("The {} is on memory node {}, no data core is.", what, *node));
+      warn(fmt::format("The {} is on NUMA node {}, which has no data core.", what, *node));
     }
   }
 }
@@ -373,7 +372,7 @@ void Planner::place_housekeeping() {
     const CpuSet shared = pinned & plan_.housekeeping_cpus;
     if (!shared.empty()) {
       warn(fmt::format(
-          "CPU {} runs a data core and housekeeping: take it out of housekeeping_cpu_list or cpu_list.",
+          "CPU {} runs a data core and housekeeping; remove it from housekeeping_cpu_list or cpu_list.",
           shared.to_string()));
     }
   } else {

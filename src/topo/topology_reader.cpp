@@ -22,7 +22,7 @@ using HwlocTopology = std::unique_ptr<hwloc_topology, HwlocDelete>;
 
 Result<HwlocTopology> load_hwloc() {
   hwloc_topology_t raw = nullptr;
-  if (hwloc_topology_init(&raw) != 0) return fail(Errc::io_error, "hwloc cannot be initialised");
+  if (hwloc_topology_init(&raw) != 0) return fail(Errc::io_error, "hwloc cannot be initialized");
   HwlocTopology topology(raw);
   // RESTRICT_TO_CPUBINDING has an effect only together with IS_THISSYSTEM; without it hwloc ignores taskset.
   const unsigned long flags = HWLOC_TOPOLOGY_FLAG_RESTRICT_TO_CPUBINDING | HWLOC_TOPOLOGY_FLAG_IS_THISSYSTEM;

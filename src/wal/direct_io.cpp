@@ -19,10 +19,9 @@ Status check_direct_alignment(const std::string& path) {
   if (needed > kBlockBytes)
     return fail(
         Errc::unsupported,
-        fmt::format(
-            "{}: direct writes must be aligned to {} bytes here, the write-ahead log writes blocks of "
-            "{}; put wal_dir on a device with blocks of at most {} bytes",
-            path, needed, kBlockBytes, kBlockBytes));
+        fmt::format("{}: direct writes must be aligned to {} bytes on this device, but the write-ahead log "
+                    "writes blocks of {}; put wal_dir on a device with blocks of at most {} bytes",
+                    path, needed, kBlockBytes, kBlockBytes));
 #else
   (void)path;
 #endif

@@ -64,16 +64,16 @@ class FrameJudge {
     const bool known = segment_.state == logfmt::HeaderState::valid;
     if (known && h.identity() != segment_.header.identity())
       return verdict(FrameState::foreign,
-                     fmt::format("belongs to cluster {:016x} log {:016x} node {} group {}", h.cluster_id,
+                     fmt::format("belongs to cluster {:016x} WAL {:016x} node {} Raft group {}", h.cluster_id,
                                  h.log_id, h.node, h.group));
     if (known && h.generation != segment_.header.generation)
       return verdict(FrameState::stale,
-                     fmt::format("of generation {}, before the segment was recycled", h.generation));
+                     fmt::format("written in generation {}, before the segment was recycled", h.generation));
     if (std::uint64_t{h.block} * kBlockBytes != found.position)
       return verdict(FrameState::misplaced,
                      fmt::format("was written for byte {}", std::uint64_t{h.block} * kBlockBytes));
     if (last_.lsn != 0 && (h.lsn <= last_.lsn || h.epoch < last_.epoch))
-      return verdict(FrameState::stale, "of a tail that was dropped by recovery");
+      return verdict(FrameState::stale, "part of a WAL tail that recovery discarded");
     if (!found.payload_ok) return verdict(FrameState::damaged_payload, "the payload checksum is wrong");
     if (last_.lsn != 0 && h.lsn == last_.lsn + 1 && h.previous_crc != last_.header_crc)
       frame.problem =

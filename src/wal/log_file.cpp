@@ -19,11 +19,11 @@ std::uint64_t smallest_segment(const LogFile::Start& start, std::uint64_t bytes)
 
 std::string_view remedy(Errc failure) {
   if (failure == Errc::no_space) {
-    return "the disk is full, and the blocks of the log are shared with a copy (cp on XFS and btrfs, "
-           "snapshots), so that each write needs a new one: free some space, or remove the copy, then start "
-           "again: the log is verified and recovered at start";
+    return "the disk is full, and each write needs a new block because the WAL's blocks are shared with a "
+           "copy (a snapshot, or cp on XFS and btrfs); free some space or remove the copy, then restart the "
+           "node, which verifies and recovers the WAL";
   }
-  return "check the device (dmesg, SMART), then restart: the log is verified and recovered at start";
+  return "check the device (dmesg, SMART), then restart the node, which verifies and recovers the WAL";
 }
 
 LogFile::LogFile(io::Disk& disk, io::Files& files, io::Clock& clock, const Options& options, Start start)

@@ -168,7 +168,7 @@ bool LogFile::take_frame(EntryRead& read, std::uint64_t position, std::size_t& b
   const ByteSpan frame = read.buffer.subspan(start - read.op.offset);
   logfmt::FrameHeader header;
   if (start + logfmt::frame_bytes(record.payload_bytes) > read.op.offset + read.op.transferred)
-    return damaged("the file ends inside");
+    return damaged("end of file in the middle");
   if (logfmt::read_frame_header(frame, header) != logfmt::HeaderState::valid)
     return damaged("damaged or missing header");
   if (header.identity() != identity_ || header.generation != record.generation ||
@@ -176,7 +176,7 @@ bool LogFile::take_frame(EntryRead& read, std::uint64_t position, std::size_t& b
       header.kind != logfmt::FrameKind::entries || header.term != record.term.value() ||
       header.first_index != record.first_index.value() || header.last_index < last.value() ||
       header.payload_bytes != record.payload_bytes)
-    return damaged("another frame in the place");
+    return damaged("another frame in place");
   ByteView payload = frame.subspan(logfmt::kFrameHeaderBytes, record.payload_bytes);
   if (!logfmt::payload_matches(header, payload)) return damaged("wrong payload checksum");
   if (first != record.first_index || last.value() != header.last_index) {

@@ -17,14 +17,14 @@ constexpr std::uint32_t kFirstSegments = 2;
 
 Status check_options(const Options& options) {
   const auto refuse = [](std::string message) { return fail(Errc::invalid_argument, std::move(message)); };
-  if (options.directory.empty()) return refuse("the directory of the write-ahead log is empty");
+  if (options.directory.empty()) return refuse("the directory of the write-ahead log is not set");
   if (options.depth < 1 || options.depth > kDepthMax)
     return refuse(fmt::format("write-ahead log: depth {} is not in 1..{}", options.depth, kDepthMax));
   for (const std::uint64_t bytes : {options.segment_bytes, options.initial_segment_bytes})
     if (bytes < kSegmentBytesMin || !is_aligned(bytes, kBlockBytes) || bytes > kSegmentBytesMax)
-      return refuse(
-          fmt::format("write-ahead log: segments of {} bytes; accepted are multiples of {} from {} to {}",
-                      bytes, kBlockBytes, kSegmentBytesMin, kSegmentBytesMax));
+      return refuse(fmt::format(
+          "write-ahead log: segments of {} bytes are not supported; use a multiple of {} from {} to {}",
+          bytes, kBlockBytes, kSegmentBytesMin, kSegmentBytesMax));
   if (options.bytes_max < 2 * options.segment_bytes)
     return refuse(fmt::format("write-ahead log: bytes_max {} is less than two segments of {} bytes",
                               options.bytes_max, options.segment_bytes));
@@ -132,14 +132,13 @@ Status Opener::create(const io::Clock& clock) {
 Status Opener::check_commit(const logfmt::FrameHeader& header) const {
   if (header.kind == logfmt::FrameKind::reset) {
     if (header.last_index > after_.value())
-      return fail(
-          Errc::corruption,
-          fmt::format("the log goes on behind a snapshot through entry {}, but the checkpoint covers {}: "
-                      "the checkpoint is missing, or older than the log; put it back",
-                      header.last_index, after_.value()));
+      return fail(Errc::corruption,
+                  fmt::format("the WAL continues after a snapshot through entry {}, but the checkpoint "
+                              "covers {}. The checkpoint is missing or older than the WAL; restore it",
+                              header.last_index, after_.value()));
     if (header.last_index >= commit_.value()) return {};
     return fail(Errc::corruption,
-                fmt::format("frame LSN {} resets the log to index {}, but entries up to {} were committed",
+                fmt::format("frame LSN {} resets the WAL to index {}, but entries up to {} were committed",
                             header.lsn, header.last_index, commit_.value()));
   }
   const Index first{header.first_index};
@@ -215,8 +214,8 @@ std::string Opener::explain_gap(const logfmt::RecoveredLog& log) const {
       message = fmt::format("{} at byte {}: ", path_of(numbers_[segment.file]),
                             std::uint64_t{frame.block} * kBlockBytes);
   message += fmt::format(
-      "frame LSN {} starts with entry {}, but the entries {} to {} are neither in the log nor in the "
-      "checkpoint: a file of the log, or the checkpoint, is missing or damaged; put it back",
+      "frame LSN {} starts with entry {}, but the entries {} to {} are neither in the WAL nor in the "
+      "checkpoint. A WAL file or the checkpoint is missing or damaged; restore it",
       frame.lsn, frame.first_index, gap_->missing.value(), frame.first_index - 1);
   for (const logfmt::RecoveredSegment& segment : log.segments)
     if (segment.role == logfmt::SegmentRole::unknown)
@@ -231,8 +230,8 @@ Status Opener::report_end(const logfmt::RecoveredLog& log) {
   // Entries leave the log only when a checkpoint covers them, so that committed ones are in one or the other.
   if (commit_ > std::max(end_, after_))
     return fail(Errc::corruption,
-                fmt::format("{}: entries up to {} were committed, but the log ends at {} and the checkpoint "
-                            "covers {}: one of the two is older than the other",
+                fmt::format("{}: entries up to {} were committed, but the WAL ends at {} and the checkpoint "
+                            "covers {}. One of them is outdated; restore both from the same backup",
                             options_.directory, commit_.value(), end_.value(), after_.value()));
   std::vector<FrameRecord>& frames = start_.frames;
   report_.last_index = end_;
@@ -361,10 +360,9 @@ Status Opener::check_files(const DirectoryListing& listing, const ListedFiles& l
     missing += (missing.empty() ? "" : ", ") + path_of(number);
   }
   if (missing.empty()) return {};
-  return fail(Errc::corruption,
-              fmt::format("{} is missing, and the log is not complete without it: put it back as it was when "
-                          "this node ended. Nothing was changed",
-                          missing));
+  return fail(Errc::corruption, fmt::format("{} is missing, so the WAL is incomplete; restore the file as it "
+                                            "was when this node stopped. Nothing was changed",
+                                            missing));
 }
 
 // So does one whose newest file was put back from a copy that is older.
@@ -373,9 +371,9 @@ Status Opener::check_progress(const ListedFiles& listed) const {
   const Segment& newest = start_.live.back();
   return fail(
       Errc::corruption,
-      fmt::format("{} at byte {}: the log ends with frame LSN {}, although everything through LSN {} "
-                  "was durable: the file is older than the others, or damaged; put it back as it was "
-                  "when this node ended. Nothing was changed",
+      fmt::format("{} at byte {}: the WAL ends with frame LSN {}, although everything through LSN {} was "
+                  "durable. The file is older than the others, or damaged; restore it as it was when this "
+                  "node stopped. Nothing was changed",
                   path_of(newest.number), newest.used_bytes, start_.last.lsn, listed.durable.value()));
 }
 
@@ -393,7 +391,7 @@ Status Opener::list_files() {
     return {};
   }
   if (created.error().code != Errc::no_space) return created;
-  report_.warning = fmt::format("{}; until the next start a log file that gets lost is not noticed",
+  report_.warning = fmt::format("{}; until its next start, the node cannot detect the loss of a WAL file",
                                 created.error().message);
   const auto exists = files_.exists(path);
   if (!exists) return std::unexpected(exists.error());
@@ -446,8 +444,8 @@ Result<std::unique_ptr<Log>> Opener::run(io::Disk& disk, io::Clock& clock, Index
 
 std::string log_is_gone(const std::string& directory, Index after) {
   return fmt::format(
-      "the write-ahead log in {} is gone, but the checkpoint beside the segments covers index {}: events "
-      "acknowledged after it would be lost; put the log directory back (key wal_dir)",
+      "the write-ahead log in {} is missing, and the checkpoint covers only entries through index {}, so "
+      "records acknowledged later would be lost; restore the WAL directory or correct wal_dir",
       directory, after.value());
 }
 

@@ -170,33 +170,33 @@ TEST(Codec, says_what_is_wrong) {
     bytes[at] = static_cast<std::byte>(value);
     return error_of(std::move(bytes));
   };
-  EXPECT_EQ(changed("heartbeat", 0, 0), "no message magic");
-  EXPECT_EQ(changed("heartbeat", 8, 2), "a version that was not agreed on");
-  EXPECT_EQ(changed("heartbeat", 9, 0), "an unknown message type");
-  EXPECT_EQ(changed("heartbeat", 9, 10), "an unknown message type");
-  EXPECT_EQ(changed("heartbeat", 9, 255), "an unknown message type");
-  EXPECT_EQ(changed("heartbeat", 10, 1), "reserved bytes that are not zero");
-  EXPECT_EQ(changed("heartbeat", 12, 1), "a payload behind a message without entries");
-  EXPECT_EQ(changed("append_entries probe", 12, 1), "a payload behind a message without entries");
-  EXPECT_EQ(changed("heartbeat", 16, 1), "a checksum without a payload");
-  EXPECT_EQ(changed("service", 15, 1), "a payload above the limit");
-  EXPECT_EQ(changed("heartbeat", 191, 1), "reserved bytes that are not zero");
-  EXPECT_EQ(changed("vote_reply", 41, 2), "a flag that is neither 0 nor 1");
+  EXPECT_EQ(changed("heartbeat", 0, 0), "wrong magic number");
+  EXPECT_EQ(changed("heartbeat", 8, 2), "the message version differs from the negotiated version");
+  EXPECT_EQ(changed("heartbeat", 9, 0), "unknown message type");
+  EXPECT_EQ(changed("heartbeat", 9, 10), "unknown message type");
+  EXPECT_EQ(changed("heartbeat", 9, 255), "unknown message type");
+  EXPECT_EQ(changed("heartbeat", 10, 1), "reserved bytes are not zero");
+  EXPECT_EQ(changed("heartbeat", 12, 1), "a message without entries has a payload");
+  EXPECT_EQ(changed("append_entries probe", 12, 1), "a message without entries has a payload");
+  EXPECT_EQ(changed("heartbeat", 16, 1), "an empty payload has a checksum");
+  EXPECT_EQ(changed("service", 15, 1), "the payload exceeds the size limit");
+  EXPECT_EQ(changed("heartbeat", 191, 1), "reserved bytes are not zero");
+  EXPECT_EQ(changed("vote_reply", 41, 2), "a flag is neither 0 nor 1");
   EXPECT_EQ(changed("append_entries of a configuration", 88, 2),
-            "a configuration that does not travel alone");
+            "a configuration is not the only entry of its message");
   EXPECT_EQ(changed("append_entries of a configuration", 93, 0),
-            "a configuration with an impossible number of members");
+            "a configuration has an invalid number of members");
   EXPECT_EQ(changed("append_entries of a configuration", 93, 8),
-            "a configuration with an impossible number of members");
+            "a configuration has an invalid number of members");
   EXPECT_EQ(changed("append_entries of a configuration", 94, 5),
-            "a configuration with an impossible number of members");
-  EXPECT_EQ(changed("append_entries of a configuration", 96, 2), "members that are not ascending");
-  EXPECT_EQ(changed("append_entries of a configuration", 96, 0), "members that are not ascending");
+            "a configuration has an invalid number of members");
+  EXPECT_EQ(changed("append_entries of a configuration", 96, 2), "member ids are not in ascending order");
+  EXPECT_EQ(changed("append_entries of a configuration", 96, 0), "member ids are not in ascending order");
   EXPECT_EQ(changed("append_entries of a configuration", 108, 5),
-            "a configuration with a member that is voter and learner");
+            "a configuration lists a member as both voter and learner");
   std::vector<std::byte> overflow = encoded(sample("append_entries"));
   store_le(overflow.data() + 40, ~std::uint64_t{0} - 5);
-  EXPECT_EQ(error_of(overflow), "an index range that overflows");
+  EXPECT_EQ(error_of(overflow), "an index range overflows");
 }
 
 }  // namespace

@@ -178,7 +178,7 @@ TEST(Links, a_peer_may_be_known_by_name) {
 TEST(Links, a_name_that_nobody_knows_is_a_log_line_not_an_end) {
   Pair world;
   world.low.links->set_peer({.node = NodeId(2), .host = "not a name", .port = 1});
-  ASSERT_TRUE(world.run_until([&] { return world.log().find("knows this host") != std::string::npos; }));
+  ASSERT_TRUE(world.run_until([&] { return world.log().find("not found in DNS") != std::string::npos; }));
   ASSERT_TRUE(world.connect(world.low, world.high));
 }
 
@@ -186,7 +186,8 @@ TEST(Links, a_removed_peer_is_closed_refused_and_can_come_back) {
   Pair world;
   ASSERT_TRUE(world.connect(world.low, world.high));
   world.high.links->remove_peer(NodeId(1));
-  ASSERT_TRUE(world.run_until([&] { return world.log().find("not a member here") != std::string::npos; }));
+  ASSERT_TRUE(
+      world.run_until([&] { return world.log().find("not a member of the cluster") != std::string::npos; }));
   EXPECT_EQ(world.high.handler.events, (std::vector<std::string>{"up 1", "down 1"}));
   EXPECT_FALSE(world.high.links->up(NodeId(1)));
   ASSERT_TRUE(world.connect(world.low, world.high)) << world.log();

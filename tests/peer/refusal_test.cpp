@@ -88,15 +88,15 @@ TEST_F(Refused, no_common_version) {
   LinkOptions other = World::options(2);
   other.version_min = 2;
   other.version_max = 3;
-  expect_refused(World::options(1), other, "too old for the level", "newer release");
-  EXPECT_EQ(lines_with({"node1", "it speaks 2 to 3"}), 1u);
-  EXPECT_EQ(lines_with({"node2", "it speaks 1 to 1"}), 1u);
+  expect_refused(World::options(1), other, "too old for the cluster's feature level", "newer release");
+  EXPECT_EQ(lines_with({"node1", "supports protocol versions 2 to 3"}), 1u);
+  EXPECT_EQ(lines_with({"node2", "supports protocol versions 1 to 1"}), 1u);
 }
 
 TEST_F(Refused, a_wrong_group) {
   LinkOptions other = World::options(2);
   other.group = GroupId(4);
-  expect_refused(World::options(1), other, "has not opened this group", "restart that node");
+  expect_refused(World::options(1), other, "has not opened this Raft group", "restart that node");
 }
 
 LinkOptions with_groups(std::uint32_t self, std::uint16_t groups, bool settled) {
@@ -108,10 +108,10 @@ LinkOptions with_groups(std::uint32_t self, std::uint16_t groups, bool settled) 
 }
 
 TEST_F(Refused, another_number_of_groups) {
-  expect_refused(with_groups(1, 3, false), with_groups(2, 4, false), "different numbers of groups",
-                 "remove the key groups");
-  EXPECT_EQ(lines_with({"node1", "its cluster began with 4, that of this node with 3"}), 1u);
-  EXPECT_EQ(lines_with({"node2", "its cluster began with 3, that of this node with 4"}), 1u);
+  expect_refused(with_groups(1, 3, false), with_groups(2, 4, false),
+                 "different initial numbers of Raft groups", "remove raft_groups");
+  EXPECT_EQ(lines_with({"node1", "peer's cluster was bootstrapped with 4, this node's cluster with 3"}), 1u);
+  EXPECT_EQ(lines_with({"node2", "peer's cluster was bootstrapped with 3, this node's cluster with 4"}), 1u);
 }
 
 // Whichever of the two dials. Only who cannot adapt complains.
@@ -144,7 +144,7 @@ TEST_F(Refused, another_node_at_the_address) {
   Node& high = world.add(3);
   low.links->set_peer({.node = NodeId(2), .host = "127.0.0.1", .port = high.port});
   ASSERT_TRUE(world.run_until([&] { return low.links->stats().handshake_failures > 0; }));
-  EXPECT_EQ(lines_with({"node3", "another node was expected", "it looked for node 2"}), 1u);
+  EXPECT_EQ(lines_with({"node3", "another node was expected", "the peer expected node 2"}), 1u);
   EXPECT_EQ(lines_with({"node1", "another node was expected", "peer addresses"}), 1u);
 }
 
@@ -172,7 +172,7 @@ TEST_F(Refused, a_node_with_the_same_id_is_an_error_that_names_it) {
   twin.hello.to = NodeId(1);
   ASSERT_TRUE(twin.say_hello());
   ASSERT_TRUE(twin.hear_challenge());
-  EXPECT_EQ(lines_with({" ERROR ", "give every node its own node.id"}), 1u) << world.log();
+  EXPECT_EQ(lines_with({" ERROR ", "give every node a unique node.id"}), 1u) << world.log();
 }
 
 TEST_F(Refused, a_removed_node_that_dials_hears_so) {
@@ -373,7 +373,7 @@ TEST_F(Distrust, a_handshake_that_stops_ends_after_its_time_limit) {
   ASSERT_TRUE(dialler.say_hello());
   ASSERT_TRUE(dialler.hear_challenge());
   ASSERT_TRUE(world.run_until([&] { return dialler.socket.closed_by_other_side(); }));
-  EXPECT_EQ(lines_with({"peer_handshake_failed", "does not answer in time"}), 1u);
+  EXPECT_EQ(lines_with({"peer_handshake_failed", "did not respond in time"}), 1u);
 }
 
 TEST_F(Distrust, messages_may_follow_the_confirmation_in_the_same_breath) {
@@ -428,33 +428,33 @@ TEST_F(Distrust, a_link_that_talks_nonsense_is_closed_with_the_reason) {
   };
   const Sample beat{.name = {}, .message = message(raft::Heartbeat{})};
   expect_closed([](const RawDialler&) { return std::vector<std::byte>(400, std::byte{0x55}); },
-                "no message magic");
+                "wrong magic number");
   expect_closed(
       [&](const RawDialler& d) {
         Route route = d.route();
         route.from = NodeId(9);
         return encoded(beat, {}, route);
       },
-      "somebody else");
+      "wrong sender, receiver or Raft group");
   expect_closed(
       [&](const RawDialler& d) {
         Route route = d.route();
         route.group = GroupId(9);
         return encoded(beat, {}, route);
       },
-      "somebody else");
+      "wrong sender, receiver or Raft group");
   expect_closed(
       [](const RawDialler& d) {
         auto bytes = encoded({.name = {}, .message = Service{}}, {.bytes = 3, .crc = 1}, d.route());
         bytes.resize(bytes.size() + 3);
         return bytes;
       },
-      "a payload whose checksum is wrong");
+      "payload checksum mismatch");
   expect_closed(
       [](const RawDialler& d) {
         return encoded({.name = {}, .message = Service{}}, {.bytes = 64 << 20, .crc = 1}, d.route());
       },
-      "a payload above the limit");
+      "the payload exceeds the size limit");
 }
 
 TEST_F(Distrust, a_reset_takes_the_link_down_at_once) {

@@ -152,7 +152,7 @@ TEST(Readable, is_what_a_level_has) {
   EXPECT_TRUE(readable(entry(logfmt::EntryKind::level), kNew));
   EXPECT_FALSE(readable(entry(kKindToCome), kLevelMax));
   const std::string why = refusal_of(entry(kKindToCome), GroupId(4), kLevelMax);
-  EXPECT_NE(why.find("entry 7 of group 4"), std::string::npos) << why;
+  EXPECT_NE(why.find("entry 7 of Raft group 4"), std::string::npos) << why;
   EXPECT_NE(why.find("start the newer release"), std::string::npos) << why;
 }
 

@@ -22,7 +22,7 @@ struct LostLog : World {
   void expect_refusal() {
     const Status refused = open();
     ASSERT_FALSE(refused.has_value());
-    EXPECT_NE(refused.error().message.find("/wal is gone"), std::string::npos) << refused.error().message;
+    EXPECT_NE(refused.error().message.find("/wal is missing"), std::string::npos) << refused.error().message;
   }
 };
 

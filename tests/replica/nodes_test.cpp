@@ -373,7 +373,8 @@ TEST(Nodes, a_member_does_not_run_alone_when_its_configuration_forgets_the_other
   world.node(1).options.members = {};
   const Status refused = world.node(1).boot();
   ASSERT_FALSE(refused.has_value());
-  EXPECT_NE(refused.error().message.find("list the others"), std::string::npos) << refused.error().message;
+  EXPECT_NE(refused.error().message.find("add the other nodes"), std::string::npos)
+      << refused.error().message;
 }
 
 }  // namespace

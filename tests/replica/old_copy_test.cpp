@@ -199,7 +199,7 @@ TEST_F(OldMajority, leads_until_somebody_remembers) {
   ClusterNode& leader = *world.leader();
   world.boot(1);
   ASSERT_TRUE(world.run_until([&] { return !leader.failure.empty(); }));
-  EXPECT_NE(leader.failure.find("are older than those that node 1 remembers"), std::string::npos)
+  EXPECT_NE(leader.failure.find("is older than the data that node 1 has seen"), std::string::npos)
       << leader.failure;
   world.run_for(5 * kSecond);
   for (const auto& node : world.nodes)
@@ -212,8 +212,7 @@ TEST_F(OldMajority, stops_when_a_node_has_more) {
   world.boot(1);
   const auto stopped = [&] { return !leader.failure.empty() ? leader.failure : world.node(1).failure; };
   ASSERT_TRUE(world.run_until([&] { return !stopped().empty(); }));
-  EXPECT_NE(stopped().find("a majority of the nodes has lost events that were acknowledged"),
-            std::string::npos)
+  EXPECT_NE(stopped().find("A majority of the nodes has lost acknowledged records"), std::string::npos)
       << stopped();
 }
 

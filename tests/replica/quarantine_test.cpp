@@ -184,7 +184,8 @@ TEST(Quarantine, a_log_that_is_gone_beside_a_checkpoint_is_refused_and_left_alon
   for (int tries = 0; tries < 3; ++tries) {
     const Status refused = world.node(2).boot();
     ASSERT_FALSE(refused.has_value());
-    EXPECT_NE(refused.error().message.find("is gone"), std::string::npos) << refused.error().message;
+    EXPECT_NE(refused.error().message.find("is missing, and the checkpoint covers"), std::string::npos)
+        << refused.error().message;
     EXPECT_EQ(world.node(2).damage, "");
     EXPECT_FALSE(world.node(2).fs.exists("/data/damaged"));
   }

@@ -20,7 +20,7 @@ TEST(Credentials, what_does_not_fit_is_named_and_the_older_pair_stays) {
   ssl_ctx_st* const good = credentials.context();
   ASSERT_NE(good, nullptr);
 
-  EXPECT_NE(problem_of(credentials, first.certificate, other.key).find("not that of the certificate"),
+  EXPECT_NE(problem_of(credentials, first.certificate, other.key).find("does not match the certificate"),
             std::string::npos);
   EXPECT_NE(problem_of(credentials, "hello", first.key).find("no certificate in PEM"), std::string::npos);
   EXPECT_NE(problem_of(credentials, first.certificate, "hello").find("no private key in PEM"),
@@ -43,7 +43,7 @@ TEST(Credentials, the_cas_of_clients_may_be_several) {
   for (const std::string& wrong : {std::string("hello"), cas + cas.substr(0, 200)}) {
     const Status status = credentials.use(own.certificate, own.key, wrong);
     ASSERT_FALSE(status);
-    EXPECT_NE(status.error().message.find("clients"), std::string::npos) << status.error().message;
+    EXPECT_NE(status.error().message.find("client CA file"), std::string::npos) << status.error().message;
   }
   EXPECT_EQ(credentials.context(), good);
 }
@@ -55,7 +55,7 @@ TEST(Credentials, a_key_behind_a_password_is_refused_without_asking_for_it) {
   EVP_PKEY_free(key);
   Credentials credentials;
   EXPECT_NE(
-      problem_of(credentials, make_certificate().certificate, text_of(text)).find("locked by a password"),
+      problem_of(credentials, make_certificate().certificate, text_of(text)).find("protected by a password"),
       std::string::npos);
 }
 

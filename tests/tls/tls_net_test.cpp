@@ -168,7 +168,7 @@ TEST_P(TlsNetTest, the_alert_of_a_client_that_closes_during_a_step_is_logged) {
   clock.run_for(100 * kMillisecond);
   while (!steps.empty()) do_steps();
   EXPECT_TRUE(owner().closed);
-  EXPECT_NE(log().find("the client refuses the certificate"), std::string::npos) << log();
+  EXPECT_NE(log().find("the client rejected the certificate"), std::string::npos) << log();
   EXPECT_NE(log().find("client=\"host 2\""), std::string::npos) << log();
   EXPECT_EQ(near.loop.receive_buffers_lent(), 0u);
 }

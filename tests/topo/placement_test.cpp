@@ -96,8 +96,8 @@ TEST(Placement, two_sockets_keep_all_cores_on_the_node_of_the_wal_device) {
   const Plan plan = must_plan(machine, {.cores = 8});
   EXPECT_EQ(plan.data_cpus.to_string(), "8-15");
   for (const auto& core : plan.cores) EXPECT_EQ(core.numa_node, 1u);
-  EXPECT_TRUE(any_contains(plan.reasons, "The WAL device is on memory node 1"));
-  EXPECT_TRUE(any_contains(plan.warnings, "The network interface is on memory node 0, no data core is"));
+  EXPECT_TRUE(any_contains(plan.reasons, "The WAL device is on NUMA node 1"));
+  EXPECT_TRUE(any_contains(plan.warnings, "The network interface is on NUMA node 0, which has no data core"));
   EXPECT_EQ(plan.housekeeping_cpus.to_string(), "0-7,16-23");
   EXPECT_EQ(plan.io_worker_cpus, plan.housekeeping_cpus) << "no housekeeping CPU is on node 1";
 }
@@ -107,7 +107,7 @@ TEST(Placement, two_sockets_without_device_hints_stay_on_one_socket) {
   EXPECT_EQ(must_plan(machine, {.cores = 3}).data_cpus, (CpuSet{1, 2, 3}));
   EXPECT_EQ(must_plan(machine, {.cores = 4}).data_cpus, (CpuSet{0, 1, 2, 3}));
   const Plan six = must_plan(machine, {.cores = 6});
-  EXPECT_TRUE(any_contains(six.warnings, "span 2 memory nodes"));
+  EXPECT_TRUE(any_contains(six.warnings, "span 2 NUMA nodes"));
 }
 
 TEST(Placement, io_workers_stay_on_the_memory_node_of_the_data_cores) {

@@ -118,7 +118,8 @@ TEST(Crash, a_torn_frame_before_a_complete_one_drops_both_for_good) {
     ASSERT_TRUE(Log::inspect(w.files, w.options, Index{0}, look, seen));
     ASSERT_TRUE(w.open());
     ASSERT_EQ(seen.last_index, w.report.last_index) << "what a look from outside makes of it";
-    if (w.recovered.size() == 3 && w.report.torn_detail.find("in flight behind") != std::string::npos) ++met;
+    if (w.recovered.size() == 3 && w.report.torn_detail.find("was still in flight") != std::string::npos)
+      ++met;
     ASSERT_NO_FATAL_FAILURE(w.check_recovered(Index{0}));
     // The same bytes again: the stale second frame sits exactly where the next one goes.
     const std::size_t before = w.written.size();

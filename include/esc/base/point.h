@@ -13,7 +13,7 @@ struct Point {
   enum class Kind : std::uint8_t { start, end, offset, time, last };
   // For who has typed something else.
   static constexpr std::string_view kForms =
-      "start, end, an offset, a time like 2026-01-31T14:30Z, how long ago, like 2h, ms:TIME, or last:COUNT";
+      "start, end, an offset, a time like 2026-01-31T14:30Z, an age like 2h, ms:TIME, or last:COUNT";
 
   Kind kind = Kind::end;
   std::int64_t value = 0;  // the offset, the time in milliseconds, or how many events

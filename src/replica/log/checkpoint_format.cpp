@@ -206,8 +206,8 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
 
 std::unexpected<Error> damaged_checkpoint(const std::string& path, const std::string& what) {
   return fail(Errc::corruption, "checkpoint " + path + " is damaged: " + what +
-                                    "; restore this file from a copy, or replace this node's data directory "
-                                    "from its peers. Nothing was changed");
+                                    "; restore this file from a backup, or resynchronize this node from its "
+                                    "peers. Nothing was changed");
 }
 
 std::size_t checkpoint_size(ByteView bytes) {
@@ -227,8 +227,8 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Le
   const auto version = reader.number<std::uint32_t>();
   if (version < kVersionMin || version > kCheckpointVersion) {
     return fail(Errc::unsupported, "checkpoint " + path + " has format version " + std::to_string(version) +
-                                       ", this release (" ESC_VERSION
-                                       ") reads versions 2 to 6: start the release that wrote it");
+                                       ", but this release (" ESC_VERSION
+                                       ") reads versions 2 to 6; start the release that wrote it");
   }
   if (reader.number<std::uint32_t>() != checked.size() - kPrefixBytes) return damaged("its length is wrong");
   Checkpoint checkpoint;
@@ -240,7 +240,7 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Le
   checkpoint.through = Index(reader.number<std::uint64_t>());
   checkpoint.through_term = Term(reader.number<std::uint64_t>());
   const auto configuration = decode_configuration(reader, version >= 3);
-  if (!configuration) return damaged("its list of members makes no sense");
+  if (!configuration) return damaged("its member list is invalid");
   checkpoint.configuration = *configuration;
   checkpoint.installed = reader.number<std::uint8_t>() != 0;
   checkpoint.partition_max = PartitionId(reader.number<std::uint32_t>());
@@ -260,7 +260,7 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Le
     const ByteView shares = reader.blob();
     checkpoint.shares.assign(shares.begin(), shares.end());
   }
-  if (!reader.at_end()) return damaged("its contents end early or go on too long");
+  if (!reader.at_end()) return damaged("its contents are truncated or have trailing bytes");
   return checkpoint;
 }
 
@@ -294,7 +294,7 @@ Status check_log(const Checkpoint& checkpoint, const wal::RecoveryReport& report
                                       std::to_string(report.last_index.value()) +
                                       " but the checkpoint covers " +
                                       std::to_string(checkpoint.through.value()) +
-                                      ": the log directory is older than the data directory");
+                                      "; the WAL directory is older than the data directory");
   }
   return {};
 }

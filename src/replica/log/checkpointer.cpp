@@ -263,7 +263,7 @@ void Checkpointer::give_up(Errc code, const char* what, StateSaver::Outcome outc
   }
   parts_.context.fail(std::string("checkpoint in ") + parts_.context.options.data_directory + ": " + what +
                       " failed (" + std::string(to_string(code)) +
-                      "); check the device, then restart: the write-ahead log is replayed");
+                      "); check the device, then restart the node to replay the write-ahead log");
 }
 
 void Checkpointer::finish() {

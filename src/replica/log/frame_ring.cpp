@@ -99,7 +99,7 @@ FrameRing::Allocation FrameRing::allocate_apart(std::uint32_t body_bytes) {
   opened = Frame{};
   opened.apart_bytes = align_up(logfmt::kFrameHeaderBytes + bytes, kBlockBytes);
   opened.apart.reset(static_cast<std::byte*>(std::aligned_alloc(kBlockBytes, opened.apart_bytes)));
-  ESC_ASSERT_MSG(opened.apart != nullptr, "memory for a long entry");
+  ESC_ASSERT_MSG(opened.apart != nullptr, "out of memory for a large entry");
   opened.frame = opened.apart.get();
   opened.position = back_;
   opened.first_serial = entry_back_;

@@ -225,7 +225,7 @@ void ReplicatedLog::on_frame_written(wal::FrameWrite& write, Errc code) {
   if (log.context_.failed) return;
   if (code != Errc::ok) {
     log.context_.fail("writing the write-ahead log in " + log.context_.options.wal.directory + " failed (" +
-                      std::string(to_string(code)) + "): nothing more is acknowledged; " +
+                      std::string(to_string(code)) + "), so this node acknowledges no more writes; " +
                       std::string(wal::remedy(code)));
     return;
   }

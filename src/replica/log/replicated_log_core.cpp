@@ -126,7 +126,7 @@ void ReplicatedLog::write(const raft::LogWrite& write, const raft::WriteMark& ma
     case raft::EntryKind::received: return write_received(write, mark, received);
     case raft::EntryKind::reset: return reset(write, mark);
   }
-  ESC_UNREACHABLE("kind of log write");
+  ESC_UNREACHABLE("unknown kind of WAL write");
 }
 
 // An entry that the core itself has appended, in a frame of its own.
@@ -142,7 +142,7 @@ void ReplicatedLog::write_own(const raft::LogWrite& write, const raft::WriteMark
   FrameRing::Allocation allocation = ring_.allocate(bytes, 0);
   // What is not committed fills the ring.
   if (allocation.entry == nullptr) allocation = ring_.allocate_apart(bytes);
-  ESC_ASSERT_MSG(allocation.entry != nullptr, "there is room when a term begins");
+  ESC_ASSERT_MSG(allocation.entry != nullptr, "no space for the first entry of a term");
   std::copy(body.begin(), body.end(), allocation.entry + logfmt::kEntryHeaderBytes);
   fill(allocation, kind, PartitionId(0), bytes, write.first);
   Frame& frame = ring_.open_frame();
@@ -184,7 +184,7 @@ void ReplicatedLog::copy_entry(const logfmt::EntryView& entry, Term term, const 
   FrameRing::Allocation allocation =
       apart ? ring_.allocate_apart(entry.header.size) : ring_.allocate(entry.header.size, 0);
   if (allocation.entry == nullptr && !apart) allocation = ring_.allocate_apart(entry.header.size);
-  ESC_ASSERT_MSG(allocation.entry != nullptr, "room was made before");
+  ESC_ASSERT_MSG(allocation.entry != nullptr, "space for the entry was not reserved");
   if (opens) note_opened();
   std::memcpy(allocation.entry, &entry.header, sizeof entry.header);
   std::copy(entry.body.begin(), entry.body.end(), allocation.entry + logfmt::kEntryHeaderBytes);

@@ -90,7 +90,7 @@ Status expand_state(Checkpoint& checkpoint, ByteView file, const std::string& pa
   if (crc32c(file) != state.file_crc) return damaged_checkpoint(path, "checksum mismatch");
   StateTables tables;
   if (!read_state_records(file, tables) || !read_state_records(state.tail, tables))
-    return damaged_checkpoint(path, "its state records do not decode");
+    return damaged_checkpoint(path, "its state records cannot be decoded");
   expand_metadata(tables, checkpoint.metadata);
   for (const auto& [key, value] : tables[std::to_underlying(StateTable::partitions)]) {
     ByteReader reader(value);
@@ -98,7 +98,7 @@ Status expand_state(Checkpoint& checkpoint, ByteView file, const std::string& pa
     partition.memory_through = std::max(partition.memory_through, state.through);
     if (!reader.at_end() || key != as_text(state_key(partition.identity.id)) ||
         !expand_partition(tables, state.oldest_producer, partition))
-      return damaged_checkpoint(path, "a partition does not decode");
+      return damaged_checkpoint(path, "a partition cannot be decoded");
   }
   return {};
 }

@@ -48,11 +48,12 @@ bool Admission::dismiss(Nanos now) {
           wait_limiter_, obs::Level::warn, "member_waits",
           {{"group", group_.context.options.id},
            {"node", member.node},
-           {"cause", "it is to leave, and no majority of the other voters is heard from"},
+           {"cause", "the node cannot be decommissioned until a majority of the other voters responds"},
            {"fix", "start the other nodes"}});
       return false;
     }
-    return propose({raft::ChangeKind::remove, member.node, {}}, "it leaves the cluster", "it is no member");
+    return propose({raft::ChangeKind::remove, member.node, {}}, "the node is being decommissioned",
+                   "the node is no longer a member");
   }
   return false;
 }
@@ -60,9 +61,9 @@ bool Admission::dismiss(Nanos now) {
 bool Admission::step_aside(Nanos now) {
   if (now < step_aside_at_) return false;
   step_aside_at_ = now + kHandOverAgainAfter;
-  group_.context.logger.info(
-      "leadership_offered",
-      {{"group", group_.context.options.id}, {"to", NodeId(0)}, {"why", "this node leaves the cluster"}});
+  group_.context.logger.info("leadership_offered", {{"group", group_.context.options.id},
+                                                    {"to", NodeId(0)},
+                                                    {"why", "this node is being decommissioned"}});
   group_.log.transfer_leadership(NodeId(0));
   return true;
 }
@@ -90,7 +91,8 @@ bool Admission::judge(NodeId node, Nanos now) {
   if (members.incarnation_of(node) != seen && !may_be_taken_in(node)) return false;
   if (!members.contains(node)) {
     return propose({raft::ChangeKind::add_learner, node, seen},
-                   "it is a node of the cluster and no member yet", "it gets the log, then becomes a voter");
+                   "the node belongs to the cluster but not yet to this Raft group",
+                   "the node catches up, then becomes a voter");
   }
   if (members.incarnation_of(node) != seen) {
     if (node == replaced_last_ && now - replaced_at_ < kReplaceAgainAfter) return false;
@@ -100,17 +102,20 @@ bool Admission::judge(NodeId node, Nanos now) {
           {{"group", group_.context.options.id},
            {"node", node},
            {"incarnation", seen},
-           {"cause", "its data are new, and without it no majority of the other voters is heard from"},
-           {"fix", "start the other nodes: a majority of those that hold the log is needed"}});
+           {"cause",
+            "the node has a new data directory and cannot rejoin until a majority of the other voters "
+            "responds"},
+           {"fix", "start the other nodes; a majority of the voters that have the data is required"}});
       return false;
     }
     replaced_last_ = node;
     replaced_at_ = now;
-    return propose({raft::ChangeKind::replace, node, seen}, "its data are of another incarnation: a new disk",
-                   "it votes no more, gets the log, then becomes a voter again");
+    return propose({raft::ChangeKind::replace, node, seen},
+                   "the node has a new data directory (another incarnation)",
+                   "the node becomes a learner, resynchronizes, then becomes a voter again");
   }
   if (!members.is_learner(node) || !caught_up(node)) return false;
-  return propose({raft::ChangeKind::promote, node, {}}, "it has caught up", "it votes");
+  return propose({raft::ChangeKind::promote, node, {}}, "the node has caught up", "the node becomes a voter");
 }
 
 // Data of another history would contradict the log that they get, or worse, not contradict it.
@@ -122,11 +127,11 @@ bool Admission::may_be_taken_in(NodeId node) {
       {{"group", group_.context.options.id},
        {"node", node},
        {"cause",
-        "its data are of other members than this group has: from before a forced start, or of another "
-        "cluster"},
+        "the node's data has a different Raft membership, so it predates a forced reconfiguration or belongs "
+        "to another cluster"},
        {"fix",
-        "copy its data directory away if it may hold something; when all other nodes vote in every group "
-        "(esctl node list), start it with an empty one"}});
+        "back up that node's data directory if you may need it; when all other nodes are voters in every "
+        "Raft group (esctl node list), start the node with an empty one"}});
   return false;
 }
 

@@ -31,7 +31,7 @@ Result<IncarnationFile> read_file(io::Files& files, const std::string& data_dire
 }
 
 std::string refusal(const SeatPlace& place, const std::string& why) {
-  return "group " + std::to_string(place.wal.group.value()) + " in " + place.data_directory + ": " + why;
+  return "Raft group " + std::to_string(place.wal.group.value()) + " in " + place.data_directory + ": " + why;
 }
 
 // Entries that a later frame supersedes have gone when this one comes.
@@ -81,13 +81,15 @@ Result<SeatReport> inspect_seat(io::Files& files, const SeatPlace& place) {
   const auto damaged = files.exists(place.data_directory + "/" + std::string(kDamageMark));
   if (!damaged) return std::unexpected(damaged.error());
   if (*damaged)
-    return fail(Errc::corruption, refusal(place, "these data are marked as damaged: choose another node"));
+    return fail(Errc::corruption, refusal(place, "the data is marked as damaged; choose another node"));
   const auto exists = files.exists(file_of(place.data_directory));
   if (!exists) return std::unexpected(exists.error());
   if (!*exists && place.came_later) return SeatReport{.voters = {}, .blank = true};
   if (!*exists) {
-    return fail(Errc::invalid_argument,
-                refusal(place, "nothing here is a cluster's (there is no incarnation): choose another node"));
+    return fail(
+        Errc::invalid_argument,
+        refusal(place,
+                "the data does not belong to a cluster (there is no incarnation file); choose another node"));
   }
   const auto file = read_file(files, place.data_directory);
   if (!file) return std::unexpected(file.error());
@@ -104,8 +106,8 @@ Result<SeatReport> inspect_seat(io::Files& files, const SeatPlace& place) {
       end->last_index == Index(0)) {
     return fail(Errc::invalid_argument,
                 refusal(place,
-                        "these data are no voter's: they are new, or were still being learned, and are not "
-                        "complete. Choose another node"));
+                        "the data is incomplete because this replica is not a voter (it is new or was still "
+                        "resynchronizing); choose another node"));
   }
   SeatReport report{
       .last_index = end->last_index, .last_term = end->last_term, .commit = end->commit, .voters = {}};

@@ -43,20 +43,22 @@ raft::Incarnation draw_incarnation(Prng& prng) {
 
 Result<IncarnationFile> decode_incarnation_file(ByteView bytes, const std::string& path) {
   const auto damaged = [&](const std::string& what) {
-    return fail(Errc::corruption, path + " is damaged (" + what +
-                                      "): it says which member of the cluster the data beside it belong to; "
-                                      "restore it from a copy, or replace this group's data from its peers");
+    return fail(Errc::corruption,
+                path + " is damaged (" + what +
+                    "). The file identifies the cluster member that owns this directory; restore it from a "
+                    "backup, or resynchronize this replica from its peers");
   };
   if (bytes.size() < 4) return damaged("it is too short");
   const ByteView checked = bytes.first(bytes.size() - 4);
   if (load_le<std::uint32_t>(bytes.data() + checked.size()) != crc32c(checked))
     return damaged("checksum mismatch");
   ByteReader reader(checked);
-  if (reader.number<std::uint64_t>() != kIncarnationMagic) return damaged("it is no such file");
+  if (reader.number<std::uint64_t>() != kIncarnationMagic) return damaged("wrong magic number");
   const auto version = reader.number<std::uint32_t>();
   if (version != kIncarnationVersion && version != kVersionSeat) {
-    return fail(Errc::unsupported, path + " has format version " + std::to_string(version) +
-                                       ", this build reads versions 1 and 2: use the build that wrote it");
+    return fail(Errc::unsupported,
+                path + " has format version " + std::to_string(version) +
+                    ", but this build reads versions 1 and 2; use the build that wrote it");
   }
   IncarnationFile file;
   file.incarnation = raft::Incarnation(reader.number<std::uint64_t>());
@@ -73,7 +75,7 @@ Result<IncarnationFile> decode_incarnation_file(ByteView bytes, const std::strin
   }
   if (!pledged || !reader.at_end() || file.incarnation == raft::Incarnation(0) ||
       (file.founded && pledged->voters.empty()))
-    return damaged("its contents make no sense");
+    return damaged("its contents are invalid");
   file.pledged = *pledged;
   return file;
 }

@@ -46,9 +46,9 @@ void log_foreign_data(const GroupContext& context) {
       {{"group", context.options.id},
        {"node", context.options.node},
        {"cause",
-        "the data of this node are of other members than the other nodes have: from before a forced start, "
-        "or of another cluster"},
-       {"fix", "correct data_dir, or copy the data directory away and start this node with an empty one"}});
+        "this node's data has a different Raft membership than the other nodes, so it predates a forced "
+        "reconfiguration or belongs to another cluster"},
+       {"fix", "correct data_dir, or back up the data directory and start this node with an empty one"}});
 }
 
 }  // namespace
@@ -117,22 +117,23 @@ Status Membership::open(const Found& found) {
     if (!found.blank) return std::unexpected(std::move(decoded.error()));
   } else if (!found.blank) {
     if (!*exists && group_.context.options.began_alone && found.anonymous) return take_seat(path, found);
-    return fail(*exists ? Errc::invalid_argument : Errc::corruption,
-                path +
-                    (*exists ? " is older than the log beside it"
-                             : " is missing: it says which member of the cluster the data "
-                               "beside it belong to") +
-                    "; restore it from a copy, or replace this group's data from its peers");
+    return fail(
+        *exists ? Errc::invalid_argument : Errc::corruption,
+        path +
+            (*exists ? " is older than the WAL"
+                     : " is missing. The file identifies the cluster member that owns this directory") +
+            "; restore it from a backup, or resynchronize this replica from its peers");
   }
   // Nothing is here that anybody could have relied on. Votes of a log that is gone are forgotten: whoever
   // cast them is not this node any more.
   file_.lost = found.put_aside || *exists;
   file_.incarnation = draw_incarnation(group_.context.env.prng);
-  group_.context.logger.info("group_incarnation", {{"group", group_.context.options.id},
-                                                   {"incarnation", file_.incarnation},
-                                                   {"why", found.put_aside ? "what was here is put aside"
-                                                           : *exists       ? "the log directory is new"
-                                                                           : "the directory is new"}});
+  group_.context.logger.info("group_incarnation",
+                             {{"group", group_.context.options.id},
+                              {"incarnation", file_.incarnation},
+                              {"why", found.put_aside ? "the previous data was quarantined"
+                                      : *exists       ? "the WAL directory is new"
+                                                      : "the directory is new"}});
   return write(path);
 }
 
@@ -146,9 +147,9 @@ Status Membership::take_seat(const std::string& path, const Found& found) {
   const bool forced = file_.seat.state == Seat::State::wanted;
   if (found.blank) {
     return fail(Errc::invalid_argument,
-                path + " says that this node goes on alone with its data of group " +
+                path + " marks this node as the sole voter of Raft group " +
                     std::to_string(group_.context.options.id.value()) +
-                    ", but there are none: put the directories of checkpoint and log back");
+                    ", but the node has no data for it; restore the checkpoint and WAL directories");
   }
   file_ = {.incarnation = draw_incarnation(group_.context.env.prng), .pledged = {}, .founded = true};
   file_.pledged.voters.push_back(group_.context.options.node);
@@ -160,9 +161,9 @@ Status Membership::take_seat(const std::string& path, const Found& found) {
       {{"group", group_.context.options.id},
        {"incarnation", file_.incarnation},
        {"last_index", found.last_index},
-       {"cause", forced ? "escd --force-sole-voter: the other members were given up"
-                        : "the data are of a node that was alone, and becomes one of a cluster"},
-       {"next", "other nodes of cluster.nodes are taken in when their directories are empty"}});
+       {"cause", forced ? "escd --force-sole-voter removed the other members"
+                        : "a single node is becoming the first member of a cluster"},
+       {"next", "the other nodes in cluster.nodes can join if their data directories are empty"}});
   return write(path);
 }
 
@@ -270,14 +271,12 @@ void Membership::compare_starts(const Peer& peer) {
       {{"group", group_.context.options.id},
        {"known_by", peer.node},
        {"cause",
-        "another node has had to do with newer data of this node: an older copy was put back, or the machine "
-        "was set "
-        "back to a snapshot"},
-       {"next", "as soon as another node leads the group the data here are put aside, and learned again"},
+        "a peer has seen newer data from this node, so this node was restored from an older backup or "
+        "machine snapshot"},
+       {"next", "when another node leads the Raft group, this node quarantines its data and resynchronizes"},
        {"fix",
-        "start the other nodes; when their data are lost for good: escd --force-sole-voter at the node with "
-        "the "
-        "newest copy"}});
+        "start the other nodes; if their data is permanently lost, run escd --force-sole-voter on the node "
+        "with the newest copy"}});
 }
 
 // A disk that is not mounted looks like a new one, and learning everything again may fill the disk below.
@@ -288,15 +287,14 @@ void Membership::tell_missing_data(const Peer& peer) {
       peer.status.state != State::member || known == raft::Incarnation(0) || known == file_.incarnation)
     return;
   missing_told_ = true;
-  group_.context.logger.warn(
-      "node_data_missing",
-      {{"directory", std::string_view(options.data_directory)},
-       {"known_by", peer.node},
-       {"cause", "the cluster remembers data of this node, and here are none"},
-       {"next", "it learns everything from the others"},
-       {"fix",
-        "nothing when its disk was replaced; otherwise stop this node, mount the disk that has its data, and "
-        "start it again"}});
+  group_.context.logger.warn("node_data_missing",
+                             {{"directory", std::string_view(options.data_directory)},
+                              {"known_by", peer.node},
+                              {"cause", "this node had data before, but its data directory is empty"},
+                              {"next", "this node resynchronizes from the other nodes"},
+                              {"fix",
+                               "no action is needed if the disk was replaced; otherwise stop this node, "
+                               "mount the disk that has its data, and start it again"}});
 }
 
 void Membership::distrust(NodeId peer) {
@@ -310,13 +308,13 @@ std::uint32_t Membership::leave_old_data() {
   const bool leads = group_.log.core().is_leader();
   if (known_newer_by_ == NodeId(0) || (!led_without_us_ && !leads)) return 0;
   const std::string what =
-      "the data of group " + std::to_string(group_.context.options.id.value()) +
-      " are older than those that node " + std::to_string(known_newer_by_.value()) +
-      " remembers: an older copy was put back, or the machine was set back to a snapshot";
+      "this node's data of Raft group " + std::to_string(group_.context.options.id.value()) +
+      " is older than the data that node " + std::to_string(known_newer_by_.value()) +
+      " has seen from it, so this node was restored from an older backup or machine snapshot";
   if (leads) {
     group_.context.fail(what +
-                        ". This node has led the group with them before it could know: what was acknowledged "
-                        "since, and before, may not fit together. It stops, and keeps its data");
+                        ". This node led the Raft group before it detected that, so records acknowledged "
+                        "before and after the restore may conflict. The node stops and keeps its data");
   } else {
     group_.context.leave_damaged(what);
   }
@@ -525,16 +523,16 @@ void Membership::log_waiting(Nanos now) {
   founded = founded || state() == State::lost;
   if (majority_lost()) {
     return group_.context.logger.error(
-        "group_stopped",
-        {{"group", group_.context.options.id},
-         {"what", std::string_view(what)},
-         {"cause",
-          "too many nodes have lost data of this group: without a majority of those that still have "
-          "theirs nothing can be known to be complete, and the group does not go on"},
-         {"fix",
-          "start the nodes that still have data; keep every group-*.damaged-* directory: acknowledged "
-          "events may be nowhere else; restore a node from a copy of its data directory. Only if the "
-          "cluster has never served: stop all nodes and remove this group's directories everywhere"}});
+        "group_stopped", {{"group", group_.context.options.id},
+                          {"what", std::string_view(what)},
+                          {"cause",
+                           "too many nodes have lost the data of this Raft group; it stays unavailable until "
+                           "a majority of its voters runs with intact data"},
+                          {"fix",
+                           "start the nodes that still have data, or restore a node from a backup. Keep "
+                           "every group-*.damaged-* directory, because it may hold the only copy of "
+                           "acknowledged records. Only if the cluster has never served clients, stop all "
+                           "nodes and remove this Raft group's directories on each"}});
   }
   const GroupOptions& options = group_.context.options;
   const auto gone = std::ranges::find_if(
@@ -542,11 +540,11 @@ void Membership::log_waiting(Nanos now) {
   if (!founded && gone != file_.pledged.voters.end()) {
     const std::string cause =
         "node " + std::to_string(gone->value()) +
-        " was removed in the moment in which this group began, and the group waits for it";
+        " was removed during the bootstrap of this Raft group, which cannot finish without it";
     const std::string fix =
-        "nothing is stored in it yet: on each node that says so, one after the other, stop escd, remove its "
-        "directory group-" +
-        std::to_string(options.id.value()) + ", and start it";
+        "the Raft group has no data yet; on each node that logs this message, one at a time, stop escd, "
+        "remove its directory group-" +
+        std::to_string(options.id.value()) + ", and start escd again";
     return group_.context.logger.warn("group_waits", {{"group", options.id},
                                                       {"seconds", (now - waiting_since_) / kSecond},
                                                       {"what", std::string_view(what)},
@@ -558,45 +556,45 @@ void Membership::log_waiting(Nanos now) {
         "group_waits", {{"group", options.id},
                         {"seconds", (now - waiting_since_) / kSecond},
                         {"what", std::string_view(what)},
-                        {"cause", "a group that the cluster got later begins when every node has opened it"},
-                        {"fix", "restart the nodes that esctl cluster groups names, one after the other"}});
+                        {"cause", "an added Raft group starts when every node has opened it"},
+                        {"fix", "restart the nodes that esctl cluster raft-groups lists, one at a time"}});
   }
   group_.context.logger.warn(
       "group_waits",
       {{"group", group_.context.options.id},
        {"seconds", (now - waiting_since_) / kSecond},
        {"what", std::string_view(what)},
-       {"cause", founded
-                     ? "the data here are new, the cluster is not: it takes this node in as a learner first"
-                 : group_.context.options.members.voters.empty()
-                     ? "cluster.join: this node waits until the cluster takes it in"
-                     : "a new cluster begins when all voters of cluster.nodes are there"},
-       {"fix", founded
-                   ? "see esctl cluster status: a leader and a majority of the old members are needed; the "
-                     "leader's log has member_ lines"
-               : group_.context.options.members.voters.empty()
-                   ? "esctl node add at the cluster; start its nodes; see peer_ lines"
-                   : "start the missing nodes, see their logs for peer_ lines"}});
+       {"cause",
+        founded
+            ? "this node has a new data directory and waits for the existing cluster to add it as a learner"
+        : group_.context.options.members.voters.empty()
+            ? "cluster.join is set, so this node waits until it is added to the cluster"
+            : "a new cluster bootstraps when all voters in cluster.nodes are connected"},
+       {"fix",
+        founded ? "check with esctl cluster status that a leader and a majority of the existing members are "
+                  "up; look for member_* messages in the leader's server log"
+        : group_.context.options.members.voters.empty()
+            ? "start the cluster's nodes and run esctl node add; look for peer_* messages in the server log"
+            : "start the missing nodes; look for peer_* messages in their server logs"}});
 }
 
 std::string Membership::waits_for(const Peer& peer) const {
-  if (!links_->up(peer.node)) return "no link";
-  if (!peer.heard) return "has not spoken yet";
+  if (!links_->up(peer.node)) return "not connected";
+  if (!peer.heard) return "has not sent its status yet";
   switch (peer.status.state) {
     case State::member: {
       const bool known = peer.status.members.incarnation_of(group_.context.options.node) == file_.incarnation;
-      return known ? "knows this node as a member" : "is a member, this node is not known to it";
+      return known ? "lists this node as a member" : "is a member and does not list this node";
     }
     case State::pledged:
       return peer.status.members.incarnation_of(group_.context.options.node) == file_.incarnation
                  ? "is ready"
-                 : "was about to begin with another disk of this node: if no node of the cluster has ever "
-                   "served, "
-                   "stop all and remove this group's directory everywhere";
-    case State::lost: return "has lost its data, too";
+                 : "began to bootstrap with an earlier data directory of this node (if the cluster has never "
+                   "served clients, stop all nodes and remove this Raft group's directory on each)";
+    case State::lost: return "has also lost its data";
     case State::blank:
-      if (peer.status.members.voters.empty()) return "waits for others, too";
-      return peer.status.members == view() ? "is ready" : "has another list of voters or sees other disks";
+      if (peer.status.members.voters.empty()) return "is also waiting for other nodes";
+      return peer.status.members == view() ? "is ready" : "has a different list of voters or incarnations";
   }
   ESC_UNREACHABLE("state");
 }

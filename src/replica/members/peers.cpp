@@ -106,7 +106,7 @@ void Peers::take(const raft::Message& message, ByteView payload) {
     if (!announces(*append, payload, options.level_max)) {
       if (const std::string why = unreadable(payload, options.id, options.level_max); !why.empty())
         return parts_.context.fail(why);
-      return links_->close(message.from, "its entries are not what their header says");
+      return links_->close(message.from, "the received entries do not match the message header");
     }
     if (append->count > 0 && !parts_.log.room_for(payload, append->count, append->entries_term)) {
       ++parts_.context.stats.appends_dropped;
@@ -119,7 +119,7 @@ void Peers::take(const raft::Message& message, ByteView payload) {
   }
   raft::Message completed = message;
   if (!complete(std::get<raft::AppendEntries>(completed.payload), payload))
-    return links_->close(message.from, "its list of members is not what its header says");
+    return links_->close(message.from, "the received member list does not match the message header");
   parts_.log.receive(completed, payload);
 }
 
@@ -259,7 +259,7 @@ void Peers::drop_slow_link(Nanos now) {
   if (pinned == UINT64_MAX || pinned != ring.frame_front()) return;
   for (const auto& to : senders_) {
     if (to->pinned_frame() == pinned && now - to->sent_at() > kSlowSendWhenCrowded) {
-      links_->close(to->peer(), "it does not take its bytes and the memory for frames is full");
+      links_->close(to->peer(), "the peer reads too slowly and the frame memory is full");
     }
   }
 }

@@ -37,8 +37,8 @@ Result<std::string> free_suffix(io::Files& files, const std::string& data, const
     }
     if (!taken) return suffix;
   }
-  return fail(Errc::too_large, data + " has been found damaged " + std::to_string(kTries) +
-                                   " times: replace the disk, or remove what was put aside");
+  return fail(Errc::too_large, data + " has been quarantined " + std::to_string(kTries) +
+                                   " times; replace the disk, or remove the quarantined directories");
 }
 
 }  // namespace

@@ -27,12 +27,12 @@ void Repair::found(std::string_view what) {
   cause_ = what;
   next_check_ = group_.context.now + kRepairCheckEvery;  // whoever has read it gets his answer
   next_step_ = group_.context.now + kPatience;
-  group_.context.logger.error(
-      "group_damage_found", {{"group", group_.context.options.id},
-                             {"what", what},
-                             {"next",
-                              "as soon as the other nodes can do without this one its data of the group are "
-                              "put aside, and learned again"}});
+  group_.context.logger.error("group_damage_found",
+                              {{"group", group_.context.options.id},
+                               {"what", what},
+                               {"next",
+                                "when all other replicas are connected and up to date, this node quarantines "
+                                "its data of the Raft group and resynchronizes"}});
 }
 
 std::uint32_t Repair::do_work(Nanos now) {
@@ -82,9 +82,9 @@ void Repair::hand_over(Nanos) {
   group_.context.logger.log_limited(
       wait_limiter_, obs::Level::warn, "group_repair_waits",
       {{"group", group_.context.options.id},
-       {"cause", "a node is missing, or has not caught up: the data here may still be needed"},
+       {"cause", "another node is down or has not caught up, and may still need this node's data"},
        {"damage", std::string_view(cause_)},
-       {"fix", "start the other nodes; leadership is offered to one that has everything"}});
+       {"fix", "start the other nodes; this node tries to transfer leadership to an up-to-date replica"}});
   group_.log.transfer_leadership(NodeId(0));
 }
 
@@ -97,11 +97,13 @@ void Repair::on_request(NodeId from, std::uint64_t tag) {
   if (!group_.leading || leadership_.handing_over() || peer == group_.log.core().peers().end() ||
       peer->state != raft::ProgressState::replicate)
     return;
-  group_.context.logger.info("leadership_offered",
-                             {{"group", group_.context.options.id},
-                              {"to", from},
-                              {"why", tag == kLeaderLeaves ? "it says that this node leaves the cluster"
-                                                           : "its data are damaged, a leader can leave"}});
+  group_.context.logger.info(
+      "leadership_offered",
+      {{"group", group_.context.options.id},
+       {"to", from},
+       {"why", tag == kLeaderLeaves
+                   ? "the peer reports that this node is being decommissioned"
+                   : "the peer has damaged data and must be the leader to quarantine it safely"}});
   group_.log.transfer_leadership(from);
 }
 

@@ -58,21 +58,20 @@ void encode_starts(const StartsFile& file, std::vector<std::byte>& out) {
 
 Result<StartsFile> decode_starts(ByteView bytes, const std::string& path) {
   const auto damaged = [&](const std::string& what) {
-    return fail(
-        Errc::corruption,
-        path + " is damaged (" + what +
-            "): it says which starts the data beside it have seen; restore it from a copy, or replace this "
-            "group's data from its peers");
+    return fail(Errc::corruption,
+                path + " is damaged (" + what +
+                    "). The file records node starts in order to detect outdated data; restore it from a "
+                    "backup, or resynchronize this replica from its peers");
   };
   if (bytes.size() < 4) return damaged("it is too short");
   const ByteView checked = bytes.first(bytes.size() - 4);
   if (load_le<std::uint32_t>(bytes.data() + checked.size()) != crc32c(checked))
     return damaged("checksum mismatch");
   ByteReader reader(checked);
-  if (reader.number<std::uint64_t>() != kStartsMagic) return damaged("it is no such file");
+  if (reader.number<std::uint64_t>() != kStartsMagic) return damaged("wrong magic number");
   if (const auto version = reader.number<std::uint32_t>(); version != kStartsVersion) {
     return fail(Errc::unsupported, path + " has format version " + std::to_string(version) +
-                                       ", this build reads version 1: use the build that wrote it");
+                                       ", but this build reads version 1; use the build that wrote it");
   }
   StartsFile file;
   file.own.resize(reader.count(kStartBytes));
@@ -83,7 +82,7 @@ Result<StartsFile> decode_starts(ByteView bytes, const std::string& path) {
     other.incarnation = raft::Incarnation(reader.number<std::uint64_t>());
     other.newest = get_start(reader);
   }
-  if (!reader.at_end()) return damaged("its contents make no sense");
+  if (!reader.at_end()) return damaged("its contents are invalid");
   return file;
 }
 

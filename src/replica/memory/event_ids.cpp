@@ -58,9 +58,9 @@ Status EventIds::remember(Partition& partition, const EntryRecord& record, const
                                           static_cast<std::size_t>(batch.record_count()));
   if (!block) {
     return fail(Errc::unsupported,
-                "entry " + std::to_string(record.index.value()) + " of group " +
+                "entry " + std::to_string(record.index.value()) + " of Raft group " +
                     std::to_string(context_.options.id.value()) +
-                    " says that it holds event ids, but does not: it was written by an incompatible build");
+                    " has event ids that cannot be decoded; it was written by an incompatible build");
   }
   if (open != nullptr) {
     open->limits = block->limits();

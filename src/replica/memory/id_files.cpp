@@ -224,10 +224,9 @@ Status IdFiles::load(io::Files& files, PartitionId partition, dedup::Window& win
     const std::string from = path(partition, file.generation);
     auto handle = files.open(from, {});
     if (!handle && handle.error().code == Errc::not_found) {
-      return fail(Errc::corruption,
-                  from +
-                      " is missing: it has event ids that the checkpoint names; put it back "
-                      "as it was when this node ended. Nothing was changed");
+      return fail(Errc::corruption, from +
+                                        " is missing, but the checkpoint refers to its event ids; restore "
+                                        "the file as it was when this node stopped. Nothing was changed");
     }
     if (!handle) return std::unexpected(std::move(handle.error()));
     std::uint64_t position = 0;
@@ -241,11 +240,11 @@ Status IdFiles::load(io::Files& files, PartitionId partition, dedup::Window& win
     }
     files.close(*handle);
     if (!window.finish_loading(file.generation)) {
-      return fail(Errc::corruption,
-                  "the event ids in " + from +
-                      " are not those that the checkpoint names (too short, or a wrong "
-                      "checksum): restore the file from a copy, or replace this node's data "
-                      "directory from its peers. Nothing was changed");
+      return fail(
+          Errc::corruption,
+          "the event ids in " + from +
+              " do not match the checkpoint (the file is too short or has a wrong checksum); restore the "
+              "file from a backup, or resynchronize this node from its peers. Nothing was changed");
     }
   }
   return {};

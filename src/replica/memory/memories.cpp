@@ -79,7 +79,7 @@ void Memories::remember_sequence(const EntryRecord& record) {
   const Partition* const partition = partitions_.find(record.partition_id);
   if (partition == nullptr || record.index <= partition->memory().through) return;
   auto batch = decode_sequence(partition->id(), ByteView(record.body, record.body_bytes));
-  ESC_ASSERT_MSG(batch.has_value(), "a committed sequence entry decodes");
+  ESC_ASSERT_MSG(batch.has_value(), "a committed sequence entry cannot be decoded");
   batch->batch.time = header_of(record).timestamp_ms;
   batch->batch.index = record.index;
   producers_.commit(*batch);
@@ -142,14 +142,14 @@ Status Memories::load(const Checkpoint& checkpoint, const std::string& path) {
   if (shares_.load(checkpoint.shares)) return {};
   return fail(Errc::unsupported,
               "checkpoint " + path +
-                  ": its open transactions cannot be read: it was written by another build; use that one");
+                  ": its open transactions cannot be read; use the build that wrote the checkpoint");
 }
 
 Status Memories::load(Partition& partition, const CheckpointPartition& record, const std::string& path) {
   const auto damaged = [&](const char* what) {
     return fail(Errc::unsupported, "checkpoint " + path + ": the " + what + " of partition " +
                                        std::to_string(partition.id().value()) +
-                                       " cannot be read: it was written by another build; use that one");
+                                       " cannot be read; use the build that wrote the checkpoint");
   };
   PartitionMemory& memory = partition.memory();
   memory.epochs.clear();
@@ -180,7 +180,7 @@ Status Memories::load(Partition& partition, const CheckpointPartition& record, c
       case Section::aborted:
         if (!add_aborted(body, memory.transactions)) return damaged("list of aborted transactions");
         break;
-      default: return damaged("memory of an unknown kind");
+      default: return damaged("unknown state section");
     }
   }
   memory.through = record.memory_through;

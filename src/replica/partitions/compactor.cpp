@@ -151,12 +151,12 @@ void Compactor::on_done(Errc code) {
       group_.context.logger.error("compaction_given_up",
                                   {{"partition", name},
                                    {"cause", partition.log().last_error()},
-                                   {"effect", "the partition is not compacted, and grows"}});
+                                   {"effect", "the partition is not compacted and keeps growing"}});
       return;
     default:
       if (partition.deleted()) return;
       return group_.context.fail("compacting partition " + name + " failed: " + partition.log().last_error() +
-                                 "; check the device, then restart: nothing was replaced");
+                                 "; check the device, then restart the node. No segment was replaced");
   }
   const store::CompactionResult& result = op_.result;
   CompactionStats& stats = group_.context.stats.compaction;

@@ -99,13 +99,13 @@ void Scrub::on_read(Errc code) {
 }
 
 void Scrub::complain(std::string_view what) const {
-  group_.context.logger.error("scrub_found",
-                              {{"group", group_.context.options.id},
-                               {"partition", partition_},
-                               {"what", what},
-                               {"fix",
-                                "see docs/PLAYBOOK.md: of three nodes the group is learned again "
-                                "by itself; of two, restore this node from the other"}});
+  group_.context.logger.error(
+      "scrub_found", {{"group", group_.context.options.id},
+                      {"partition", partition_},
+                      {"what", what},
+                      {"fix",
+                       "with three or more nodes the replica resynchronizes automatically; with two, restore "
+                       "this node from the other (see /usr/share/doc/escd/reference/log-messages.md)"}});
 }
 
 }  // namespace esc::replica

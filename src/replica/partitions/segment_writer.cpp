@@ -159,7 +159,7 @@ void SegmentWriter::end(Write& write, Errc code) {
     return options_.failed(
         "writing a segment of partition " + partition.identity().topic + "-" +
         std::to_string(partition.identity().index) + " failed: " + partition.log().last_error() +
-        "; check the device, then restart: the write-ahead log still has everything acknowledged");
+        "; check the device, then restart the node. The write-ahead log still has all acknowledged records");
   } else {
     release_batches(write, code);
     backlog.bytes -= write.bytes;
@@ -175,9 +175,10 @@ void SegmentWriter::wait_for_space(Write& write) {
   retry_at_ = now_ + kRetryAfterNoSpace;
   if (disk_full_) return;
   disk_full_ = true;
-  log_.warn("disk_full", {{"group", options_.group},
-                          {"directory", options_.directory},
-                          {"effect", "producers are refused with a retriable error until space returns"}});
+  log_.warn("disk_full",
+            {{"group", options_.group},
+             {"directory", options_.directory},
+             {"effect", "produce requests are rejected with a retriable error until space is available"}});
 }
 
 // The ring may drop them: they are in the files, or nobody wants them any more.

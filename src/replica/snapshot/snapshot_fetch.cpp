@@ -83,7 +83,7 @@ std::uint32_t SnapshotFetch::do_work(Nanos now) {
         return 0;
       // Meanwhile the log may have come after all, from who leads now.
       if (checkpoint_.through <= group_.commit) {
-        give_up("the log here has caught up with its checkpoint");
+        give_up("this replica has caught up with the leader's checkpoint");
       } else {
         begin_records();
       }
@@ -140,16 +140,17 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
   if (!decoded ||
       !expand_state(*decoded, ByteView(state_).subspan(size), "of the leader")) {  // parts of two files
     state_.clear();
-    return give_up("its checkpoint does not decode");
+    return give_up("the leader's checkpoint cannot be decoded");
   }
   checkpoint_ = std::move(*decoded);
   state_ = {};
   if (group_.context.planted(Plant::compaction_not_told)) {
     for (CheckpointPartition& record : checkpoint_.partitions) record.state.compacted_until = Offset(0);
   }
-  if (checkpoint_.group != group_.context.options.id) return give_up("its checkpoint is of another group");
+  if (checkpoint_.group != group_.context.options.id)
+    return give_up("the leader's checkpoint belongs to another Raft group");
   if (checkpoint_.through < wanted_.index || checkpoint_.through <= group_.commit)
-    return give_up("its checkpoint is older than the log here");
+    return give_up("the leader's checkpoint is too old for this replica");
   phase_ = Phase::draining;
 }
 
@@ -220,7 +221,8 @@ void SnapshotFetch::on_records(ByteView payload, std::uint64_t tag) {
       message->offset != group_.partitions.find(record.identity.id)->log().next_offset())
     return;
   waiting_ = false;
-  if (message->code != Errc::ok) return give_up("it no longer has what its checkpoint named");
+  if (message->code != Errc::ok)
+    return give_up("the leader no longer has the records that its checkpoint refers to");
   if (batch_bytes_ == 0) records_.clear();
   records_.insert(records_.end(), message->records.begin(), message->records.end());
   records_used_ = 0;
@@ -244,7 +246,7 @@ void SnapshotFetch::append_some() {
     const auto batch = wire::BatchView::parse(rest);
     if (!batch || Offset(batch->base_offset()) != next || !batch->crc_valid()) {
       records_.clear();
-      return give_up("it sent records that do not follow ours, or are damaged");
+      return give_up("the leader sent records that are damaged or have unexpected offsets");
     }
     if (next >= record.state.next_offset) {
       records_used_ = records_.size();  // newer than the snapshot
@@ -274,7 +276,7 @@ void SnapshotFetch::on_appended(Errc code) {
   if (code == Errc::ok) return;
   records_.clear();
   records_used_ = 0;
-  if (code == Errc::no_space) return give_up("the disk here is full");
+  if (code == Errc::no_space) return give_up("the local disk is full");
   group_.context.fail("writing segments of a snapshot in " + group_.context.options.data_directory +
                       " failed (" + std::string(to_string(code)) + "); check the device, then restart");
 }
@@ -286,7 +288,7 @@ void SnapshotFetch::begin_ids() {
     const auto section = event_ids_section(record.memory);
     if (!section) continue;
     auto ids = std::make_unique<PartitionIds>();
-    if (!ids->window.load(*section)) return give_up("its list of event ids does not decode");
+    if (!ids->window.load(*section)) return give_up("the leader's list of event ids cannot be decoded");
     for (const dedup::Window::File& file : ids->window.files())
       id_files_.push_back({record.identity.id, file});
     windows_[record.identity.id] = std::move(ids);
@@ -302,7 +304,7 @@ void SnapshotFetch::on_ids(ByteView payload, std::uint64_t tag) {
     return;
   waiting_ = false;
   if (message->code != Errc::ok || message->entries.empty())
-    return give_up("it no longer has the event ids that its checkpoint named");
+    return give_up("the leader no longer has the event ids that its checkpoint refers to");
   const std::size_t wanted = std::size_t{next.file.entries - id_position_} * dedup::kEntryBytes;
   const ByteView entries = message->entries.first(std::min(wanted, message->entries.size()));
   windows_.at(next.partition)->window.load_entries(next.file.generation, entries);
@@ -316,7 +318,7 @@ void SnapshotFetch::on_ids(ByteView payload, std::uint64_t tag) {
     const bool whole = windows_.at(next.partition)->window.finish_loading(next.file.generation);
     id_files_.pop_back();
     id_position_ = 0;
-    if (!whole) return give_up("its event ids are not those that its checkpoint named");
+    if (!whole) return give_up("the leader's event ids do not match its checkpoint");
   }
   writing_ids_ = true;
   files.write([](void* context, Errc code) { static_cast<SnapshotFetch*>(context)->on_ids_written(code); },
@@ -344,7 +346,7 @@ void SnapshotFetch::keep_ids(const IdFile& file, ByteView entries) {
 void SnapshotFetch::on_ids_written(Errc code) {
   writing_ids_ = false;
   if (code == Errc::ok) return;
-  if (code == Errc::no_space) return give_up("the disk here is full");
+  if (code == Errc::no_space) return give_up("the local disk is full");
   group_.context.fail("writing event ids of a snapshot in " + group_.context.options.data_directory +
                       " failed (" + std::string(to_string(code)) + "); check the device, then restart");
 }
@@ -355,7 +357,7 @@ void SnapshotFetch::finish_records() {
   neighbours_.machine.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
   if (Status status = group_.context.listener.load_metadata(group_.context.options.id, checkpoint_.metadata);
       !status)
-    return give_up("its metadata does not decode");
+    return give_up("the leader's metadata cannot be decoded");
   for (const CheckpointPartition& record : checkpoint_.partitions) {
     Partition& partition = *group_.partitions.find(record.identity.id);
     partition.log().keep_new();

@@ -41,7 +41,7 @@ class SnapshotFetch {
   void on_records(ByteView payload, std::uint64_t tag);
   void on_ids(ByteView payload, std::uint64_t tag);
   void on_link_down() { waiting_ = false; }
-  void checkpoint_failed() { give_up("the disk here is full"); }
+  void checkpoint_failed() { give_up("the local disk is full"); }
   [[nodiscard]] bool ended() const { return phase_ == Phase::ended; }
   [[nodiscard]] NodeId from() const { return wanted_.from; }
   // Once it has ended.

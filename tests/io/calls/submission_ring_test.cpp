@@ -186,7 +186,7 @@ TEST_F(SubmissionRingCalls, an_error_after_which_completions_may_be_lost_aborts_
   };
   for (const int error : {EBADR, EBADF, EBADFD, EEXIST, EINVAL, ENXIO, EOPNOTSUPP})
     EXPECT_DEATH(flush_with("io_uring_submit", error), "completions may be lost") << std::strerror(error);
-  EXPECT_DEATH(flush_with("io_uring_register", EBADFD), "io_uring refuses to start");
+  EXPECT_DEATH(flush_with("io_uring_register", EBADFD), "cannot enable the io_uring");
 }
 
 }  // namespace

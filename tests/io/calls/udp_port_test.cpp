@@ -54,7 +54,7 @@ TEST_F(UdpPortCalls, an_error_of_the_second_port_closes_the_first_too) {
   const auto expect_reported = [&](const char* name, Errors errors) {
     for (const int error : errors) {
       seam.fail(name, error, {.skip = 1});
-      expect_failure(open(2), Errc::io_error, error, "of 127.0.0.1");
+      expect_failure(open(2), Errc::io_error, error, "on 127.0.0.1");
     }
   };
   expect_reported("socket", kSocketErrors);

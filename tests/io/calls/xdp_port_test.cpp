@@ -70,7 +70,7 @@ TEST_F(XdpPortCalls, an_error_of_bind_names_the_queue_and_a_busy_queue_is_waited
   }
   wanted.zero_copy = true;
   seam.fail("bind", EOPNOTSUPP);
-  expect_failure(open_xdp_ports(wanted), Errc::unsupported, EOPNOTSUPP, "lane_zero_copy = false");
+  expect_failure(open_xdp_ports(wanted), Errc::unsupported, EOPNOTSUPP, "datagram_zero_copy = false");
   seam.fail("bind", EBUSY, {.times = 200});
   expect_failure(open_xdp_ports(wanted), Errc::unsupported, EBUSY, "no other program");
   seam.fail("bind", EBUSY, {.times = 199});

@@ -30,10 +30,10 @@ TEST_F(XdpProgramCalls, the_program_is_attached_by_a_link_and_then_gets_the_sock
 }
 
 TEST_F(XdpProgramCalls, each_error_names_its_step_and_detaches_the_program) {
-  for (const auto& [command, step] : {std::pair{BPF_MAP_CREATE, "no table"},
-                                      {BPF_PROG_LOAD, "the kernel does not take"},
-                                      {BPF_LINK_CREATE, "card0 does not take"},
-                                      {BPF_MAP_UPDATE_ELEM, "does not take a socket"}}) {
+  for (const auto& [command, step] : {std::pair{BPF_MAP_CREATE, "cannot create the BPF map"},
+                                      {BPF_PROG_LOAD, "cannot load the XDP program"},
+                                      {BPF_LINK_CREATE, "card0 rejects"},
+                                      {BPF_MAP_UPDATE_ELEM, "cannot add a socket"}}) {
     for (const int error : {E2BIG, EACCES, EINVAL, ENOMEM, EPERM, ENOSYS, EMFILE, EOPNOTSUPP}) {
       seam.fail("syscall", error, bpf_command(command));
       expect_failure(open_xdp_ports(wanted), Errc::unsupported, error, step);
@@ -46,7 +46,7 @@ TEST_F(XdpProgramCalls, the_link_of_a_killed_process_is_waited_for) {
   seam.fail("syscall", EBUSY, bpf_command(BPF_LINK_CREATE, 199));
   EXPECT_TRUE(open_xdp_ports(wanted));
   seam.fail("syscall", EBUSY, bpf_command(BPF_LINK_CREATE, 200));
-  expect_failure(open_xdp_ports(wanted), Errc::unsupported, EBUSY, "no other one");
+  expect_failure(open_xdp_ports(wanted), Errc::unsupported, EBUSY, "any other XDP program");
 }
 
 TEST_F(XdpProgramCalls, jumbo_frames_try_a_program_for_fragments_first_and_keep_datagrams_in_one_buffer) {
