@@ -39,7 +39,7 @@ TEST(AclWords, name_what_a_consumer_and_a_producer_need) {
   EXPECT_EQ(taken({.user = "a", .operations = {"produce"}, .topics = {"orders"}, .transactional_ids = {"t"}}),
             "write topic orders, create topic orders, write transactional id t");
   EXPECT_EQ(taken({.user = "a", .operations = {"consume"}, .topics = {"orders"}}),
-            "consume needs --topic and --group; for a consumer without a group say read");
+            "consume needs --topic and --group; use 'read' for a consumer without a consumer group");
   EXPECT_EQ(taken({.user = "a", .operations = {"produce"}, .groups = {"billing"}}), "produce needs --topic");
 }
 
@@ -47,11 +47,11 @@ TEST(AclWords, give_a_resource_what_can_be_done_to_it) {
   EXPECT_EQ(taken({.user = "a", .operations = {"read", "write"}, .topics = {"t"}, .groups = {"g"}}),
             "read topic t, write topic t, read group g");
   EXPECT_EQ(taken({.user = "a", .operations = {"write"}, .groups = {"g"}}),
-            "'write' is nothing that can be done to a group");
+            "ACL operation 'write' does not apply to a group");
   EXPECT_EQ(taken({.user = "a", .operations = {"write"}, .topics = {"t"}, .groups = {"g"}}),
-            "'write' is nothing that can be done to a group");
+            "ACL operation 'write' does not apply to a group");
   EXPECT_EQ(taken({.user = "a", .operations = {"produce"}, .topics = {"t"}, .cluster = true}),
-            "'produce' is nothing that can be done to a cluster");
+            "ACL operation 'produce' does not apply to a cluster");
 }
 
 TEST(AclWords, end_in_a_star_for_all_names_that_begin_so) {
@@ -83,7 +83,7 @@ TEST(AclWords, that_say_nothing_are_refused_with_what_would) {
     EXPECT_NE(taken(words).find(part), std::string::npos) << taken(words);
   };
   refused({.user = "a", .operations = {"raed"}, .topics = {"t"}}, "did you mean read?");
-  refused({.user = "a", .operations = {"xyzxyzxyz"}, .topics = {"t"}}, "there are read, write");
+  refused({.user = "a", .operations = {"xyzxyzxyz"}, .topics = {"t"}}, "valid operations are read, write");
   refused({.user = "a", .operations = {"read"}}, "--topic");
   refused({.user = "Group:*", .operations = {"read"}, .topics = {"t"}}, "User:* means all users");
   refused({.user = "", .operations = {"read"}, .topics = {"t"}}, "User:NAME");

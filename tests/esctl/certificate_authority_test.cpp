@@ -91,7 +91,7 @@ TEST(CertificateAuthority, accepts_only_ca_certificates_and_their_key) {
     return read_ca_certificates(std::array{pki::KeyStore{.name = "ca", .bytes = file}});
   };
   EXPECT_EQ(read_ca(ca.certificate + ca.key + ca.certificate).value(), ca.certificate);
-  EXPECT_TRUE(read_ca(server.certificate + ca.certificate).error().message.contains("not a CA's"));
+  EXPECT_TRUE(read_ca(server.certificate + ca.certificate).error().message.contains("not a CA certificate"));
   EXPECT_EQ(roots_in(server.certificate + ca.certificate), ca.certificate);
   EXPECT_EQ(read_ca_key({.bytes = ca.key}, ca.certificate).value(), ca.key);
   EXPECT_TRUE(

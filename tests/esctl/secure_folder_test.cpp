@@ -38,7 +38,8 @@ TEST_F(Folder, is_refused_where_others_may_write) {
   std::filesystem::permissions(path, std::filesystem::perms::all);
   const auto folder = SecureFolder::open(path);
   ASSERT_FALSE(folder);
-  EXPECT_NE(folder.error().message.find("open to others"), std::string::npos) << folder.error().message;
+  EXPECT_NE(folder.error().message.find("writable by other users"), std::string::npos)
+      << folder.error().message;
 }
 
 TEST_F(Folder, never_writes_over_a_key) {

@@ -123,6 +123,17 @@ TEST_F(Typed, commands_make_the_tables_that_are_missing) {
   EXPECT_EQ(std::vector(made.end() - 2, made.end()), (std::vector<std::string>{"[admin]", "tls = true"}));
 }
 
+TEST_F(Typed, commands_replace_the_authentication_key_under_either_name) {
+  const std::string listener = "[[kafka.listeners]]\nrequire_authentication = false\n";
+  for (const std::string kafka : {"[kafka]\nlogin = false\n", "[kafka]\nrequire_authentication = false\n"}) {
+    write(file(), kafka + listener);
+    type_all(commands_to_close(false));
+    EXPECT_EQ(lines(),
+              (std::vector<std::string>{"[kafka]", "tls = true", "login = true", "[[kafka.listeners]]",
+                                        "require_authentication = false", "[admin]", "tls = true"}));
+  }
+}
+
 TEST_F(Typed, commands_close_a_new_node_in_one_step) {
   write(file(), "[kafka]\n[admin]\n[peer]\ntls = \"require\"\n");
   open_and_close();

@@ -39,7 +39,7 @@ Status add_matching(Client& client, const wire::AclFilter& filter, Rules& rules,
   if (may_have_none && answer.error_code == wire::ErrorCode::security_disabled) return {};
   if (answer.error_code != wire::ErrorCode::none)
     return std::unexpected(
-        server_error("cannot list rules", answer.error_code, answer.error_message.value_or("")));
+        server_error("cannot list ACLs", answer.error_code, answer.error_message.value_or("")));
   rules.merge(client::acls_in(answer));
   return {};
 }
@@ -81,7 +81,7 @@ void print_rules(const Options& options, const Title& title, const Rules& rules)
            rule.permission}]
         .push_back(operation_text(rule.operation));
   Json items = Json::array();
-  Table table({{"USER"}, {"RULE"}, {"OPERATIONS"}, {"TO"}, {"FROM HOST"}});
+  Table table({{"USER"}, {"PERMISSION"}, {"OPERATIONS"}, {"RESOURCE"}, {"HOST"}});
   for (const auto& [line, operations] : lines) {
     const auto& [user, resource, host, permission] = line;
     const char* const rule = permission == auth::Permission::deny ? "deny" : "allow";
@@ -124,7 +124,7 @@ Status acl_list(const Options& options, const AclWords& about) {
     std::erase_if(rules, [&](const auth::Rule& rule) { return !principals->contains(rule.principal); });
   }
   if (rules.empty() && options.output == Output::table) {
-    fmt::print("There are no {}rules.\n", about.user.empty() && is_all ? "" : "such ");
+    fmt::print("There are no {}ACLs.\n", about.user.empty() && is_all ? "" : "matching ");
     return {};
   }
   print_rules(options, {"rules", ""}, rules);
@@ -163,7 +163,7 @@ Status make_rules(Client& client, std::span<const auth::Rule> rules) {
   for (const auto& result : reply->message.results) {
     if (result.error_code != wire::ErrorCode::none)
       return std::unexpected(
-          server_error("cannot add the rules", result.error_code, result.error_message.value_or("")));
+          server_error("cannot create the ACLs", result.error_code, result.error_message.value_or("")));
   }
   return {};
 }
@@ -193,7 +193,7 @@ Status acl_remove(const Options& options, const Rules& rules) {
   const auto reply = client->call<wire::DeleteAclsResponse>(wire::DeleteAclsRequest{.filters = filters});
   if (!reply) return std::unexpected(reply.error());
   const auto failure = [](wire::ErrorCode code, const wire::NullableString& message) {
-    return std::unexpected(server_error("cannot remove the rules", code, message.value_or("")));
+    return std::unexpected(server_error("cannot remove the ACLs", code, message.value_or("")));
   };
   Rules removed;
   for (const auto& result : reply->message.filter_results) {
@@ -204,7 +204,7 @@ Status acl_remove(const Options& options, const Rules& rules) {
     }
   }
   if (removed.empty())
-    return fail(Errc::not_found, "there is no such rule: esctl acl list shows those there are");
+    return fail(Errc::not_found, "there is no such ACL. To see all ACLs, run esctl acl list");
   print_rules(options, {"removed", "Removed:\n"}, removed);
   return {};
 }

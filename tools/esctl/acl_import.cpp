@@ -46,8 +46,8 @@ Result<AclImport> plan_acl_import(const std::set<auth::Rule>& source, HostMatchi
     Status effective = auth::check_effective(rule);
     if (effective && auth::is_for_group(rule) && !with_groups) {
       effective = fail(Errc::unsupported,
-                       "the members of this group are unknown; add --with-groups if the groups here have the "
-                       "same members");
+                       "the members of this user group are unknown; add --with-groups if the user groups of "
+                       "both clusters have the same members");
     }
     if (!effective) {
       // A valid ACL for a user that has no effect here has none in Kafka either. Other principal types may

@@ -23,10 +23,10 @@ void add_resources(CLI::App& command, AclWords& words) {
   const auto add = [&](const char* option, std::vector<std::string>& names, const char* meaning) {
     command.add_option(option, names, meaning)->type_name("NAME")->allow_extra_args(false);
   };
-  add("--topic", words.topics, "A topic, 'a.*' for all that begin so, '*' for all; may be repeated");
-  add("--group", words.groups, "Consumer groups, likewise");
-  add("--transactional-id", words.transactional_ids, "Producers with transactions, likewise");
-  command.add_flag("--cluster", words.cluster, "The cluster itself");
+  add("--topic", words.topics, "Topic name, 'a.*' for a prefix, or '*' for all topics; may be repeated");
+  add("--group", words.groups, "Consumer group name, prefix or '*'; may be repeated");
+  add("--transactional-id", words.transactional_ids, "Transactional id, prefix or '*'; may be repeated");
+  command.add_flag("--cluster", words.cluster, "The cluster resource");
 }
 
 using RunRules = Status (*)(const Options&, const std::set<auth::Rule>&);
@@ -45,12 +45,12 @@ void add_rule_command(CLI::App& parent, const Options& options, Command& chosen,
   app->add_option("USER", words->user, "A user, Group:NAME for a user group, or '*' for all users")
       ->required();
   app->add_option("OPERATION", words->operations,
-                  "consume, produce, all, read, write, create, delete, alter, describe, describe-configs, "
-                  "alter-configs, cluster-action, idempotent-write; several with commas")
+                  "Comma-separated list of: consume, produce, all, read, write, create, delete, alter, "
+                  "describe, describe-configs, alter-configs, cluster-action, idempotent-write")
       ->required()
       ->delimiter(',');
   add_resources(*app, *words);
-  app->add_option("--host", words->host, "Only from this IP address or CIDR range");
+  app->add_option("--host", words->host, "Match only clients from this IP address or CIDR range");
   app->footer(command.footer + fmt::format(fmt::runtime(kAclExamples), command.name));
   app->callback([&options, &chosen, words, command] {
     chosen = [&options, words, command]() -> Result<ExitCode> {
@@ -67,36 +67,42 @@ void add_rule_command(CLI::App& parent, const Options& options, Command& chosen,
 }  // namespace
 
 void add_acl(CLI::App& root, Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("acl", "Rights, Kafka's ACLs: list, allow, deny, remove.");
+  auto* app = root.add_subcommand("acl", "Manage access control lists (ACLs).");
   app->require_subcommand(1);
   add_socket(*app, options);
   app->footer(
-      "\nRules count while the setting kafka.rights is on: then nothing is allowed without one, but to\n"
-      "administrators. Who changes rules is an administrator, too: esctl user --help says how to be one.");
-  auto* list = app->add_subcommand("list", "List who may do what.");
+      "\n"
+      "ACLs are enforced while kafka.authorization is on. A request is then denied unless an ACL allows it\n"
+      "or the user is an administrator. To connect as an administrator, see esctl user --help.");
+  auto* list = app->add_subcommand("list", "List ACLs.");
   auto about = std::make_shared<AclWords>();
-  list->add_option("--user", about->user, "Only the ACLs of this user, of its groups and of all users");
+  list->add_option("--user", about->user, "Show only the ACLs for this user, its user groups and all users");
   add_resources(*list, *about);
   list->footer(
-      "\nOf a topic or a group all rules are listed that count for it. With 'a.*' it is the rule for that."
-      "\n\nEXAMPLES\n  esctl acl list --user alice\n  esctl acl list --topic orders");
+      "\n"
+      "A resource name selects all ACLs that apply to the resource. A pattern such as 'a.*' selects the "
+      "ACLs\n"
+      "that were created with that pattern.\n\n"
+      "EXAMPLES\n"
+      "  esctl acl list --user alice\n"
+      "  esctl acl list --topic orders");
   list->callback([&options, &chosen, about] {
     chosen = [&options, about] { return plain(acl_list(options, *about)); };
   });
   constexpr auto kAllow = auth::Permission::allow;
   constexpr const char* kShortcuts =
-      "\nconsume is read, for a topic and a group; produce is write and create, for a topic. Who may read "
-      "or\n"
-      "write may also describe.";
+      "\n"
+      "'consume' means read on a topic and a consumer group. 'produce' means write and create on a topic.\n"
+      "Permission to read or write implies permission to describe.";
   add_rule_command(*app, options, chosen,
-                   {"allow", "Let a user do something.", kShortcuts, kAllow, &acl_add});
+                   {"allow", "Create ACLs that allow operations.", kShortcuts, kAllow, &acl_add});
   add_rule_command(*app, options, chosen,
-                   {"deny", "Keep a user from something, whatever else allows it.", kShortcuts,
+                   {"deny", "Create ACLs that deny operations. DENY takes precedence over ALLOW.", kShortcuts,
                     auth::Permission::deny, &acl_add});
-  add_rule_command(
-      *app, options, chosen,
-      {"remove", "Take rules back: the same words as when they were made.",
-       "\nBoth what allows and what denies. Exit code 3 when there is no such rule.", kAllow, &acl_remove});
+  add_rule_command(*app, options, chosen,
+                   {"remove", "Remove ACLs. Use the same arguments that created them.",
+                    "\nThe command removes both ALLOW and DENY ACLs. The exit code is 3 if no ACL matches.",
+                    kAllow, &acl_remove});
 }
 
 }  // namespace esc::esctl

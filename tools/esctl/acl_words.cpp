@@ -72,8 +72,8 @@ Result<OperationWord> operation_word(std::string_view typed_word) {
   if (found != kOperationWords.end()) return *found;
   const std::string near = did_you_mean(typed_word, names);
   return fail(Errc::invalid_argument,
-              fmt::format("'{}' is nothing that a user may do: {}", shown(typed_word),
-                          near.empty() ? fmt::format("there are {}", fmt::join(names, ", "))
+              fmt::format("unknown ACL operation '{}': {}", shown(typed_word),
+                          near.empty() ? fmt::format("valid operations are {}", fmt::join(names, ", "))
                                        : fmt::format("did you mean {}?", near)));
 }
 
@@ -100,12 +100,13 @@ Status check_needs(const OperationWord& word, const std::vector<AclResource>& re
   return fail(
       Errc::invalid_argument,
       fmt::format("{} needs {}", word.name,
-                  needs_group ? "--topic and --group; for a consumer without a group say read" : "--topic"));
+                  needs_group ? "--topic and --group; use 'read' for a consumer without a consumer group"
+                              : "--topic"));
 }
 
 std::unexpected<Error> refuse_operation(std::string_view operations, ResourceType type) {
   return fail(Errc::invalid_argument,
-              fmt::format("'{}' is nothing that can be done to a {}", shown(operations), type_text(type)));
+              fmt::format("ACL operation '{}' does not apply to a {}", shown(operations), type_text(type)));
 }
 
 // Bits. Every word is for one of the resources at least, and every resource gets something.
@@ -162,7 +163,8 @@ std::string principal_text(std::string_view principal) {
 Result<std::set<auth::Rule>> rules_in(const AclWords& words, auth::Permission permission) {
   const std::vector<AclResource> resources = resources_in(words);
   if (resources.empty())
-    return fail(Errc::invalid_argument, "say to what: --topic, --group, --transactional-id or --cluster");
+    return fail(Errc::invalid_argument,
+                "specify a resource with --topic, --group, --transactional-id or --cluster");
   const auto wanted = operations_of_each(resources, words.operations);
   if (!wanted) return std::unexpected(wanted.error());
   std::set<auth::Rule> rules;

@@ -206,7 +206,7 @@ Result<Identity> make_ca(std::string_view name) {
                     extend(own, own, NID_key_usage, "critical,keyCertSign,cRLSign") &&
                     extend(own, own, NID_subject_key_identifier, "hash") &&
                     X509_sign(own, key.get(), EVP_sha256()) > 0;
-  if (!done) return failed("no CA can be made");
+  if (!done) return failed("cannot create the CA");
   return Identity{.certificate = in_pem(own), .key = in_pem(key.get())};
 }
 
@@ -219,8 +219,8 @@ Result<std::string> read_ca_certificates(std::span<const pki::KeyStore> stores) 
     for (const pki::Certificate& each : *read) {
       if (X509_check_ca(each.get()) == 0)
         return failed(
-            fmt::format("{} has the certificate {}, which is not a CA's: give --ca-cert only the "
-                        "certificates of the issuing CA and the CAs above it",
+            fmt::format("{} contains {}, which is not a CA certificate. Pass only the certificates of the "
+                        "issuing CA and its parent CAs to --ca-cert",
                         shown(store.name), name_text(X509_get_subject_name(each.get()))));
       if (pem.contains(in_pem(each.get()))) continue;
       pem += in_pem(each.get());
@@ -243,11 +243,10 @@ Result<std::string> read_ca_key(const pki::KeyStore& store, const std::string& c
   const auto issuer = pki::read_identity({.bytes = certificates}, store, wall_ms());
   if (!issuer)
     return failed(shown(store.name) +
-                  " is not the key of any CA certificate: name the certificate of this key "
-                  "with --ca-cert");
+                  " is not the key of any CA certificate. Specify the matching certificate with --ca-cert");
   for (const pki::Certificate& each : issuer->chain) {
     if (const Status status = pki::check_validity(each, wall_ms()); !status)
-      return failed(status.error().message + ". Name a valid CA certificate with --ca-cert");
+      return failed(status.error().message + ". Specify a valid CA certificate with --ca-cert");
   }
   return in_pem(issuer->key.get());
 }
@@ -262,18 +261,18 @@ std::string roots_in(const std::string& certificates) {
 
 Result<std::string> make_key() {
   const Key key(EVP_EC_gen("P-256"));
-  if (key == nullptr) return failed("no key can be made");
+  if (key == nullptr) return failed("cannot generate a private key");
   return in_pem(key.get());
 }
 
 Result<std::string> sign_server(const Identity& ca, std::span<const std::string> hosts,
                                 const std::string& key) {
   const auto signer = pki::read_identity({.bytes = ca.certificate}, {.bytes = ca.key}, wall_ms());
-  if (!signer) return failed("the CA's certificate and key do not belong together");
+  if (!signer) return failed("the CA's certificate and key do not match");
   X509* const issuer = signer->chain.front().get();
   const Key own_key = read_key(key);
   if (own_key == nullptr) return failed("the node's key cannot be read");
-  if (hosts.empty()) return failed("a certificate needs a name");
+  if (hosts.empty()) return failed("a certificate needs at least one host name");
   std::time_t end = std::time(nullptr) + kNodeYears * kYear;
   for (const pki::Certificate& each : signer->chain) {
     std::tm ca_end{};
@@ -289,14 +288,15 @@ Result<std::string> sign_server(const Identity& ca, std::span<const std::string>
                     extend(own, issuer, NID_authority_key_identifier, "keyid,issuer") &&
                     X509_add_ext(own, alternative_names(hosts).get(), -1) == 1 &&
                     X509_sign(own, signer->key.get(), nullptr) > 0;
-  if (!done) return failed("no certificate can be made for " + shown(hosts.front()));
+  if (!done) return failed("cannot create a certificate for " + shown(hosts.front()));
   return in_pem(own);
 }
 
 Result<std::string> make_request(std::span<const std::string> hosts, const std::string& key) {
   ERR_clear_error();
   const Key own_key = read_key(key);
-  if (own_key == nullptr || hosts.empty()) return failed("a request needs the node's key and a name");
+  if (own_key == nullptr || hosts.empty())
+    return failed("a certificate signing request needs the node's key and a host name");
   const Extension names = alternative_names(hosts);
   const Extension usage(X509V3_EXT_conf_nid(nullptr, nullptr, NID_ext_key_usage, "serverAuth"));
   STACK_OF(X509_EXTENSION)* const extensions = sk_X509_EXTENSION_new_null();
@@ -310,7 +310,7 @@ Result<std::string> make_request(std::span<const std::string> hosts, const std::
                     X509_REQ_sign(request.get(), own_key.get(), EVP_sha256()) > 0 &&
                     PEM_write_bio_X509_REQ(text.get(), request.get()) == 1;
   sk_X509_EXTENSION_free(extensions);
-  if (!done) return failed("no request can be made for " + shown(hosts.front()));
+  if (!done) return failed("cannot create a certificate signing request for " + shown(hosts.front()));
   return text_in(text.get());
 }
 

@@ -19,43 +19,42 @@ std::string explain_entrance(const client::Trouble& trouble) {
     case bad_certificates: return fmt::format("cannot load the trust store for {}: {}", address, cause);
     case no_tls:
       return fmt::format(
-          "{} does not speak TLS. Check the port; or is it a listener without TLS? Then the file of "
-          "--command-config has security.protocol=PLAINTEXT or SASL_PLAINTEXT",
+          "{} does not use TLS. Check the port. For a plaintext listener, set security.protocol=PLAINTEXT or "
+          "SASL_PLAINTEXT in the --command-config file",
           address);
     case wants_tls:
       return fmt::format(
-          "{} closed the connection at the first request{}{}. Does it want TLS? Then name a file with "
-          "security.protocol=SSL or SASL_SSL by --command-config. Otherwise check that the port is a Kafka "
-          "listener. The server's log has the reason",
+          "{} closed the connection at the first request{}{}. If the listener requires TLS, set "
+          "security.protocol=SSL or SASL_SSL in a --command-config file. Otherwise check that the port is a "
+          "Kafka listener. See the server log for the reason",
           address, cause.empty() ? "" : ": ", cause);
-    case no_agreement: return fmt::format("{} and esctl do not agree on TLS: {}", address, cause);
+    case no_agreement: return fmt::format("the TLS handshake with {} failed: {}", address, cause);
     case not_trusted:
       return fmt::format(
-          "the certificate of {} is not trusted: {}. Name the certificate of its CA in the file of "
-          "--command-config: ssl.truststore.type=PEM and ssl.truststore.location=FILE",
+          "the certificate of {} is not trusted: {}. Specify its CA certificate in the --command-config file "
+          "with ssl.truststore.type=PEM and ssl.truststore.location=FILE",
           address, cause);
     case other_host:
       return fmt::format(
-          "the certificate of {} is for another host. Write the address by a name that the certificate "
-          "has, or give the server a certificate with this one",
+          "the certificate of {} is for another host. Connect with a host name that is in the certificate, "
+          "or add this name to the server's certificate",
           address);
     case bad_key_store: return fmt::format("cannot load the client certificate for {}: {}", address, cause);
     case wants_certificate:
       return fmt::format(
           "{} requires a TLS client certificate ({}). Set ssl.keystore.location, or ssl.certificate.location "
-          "and ssl.key.location, in the file of --command-config",
+          "and ssl.key.location, in the --command-config file",
           address, cause);
     case certificate_rejected:
-      return fmt::format("{} rejected the TLS client certificate: {}. The server's log has the reason",
+      return fmt::format("{} rejected the TLS client certificate: {}. See the server log for the reason",
                          address, cause);
     case wants_authentication:
       return fmt::format(
-          "{} closed the connection, as a listener does that requires authentication. Name a file with a "
-          "SASL login or a client certificate by --command-config. The server's log has the reason",
+          "{} closed the connection, probably because the listener requires authentication. Provide SASL "
+          "credentials or a client certificate in a --command-config file. See the server log for the reason",
           address);
     case no_token: return fmt::format("cannot get an OAuth token from {}", cause);
-    default:
-      return fmt::format("SASL authentication failed: {} refused the login: {}", address, shown(cause));
+    default: return fmt::format("cannot authenticate to {}: {}", address, shown(cause));
   }
 }
 
@@ -66,17 +65,17 @@ std::string explain(const client::Trouble& trouble) {
   const std::string_view api = trouble.api == nullptr ? "" : trouble.api->name;
   switch (trouble.kind) {
     case bad_address:
-      return fmt::format("'{}' is not an address: write HOST:PORT, for instance 127.0.0.1:9092", address);
+      return fmt::format("'{}' is not an address. Use HOST:PORT, for example 127.0.0.1:9092", address);
     case unknown_host: return fmt::format("cannot resolve {}: {}. Check --bootstrap", address, cause);
     case not_connected:
       if (client::is_path(address))
         return fmt::format(
-            "cannot open {}: {}. Is escd running there? Only root and the user of escd may use a node's "
-            "own socket",
+            "cannot open {}: {}. Check that escd is running. Only root and the user that runs the server can "
+            "open the admin socket",
             shown(address), cause);
       return fmt::format(
-          "cannot connect to {}: {}. Is escd running and listening there? Its --kafka option "
-          "says where; name the address with --bootstrap or ESC_BOOTSTRAP",
+          "cannot connect to {}: {}. Check that escd is running and listening on this address, or specify "
+          "another address with --bootstrap or ESC_BOOTSTRAP",
           address, cause);
     case bad_certificates:
     case no_tls:
@@ -92,32 +91,33 @@ std::string explain(const client::Trouble& trouble) {
     case login_refused: return explain_entrance(trouble);
     case no_version:
       return fmt::format(
-          "the server at {} does not offer {} in versions {} to {}; use an esctl of its release", address,
-          api, trouble.api->min, trouble.api->max);
-    case request_too_long: return "the request is too large; name fewer topics at once";
-    case not_sent: return fmt::format("sending to {}: {}", address, cause);
+          "the server at {} does not support {} versions {} to {}. Use the esctl of the server's release",
+          address, api, trouble.api->min, trouble.api->max);
+    case request_too_long: return "the request is too large. Specify fewer topics at a time";
+    case not_sent: return fmt::format("cannot send the request to {}: {}", address, cause);
     case no_answer:
       return fmt::format(
-          "{} did not answer in time. The server may be overloaded or stopped; allow more "
-          "with --timeout SECONDS",
+          "{} did not respond in time. The server may be overloaded or stopped. To wait longer, use "
+          "--timeout SECONDS",
           address);
     case closed:
       if (api.starts_with("Sasl"))
         return fmt::format(
-            "{} closed the connection during SASL authentication: it cannot verify the credentials now. The "
-            "server's log has the reason",
+            "{} closed the connection during SASL authentication because it cannot verify the credentials "
+            "now. See the server log for the reason",
             address);
       return fmt::format(
-          "{} closed the connection{}{}. A node does so while it finds no majority of the others, which "
-          "esctl cluster status shows, and where it wants a login, which --command-config brings. "
-          "Otherwise: is it a Kafka listener? The server's log says why",
+          "{} closed the connection{}{}. The node may be unable to reach a majority (see esctl cluster "
+          "status), the listener may require authentication (use --command-config), or the port may not be a "
+          "Kafka listener. See the server log for the reason",
           address, cause.empty() ? "" : ": ", cause);
     case not_kafka:
-      return fmt::format("{} answered with something that is not Kafka's protocol ({}); check the port",
-                         address, cause);
-    case foreign_answer: return fmt::format("{} answered {} with a foreign correlation id", address, api);
+      return fmt::format("the response from {} is not in the Kafka protocol ({}). Check the port", address,
+                         cause);
+    case foreign_answer:
+      return fmt::format("{} responded to {} with an unexpected correlation id", address, api);
     case malformed_answer:
-      return fmt::format("{} sent a {} answer that cannot be read: {} at byte {}", address, api, cause,
+      return fmt::format("{} sent a malformed {} response: {} at byte {}", address, api, cause,
                          trouble.position);
   }
   return cause;

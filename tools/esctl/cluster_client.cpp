@@ -34,7 +34,8 @@ Result<ErrorCode> create_once(const Bootstrap& bootstrap, const TopicWish& wish,
       wire::CreateTopicsRequest{.topics = {&topic, 1}, .timeout_ms = 2000, .validate_only = false});
   if (!reply) return std::unexpected(reply.error());
   if (reply->message.topics.size() != 1)
-    return fail(Errc::corruption, fmt::format("{} did not answer for the topic", controller->address()));
+    return fail(Errc::corruption,
+                fmt::format("the response from {} does not include the topic", controller->address()));
   const auto& result = reply->message.topics[0];
   if (result.error_code == ErrorCode::topic_already_exists) return ErrorCode::none;
   if (result.error_code != ErrorCode::none && !client::passes(result.error_code)) {
@@ -124,7 +125,8 @@ Result<Produced> produce(Client& client, const ProduceTarget& target, ByteView b
   if (!reply) return std::unexpected(reply.error());
   const auto& topics = reply->message.responses;
   if (topics.size() != 1 || topics[0].partition_responses.size() != 1)
-    return fail(Errc::corruption, fmt::format("{} did not answer for the partition", client.address()));
+    return fail(Errc::corruption,
+                fmt::format("the response from {} does not include the partition", client.address()));
   const auto& answer = topics[0].partition_responses[0];
   return Produced{answer.error_code, answer.base_offset};
 }

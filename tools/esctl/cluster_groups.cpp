@@ -21,7 +21,7 @@ Status raise(const Options& options, std::int32_t groups, Deadline deadline) {
   const auto& said = reply->message;
   if (said.error_code == wire::ErrorCode::none) return {};
   return std::unexpected(
-      server_error("cannot change the number of groups", said.error_code, said.error_message));
+      server_error("cannot change the number of Raft groups", said.error_code, said.error_message));
 }
 
 void print_json(const ClusterReport& report) {
@@ -37,11 +37,11 @@ void print_json(const ClusterReport& report) {
 }
 
 void print_text(const ClusterReport& report) {
-  fmt::print("The cluster has {} groups, and {} in use.\n", report.groups_wanted(), report.groups());
+  fmt::print("Raft groups: {} configured, {} in use.\n", report.groups_wanted(), report.groups());
   using enum Table::Align;
-  Table table({{"NODE", right}, {"HAS", right}, {"LEADS", right}});
+  Table table({{"NODE", right}, {"OPENED", right}, {"LEADS", right}});
   for (const NodeReport& node : report.nodes) {
-    table.add({std::to_string(node.id), node.answered() ? std::to_string(node.groups.size()) : "NO ANSWER",
+    table.add({std::to_string(node.id), node.answered() ? std::to_string(node.groups.size()) : "UNREACHABLE",
                std::to_string(report.groups_led(node.id))});
   }
   fmt::print("{}", table.text());

@@ -79,16 +79,15 @@ std::vector<Lag> lags_of(const ClusterReport& report, std::size_t group) {
 std::string election_reason(const ClusterReport& report, std::size_t group, const NodeReport& leader) {
   const GroupReport& lead = leader.groups[group];
   const std::int32_t before = lead.previous_leader;
-  if (before < 0)
-    return leader.uptime_ms - lead.elected_ms < 5000 ? "start of the cluster" : "start of this node";
-  if (before == leader.id) return "it lost its followers for a while";
+  if (before < 0) return leader.uptime_ms - lead.elected_ms < 5000 ? "cluster startup" : "node startup";
+  if (before == leader.id) return "re-elected after losing its quorum";
   const NodeReport* old = find_node(report, before);
-  if (old == nullptr || !old->answered()) return fmt::format("node {} does not answer", before);
+  if (old == nullptr || !old->answered()) return fmt::format("node {} is unreachable", before);
   if (old->uptime_ms < lead.elected_ms + 1000) return fmt::format("node {} was restarted", before);
   const std::int32_t preferred =
       lead.preferred_leader >= 0 ? lead.preferred_leader : report.nodes[group % report.nodes.size()].id;
-  if (leader.id == preferred) return fmt::format("handed over by node {}, as this one is preferred", before);
-  return fmt::format("node {} handed over, stalled or was cut off", before);
+  if (leader.id == preferred) return fmt::format("transfer from node {} to the preferred leader", before);
+  return fmt::format("node {} transferred leadership, stalled or was isolated", before);
 }
 
 bool elects(const client::Health& health) {
@@ -118,9 +117,9 @@ Result<Health> examine(const Options& options) {
   health.report.stranger = earlier->stranger;  // the members were asked now
   std::vector<std::string>& unhealthy = health.told.unhealthy;
   if (!canary) {
-    unhealthy.push_back("the canary topic cannot be made: " + first_sentence(canary.error().message));
+    unhealthy.push_back("cannot create the canary topic: " + first_sentence(canary.error().message));
   } else {
-    if (!canary->all()) unhealthy.push_back("a canary event does not commit: " + canary->first_trouble());
+    if (!canary->all()) unhealthy.push_back("a canary record was not committed: " + canary->first_trouble());
     health.canary = std::move(*canary);
   }
   if (health.report.without_leader > 0)
@@ -250,10 +249,10 @@ std::string lags_text(const ClusterReport& report, const std::vector<Lag>& lags)
   for (const Lag& lag : lags) {
     // What the leader knows of such a node is of another time, or nothing.
     if (const NodeReport* node = find_node(report, lag.node); node != nullptr && !node->answered()) {
-      parts.push_back(fmt::format("node {}: no answer", lag.node));
+      parts.push_back(fmt::format("node {}: unreachable", lag.node));
       continue;
     }
-    const std::string events = lag.events    ? fmt::format("{} events", *lag.events)
+    const std::string events = lag.events    ? fmt::format("{} records", *lag.events)
                                : lag.entries ? fmt::format("{} entries", *lag.entries)
                                              : "position unknown";
     parts.push_back(fmt::format("node {}: {}, {}", lag.node, events,
@@ -284,8 +283,8 @@ std::string status_text(const Health& health) {
       fmt::format("Cluster {}: {}\n", report.cluster_id, paint(health_name(health.code()), tone));
   if (report.stranger >= 0) {
     text += fmt::format(
-        "Node {}, which was asked, is no member of it: the others were asked instead. Stop it, and\n"
-        "leave it out of --bootstrap\n",
+        "Node {} is not a member of this cluster, so this status comes from the other nodes. Stop the node\n"
+        "and remove it from --bootstrap\n",
         report.stranger);
   }
   for (const auto* list : {&health.told.unhealthy, &health.told.degraded, &health.told.notes}) {
@@ -295,15 +294,15 @@ std::string status_text(const Health& health) {
     double slowest = 0;
     for (const auto& partition : health.canary->partitions)
       slowest = std::max(slowest, partition.milliseconds);
-    text += fmt::format("A canary event committed in {} of {} groups, {:.1f} ms at the slowest\n",
+    text += fmt::format("A canary record was committed in {} of {} Raft groups (slowest: {:.1f} ms)\n",
                         health.canary->committed(), health.canary->partitions.size(), slowest);
   }
   if (report.nodes.size() >= kNodesThatSpareOne)
     text += client::capitalized(client::stops_text(health.told, report.nodes.size())) + "\n";
-  text += report.topics < 0
-              ? "No node that answers has found a majority since its start: the topics are not known\n"
-              : fmt::format("{} topics, {} partitions, {} without a leader\n", report.topics,
-                            report.partitions, report.without_leader);
+  text += report.topics < 0 ? "The topics are unknown because no reachable node has had contact with a "
+                              "majority since it started\n"
+                            : fmt::format("{} topics, {} partitions, {} without a leader\n", report.topics,
+                                          report.partitions, report.without_leader);
   if (const std::string next = report.groups_to_do(); !next.empty()) text += next + "\n";
   text += "\n";
   Table nodes({{"NODE", right},
@@ -315,19 +314,19 @@ std::string status_text(const Health& health) {
                {"DISK FREE", right},
                {"ROLE", left}});
   for (const NodeReport& node : report.nodes) {
-    nodes.add({std::to_string(node.id), node.address, node.answered() ? "up" : "NO ANSWER",
+    nodes.add({std::to_string(node.id), node.address, node.answered() ? "up" : "UNREACHABLE",
                node.answered() ? duration_text(node.uptime_ms) : "", node.version,
                std::to_string(report.groups_led(node.id)), disk_text(node),
                node.id == report.controller ? "controller" : ""},
               node.answered() ? Tone::plain : Tone::bad);
   }
-  Table groups({{"GROUP", right},
+  Table groups({{"RAFT GROUP", right},
                 {"LEADER", right},
                 {"TERM", right},
                 {"COMMIT", right, true},
                 {"ELECTED", right},
                 {"LIKELY REASON", left},
-                {"LAG OF FOLLOWERS", left}});
+                {"FOLLOWER LAG", left}});
   for (std::size_t group = 0; group < report.groups(); ++group) {
     const NodeReport* leader = report.leader_of(group);
     if (leader == nullptr) {

@@ -46,7 +46,8 @@ Result<Answer> ask_any(const Options& options, Deadline deadline) {
   }
   if (!closed) return std::unexpected(last);
   return fail(Errc::unsupported,
-              "the nodes run a release that knows no levels: upgrade them one by one first, then ask again");
+              "the nodes run a release without feature levels. Upgrade them one at a time, then run this "
+              "command again");
 }
 
 // At the controller, which may be moving.
@@ -87,24 +88,28 @@ Json to_json(const wire::UpgradeResponse& answer) {
 }
 
 std::string next_step(const wire::UpgradeResponse& answer) {
-  if (answer.level >= answer.level_max) return "Nothing is left to do.";
-  if (!can_follow(answer)) return "Not ready: upgrade the nodes that cannot do it, or start them once.";
-  return "Ready: esctl cluster upgrade --finalize. There is no way back to the release before after that.";
+  if (answer.level >= answer.level_max) return "No upgrade is pending.";
+  if (!can_follow(answer))
+    return "Not ready to finalize. Upgrade the nodes that support only a lower feature level, and start the "
+           "nodes whose feature level is unknown.";
+  return "Ready to finalize: run esctl cluster upgrade --finalize. After that, you cannot downgrade to the "
+         "previous release.";
 }
 
 void print_text(const wire::UpgradeResponse& answer) {
-  fmt::print("The cluster has level {}; this release can do {}.\n", answer.level, answer.level_max);
+  fmt::print("Feature level: {} (highest supported: {}).\n", answer.level, answer.level_max);
   using enum Table::Align;
-  Table table({{"NODE", right}, {"CAN DO", left}, {"AS OF", left}});
+  Table table({{"NODE", right}, {"SUPPORTS", left}, {"LAST SEEN", left}});
   for (const auto& node : answer.nodes) {
     const bool known = node.level_max > 0;
-    table.add({std::to_string(node.node_id), known ? fmt::format("level {}", node.level_max) : "not known",
+    table.add({std::to_string(node.node_id),
+               known ? fmt::format("feature level {}", node.level_max) : "unknown",
                !known                 ? ""
                : node.seen_ms < 1'000 ? "now"
                                       : fmt::format("{} s ago", node.seen_ms / 1'000)});
   }
   fmt::print("{}", table.text());
-  if (!answer.brings.empty()) fmt::print("Level {} brings:\n", answer.level_max);
+  if (!answer.brings.empty()) fmt::print("Feature level {} adds:\n", answer.level_max);
   for (const auto& what : answer.brings) fmt::print("  - {}\n", what);
   fmt::print("{}\n", next_step(answer));
 }
@@ -122,14 +127,15 @@ Status cluster_upgrade(const Options& options, bool finalizes) {
     std::string who;
     for (const auto& node : said.nodes) {
       if (node.level_max >= said.level_max) continue;
-      who +=
-          fmt::format("{}node {} {}", who.empty() ? "" : ", ", node.node_id,
-                      node.level_max == 0 ? "(down, not known)" : fmt::format("(level {})", node.level_max));
+      who += fmt::format("{}node {} {}", who.empty() ? "" : ", ", node.node_id,
+                         node.level_max == 0 ? "(down, feature level unknown)"
+                                             : fmt::format("(feature level {})", node.level_max));
     }
-    return fail(Errc::invalid_argument,
-                fmt::format("cannot finalize the upgrade: not every node can do level {}: {}. Start the new "
-                            "release there, or remove the node: esctl node remove",
-                            said.level_max, who));
+    return fail(
+        Errc::invalid_argument,
+        fmt::format("cannot finalize the upgrade because feature level {} is not supported by {}. Start the "
+                    "new release on each listed node, or remove the node with esctl node remove",
+                    said.level_max, who));
   }
   if (options.output == Output::json) {
     fmt::print("{}\n", to_json(said).text());

@@ -9,7 +9,8 @@
 
 namespace CLI {
 class App;
-}
+class Option;
+}  // namespace CLI
 
 namespace esc::esctl {
 
@@ -21,6 +22,11 @@ using Command = std::function<Result<ExitCode>()>;
 // These return what is wrong with HOST:PORT, or with a list of them, or an empty string.
 [[nodiscard]] std::string check_one_address(const std::string& text);
 [[nodiscard]] std::string check_address(const std::string& text);
+
+// Returns whether `name` is the former name of a renamed option, which still works but is never shown.
+[[nodiscard]] bool is_former_name(const CLI::Option& option, const std::string& name);
+// Makes the help omit the former names of commands and options. Call it before adding commands.
+void set_help_format(CLI::App& root);
 
 // Options that several commands have.
 void add_socket(CLI::App& command, Options& options);

@@ -10,6 +10,7 @@
 #include "cluster_client.h"
 #include "commands.h"
 #include "esc/base/quantity.h"
+#include "esc/base/setting_aliases.h"
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/incremental_alter_configs.h"
 #include "json.h"
@@ -33,24 +34,33 @@ constexpr std::int8_t kOfAllNodes = 3;
 constexpr std::int8_t kOfFile = 4;
 
 struct ShownSetting {
-  std::string name;
+  std::string name;        // the standard name
   std::int32_t node = -1;  // whose it is; -1: of all nodes
   std::string value;
   bool in_force = true;  // false: the node has one of its own
   std::string file;      // what the configuration file, or the default, says instead
-  std::string source;
+  std::int8_t source = 0;
 };
 
 std::string value_text(const wire::NullableString& value, bool secret) {
   return secret ? "(secret)" : std::string(value.value_or(""));
 }
 
-std::string source_text(std::int8_t source) {
+// These values are part of the JSON output and must not change.
+std::string source_json(std::int8_t source) {
   switch (source) {
     case kOfNode: return "this node, changed while it ran";
     case kOfAllNodes: return "all nodes, changed while they ran";
     case kOfFile: return "configuration file";
     default: return "default";
+  }
+}
+
+std::string source_text(std::int8_t source) {
+  switch (source) {
+    case kOfNode: return "dynamic (this node)";
+    case kOfAllNodes: return "dynamic (all nodes)";
+    default: return source_json(source);
   }
 }
 
@@ -66,11 +76,12 @@ Result<NodeSettings> ask_node(const NodeReport& node, Deadline deadline) {
       wire::DescribeConfigsRequest{.resources = {&resource, 1}, .include_synonyms = true});
   if (!reply) return reply;
   if (reply->message.results.size() != 1)
-    return fail(Errc::corruption, fmt::format("node {} did not tell its settings", node.id));
+    return fail(Errc::corruption,
+                fmt::format("the response from node {} does not include its settings", node.id));
   const auto& answer = reply->message.results[0];
   if (answer.error_code != wire::ErrorCode::none)
-    return std::unexpected(server_error(fmt::format("the settings of node {}", node.id), answer.error_code,
-                                        answer.error_message.value_or("")));
+    return std::unexpected(server_error(fmt::format("cannot read the settings of node {}", node.id),
+                                        answer.error_code, answer.error_message.value_or("")));
   return reply;
 }
 
@@ -84,51 +95,54 @@ void add_changed(const wire::DescribeConfigsResponse::Config& config, std::int32
       break;
     }
   }
-  // Only kafka.rights can have a file that overrides a dynamic value.
+  // Only kafka.authorization can have a file that overrides a dynamic value.
   bool first = config.config_source != kOfFile;
   const auto is_dynamic = [](const auto& layer) {
     return layer.source == kOfNode || layer.source == kOfAllNodes;
   };
   if (!first && std::ranges::any_of(config.synonyms, is_dynamic)) {
-    shown.push_back({.name = std::string(config.name),
+    shown.push_back({.name = std::string(standard_setting_name(config.name)),
                      .node = node,
                      .value = file,
                      .file = file,
-                     .source = source_text(kOfFile)});
+                     .source = kOfFile});
   }
   for (const auto& layer : config.synonyms) {
     if (!is_dynamic(layer)) continue;
-    shown.push_back({.name = std::string(config.name),
+    shown.push_back({.name = std::string(standard_setting_name(config.name)),
                      .node = layer.source == kOfNode ? node : -1,
                      .value = value_text(layer.value, config.is_sensitive),
                      .in_force = std::exchange(first, false),
                      .file = file,
-                     .source = source_text(layer.source)});
+                     .source = layer.source});
   }
 }
 
 bool wanted(const ConfigShowOptions& show, std::string_view name) {
-  return show.names.empty() || std::ranges::find(show.names, name) != show.names.end();
+  return show.names.empty() || std::ranges::find(show.names, standard_setting_name(name),
+                                                 standard_setting_name) != show.names.end();
 }
 
 // A name that no node knows is a mistake, and is told with the nearest one.
 Status check_names(const ConfigShowOptions& show, const std::set<std::string>& known) {
   const std::vector<std::string_view> names(known.begin(), known.end());
   for (const std::string& name : show.names) {
-    if (known.contains(name)) continue;
+    if (known.contains(std::string(standard_setting_name(name)))) continue;
     const std::string near = did_you_mean(name, names);
-    return fail(Errc::not_found, fmt::format("there is no setting {}{}", shown(name),
-                                             near.empty() ? ": esctl config show --all lists them"
-                                                          : fmt::format(": did you mean {}?", near)));
+    return fail(Errc::not_found,
+                fmt::format("there is no setting {}{}", shown(name),
+                            near.empty() ? ". To see all settings, run esctl config show --all"
+                                         : fmt::format(": did you mean {}?", near)));
   }
   return {};
 }
 
 Json setting_json(const ShownSetting& setting) {
   Json json = Json::object();
-  json.set("name", setting.name).set("node", setting.node < 0 ? Json() : Json(setting.node));
+  json.set("name", released_setting_name(setting.name))
+      .set("node", setting.node < 0 ? Json() : Json(setting.node));
   json.set("value", setting.value).set("in_force", setting.in_force).set("file", setting.file);
-  return json.set("source", setting.source);
+  return json.set("source", source_json(setting.source));
 }
 
 void print_settings(const Options& options, bool all, const std::vector<ShownSetting>& settings) {
@@ -139,14 +153,14 @@ void print_settings(const Options& options, bool all, const std::vector<ShownSet
     return;
   }
   if (settings.empty()) {
-    fmt::print("Nothing was changed while the nodes ran: their configuration files hold.\n");
+    fmt::print("No dynamic settings are set.\n");
     return;
   }
-  Table table(all ? std::vector<Table::Column>{{"SETTING"}, {"NODE"}, {"VALUE"}, {"FROM"}}
-                  : std::vector<Table::Column>{{"SETTING"}, {"NODE"}, {"VALUE"}, {"WITHOUT THIS"}});
+  Table table(all ? std::vector<Table::Column>{{"SETTING"}, {"NODE"}, {"VALUE"}, {"SOURCE"}}
+                  : std::vector<Table::Column>{{"SETTING"}, {"NODE"}, {"VALUE"}, {"STATIC VALUE"}});
   for (const ShownSetting& setting : settings) {
     table.add({setting.name, setting.node < 0 ? "all" : std::to_string(setting.node), setting.value,
-               all ? setting.source : setting.file});
+               all ? source_text(setting.source) : setting.file});
   }
   fmt::print("{}", table.text());
 }
@@ -159,7 +173,8 @@ Status change(const Options& options, std::int32_t node, const std::vector<Chang
   const auto reply = client->call<wire::IncrementalAlterConfigsResponse>(
       wire::IncrementalAlterConfigsRequest{.resources = {&resource, 1}, .validate_only = false});
   if (!reply) return std::unexpected(reply.error());
-  if (reply->message.responses.size() != 1) return fail(Errc::corruption, "the answer names no node");
+  if (reply->message.responses.size() != 1)
+    return fail(Errc::corruption, "the response does not include the node");
   const auto& answer = reply->message.responses.front();
   if (answer.error_code != wire::ErrorCode::none)
     return std::unexpected(
@@ -171,7 +186,7 @@ Status change(const Options& options, std::int32_t node, const std::vector<Chang
     json.set("node", node < 0 ? Json() : Json(node)).set("changed", std::move(names));
     fmt::print("{}\n", json.text());
   } else {
-    fmt::print("Changed for {}, from now on and after restarts.\n",
+    fmt::print("Updated the dynamic settings of {}. The change persists across restarts.\n",
                node < 0 ? "all nodes" : fmt::format("node {}", node));
   }
   return {};
@@ -193,13 +208,13 @@ Status config_show(const Options& options, const ConfigShowOptions& show) {
       continue;
     }
     for (const auto& config : answer->message.results[0].configs) {
-      known.emplace(config.name);
+      known.emplace(standard_setting_name(config.name));
       if (!wanted(show, config.name)) continue;
       if (show.all || !show.names.empty()) {
-        settings.push_back({.name = std::string(config.name),
+        settings.push_back({.name = std::string(standard_setting_name(config.name)),
                             .node = node.id,
                             .value = value_text(config.value, config.is_sensitive),
-                            .source = source_text(config.config_source)});
+                            .source = config.config_source});
       } else {
         add_changed(config, node.id, settings);
       }
@@ -221,18 +236,20 @@ Status config_show(const Options& options, const ConfigShowOptions& show) {
   return status;
 }
 
+// Requests use the released names, which nodes of every release accept.
 Status config_set(const Options& options, const ConfigChangeOptions& wanted) {
   std::vector<Change::Config> configs;
   for (const std::string_view text : wanted.settings) {
     const auto equals = text.find('=');
-    configs.push_back({text.substr(0, equals), kSet, text.substr(equals + 1)});
+    configs.push_back({released_setting_name(text.substr(0, equals)), kSet, text.substr(equals + 1)});
   }
   return change(options, wanted.node, configs);
 }
 
 Status config_remove(const Options& options, const ConfigChangeOptions& wanted) {
   std::vector<Change::Config> configs;
-  for (const std::string& name : wanted.settings) configs.push_back({name, kRemove, std::nullopt});
+  for (const std::string& name : wanted.settings)
+    configs.push_back({released_setting_name(name), kRemove, std::nullopt});
   return change(options, wanted.node, configs);
 }
 

@@ -27,11 +27,10 @@ Result<LocalCluster> prepare(const std::string& directory, const DevOptions& dev
   if (!existing && existing.error().code != Errc::not_found) return existing;
   LocalClusterSettings wanted = existing ? existing->settings() : LocalClusterSettings{};
   if (existing && dev.nodes && *dev.nodes != existing->nodes()) {
-    return fail(
-        Errc::already_exists,
-        fmt::format("{} holds a cluster of {} nodes, not {}: name another directory with --dir, or remove "
-                    "this one with esctl dev down --remove-data",
-                    directory, existing->nodes(), *dev.nodes));
+    return fail(Errc::already_exists,
+                fmt::format("{} contains a cluster of {} nodes, not {}. Specify another directory with "
+                            "--dir, or remove this cluster with esctl dev down --remove-data",
+                            directory, existing->nodes(), *dev.nodes));
   }
   wanted.nodes = dev.nodes.value_or(wanted.nodes);
   wanted.kafka_port = dev.kafka_port.value_or(wanted.kafka_port);
@@ -42,7 +41,8 @@ Result<LocalCluster> prepare(const std::string& directory, const DevOptions& dev
     if (wanted.kafka_port == now.kafka_port && wanted.profile == now.profile && wanted.sets == now.sets)
       return existing;
     return fail(Errc::busy,
-                fmt::format("the cluster in {} runs with other settings: esctl dev down first", directory));
+                fmt::format("the cluster in {} is running with different settings. Run esctl dev down first",
+                            directory));
   }
   return LocalCluster::configure(directory, wanted);
 }
@@ -92,7 +92,7 @@ std::string nodes_text(const LocalCluster& cluster) {
                cluster.metrics_url(node).value_or(""), cluster.log_path(node)});
   }
   const auto console = cluster.console_url(1);
-  return table.text() + (console ? fmt::format("\nConsole in the browser: {}\n", *console) : "");
+  return table.text() + (console ? fmt::format("\nWeb console: {}\n", *console) : "");
 }
 
 // A majority commits; the last node may still be on its way.
@@ -130,7 +130,7 @@ Result<LocalCluster> open_local_cluster(const std::string& directory) {
 }
 
 Status wait_until_ready(const LocalCluster& cluster, Deadline deadline) {
-  std::string trouble = "no node has answered yet";
+  std::string trouble = "no node has responded yet";
   while (Clock::now() < deadline) {
     if (const auto running = cluster.check_running(); !running) return running;
     // Short, so that the end of a node is noticed; long enough for an election.
@@ -146,8 +146,8 @@ Status wait_until_ready(const LocalCluster& cluster, Deadline deadline) {
     trouble = canary ? canary->first_trouble() : canary.error().message;
   }
   return fail(Errc::timeout,
-              fmt::format("not every group has committed an event in time ({}). The nodes are still "
-                          "running; look at their logs, or allow more with --timeout SECONDS",
+              fmt::format("not all Raft groups committed a canary record in time ({}). The nodes are still "
+                          "running. Check their server logs, or wait longer with --timeout SECONDS",
                           trouble));
 }
 
@@ -175,7 +175,7 @@ Result<ExitCode> dev_up(const Options& options, const DevOptions& dev) {
     fmt::print("{}\n", json.text());
     return kExitOk;
   }
-  fmt::print("{} node{} started; an event has been committed in every group ({} ms).\n\n{}\nBootstrap: {}\n",
+  fmt::print("{} node{} started. All Raft groups accept writes ({} ms).\n\n{}\nBootstrap: {}\n",
              started.size(), started.size() == 1 ? "" : "s", elapsed, nodes_text(*cluster),
              bootstrap_of(*cluster));
   return kExitOk;
@@ -211,7 +211,7 @@ Result<ExitCode> dev_status(const Options& options, const DevOptions& dev) {
   if (!cluster) return std::unexpected(cluster.error());
   const std::uint32_t running = cluster->running();
   const auto deadline = std::min(options.deadline(), Clock::now() + milliseconds(2000));
-  Result<CanaryResult> canary = fail(Errc::closed, "no node runs; esctl dev up starts them");
+  Result<CanaryResult> canary = fail(Errc::closed, "no node is running; start the cluster with esctl dev up");
   if (running > 0) canary = commit_canary(cluster->kafka_addresses(), cluster->groups(), deadline);
   const bool commits = canary && canary->all();
   const Status answers = commits && running == cluster->nodes() ? all_answer(*cluster, deadline) : Status();
@@ -229,10 +229,11 @@ Result<ExitCode> dev_status(const Options& options, const DevOptions& dev) {
     fmt::print("{}\n", json.set("nodes", nodes_json(*cluster)).text());
     return code;
   }
-  fmt::print("Cluster in {}: {}\n{} of {} nodes run; a canary event {}\n{}\n{}\nBootstrap: {}\n",
-             cluster->directory(), health_name(code), running, cluster->nodes(),
-             commits ? "committed in every group" : "did not commit everywhere: " + trouble,
-             answers ? "" : trouble + "\n", nodes_text(*cluster), bootstrap_of(*cluster));
+  fmt::print(
+      "Cluster in {}: {}\n{} of {} nodes running. A canary record {}\n{}\n{}\nBootstrap: {}\n",
+      cluster->directory(), health_name(code), running, cluster->nodes(),
+      commits ? "was committed in all Raft groups" : "was not committed in all Raft groups: " + trouble,
+      answers ? "" : trouble + "\n", nodes_text(*cluster), bootstrap_of(*cluster));
   return code;
 }
 

@@ -35,7 +35,7 @@ struct TopicDisk {
 // Every node has every partition: the one that holds most speaks for all.
 Result<std::map<std::string, std::int64_t>> measure_topics(const ClusterReport& report, Deadline deadline) {
   std::map<std::string, std::int64_t> most;
-  Result<std::map<std::string, std::int64_t>> trouble = fail(Errc::timeout, "no node answers");
+  Result<std::map<std::string, std::int64_t>> trouble = fail(Errc::timeout, "no node is reachable");
   bool answered = false;
   for (const NodeReport& node : report.nodes) {
     if (!node.answered()) continue;
@@ -200,8 +200,8 @@ std::string disk_text(const ClusterReport& report, const std::vector<TopicDisk>&
   Table nodes({{"NODE", right}, {"DISK", right}, {"FREE", right}, {"FULL", left}});
   for (const NodeReport& node : report.nodes) {
     if (node.disk_bytes <= 0) {
-      nodes.add(
-          {std::to_string(node.id), "?", "?", node.answered() ? "not said by its release" : "NO ANSWER"});
+      nodes.add({std::to_string(node.id), "?", "?",
+                 node.answered() ? "not reported by this node's release" : "UNREACHABLE"});
       continue;
     }
     const auto days = days_until_full(growths, static_cast<double>(node.disk_free_bytes));
@@ -211,10 +211,10 @@ std::string disk_text(const ClusterReport& report, const std::vector<TopicDisk>&
               tone);
     for (const auto& disk : disks_of_logs(node)) {
       nodes.add({"", size_text(disk.total_bytes), size_text(disk.free_bytes),
-                 fmt::format("{}: logs, whose size has a limit", disk.directory)});
+                 fmt::format("{}: WAL directory (bounded size)", disk.directory)});
     }
   }
-  Table table({{"TOPIC", left}, {"SIZE", right}, {"A DAY", right}});
+  Table table({{"TOPIC", left}, {"SIZE", right}, {"GROWTH/DAY", right}});
   const std::size_t shown = std::min(topics.size(), kTopicsShown);
   for (const TopicDisk& topic : std::span(topics).first(shown)) {
     table.add({topic.name, size_text(topic.bytes),
@@ -224,10 +224,10 @@ std::string disk_text(const ClusterReport& report, const std::vector<TopicDisk>&
   if (shown < topics.size()) {
     std::int64_t others = 0;
     for (const TopicDisk& topic : std::span(topics).subspan(shown)) others += topic.bytes;
-    text += fmt::format("{} smaller topics have {} in all: esctl topic list shows them.\n",
+    text += fmt::format("{} smaller topics use {} in total. To see them, run esctl topic list.\n",
                         topics.size() - shown, size_text(others));
   }
-  return text + "SIZE is that of one node; all have the same.\n";
+  return text + "SIZE is per node. Every node stores every partition.\n";
 }
 
 }  // namespace

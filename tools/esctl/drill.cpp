@@ -101,7 +101,7 @@ class Drill {
     if (!send_signal(*process, SIGKILL) || !wait_for_end(*process, kRecovery))
       return fail(
           Errc::io_error,
-          fmt::format("node {} (process {}) does not end {} s after it was killed: its disk stands still",
+          fmt::format("node {} (process {}) has not exited {} s after SIGKILL. Its disk may be stalled",
                       round.node, process->pid, kRecovery.count()));
     if (const auto flows = all_acknowledge(Clock::now()); !flows) return std::unexpected(flows.error());
     for (const DrillWriter* writer : affected)
@@ -128,7 +128,7 @@ class Drill {
   [[nodiscard]] Status all_acknowledge(Clock::time_point since) const {
     for (std::size_t i = 0; i < writers_.size(); ++i) {
       if (writers_[i]->acknowledged_after(since, since + kRecovery)) continue;
-      return fail(Errc::timeout, fmt::format("group {} has acknowledged nothing for {} s: {}", i,
+      return fail(Errc::timeout, fmt::format("Raft group {} has acknowledged no write for {} s: {}", i,
                                              kRecovery.count(), writers_[i]->last_trouble()));
     }
     return {};
@@ -200,10 +200,11 @@ std::string outcome_json(const Outcome& outcome) {
 std::string outcome_text(const Outcome& outcome) {
   const DrillVerdict& verdict = outcome.verdict;
   return fmt::format(
-      "\n{} leaders killed under load.\n"
-      "Pause between two acknowledgements, as a client sees it: p50 {:.0f} ms, p99 {:.0f} ms, max {:.0f} ms\n"
-      "{} events acknowledged, {} stored, {} lost, {} out of place\n"
-      "{} stored twice: repeated because the answer to the first attempt died with the leader\n",
+      "\n"
+      "{} leaders killed under load.\n"
+      "Gap between acknowledgments, measured at the client: p50 {:.0f} ms, p99 {:.0f} ms, max {:.0f} ms\n"
+      "{} records acknowledged, {} stored, {} lost, {} out of order\n"
+      "{} duplicates (retried because the leader was killed before it responded)\n",
       outcome.rounds.size(), percentile(outcome.gaps(), 0.5), percentile(outcome.gaps(), 0.99),
       percentile(outcome.gaps(), 1), verdict.acknowledged, verdict.stored, verdict.lost, verdict.misplaced,
       verdict.duplicated);
@@ -217,8 +218,8 @@ Status run_rounds(const DrillOptions& drill, bool talk, Drill& run, Outcome& out
     outcome.rounds.push_back(*round);
     if (!talk) continue;
     fmt::print(
-        "round {:3}: node {} killed, leader of {} group{}; gap {:.0f} ms, whole again {:.0f} ms after its "
-        "restart\n",
+        "round {:3}: node {} killed, leader of {} Raft group{}; gap {:.0f} ms, cluster healthy {:.0f} ms "
+        "after the restart\n",
         number + 1, round->node, round->groups_led, round->groups_led == 1 ? "" : "s", round->gap_ms,
         round->healthy_ms);
     std::fflush(stdout);
@@ -230,7 +231,8 @@ Result<ExitCode> run_drill(const Options& options, const DrillOptions& drill) {
   const auto cluster = open_local_cluster(drill.directory);
   if (!cluster) return std::unexpected(cluster.error());
   if (cluster->nodes() < 3)
-    return fail(Errc::invalid_argument, "a failover needs at least three nodes: esctl dev up --nodes 3");
+    return fail(Errc::invalid_argument,
+                "a failover drill needs at least three nodes. Create a cluster with esctl dev up --nodes 3");
   if (const auto ready = wait_until_ready(*cluster, options.deadline()); !ready)
     return std::unexpected(ready.error());
   const auto stamp = std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1);
@@ -252,7 +254,8 @@ Result<ExitCode> run_drill(const Options& options, const DrillOptions& drill) {
   if (outcome.verdict.clean()) return kExitOk;
   topic.keep();
   fmt::print(stderr,
-             "esctl: acknowledged events are missing or out of place. {}. Topic {} is kept; keep {} too\n",
+             "esctl: acknowledged records are missing or out of order ({}). Topic {} was kept for analysis. "
+             "Keep the directory {} as well\n",
              outcome.verdict.first_trouble, topic.name(), cluster->directory());
   return kExitFailure;
 }

@@ -46,7 +46,9 @@ class Reader {
       const std::int64_t before = next();
       if (const auto fetched = fetch(*client); !fetched) return fetched;
       if (next() == before)
-        return fail(Errc::corruption, fmt::format("nothing can be read at offset {} of {}", before, *end));
+        return fail(Errc::corruption,
+                    fmt::format("a fetch at offset {} returned no records, although the end offset is {}",
+                                before, *end));
     }
     return {};
   }
@@ -65,11 +67,11 @@ class Reader {
     for (const auto& answered : reply->message.topics) {
       for (const auto& partition : answered.partitions) {
         if (partition.error_code == wire::ErrorCode::none) return partition.offset;
-        return fail(Errc::not_leader, fmt::format("end of partition {}: {}", partition_,
+        return fail(Errc::not_leader, fmt::format("cannot get the end offset of partition {}: {}", partition_,
                                                   wire::to_string(partition.error_code)));
       }
     }
-    return fail(Errc::corruption, "the answer names no partition");
+    return fail(Errc::corruption, "the response does not include the partition");
   }
 
   [[nodiscard]] Status fetch(Client& client) {
@@ -90,7 +92,7 @@ class Reader {
     for (const auto& answered : reply->message.responses) {
       for (const auto& partition : answered.partitions) {
         if (partition.error_code != wire::ErrorCode::none)
-          return fail(Errc::not_leader, fmt::format("fetch of partition {}: {}", partition_,
+          return fail(Errc::not_leader, fmt::format("cannot fetch from partition {}: {}", partition_,
                                                     wire::to_string(partition.error_code)));
         take(partition.records.bytes);
       }
@@ -144,8 +146,8 @@ Status check_drill(const Bootstrap& bootstrap, std::string_view topic, std::int3
       ++verdict.duplicated;
     } else {
       note(verdict, verdict.misplaced,
-           fmt::format("partition {} offset {}: {} where event {} was due", partition, offset,
-                       sequence == kWrong ? "wrong bytes" : fmt::format("event {}", sequence), expected));
+           fmt::format("partition {} offset {}: found {}, expected record {}", partition, offset,
+                       sequence == kWrong ? "corrupt data" : fmt::format("record {}", sequence), expected));
       if (sequence != kWrong) expected = sequence + 1;
     }
   }
@@ -156,8 +158,8 @@ Status check_drill(const Bootstrap& bootstrap, std::string_view topic, std::int3
       ++verdict.acknowledged;
       if (offset < sequences.size() && sequences[offset] == ack.first_sequence + i) continue;
       note(verdict, verdict.lost,
-           fmt::format("partition {}: event {} was acknowledged at offset {}", partition,
-                       ack.first_sequence + i, offset));
+           fmt::format("partition {}: record {} was acknowledged at offset {} but is not stored there",
+                       partition, ack.first_sequence + i, offset));
     }
   }
   return {};

@@ -21,9 +21,9 @@ constexpr auto kElectionPause = std::chrono::milliseconds(50);
 
 Result<ErrorCode> ask_coordinator(const Bootstrap& bootstrap, std::string_view name, Deadline deadline,
                                   const AskCoordinator& ask, client::KeyType type) {
-  const std::string_view kind = type == client::KeyType::group ? "group" : "transactional id";
-  Error last{Errc::timeout,
-             fmt::format("{} {} has no coordinator: esctl cluster status shows why", kind, shown(name))};
+  const std::string_view kind = type == client::KeyType::group ? "consumer group" : "transactional id";
+  Error last{Errc::timeout, fmt::format("{} {} has no coordinator. For details, run esctl cluster status",
+                                        kind, shown(name))};
   client::BlockingCluster cluster = cluster_at(bootstrap);
   do {
     const auto coordinator = cluster.coordinator_of(name, deadline, type);
@@ -49,8 +49,8 @@ Result<Reply<wire::MetadataResponse>> coordinating_nodes(const Bootstrap& bootst
     auto metadata = metadata_of(*client, {});
     if (!metadata || metadata->message.controller_id >= 0) return metadata;
     if (Clock::now() + kElectionPause >= deadline) {
-      return fail(Errc::timeout, fmt::format("no majority of the nodes can be reached, so that nobody "
-                                             "coordinates {}: see esctl cluster status",
+      return fail(Errc::timeout, fmt::format("no coordinator for {} is available because no majority of the "
+                                             "nodes is reachable. For details, run esctl cluster status",
                                              what));
     }
     std::this_thread::sleep_for(kElectionPause);
@@ -69,15 +69,16 @@ Result<Reply<wire::GroupLagResponse>> fetch_lag(const Bootstrap& bootstrap, std:
     return lag.message.error_code;
   });
   if (!code) return std::unexpected(code.error());
-  if (*code != ErrorCode::none) return std::unexpected(group_error(fmt::format("group {}", group), *code));
+  if (*code != ErrorCode::none)
+    return std::unexpected(group_error(fmt::format("consumer group {}", group), *code));
   return lag;
 }
 
 Error group_error(std::string what, ErrorCode code) {
   std::string_view fix;
-  if (code == ErrorCode::group_id_not_found) fix = "esctl group list shows what exists";
+  if (code == ErrorCode::group_id_not_found) fix = "to see all consumer groups, run esctl group list";
   if (code == ErrorCode::non_empty_group || code == ErrorCode::unknown_member_id)
-    fix = "the group has members: stop them, or wait until their sessions have ended";
+    fix = "the consumer group has active members. Stop them, or wait until their sessions expire";
   Error error = server_error(std::move(what), code, fix);
   if (code == ErrorCode::group_id_not_found) error.code = Errc::not_found;
   return error;

@@ -23,16 +23,17 @@ Status group_delete(const Options& options, const std::vector<std::string>& grou
           const auto reply =
               client.call<wire::DeleteGroupsResponse>(wire::DeleteGroupsRequest{.groups_names = {&name, 1}});
           if (!reply) return std::unexpected(reply.error());
-          if (reply->message.results.size() != 1) return fail(Errc::corruption, "the answer names no group");
+          if (reply->message.results.size() != 1)
+            return fail(Errc::corruption, "the response does not include the consumer group");
           return reply->message.results[0].error_code;
         });
     if (!code) {
       add_failure(status, code.error());
     } else if (*code != wire::ErrorCode::none) {
-      add_failure(status, group_error(fmt::format("cannot delete group {}", group), *code));
+      add_failure(status, group_error(fmt::format("cannot delete consumer group {}", group), *code));
     } else {
       deleted.push(group);
-      text += fmt::format("Group {} deleted.\n", shown(group));
+      text += fmt::format("Consumer group {} deleted.\n", shown(group));
     }
   }
   if (options.output == Output::json && (status || !text.empty()))
@@ -60,7 +61,8 @@ Status group_delete_offsets(const Options& options, const std::vector<std::strin
     }
     if (partitions.empty()) {
       add_failure(status,
-                  {Errc::not_found, fmt::format("group {} has no offsets of topic {}", shown(group), topic)});
+                  {Errc::not_found, fmt::format("consumer group {} has no committed offsets for topic {}",
+                                                shown(group), topic)});
       continue;
     }
     const wire::OffsetDeleteRequest::Topic wanted{.name = topic, .partitions = partitions};
@@ -77,12 +79,14 @@ Status group_delete_offsets(const Options& options, const std::vector<std::strin
           return reply->message.error_code;
         });
     if (!code || *code != wire::ErrorCode::none) {
-      add_failure(status, code ? group_error(fmt::format("cannot delete offsets of group {}", group), *code)
-                               : code.error());
+      add_failure(
+          status,
+          code ? group_error(fmt::format("cannot delete the offsets of consumer group {}", group), *code)
+               : code.error());
       continue;
     }
     deleted.push(group);
-    text += fmt::format("Offsets of group {} for topic {} deleted.\n", shown(group), topic);
+    text += fmt::format("Deleted the offsets of consumer group {} for topic {}.\n", shown(group), topic);
   }
   if (options.output == Output::json && (status || !text.empty()))
     text = Json::object().set("deleted", std::move(deleted)).text() + "\n";

@@ -29,7 +29,8 @@ Result<ErrorCode> ask_classic(Client& client, wire::String name, DescribedGroup&
   request.groups = {&name, 1};
   const auto reply = client.call<wire::DescribeGroupsResponse>(request);
   if (!reply) return std::unexpected(reply.error());
-  if (reply->message.groups.size() != 1) return fail(Errc::corruption, "the answer names no group");
+  if (reply->message.groups.size() != 1)
+    return fail(Errc::corruption, "the response does not include the consumer group");
   const auto& found = reply->message.groups[0];
   group.state = found.group_state;
   group.protocol_type = found.protocol_type;
@@ -46,7 +47,8 @@ Result<ErrorCode> ask_consumer(Client& client, wire::String name, DescribedGroup
   request.group_ids = {&name, 1};
   const auto reply = client.call<wire::ConsumerGroupDescribeResponse>(request);
   if (!reply) return std::unexpected(reply.error());
-  if (reply->message.groups.size() != 1) return fail(Errc::corruption, "the answer names no group");
+  if (reply->message.groups.size() != 1)
+    return fail(Errc::corruption, "the response does not include the consumer group");
   const auto& found = reply->message.groups[0];
   group.state = found.group_state;
   group.protocol_type = "consumer";
@@ -75,7 +77,8 @@ Result<DescribedGroup> describe_group(const Bootstrap& bootstrap, std::string_vi
     return ask_classic(client, name, group);
   });
   if (!code) return std::unexpected(code.error());
-  if (*code != ErrorCode::none) return std::unexpected(group_error(fmt::format("group {}", name), *code));
+  if (*code != ErrorCode::none)
+    return std::unexpected(group_error(fmt::format("consumer group {}", name), *code));
   return group;
 }
 

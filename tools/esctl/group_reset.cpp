@@ -42,7 +42,8 @@ Status commit_targets(const Options& options, const GroupResetOptions& reset,
       });
   if (!code) return std::unexpected(code.error());
   if (*code == expected) return {};
-  return std::unexpected(group_error(fmt::format("cannot reset group {}", reset.group), *code));
+  return std::unexpected(
+      group_error(fmt::format("cannot reset the offsets of consumer group {}", reset.group), *code));
 }
 
 // The server authorizes a commit before it looks for the partition, so a commit for partition -1 tests the
@@ -71,7 +72,8 @@ Status group_reset(const Options& options, const GroupResetOptions& reset) {
   if (!targets) return std::unexpected(targets.error());
   if (lag && lag->message.group_state != "Empty" && lag->message.group_state != "Dead")
     return std::unexpected(
-        group_error(fmt::format("cannot reset group {}", reset.group), ErrorCode::non_empty_group));
+        group_error(fmt::format("cannot reset the offsets of consumer group {}", reset.group),
+                    ErrorCode::non_empty_group));
   if (Status status = reset.execute ? commit_targets(options, reset, *targets, deadline, ErrorCode::none)
                                     : check_commit(options, reset, deadline);
       !status)
@@ -95,7 +97,7 @@ Status group_reset(const Options& options, const GroupResetOptions& reset) {
     fmt::print("{}\n", json.set("partitions", std::move(list)).text());
   } else {
     fmt::print("{}{}\n", table.text(),
-               reset.execute ? "Done." : "Nothing was changed: add --execute to do it.");
+               reset.execute ? "Done." : "Nothing was changed. Add --execute to reset the offsets.");
   }
   return {};
 }

@@ -65,8 +65,8 @@ Totals total_of(wire::Array<PartitionLag> partitions) {
 }
 
 std::string text_of(const Totals& totals) {
-  if (totals.events == 0) return totals.unknown ? "unknown" : "0 events behind";
-  return fmt::format("{} events behind, the oldest written {} ago", totals.events,
+  if (totals.events == 0) return totals.unknown ? "unknown" : "0 records";
+  return fmt::format("{} records, the oldest written {} ago", totals.events,
                      duration_text(totals.milliseconds));
 }
 
@@ -115,7 +115,7 @@ void print_lag(const Options& options, const std::string& group, const wire::Gro
     return;
   }
   if (all.empty()) {
-    fmt::print("Group {} has committed no offsets and has no assigned partitions.\n", shown(group));
+    fmt::print("Consumer group {} has no committed offsets and no assigned partitions.\n", shown(group));
     return;
   }
   using Align = Table::Align;
@@ -131,10 +131,9 @@ void print_lag(const Options& options, const std::string& group, const wire::Gro
                or_unknown(each.log_end_offset), or_unknown(each.lag_events), seconds(each.lag_ms)},
               is_uncommitted(each) ? Tone::doubtful : Tone::plain);
   }
-  fmt::print("{}Group {}: {}.\n", table.text(), shown(group), text_of(totals));
+  fmt::print("{}Total lag of consumer group {}: {}.\n", table.text(), shown(group), text_of(totals));
   if (const auto uncommitted = std::ranges::count_if(all, is_uncommitted); uncommitted > 0)
-    fmt::print("Partitions without a committed offset: {}. Their lag counts all their records.\n",
-               uncommitted);
+    fmt::print("Partitions without a committed offset: {}. All their records count as lag.\n", uncommitted);
 }
 
 // The partitions of the response, and the assigned partitions that it lacks: nodes up to release 0.2.0 report
@@ -194,15 +193,15 @@ Status list_of_node(const wire::MetadataResponse::Broker& broker, Deadline deadl
 }  // namespace
 
 Status group_list(const Options& options) {
-  const auto metadata = coordinating_nodes(options.addresses(), "groups", options.deadline());
+  const auto metadata = coordinating_nodes(options.addresses(), "consumer groups", options.deadline());
   if (!metadata) return std::unexpected(metadata.error());
   std::map<std::string, ListedGroup> groups;
   Status status;
   for (const auto& broker : metadata->message.brokers) {
     if (const Status told_all = list_of_node(broker, options.deadline(), groups); !told_all) {
-      add_failure(status,
-                  {told_all.error().code, fmt::format("the groups that node {} coordinates are missing: {}",
-                                                      broker.node_id, told_all.error().message)});
+      add_failure(status, {told_all.error().code,
+                           fmt::format("cannot list the consumer groups that node {} coordinates: {}",
+                                       broker.node_id, told_all.error().message)});
     }
   }
   if (options.output == Output::json) {

@@ -29,7 +29,8 @@ struct Wanted {
 Result<Wanted> find_wanted(Client& client, const TopicLeadOptions& lead) {
   const auto reply = metadata_of(client, {&lead.topic, 1});
   if (!reply) return std::unexpected(reply.error());
-  if (reply->message.topics.size() != 1) return fail(Errc::corruption, "the answer names no topic");
+  if (reply->message.topics.size() != 1)
+    return fail(Errc::corruption, "the response does not include the topic");
   const auto& found = reply->message.topics[0];
   if (found.error_code != ErrorCode::none)
     return std::unexpected(server_error(fmt::format("topic {}", lead.topic), found.error_code, ""));
@@ -43,11 +44,12 @@ Result<Wanted> find_wanted(Client& client, const TopicLeadOptions& lead) {
   }
   if (wanted.partitions.empty() ||
       (!lead.partitions.empty() && wanted.partitions.size() != lead.partitions.size()))
-    return fail(Errc::not_found,
-                fmt::format("topic {} has {} partitions, from 0 on", lead.topic, found.partitions.size()));
+    return fail(Errc::not_found, fmt::format("no such partition: topic {} has {} partitions, numbered from 0",
+                                             lead.topic, found.partitions.size()));
   const auto node = std::ranges::find(wanted.nodes, lead.node);
   if (node == wanted.nodes.end())
-    return fail(Errc::not_found, fmt::format("there is no node {}: esctl node list shows them", lead.node));
+    return fail(Errc::not_found,
+                fmt::format("there is no node {}. To see all nodes, run esctl node list", lead.node));
   std::rotate(wanted.nodes.begin(), node, node + 1);
   return wanted;
 }
@@ -64,7 +66,7 @@ Status choose_leader(Client& client, const TopicLeadOptions& lead, const Wanted&
   const auto reply = client.call<wire::AlterPartitionReassignmentsResponse>(request);
   if (!reply) return std::unexpected(reply.error());
   const auto& answer = reply->message;
-  const std::string what = fmt::format("cannot choose who leads {}", lead.topic);
+  const std::string what = fmt::format("cannot set the preferred leader of topic {}", lead.topic);
   if (answer.error_code != ErrorCode::none)
     return std::unexpected(server_error(what, answer.error_code, answer.error_message.value_or("")));
   for (const auto& answered : answer.responses) {
@@ -111,7 +113,7 @@ Status topic_lead(const Options& options, const TopicLeadOptions& lead) {
   if (Status status = choose_leader(*client, lead, *wanted, options.timeout_ms()); !status) return status;
   const wire::ElectLeadersRequest::Topic topic{.topic = lead.topic, .partitions = wanted->partitions};
   Progress progress;
-  progress.say(fmt::format("Node {} takes over ...", lead.node));
+  progress.say(fmt::format("Transferring leadership to node {} ...", lead.node));
   if (Status status = elect(*client, &topic, options.timeout_ms() / 2); !status) return status;
   progress.say("");
   if (options.output == Output::json) {
@@ -121,8 +123,9 @@ Status topic_lead(const Options& options, const TopicLeadOptions& lead) {
     json.set("topic", lead.topic).set("leader", lead.node).set("partitions", std::move(partitions));
     fmt::print("{}\n", json.text());
   } else {
-    fmt::print("Node {} leads {} partition{} of {}, and everything else in their groups.\n", lead.node,
-               wanted->partitions.size(), wanted->partitions.size() == 1 ? "" : "s", shown(lead.topic));
+    fmt::print("Node {} leads {} partition{} of {}, and all other partitions in the same Raft groups.\n",
+               lead.node, wanted->partitions.size(), wanted->partitions.size() == 1 ? "" : "s",
+               shown(lead.topic));
   }
   return {};
 }
@@ -131,13 +134,13 @@ Status cluster_balance(const Options& options) {
   auto client = connect_controller(options.addresses(), options.deadline());
   if (!client) return std::unexpected(client.error());
   Progress progress;
-  progress.say("Leaders move ...");
+  progress.say("Transferring leadership ...");
   if (Status status = elect(*client, nullptr, options.timeout_ms() / 2); !status) return status;
   progress.say("");
   if (options.output == Output::json) {
     fmt::print("{}\n", Json::object().set("balanced", true).text());
   } else {
-    fmt::print("Every group is led by the node that shall lead it.\n");
+    fmt::print("Every Raft group is led by its preferred leader.\n");
   }
   return {};
 }

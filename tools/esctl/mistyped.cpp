@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "command_line.h"
 #include "esc/base/quantity.h"
 
 namespace esc::esctl {
@@ -38,8 +39,8 @@ std::string unknown_command(const CLI::App& parent, const std::string& path, con
   std::vector<std::string> names;
   for (const CLI::App* command : parent.get_subcommands([](const CLI::App*) { return true; }))
     names.push_back(command->get_name());
-  const std::string all = fmt::format("there are {}", fmt::join(names, ", "));
-  // The nearest names are `lead` and `set`, and a user who wants to read must not be led to a change.
+  const std::string all = fmt::format("the available commands are {}", fmt::join(names, ", "));
+  // Never suggest a command that changes something, such as `set`, to a user who wants to read.
   const bool reads = word == "read" || word == "get";
   return fmt::format("there is no command '{} {}': {}", path, word, reads ? all : suggest(word, names, all));
 }
@@ -48,11 +49,13 @@ std::string unknown_option(const CLI::App* command, const std::string& path, con
   std::vector<std::string> names;
   for (; command != nullptr; command = command->get_parent()) {
     for (const CLI::Option* option : command->get_options()) {
-      for (const std::string& known : option->get_lnames()) names.push_back("--" + known);
+      for (const std::string& known : option->get_lnames()) {
+        if (!is_former_name(*option, "--" + known)) names.push_back("--" + known);
+      }
     }
   }
   return fmt::format("'{}' has no option {}: {}", path, name,
-                     suggest(name, names, fmt::format("{} --help lists them", path)));
+                     suggest(name, names, fmt::format("see {} --help", path)));
 }
 
 }  // namespace

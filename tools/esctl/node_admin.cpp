@@ -96,6 +96,13 @@ std::string state_of(const ClusterReport& report, const Listed& listed) {
                                             : "not taken in";
 }
 
+// Returns the table's text for a result of state_of(), whose values are part of the JSON output.
+std::string node_state_text(const std::string& state) {
+  if (state == "NO ANSWER") return "UNREACHABLE";
+  if (state == "leaving, NO ANSWER") return "leaving, UNREACHABLE";
+  return state == "not taken in" ? "waiting to join" : state;
+}
+
 struct Listing {
   Reply<wire::DescribeNodesResponse> reply;  // the texts are in it
   std::vector<Listed> nodes;
@@ -158,11 +165,11 @@ Status node_list(const Options& options) {
   }
   using enum Table::Align;
   Table table({{"NODE", right},
-               {"CLIENTS", left},
-               {"PEERS", left},
+               {"KAFKA", left},
+               {"PEER", left},
                {"RACK", left, true},
                {"STATE", left},
-               {"VOTES IN", right},
+               {"VOTER IN", right},
                {"LEADS", right}});
   for (const Listed& listed : listing->nodes) {
     const auto& node = listed.node;
@@ -171,8 +178,8 @@ Status node_list(const Options& options) {
                                                             : Tone::doubtful;
     table.add({std::to_string(node.node_id), client::address_text(node.host, node.port),
                node.peer_host.empty() ? "" : fmt::format("{}:{}", node.peer_host, node.peer_port),
-               std::string(node.rack), listed.state, fmt::format("{} of {}", listed.votes, listing->groups),
-               std::to_string(listed.leads)},
+               std::string(node.rack), node_state_text(listed.state),
+               fmt::format("{} of {}", listed.votes, listing->groups), std::to_string(listed.leads)},
               tone);
   }
   fmt::print("{}", table.text());
@@ -196,25 +203,26 @@ Status node_add(const Options& options, const NodeAddOptions& node) {
   while (!node.no_wait) {
     const auto listing = list_nodes(options);
     const Listed* listed = listing ? find(*listing, node.id) : nullptr;
-    progress.say(fmt::format("Node {} is being taken in: it votes in {} of {} groups", node.id,
+    progress.say(fmt::format("Node {} is joining: voter in {} of {} Raft groups", node.id,
                              listed == nullptr ? 0 : listed->votes, listing ? listing->groups : 0));
     if (listed != nullptr && listing->groups > 0 && listed->votes == listing->groups) break;
     if (Clock::now() >= deadline) {
       const std::string where =
           listed == nullptr ? ""
-                            : fmt::format(", it votes in {} of {} groups", listed->votes, listing->groups);
+                            : fmt::format(" (voter in {} of {} Raft groups)", listed->votes, listing->groups);
       return fail(Errc::timeout,
-                  fmt::format("node {} is added and goes on being taken in{}: start it with the "
-                              "same cluster.id and secret and cluster.join = true; see esctl node "
-                              "list",
+                  fmt::format("node {} was added but has not finished joining{}. Check that it is running "
+                              "with the same cluster.id and secret, and with cluster.join = true. To follow "
+                              "its progress, run esctl node list",
                               node.id, where));
     }
     std::this_thread::sleep_for(kLookEvery);
   }
   progress.say("");
   print_outcome(options, node.id, "added",
-                node.no_wait ? fmt::format("Node {} added; it is taken in when it runs.", node.id)
-                             : fmt::format("Node {} added, it votes in every group.", node.id));
+                node.no_wait
+                    ? fmt::format("Node {} added. It joins the Raft groups once it is running.", node.id)
+                    : fmt::format("Node {} added. It is a voter in all Raft groups.", node.id));
   return {};
 }
 
@@ -237,18 +245,23 @@ Status node_remove(const Options& given, std::int32_t id, bool no_wait) {
   while (!no_wait) {
     const auto listing = list_nodes(options);
     if (const Listed* listed = listing ? find(*listing, id) : nullptr; listed != nullptr)
-      progress.say(fmt::format("Node {} is being removed: {} groups still count it", id, listed->votes));
+      progress.say(
+          fmt::format("Node {} is being removed: still a voter in {} Raft groups", id, listed->votes));
     if (listing && find(*listing, id) == nullptr) break;
     if (Clock::now() >= deadline) {
-      return fail(Errc::timeout,
-                  fmt::format("node {} is being removed, which goes on by itself: see esctl node list", id));
+      return fail(
+          Errc::timeout,
+          fmt::format(
+              "node {} is still being removed in the background. To follow the progress, run esctl node list",
+              id));
     }
     std::this_thread::sleep_for(kLookEvery);
   }
   progress.say("");
   print_outcome(options, id, "removed",
-                no_wait ? fmt::format("Node {} is being removed.", id)
-                        : fmt::format("Node {} removed: stop it, and leave it out of cluster.nodes.", id));
+                no_wait
+                    ? fmt::format("Node {} is being removed.", id)
+                    : fmt::format("Node {} removed. Stop its process and delete it from cluster.nodes.", id));
   return {};
 }
 

@@ -133,7 +133,7 @@ Result<Told> ask_for_report(Client& client, Deadline deadline) {
   const auto nodes = client.call<wire::DescribeNodesResponse>(wire::DescribeNodesRequest{});
   if (!nodes) return std::unexpected(nodes.error());
   if (nodes->message.error_code != wire::ErrorCode::none)
-    return std::unexpected(server_error("cannot ask for the nodes", nodes->message.error_code, ""));
+    return std::unexpected(server_error("cannot list the nodes", nodes->message.error_code, ""));
   told.by = nodes->message.node_id;
   for (const auto& node : nodes->message.nodes)
     report.nodes.push_back(report_node(node.node_id, client::address_text(node.host, node.port), deadline));
@@ -201,12 +201,13 @@ std::string ClusterReport::groups_to_do() const {
   for (const NodeReport& node : nodes) {
     if (node.groups.size() < wanted) lacking.push_back(node.id);
   }
-  if (lacking.empty()) return fmt::format("All nodes have {} groups: the new ones begin now.", wanted);
+  if (lacking.empty())
+    return fmt::format("All nodes have opened {} Raft groups. The new Raft groups are starting.", wanted);
   const std::string who = lacking.size() == 1
                               ? fmt::format("node {}", lacking[0])
-                              : fmt::format("nodes {}, one after the other", fmt::join(lacking, ", "));
-  return fmt::format("{} of {} groups wait until every node has them: restart {}.", wanted - groups(), wanted,
-                     who);
+                              : fmt::format("nodes {}, one at a time", fmt::join(lacking, ", "));
+  return fmt::format("{} of {} Raft groups cannot start until every node has opened them. Restart {}.",
+                     wanted - groups(), wanted, who);
 }
 
 std::int64_t ClusterReport::groups_led(std::int32_t node) const {

@@ -32,8 +32,8 @@ void take_offsets(TopicOffsets& offsets, const wire::ListOffsetsResponse& respon
       if (partition.error_code == wire::ErrorCode::none) {
         found->second[index] = OffsetAt{partition.offset, partition.timestamp};
       } else {
-        found->second[index] = std::unexpected(
-            server_error(fmt::format("offsets of {}-{}", topic.name, index), partition.error_code, ""));
+        found->second[index] = std::unexpected(server_error(
+            fmt::format("cannot list the offsets of {}-{}", topic.name, index), partition.error_code, ""));
       }
     }
   }

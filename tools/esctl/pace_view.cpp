@@ -83,19 +83,19 @@ std::vector<std::string> judge(const std::vector<NodePace>& paces) {
   for (const NodePace& pace : paces) {
     const double usual = usual_write_ms(paces, pace.node);
     if (!pace.answers) {
-      slow.push_back(fmt::format("Node {} gives no answer: see esctl cluster status", pace.node));
+      slow.push_back(fmt::format("Node {} is unreachable. For details, run esctl cluster status", pace.node));
     } else if (pace.write_ms > kSlowMs && pace.write_ms > kTimesSlower * usual) {
-      slow.push_back(fmt::format("The disk of node {}: {:.1f} ms a write, {:.1f} ms on the other nodes",
-                                 pace.node, pace.write_ms, usual));
+      slow.push_back(fmt::format(
+          "The disk of node {} is slow: {:.1f} ms per write, compared with {:.1f} ms on the other nodes",
+          pace.node, pace.write_ms, usual));
     }
     if (pace.answers && pace.entries_behind > kSlowEntriesBehind)
-      slow.push_back(
-          fmt::format("Node {} as a follower: {} log entries behind", pace.node, pace.entries_behind));
+      slow.push_back(fmt::format("Node {} is a lagging follower: {} Raft log entries behind", pace.node,
+                                 pace.entries_behind));
     if (pace.other_ms > kSlowMs && pace.other_ms > kTimesSlower * pace.write_ms) {
       slow.push_back(
-          fmt::format("Requests at node {} wait {:.1f} ms longer than its disk takes: too much load on its "
-                      "cores, slow followers, "
-                      "or the network",
+          fmt::format("Requests on node {} take {:.1f} ms longer than its disk writes. Check for overloaded "
+                      "cores, slow followers or a slow network",
                       pace.node, pace.other_ms));
     }
   }
@@ -104,7 +104,7 @@ std::vector<std::string> judge(const std::vector<NodePace>& paces) {
   });
   const bool measured = std::ranges::any_of(paces, [](const NodePace& pace) { return pace.log_writes > 0; });
   if (slow.empty() && all_disks && measured)
-    slow.push_back("All disks: every write takes longer than the 5 ms that a good disk needs at most");
+    slow.push_back("All disks are slow: writes take more than 5 ms on every node");
   return slow;
 }
 
@@ -132,14 +132,14 @@ std::string pace_text(const std::vector<NodePace>& paces, const std::vector<std:
   using enum Table::Align;
   std::string text;
   for (const std::string& what : slow) text += paint(what, Tone::doubtful) + "\n";
-  if (slow.empty()) text = "Nothing stands out.\n";
+  if (slow.empty()) text = "No bottleneck found.\n";
   Table table({{"NODE", right},
                {"DISK WRITE", right},
                {"WRITES", right},
                {"PRODUCE", right},
                {"REQUESTS", right},
-               {"BESIDE DISK", right},
-               {"BEHIND", right}});
+               {"NON-DISK", right},
+               {"LAG", right}});
   const auto ms = [](std::int64_t count, double value) {
     return count > 0 ? fmt::format("{:.2f} ms", value) : std::string("-");
   };

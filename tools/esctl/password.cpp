@@ -73,7 +73,7 @@ Result<std::string> ask(std::string_view question) {
     const Silence silence;
     line = silence.read_line();
   }
-  if (line.empty()) return fail(Errc::closed, "no password was typed");
+  if (line.empty()) return fail(Errc::closed, "no password was entered");
   return password_in(line);
 }
 
@@ -82,10 +82,12 @@ Result<std::string> read_from(std::istream& input) {
   input.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<std::size_t>(input.gcount()));
   if (input.peek() != std::istream::traits_type::eof())
-    return fail(Errc::invalid_argument, fmt::format("a password has at most {} bytes", kPasswordBytesMax));
+    return fail(Errc::invalid_argument,
+                fmt::format("the password must be at most {} bytes long", kPasswordBytesMax));
   auto password = password_in(text);
   if (password && strip_blanks(*password) != *password)
-    fmt::print(stderr, "esctl: the password begins or ends with a space, which is part of it\n");
+    fmt::print(stderr,
+               "esctl: the password begins or ends with a space, which is kept as part of the password\n");
   if (password && text.starts_with("\xef\xbb\xbf"))
     fmt::print(stderr, "esctl: the input begins with a byte order mark, which is not part of the password\n");
   return password;
@@ -103,15 +105,16 @@ Result<std::string> password_in(std::string_view saved) {
     if (strip_blanks(text).empty() && !line.empty()) {
       text = line;
     } else if (!strip_blanks(line).empty()) {
-      return fail(Errc::invalid_argument, "a password is one line, and the input has several");
+      return fail(Errc::invalid_argument, "the password must be one line, but the input has several");
     }
   }
   if (text.empty()) return fail(Errc::invalid_argument, "the password is empty");
   if (text.size() > kPasswordBytesMax)
-    return fail(Errc::invalid_argument, fmt::format("a password has at most {} bytes", kPasswordBytesMax));
+    return fail(Errc::invalid_argument,
+                fmt::format("the password must be at most {} bytes long", kPasswordBytesMax));
   if (!is_text(text))
     return fail(Errc::invalid_argument,
-                "a password is one line of text in UTF-8: many clients cannot send anything else");
+                "the password must be one line of UTF-8 text, because many clients cannot send other bytes");
   return std::string(text);
 }
 
@@ -126,12 +129,12 @@ Result<std::string> read_password(const std::string& file, std::string_view user
     return password;
   }
   if (::isatty(STDIN_FILENO) == 0) return read_from(std::cin);
-  const auto password = ask(fmt::format("Password of {}: ", shown(user)));
+  const auto password = ask(fmt::format("Password for {}: ", shown(user)));
   if (!password) return password;
-  const auto again = ask("The same again: ");
+  const auto again = ask("Repeat the password: ");
   if (!again) return again;
   if (*again != *password)
-    return fail(Errc::invalid_argument, "the two passwords differ: nothing was changed");
+    return fail(Errc::invalid_argument, "the passwords do not match. Nothing was changed");
   return password;
 }
 

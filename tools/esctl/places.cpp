@@ -36,8 +36,8 @@ Result<std::vector<FoundPlace>> find_places(const Bootstrap& bootstrap, const Pl
     places.push_back({partition, point->within(firsts[i]->offset, ends[i]->offset), ends[i]->offset});
   }
   if (places.empty() || (!wanted.partitions.empty() && places.size() != wanted.partitions.size())) {
-    return fail(Errc::not_found,
-                fmt::format("topic {} has {} partitions, from 0 on", wanted.topic, leaders->leaders.size()));
+    return fail(Errc::not_found, fmt::format("no such partition: topic {} has {} partitions, numbered from 0",
+                                             wanted.topic, leaders->leaders.size()));
   }
   return places;
 }

@@ -76,7 +76,7 @@ std::string holder(std::uint16_t port) {
   std::string who = process_with(*socket);
   const bool others = ::geteuid() != 0 && socket->user != ::geteuid();
   if (who.empty() && others) who = "a process of another user";
-  if (!who.empty() && !socket->listens) who += ", for a connection that it made";
+  if (!who.empty() && !socket->listens) who += " for an outgoing connection";
   return who;
 }
 
@@ -120,7 +120,8 @@ Status check_port_free(std::uint16_t port, const std::string& purpose) {
   }
   if (error == 0) return {};
   if (error != EADDRINUSE)
-    return fail(Errc::io_error, fmt::format("port {} ({}): {}", port, purpose, std::strerror(error)));
+    return fail(Errc::io_error,
+                fmt::format("cannot bind port {} ({}): {}", port, purpose, std::strerror(error)));
   return port_in_use(fmt::format("{} ({})", port, purpose),
                      who.empty() ? "a socket of a killed process" : who);
 }

@@ -117,19 +117,21 @@ Result<ProcessIdentity> start_detached(const std::string& program, const std::ve
   const auto process = identify(pid);
   if (process) return *process;
   (void)::waitpid(pid, nullptr, 0);
-  return fail(Errc::closed, fmt::format("{} ended at once; its log is {}", program, log_path));
+  return fail(Errc::closed, fmt::format("{} exited immediately. See {}", program, log_path));
 }
 
 Result<std::string> program_beside_own(const std::string& name) {
   std::array<char, 4096> own{};
   const ssize_t size = ::readlink("/proc/self/exe", own.data(), own.size() - 1);
   if (size <= 0)
-    return fail(Errc::io_error, "cannot find the directory of the running program: is /proc mounted?");
+    return fail(Errc::io_error,
+                "cannot find the directory of the running program. Check that /proc is mounted");
   const auto path =
       std::filesystem::path(std::string(own.data(), static_cast<std::size_t>(size))).parent_path() / name;
   if (::access(path.c_str(), X_OK) == 0) return path.string();
   return fail(Errc::not_found,
-              fmt::format("there is no program {}: {} must lie beside esctl", path.string(), name));
+              fmt::format("cannot find the program {}. Install {} in the same directory as esctl",
+                          path.string(), name));
 }
 
 }  // namespace esc::esctl

@@ -69,7 +69,7 @@ std::string value_shown(std::string_view key, double value) {
 
 void print_quotas(const Options& options, const wire::DescribeClientQuotasResponse& answer) {
   Json items = Json::array();
-  Table table({{"FOR"}, {"QUOTAS"}});
+  Table table({{"ENTITY"}, {"QUOTAS"}});
   using Entry = wire::DescribeClientQuotasResponse::Entry;
   for (const Entry& entry : answer.entries.value_or(wire::Array<Entry>())) {
     Json entity = Json::object();
@@ -77,7 +77,7 @@ void print_quotas(const Options& options, const wire::DescribeClientQuotasRespon
     for (const auto& part : entry.entity) {
       entity.set(part.entity_type, part.entity_name ? Json(*part.entity_name) : Json());
       whom.push_back(part.entity_name ? fmt::format("{} {}", part.entity_type, *part.entity_name)
-                                      : fmt::format("any {}", part.entity_type));
+                                      : fmt::format("default {}", part.entity_type));
     }
     Json values = Json::object();
     std::vector<std::string> quotas;
@@ -91,7 +91,7 @@ void print_quotas(const Options& options, const wire::DescribeClientQuotasRespon
   if (options.output == Output::json) {
     fmt::print("{}\n", Json::object().set("quotas", std::move(items)).text());
   } else {
-    fmt::print("{}", table.empty() ? "There are no such quotas.\n" : table.text());
+    fmt::print("{}", table.empty() ? "There are no matching quotas.\n" : table.text());
   }
 }
 
@@ -110,7 +110,8 @@ Status change_quotas(const Options& options, Client& client, const std::vector<N
   change.entries = {&entry, 1};
   const auto reply = client.call<wire::AlterClientQuotasResponse>(change);
   if (!reply) return std::unexpected(reply.error());
-  if (reply->message.entries.size() != 1) return fail(Errc::corruption, "the answer names no quota");
+  if (reply->message.entries.size() != 1)
+    return fail(Errc::corruption, "the response does not include the quota");
   const auto& outcome = reply->message.entries[0];
   if (outcome.error_code != wire::ErrorCode::none)
     return std::unexpected(
@@ -167,7 +168,7 @@ Status quota_remove(const Options& options, const QuotaOptions& quota) {
     }
   }
   if (ops.empty())
-    return fail(Errc::not_found, "there is no such quota: esctl quota list shows those there are");
+    return fail(Errc::not_found, "there is no such quota. To see all quotas, run esctl quota list");
   return change_quotas(options, *client, parts, ops);
 }
 

@@ -14,15 +14,14 @@ namespace {
 std::string check_quota(const std::string& text) {
   const auto equals = text.find('=');
   if (equals != std::string::npos && equals != 0 && quota_value(text.substr(equals + 1))) return {};
-  return fmt::format("'{}' is not KEY=NUMBER, for instance producer_byte_rate=1MB", text);
+  return fmt::format("'{}' is not KEY=NUMBER, for example producer_byte_rate=1MB", text);
 }
 
 void add_whom(CLI::App& command, QuotaOptions& quota) {
-  command.add_option("--user", quota.user, "A user; '*' is any that has no quota of its own")
+  command.add_option("--user", quota.user, "User name, or '*' for the default user quota")->type_name("NAME");
+  command.add_option("--client-id", quota.client_id, "Client id, or '*' for the default client id quota")
       ->type_name("NAME");
-  command.add_option("--client-id", quota.client_id, "What clients call themselves, likewise")
-      ->type_name("NAME");
-  command.add_option("--ip", quota.ip, "An address that clients connect from, likewise")
+  command.add_option("--ip", quota.ip, "Client IP address, or '*' for the default IP quota")
       ->type_name("ADDRESS");
 }
 
@@ -38,13 +37,15 @@ void run_quota(CLI::App& command, const Options& options, Command& chosen,
 }  // namespace
 
 void add_quota(CLI::App& root, Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("quota", "How much clients may take from each node: list, set, remove.");
+  auto* app = root.add_subcommand("quota", "Manage client quotas.");
   app->require_subcommand(1);
   add_socket(*app, options);
   app->footer(
-      "\nWho takes more waits. The first that there is counts: user with client id, user, client id; \"*\" "
-      "is for\n"
-      "those that have none of their own. A quota for any user comes before those for a client id alone.");
+      "\n"
+      "Quotas apply per node. A client that exceeds its quota is throttled. The most specific quota "
+      "applies:\n"
+      "user and client id, then user, then client id. '*' sets a default. The default user quota takes\n"
+      "precedence over a quota for a client id alone.");
 
   auto* list = app->add_subcommand("list", "List quotas.");
   auto about = std::make_shared<QuotaOptions>();
@@ -52,12 +53,13 @@ void add_quota(CLI::App& root, Options& options, Command& chosen) {
   list->footer("\nEXAMPLES\n  esctl quota list\n  esctl quota list --user alice");
   run_quota(*list, options, chosen, about, &quota_list);
 
-  auto* set = app->add_subcommand("set", "Limit a user, a client id, both together, or an address.");
+  auto* set =
+      app->add_subcommand("set", "Set quotas for a user, a client id, both together, or an IP address.");
   auto wanted = std::make_shared<QuotaOptions>();
   set->add_option(
          "QUOTA", wanted->quotas,
-         "producer_byte_rate, consumer_byte_rate, request_percentage (of a core's time), "
-         "controller_mutation_rate (partitions); for --ip connection_creation_rate. All are per second")
+         "producer_byte_rate, consumer_byte_rate, request_percentage (of one core) or "
+         "controller_mutation_rate (partitions); with --ip, connection_creation_rate. Rates are per second")
       ->required()
       ->type_name("KEY=NUMBER")
       ->check(check_quota);
@@ -68,9 +70,9 @@ void add_quota(CLI::App& root, Options& options, Command& chosen) {
       "  esctl quota set --ip '*' connection_creation_rate=20");
   run_quota(*set, options, chosen, wanted, &quota_set);
 
-  auto* remove = app->add_subcommand("remove", "Take quotas back.");
+  auto* remove = app->add_subcommand("remove", "Remove quotas.");
   auto removed = std::make_shared<QuotaOptions>();
-  remove->add_option("KEY", removed->quotas, "Which; without any, all of whom is named");
+  remove->add_option("KEY", removed->quotas, "Quotas to remove (default: all quotas of the entity)");
   add_whom(*remove, *removed);
   remove->footer(
       "\nEXAMPLES\n  esctl quota remove --user alice consumer_byte_rate\n  esctl quota remove --ip '*'");

@@ -55,25 +55,24 @@ Result<client::Access> make_administrator(const SecureFolder& folder, const Opti
   if (exists && !is_new) return access;  // an earlier run has made him
   if (exists) {
     folder.remove(kAdministratorFile);
-    return fail(
-        Errc::already_exists,
-        fmt::format("there is a user {} already, and only he knows his password: choose another name for "
-                    "this administrator by --user",
-                    wish.user));
+    return fail(Errc::already_exists, fmt::format("user {} already exists with a different password. Choose "
+                                                  "another name for the administrator with --user",
+                                                  wish.user));
   }
   return fail(made.error().code,
               made.error().message +
-                  ". The first administrator is made on a machine of a node, with sudo: is this one?");
+                  ". To create the first administrator, run this command with sudo on a node's machine");
 }
 
 // --- what is said -------------------------------------------------------------------------------------
 
 constexpr const char* kHttpChanges =
-    "\nHTTP (admin.listen) will need https and authentication:\n"
+    "\n"
+    "The HTTP listener (admin.listen) will require HTTPS and authentication:\n"
     "- Prometheus needs scheme: https, ca.pem as ca_file, and a user or http.allow_metrics = true.\n"
-    "- Health probes need https. /livez and /readyz need no authentication.\n"
-    "- Browsers, proxies and REST clients need https and have to trust ca.pem.\n"
-    "Each of them has to use a name that the node's certificate has. --name [ID=]HOST adds one.";
+    "- Health probes must use HTTPS. /livez and /readyz need no authentication.\n"
+    "- Browsers, proxies and REST clients must use HTTPS and trust ca.pem.\n"
+    "All clients must use a host name that is in the node's certificate. Add names with --name [ID=]HOST.";
 
 std::string overview(const SecureFolder& folder, const SecurePlan& plan) {
   const auto row = [](std::string_view file, const std::string& text) {
@@ -81,22 +80,31 @@ std::string overview(const SecureFolder& folder, const SecurePlan& plan) {
   };
   const bool is_own = !folder.has(kCompanyCaFile);
   return fmt::format("These files are in {}, which only you can read:\n\n", shown(folder.path())) +
-         (is_own ? row(kCaKeyFile, "the key of the new CA. It can sign for any node, so keep it here") : "") +
+         (is_own
+              ? row(kCaKeyFile,
+                    "the private key of the new CA. It can sign certificates for any node, so keep it secret")
+              : "") +
          row(kCaFile, is_own ? fmt::format("the CA certificate for clients, valid for {} years", kCaYears)
                              : "the root certificate of your CA, for clients") +
          row(folder_of(plan.front()) + (plan.size() == 1 ? "" : ", ..."), "the files for each node") +
          row(kAdministratorFile, "the first administrator's credentials, for esctl and Kafka's tools") +
          row(kClientsFile, "settings for Java, Python, Go, Node.js and kcat") +
-         "\nFirst each node gets a second port with TLS and authentication. Its first port stays open.";
+         "\n"
+         "First, each node gets a second listener with TLS and authentication. The existing listener stays "
+         "open.";
 }
 
 void say_what_clients_do(const SecureGuide& guide, const SecurePlan& plan, const SecureOptions& wish) {
-  say(fmt::format(
-      "\nEvery node accepts clients with TLS and authentication: {}\n{}\n"
-      "Move the clients to these addresses, as {}/{} describes. Then close the plaintext ports:\n\n  {}",
-      secure_bootstrap(plan),
-      remaining_clients_text(find_remaining_clients(guide.probe(), plan, wish.since_ms)),
-      shown(wish.directory), kClientsFile, secure_command("--close", wish.directory)));
+  say(
+      fmt::format("\n"
+                  "Every node accepts clients with TLS and authentication: {}\n"
+                  "{}\n"
+                  "Move the clients to these addresses, as {}/{} describes.\n"
+                  "Then enforce TLS and authentication on the remaining ports:\n\n"
+                  "  {}",
+                  secure_bootstrap(plan),
+                  remaining_clients_text(find_remaining_clients(guide.probe(), plan, wish.since_ms)),
+                  shown(wish.directory), kClientsFile, secure_command("--enforce", wish.directory)));
   say(kHttpChanges);
 }
 
@@ -115,13 +123,15 @@ void say_result(const SecureProbe& probe, const SecurePlan& plan) {
     for (const PlaintextPort& port : ports.value_or(std::vector<PlaintextPort>()))
       remaining += fmt::format("- node {}: {} at {}\n", node.id, shown(port.name), shown(port.address));
   }
-  say(remaining.empty()
-          ? "\nThe cluster is closed: no node has a plaintext port."
-          : "\nThe cluster is closed, except for these listeners without TLS. Remove each of them from\n"
-            "kafka.listeners, or give it tls = true and login = true:\n" +
-                remaining);
-  say("ACLs control what each client may do. esctl config set kafka.rights=observe logs what they would\n"
-      "deny, and esctl acl creates them.");
+  say(remaining.empty() ? "\nTLS and authentication are enforced: no node has a plaintext port."
+                        : "\n"
+                          "TLS and authentication are enforced, except for these listeners without TLS. "
+                          "Remove each of them from\n"
+                          "kafka.listeners, or configure it to require TLS and authentication:\n" +
+                              remaining);
+  say("ACLs control what each client may do. Create them with esctl acl. To log the requests that they "
+      "would\n"
+      "deny, run esctl config set kafka.authorization=observe.");
 }
 
 Json ports_json(const std::vector<PlaintextPort>& ports) {
@@ -172,14 +182,16 @@ Status close_cluster(const SecureGuide& guide, const SecurePlan& plan, const Sec
     if (!remaining.complete) return remaining.complete;
     const bool is_used = !remaining.clients.empty();
     if (std::exchange(is_first, false) || is_used) say(remaining_clients_text(remaining) + kHttpChanges);
-    is_accepted = is_used && (wish.forces ||
-                              confirm_at_terminal("\nThe listed clients will lose access. Close the ports?"));
+    is_accepted =
+        is_used &&
+        (wish.forces ||
+         confirm_at_terminal("\nThe listed clients will lose access. Enforce TLS and authentication?"));
     if (!is_used || is_accepted) return {};
     return fail(
         Errc::busy,
         fmt::format(
-            "the ports stay open because of the listed clients. Move them to {}. --since TIME ignores "
-            "clients that disconnected earlier, and --force closes the ports anyway",
+            "the plaintext ports stay open because the listed clients use them. Move the clients to {}. Use "
+            "--since TIME to ignore clients that disconnected earlier, or --force to continue anyway",
             secure_bootstrap(plan)));
   };
   const auto is_done = guide.close_ports(may_close);

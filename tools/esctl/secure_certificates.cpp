@@ -149,8 +149,8 @@ Result<Identity> read_ca(const SecureFolder& folder, const CompanyCa& company) {
   auto key = folder.read(kCaKeyFile);
   if (!certificate || !key)
     return fail(Errc::not_found,
-                fmt::format("{} lacks {} or {}, which sign certificates. Use --dir to name the directory in "
-                            "which esctl secure ran first",
+                fmt::format("{} lacks {} or {}, which are needed to sign certificates. Use --dir to specify "
+                            "the directory from the first run of esctl secure",
                             shown(folder.path()), kCaFile, kCaKeyFile));
   return Identity{.certificate = std::move(*certificate), .key = std::move(*key)};
 }

@@ -82,12 +82,13 @@ std::string remaining_clients_text(const RemainingClients& remaining) {
   }
   if (!remaining.observed_ms.empty()) {
     text += fmt::format(
-        "\nA node forgets its clients when it restarts, and the last restart was {} ago.\n"
-        "A job that has not run since then may be missing here.\n",
+        "\n"
+        "A node's client history is cleared when it restarts, and the last restart was {} ago.\n"
+        "A job that has not run since then may be missing from the list.\n",
         duration_text(std::ranges::min(remaining.observed_ms | std::views::values)));
   }
   if (remaining.dropped > 0)
-    text += fmt::format("The nodes had no room for {} more entries.\n", remaining.dropped);
+    text += fmt::format("The client history was full, so {} more entries were dropped.\n", remaining.dropped);
   if (!remaining.complete)
     text += fmt::format("\nThe list of clients is incomplete: {}.\n", remaining.complete.error().message);
   return text;

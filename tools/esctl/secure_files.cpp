@@ -14,7 +14,7 @@ Result<SecurePlan> read_plan(const SecureFolder& folder) {
   if (!text) return std::unexpected(text.error());
   auto plan = parse_plan(*text);
   if (!plan)
-    return fail(Errc::corruption, fmt::format("{}/{} cannot be read: remove it, and run esctl secure again",
+    return fail(Errc::corruption, fmt::format("cannot parse {}/{}. Remove it and run esctl secure again",
                                               shown(folder.path()), kPlanFile));
   return std::move(*plan);
 }
@@ -23,7 +23,8 @@ Result<client::Access> read_administrator(const SecureFolder& folder) {
   const auto text = folder.read(kAdministratorFile);
   if (!text) return std::unexpected(text.error());
   auto access = client::parse_access(*text);
-  if (access && !access->login) access = fail(Errc::invalid_argument, "it has no login");
+  if (access && !access->login)
+    access = fail(Errc::invalid_argument, "the file contains no SASL credentials");
   if (!access)
     return fail(access.error().code,
                 fmt::format("{}/{}: {}", shown(folder.path()), kAdministratorFile, access.error().message));
@@ -40,11 +41,9 @@ Status let_trust(const SecureFolder& folder, const std::string& cas) {
 
 Result<Secured> open_secured(const std::string& directory) {
   if (!std::filesystem::is_directory(directory))
-    return fail(
-        Errc::not_found,
-        fmt::format("there is no {}: this is for where esctl secure has run, or name its directory by "
-                    "--dir",
-                    shown(directory)));
+    return fail(Errc::not_found, fmt::format("the directory {} does not exist. Use --dir to specify the "
+                                             "directory from the first run of esctl secure",
+                                             shown(directory)));
   auto folder = SecureFolder::open(directory);
   if (!folder) return std::unexpected(folder.error());
   auto plan = read_plan(*folder);

@@ -45,17 +45,17 @@ bool is_open_to_others(const struct stat& directory) {
 Status make_directory(const std::string& path) {
   if (::mkdir(path.c_str(), kDirectoryMode) != 0) {
     struct stat status{};
-    if (errno != EEXIST || ::stat(path.c_str(), &status) != 0) return cannot("make", path);
-    if (!S_ISDIR(status.st_mode)) return fail(Errc::already_exists, shown(path) + " is no directory");
+    if (errno != EEXIST || ::stat(path.c_str(), &status) != 0) return cannot("create", path);
+    if (!S_ISDIR(status.st_mode)) return fail(Errc::already_exists, shown(path) + " is not a directory");
     if (!is_open_to_others(status)) return {};
     return fail(Errc::invalid_argument,
                 shown(path) +
-                    " is open to others, who could put keys of their own there: name another "
-                    "directory by --dir, or make this one yours alone");
+                    " is writable by other users, who could replace its keys. Specify another directory "
+                    "with --dir, or restrict this one to your user");
   }
   const int directory = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   const bool done = directory >= 0 && hand_over(directory);
-  const Status status = done ? Status{} : cannot("hand over", path);
+  const Status status = done ? Status{} : cannot("change the owner of", path);
   if (directory >= 0) ::close(directory);
   return status;
 }
@@ -69,7 +69,7 @@ Status make_parent(const std::string& folder, const std::string& name) {
 Status write_new(const std::string& path, std::string_view text) {
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, kFileMode);
   if (file < 0 && errno == EEXIST)
-    return fail(Errc::already_exists, shown(path) + " exists, and stays as it is");
+    return fail(Errc::already_exists, shown(path) + " already exists and was not overwritten");
   if (file < 0) return cannot("write", path);
   bool done = hand_over(file);
   while (done && !text.empty()) {

@@ -171,7 +171,7 @@ Result<bool> SecureGuide::close_ports(const std::function<Status()>& may_close) 
                    has_setting(node, [](const NodeSecurity& own) { return own.peer_tls != "off"; });
           },
       .commands = [](const SecureNode&, const std::string&) { return commands_to_prefer_peer_tls(); },
-      .result = "encrypts its links to the other nodes"};
+      .result = "encrypts its connections to the other nodes"};
   const Step close{
       .is_done = [this](const SecureNode& node) { return has_setting(node, &NodeSecurity::is_locked_down); },
       .commands =
@@ -196,14 +196,14 @@ bool SecureGuide::change_secret(const std::string& secret) const {
   const Step learn{.is_done = knows,
                    .commands = [](const SecureNode&,
                                   const std::string& folder) { return commands_to_learn_secret(folder); },
-                   .result = "knows the new secret",
+                   .result = "accepts the new secret",
                    .needs_files = true,
                    // Before the restart, each probe would leave a failed authentication in the server log.
                    .may_be_done = [this](const SecureNode& node) { return !probe_.takes_one_secret(node); }};
   const Step forget{
       .is_done = [this](const SecureNode& node) { return probe_.takes_one_secret(node); },
       .commands = [](const SecureNode&, const std::string&) { return commands_to_forget_secret(); },
-      .result = "has forgotten the old secret"};
+      .result = "no longer accepts the old secret"};
   return run(learn) && run(forget) && await_whole();
 }
 

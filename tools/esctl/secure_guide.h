@@ -59,7 +59,7 @@ class SecureGuide {
   const bool waits_;
 };
 
-// "esctl secure --close", with --dir unless the directory is the default.
+// "esctl secure --enforce", with --dir unless the directory is the default.
 [[nodiscard]] std::string secure_command(std::string_view words, const std::string& directory);
 
 // Prints a line and flushes it.

@@ -84,8 +84,9 @@ Status begin_ca(const Options& options, const SecureOptions& wish, const Secured
     return {};
   }
   say(
-      fmt::format("{} has the current CA and the next one. Replace the old file of every client with it.\n"
-                  "Most clients read it only when they start. When all of them have it:\n\n  {}",
+      fmt::format("{} now contains both the current CA and the new CA. Distribute this file to all clients.\n"
+                  "Most clients read it only at startup. When all clients have loaded it, run:\n\n"
+                  "  {}",
                   shown(path), secure_command("change-ca --finish", folder.path())));
   return {};
 }
@@ -112,7 +113,7 @@ Result<Identity> adopt_next_ca(const SecureFolder& folder, const CompanyCa& comp
 Status finish_ca(const Options& options, const SecureOptions& wish, const Secured& known) {
   const SecureFolder& folder = known.folder;
   if (!folder.has(kNextCaFile))
-    return fail(Errc::not_found, "no change of the CA has begun: run esctl secure change-ca first");
+    return fail(Errc::not_found, "no CA change is in progress. To start one, run esctl secure change-ca");
   if (Status status = choose_next_ca(known, wish.company); !status) return status;
   const auto next = adopt_next_ca(folder, wish.company);
   if (!next) return std::unexpected(next.error());
@@ -136,7 +137,8 @@ Status finish_ca(const Options& options, const SecureOptions& wish, const Secure
     json.set("trusted", folder.path() + "/" + kCaFile).set("changed", is_done);
     fmt::print("{}\n", json.set("signing_requests", requests_json(folder, known.plan)).text());
   } else if (is_done) {
-    say(fmt::format("\nThe CA is changed. {}/{} has only the new one now.", shown(folder.path()), kCaFile));
+    say(fmt::format("\nThe CA has been replaced. {}/{} now contains only the new CA.", shown(folder.path()),
+                    kCaFile));
   }
   return {};
 }
@@ -177,9 +179,9 @@ Status secure_renew(const Options& options, const SecureOptions& wish) {
     say(request_instructions(folder, *waiting));
     return {};
   }
-  say(fmt::format("The new certificates are in {}. Nodes keep their keys, and need no restart.",
+  say(fmt::format("The new certificates are in {}. The nodes keep their keys and need no restart.",
                   shown(folder.path())));
-  if (guide.install_certificates(true)) say("\nAll nodes show their new certificates.");
+  if (guide.install_certificates(true)) say("\nAll nodes present their new certificates.");
   return {};
 }
 
@@ -194,7 +196,9 @@ Status secure_change_secret(const Options& options, const SecureOptions& wish) {
   if (!known) return std::unexpected(known.error());
   const SecureFolder& folder = known->folder;
   if (known->plan.size() == 1)
-    return fail(Errc::invalid_argument, "a single node has no secret: nodes know each other by it");
+    return fail(
+        Errc::invalid_argument,
+        "a single node has no cluster secret, because the secret only authenticates nodes to each other");
   if (!folder.has(kSecretFile)) {
     if (Status status = folder.add(kSecretFile, in_hex(random_bytes(32))); !status) return status;
   }
@@ -213,8 +217,9 @@ Status secure_change_secret(const Options& options, const SecureOptions& wish) {
   for (const SecureNode& node : known->plan) folder.remove(copy_for(node));
   folder.remove(kSecretFile);
   if (options.output == Output::table)
-    say("\nThe secret is changed: no node takes the old one. Where you have copied files to a node, remove "
-        "them.");
+    say("\n"
+        "The cluster secret has been replaced, and no node accepts the old one. Delete the temporary files "
+        "that you copied to the nodes.");
   return {};
 }
 

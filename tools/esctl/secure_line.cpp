@@ -29,7 +29,7 @@ std::string check_new_port(const std::string& text) {
       is_number(0, equals) && is_number(colon + 1, text.size()) &&
       host_of(text.substr(equals + 1)).find_first_not_of(kHostCharacters) == std::string::npos;
   return is_whole ? std::string()
-                  : fmt::format("'{}' is not ID=HOST:PORT, for instance 1=events-1.example.net:9093", text);
+                  : fmt::format("'{}' is not ID=HOST:PORT, for example 1=events-1.example.net:9093", text);
 }
 
 std::string check_certificate_name(const std::string& text) {
@@ -41,12 +41,12 @@ std::string check_certificate_name(const std::string& text) {
                         std::ranges::count(host, ':') != 1;
   return is_whole
              ? std::string()
-             : fmt::format("'{}' is not HOST or ID=HOST, for instance 1=events-1.example.net", shown(text));
+             : fmt::format("'{}' is not HOST or ID=HOST, for example 1=events-1.example.net", shown(text));
 }
 
 std::string check_since(const std::string& text) {
   return parse_length(text).value_or(-1) >= 0 ? ""
-                                              : fmt::format("'{}' is not a time such as 2h", shown(text));
+                                              : fmt::format("'{}' is not a duration such as 2h", shown(text));
 }
 
 void add_certificate_options(CLI::App& app, const std::shared_ptr<SecureOptions>& wish) {
@@ -57,27 +57,28 @@ void add_certificate_options(CLI::App& app, const std::shared_ptr<SecureOptions>
   };
   app.add_option("--name")
       ->description(
-          "Another name or address for the certificate of one node or of all nodes; may be repeated")
+          "Additional host name or address for the certificate of one node or all nodes; may be repeated")
       ->type_name("[ID=]HOST")
       ->take_all()
       ->check(check_certificate_name)
       ->each(take_name);
   app.add_option("--ca-cert", wish->company.certificates,
-                 "Use your own CA: its certificate and those above it, up to the root; may be repeated")
+                 "Certificate chain of your own CA, up to the root; may be repeated")
       ->type_name("FILE")
       ->allow_extra_args(false);
-  app.add_option("--ca-key", wish->company.key,
-                 "The key of that CA, which is never copied. Without it, you get signing requests")
+  app.add_option(
+         "--ca-key", wish->company.key,
+         "Private key of your CA, which is never copied. Without it, the command writes signing requests")
       ->type_name("FILE");
   app.add_option("--ca-password-file", wish->company.password_file,
-                 "The password of an encrypted CA key or PKCS#12 store")
+                 "File with the password of an encrypted CA key or PKCS#12 store")
       ->type_name("FILE");
 }
 
 void add_closing_options(CLI::App& app, const std::shared_ptr<SecureOptions>& wish) {
-  auto* close =
-      app.add_flag("--close", wish->closes, "Require TLS and authentication on the remaining ports");
-  app.add_flag("--force", wish->forces, "Do not ask for confirmation if clients still use them")
+  auto* close = app.add_flag("--enforce,--close", wish->closes,
+                             "Require TLS and authentication on the remaining ports");
+  app.add_flag("--force", wish->forces, "Skip the confirmation if clients still use the plaintext ports")
       ->needs(close);
   app.add_option("--since")
       ->description("List disconnected clients that were active within this time (default: 7d)")
@@ -89,7 +90,7 @@ void add_closing_options(CLI::App& app, const std::shared_ptr<SecureOptions>& wi
 std::string check_user(const std::string& name) {
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._@-";
   const bool is_plain = !name.empty() && name.find_first_not_of(kPlain) == std::string::npos;
-  return is_plain ? "" : "a name of letters, digits, '.', '_', '@' and '-' is needed";
+  return is_plain ? "" : "the user name must consist of letters, digits, '.', '_', '@' and '-'";
 }
 
 }  // namespace
@@ -97,40 +98,54 @@ std::string check_user(const std::string& name) {
 void add_secure(CLI::App& root, Options& options, Command& chosen) {
   auto* app = root.add_subcommand("secure", "Enable TLS and SASL authentication without downtime.");
   auto wish = std::make_shared<SecureOptions>();
-  app->add_option("--dir", wish->directory, "Where keys, certificates and settings are kept")
+  app->add_option("--dir", wish->directory, "Directory for keys, certificates and settings")
       ->capture_default_str();
   app->add_option("--user", wish->user, "Name of the first administrator")
       ->check(check_user)
       ->capture_default_str();
   auto ports = std::make_shared<std::vector<std::string>>();
-  app->add_option(
-         "--address", *ports,
-         "The new port of a node, as clients name it (default: its address, one port higher); may be "
-         "repeated")
+  app->add_option("--address", *ports,
+                  "Advertised address of a node's TLS listener (default: its Kafka address with the next "
+                  "port); may be repeated")
       ->type_name("ID=HOST:PORT")
       ->check(check_new_port)
       ->allow_extra_args(false);
   add_closing_options(*app, wish);
   add_certificate_options(*app, wish);
-  app->add_flag("--no-wait", wish->no_wait, "Print the next step and return; the same command resumes there");
+  app->add_flag("--no-wait", wish->no_wait,
+                "Print the next step and exit; run the command again to continue");
   add_socket(*app, options);
   app->footer(
-      "\nRun it on a node's machine, with sudo. It makes a certificate for each node, the first\n"
-      "administrator and settings for clients, and a CA unless you name yours. It changes no node:\n"
-      "it prints the commands for one node after the other, and checks their effect."
-      "\n\nEXAMPLES\n  sudo esctl secure\n  sudo esctl secure --ca-cert chain.pem --ca-key issuing.key\n"
-      "  esctl secure --close\n  esctl secure renew\n  esctl secure change-ca");
-  auto* renew = app->add_subcommand("renew", "Make new certificates for the nodes, by the same CA.");
-  renew->footer("\nNodes keep their keys, and take new certificates within ten seconds, without a restart.");
-  auto* ca = app->add_subcommand("change-ca", "Put another CA in the place of the one that signs.");
-  ca->add_flag("--finish", wish->finishes, "All clients have the new ca.pem: let the new CA sign");
+      "\n"
+      "Run this command with sudo on a node's machine. It creates a CA (unless you provide one), a "
+      "certificate\n"
+      "for each node, the first administrator and client settings. It does not reconfigure the nodes "
+      "itself.\n"
+      "It prints the commands to run on each node in turn, and verifies the result.\n\n"
+      "EXAMPLES\n"
+      "  sudo esctl secure\n"
+      "  sudo esctl secure --ca-cert chain.pem --ca-key issuing.key\n"
+      "  esctl secure --enforce\n"
+      "  esctl secure renew\n"
+      "  esctl secure change-ca");
+  auto* renew = app->add_subcommand("renew", "Renew the node certificates with the same CA.");
+  renew->footer(
+      "\n"
+      "The nodes keep their keys and load the new certificates within ten seconds, without a restart.");
+  auto* ca = app->add_subcommand("change-ca", "Replace the CA that signs the node certificates.");
+  ca->add_flag("--finish", wish->finishes, "Switch to the new CA after all clients have the new ca.pem");
   ca->footer(
-      "\nFirst ca.pem gets the next CA beside this one, for all clients. With --finish the nodes get\n"
-      "certificates of the new one, and the old one goes. No node is restarted.");
-  auto* secret = app->add_subcommand("change-secret", "Change the secret by which nodes know each other.");
+      "\n"
+      "The first run adds the new CA to ca.pem, which you distribute to all clients. A second run with "
+      "--finish\n"
+      "issues node certificates from the new CA and removes the old CA. No restart is needed.");
+  auto* secret = app->add_subcommand("change-secret",
+                                     "Rotate the cluster secret, which authenticates nodes to each other.");
   secret->footer(
-      "\nFor nodes that have it in /etc/escd/secret, as cluster.secret_file. Each is restarted twice, one\n"
-      "after the other: first all learn the new secret, then all forget the old one.");
+      "\n"
+      "cluster.secret_file must be /etc/escd/secret. The rotation takes two rolling restarts. The first "
+      "adds\n"
+      "the new secret, and the second removes the old one.");
   app->require_subcommand(0, 1);
   app->callback([&options, &chosen, wish, ports, renew, ca, secret] {
     for (const std::string& port : *ports) wish->addresses[std::stoi(port)] = port.substr(port.find('=') + 1);

@@ -20,7 +20,7 @@ Result<Members> ask_for_first_members(const Options& options) {
   if (!connection) return std::unexpected(connection.error());
   auto members = connection->call<wire::DescribeNodesResponse>(wire::DescribeNodesRequest{});
   if (members && members->message.error_code != wire::ErrorCode::none)
-    return std::unexpected(server_error("cannot ask for the nodes", members->message.error_code, ""));
+    return std::unexpected(server_error("cannot list the nodes", members->message.error_code, ""));
   return members;
 }
 

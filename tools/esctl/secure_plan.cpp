@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "esc/base/random_bytes.h"
+#include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 
 namespace esc::esctl {
@@ -17,16 +18,17 @@ constexpr std::string_view kRestart =
     "sudo escd --config /etc/escd/escd.toml --check-config && sudo systemctl restart --no-block escd";
 
 // BOOTSTRAP stands for the nodes.
-constexpr std::string_view kClientPage = R"(# How clients log in
+constexpr std::string_view kClientPage = R"(# Client authentication
 
-Each program gets a login of its own. Whoever has `admin.properties` makes it, and is shown the password once:
+Create a separate user for each application. The following command uses the administrator's credentials in
+`admin.properties` and prints the new password once:
 
     esctl --command-config admin.properties --bootstrap BOOTSTRAP user create NAME --generate
 
-Put this name and password in the place of `NAME` and `PASSWORD`, and give the program `ca.pem`. That is the certificate
-of your CA, and no secret.
+In the examples below, replace `NAME` and `PASSWORD` with these credentials. Each application also needs `ca.pem`, the
+certificate of your CA, which is not secret.
 
-## Java, and Kafka's own tools (`--command-config`)
+## Java and the Kafka command-line tools (`--command-config`)
 
     bootstrap.servers=BOOTSTRAP
     security.protocol=SASL_SSL
@@ -66,7 +68,7 @@ of your CA, and no secret.
       sasl: { mechanism: 'scram-sha-512', username: 'NAME', password: 'PASSWORD' },
     })
 
-## kcat: in a file, `kcat -F FILE`
+## kcat: configuration file for `kcat -F FILE`
 
     bootstrap.servers=BOOTSTRAP
     security.protocol=SASL_SSL
@@ -76,9 +78,14 @@ of your CA, and no secret.
     sasl.password=PASSWORD
 )";
 
+// Returns sed arguments that delete a key from a table.
+std::string delete_key(std::string_view table, std::string_view key) {
+  return fmt::format(R"( -e '/^\[{}]/,/^\[/{{/^{} *=/d}}')", table, key);
+}
+
 // For sed: the key has this value, whatever the table has had. The table is there.
 std::string set_key(std::string_view table, std::string_view key, std::string_view value) {
-  return fmt::format(R"( -e '/^\[{0}]/,/^\[/{{/^{1} *=/d}}' -e '/^\[{0}]/a {1} = {2}')", table, key, value);
+  return delete_key(table, key) + fmt::format(R"( -e '/^\[{}]/a {} = {}')", table, key, value);
 }
 
 std::string replaced(std::string_view text, std::string_view word, std::string_view by) {
@@ -105,9 +112,12 @@ std::string edit_settings(const std::string& expressions) {
   return "sudo sed -i" + expressions + " /etc/escd/escd.toml";
 }
 
+// Writes `login`, the released name of `require_authentication`, because the node may run an earlier release
+// or be downgraded to one. An existing key is deleted under either name.
 std::string closing_keys(bool has_peers) {
-  return set_key("kafka", "tls", "true") + set_key("kafka", "login", "true") +
-         set_key("admin", "tls", "true") + (has_peers ? set_key("peer", "tls", R"("require")") : "");
+  return delete_key("kafka", "require_authentication") + set_key("kafka", "tls", "true") +
+         set_key("kafka", "login", "true") + set_key("admin", "tls", "true") +
+         (has_peers ? set_key("peer", "tls", R"("require")") : "");
 }
 
 // The entries of kafka.listeners, as DescribeConfigs prints them. Each begins with the listener's name.
@@ -135,7 +145,7 @@ void add_host(SecureNode& node, const std::string& host) {
 void NodeSecurity::take(std::string_view key, std::string_view value) {
   if (key == "kafka.tls") knows_kafka_tls = true;
   if (key == "kafka.tls") kafka_tls = value == "true";
-  if (key == "kafka.login") kafka_login = value == "true";
+  if (standard_setting_name(key) == "kafka.require_authentication") kafka_login = value == "true";
   if (key == "admin.tls") admin_tls = value == "true";
   if (key == "admin.listen") admin_listen = value;
   if (key == "cluster.nodes") has_peer_port = value.contains("peer");

@@ -25,7 +25,7 @@ Status check_served(const std::string& address, client::Access access) {
   if (!connection) return std::unexpected(connection.error());
   const auto metadata = client::metadata_of(*connection, {});
   if (!metadata) return std::unexpected(metadata.error());
-  if (metadata->message.controller_id < 0) return fail(Errc::not_leader, address + " knows no controller");
+  if (metadata->message.controller_id < 0) return fail(Errc::not_leader, address + " reports no controller");
   return {};
 }
 
@@ -110,10 +110,11 @@ Status SecureProbe::verify(const SecureNode& node, const NodeSecurity& settings)
                   fmt::format("node {} has kafka.tls = true, but a TLS connection failed: {}", node.id,
                               served.error().message));
     if (settings.kafka_login && check_served(node.open, without_login(administrator_)))
-      return fail(Errc::invalid_argument,
-                  fmt::format("node {} has kafka.login = true, but {} serves unauthenticated clients: check "
-                              "that this address leads to kafka.listen of the node",
-                              node.id, node.open));
+      return fail(
+          Errc::invalid_argument,
+          fmt::format("node {} has kafka.require_authentication = true, but {} serves unauthenticated "
+                      "clients. Check that this address leads to kafka.listen of the node",
+                      node.id, node.open));
   }
   return settings.admin_tls ? verify_http(node, settings) : Status{};
 }

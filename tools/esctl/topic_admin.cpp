@@ -33,7 +33,7 @@ std::vector<Config> parse_configs(const std::vector<std::string>& texts) {
 
 void print_created(const Options& options, const TopicCreateOptions& topic, std::int32_t partitions,
                    bool existed) {
-  const char* verb = existed ? "exists already" : topic.validate_only ? "can be created" : "created";
+  const char* verb = existed ? "already exists" : topic.validate_only ? "can be created" : "created";
   if (options.output == Output::json) {
     Json json = Json::object();
     json.set("topic", topic.name).set("created", !existed && !topic.validate_only);
@@ -62,7 +62,8 @@ Status alter_settings(const Options& options, const TopicAlterOptions& topic) {
   const Request request{.resources = {&wanted, 1}, .validate_only = topic.validate_only};
   const auto reply = client->call<wire::IncrementalAlterConfigsResponse>(request);
   if (!reply) return std::unexpected(reply.error());
-  if (reply->message.responses.size() != 1) return fail(Errc::corruption, "the answer names no topic");
+  if (reply->message.responses.size() != 1)
+    return fail(Errc::corruption, "the response does not include the topic");
   const auto& answer = reply->message.responses.front();
   if (answer.error_code != wire::ErrorCode::none) {
     return std::unexpected(server_error(fmt::format("cannot change topic {}", topic.name), answer.error_code,
@@ -80,12 +81,13 @@ Status add_partitions(const Options& options, const TopicAlterOptions& topic) {
   const auto reply = client->call<wire::CreatePartitionsResponse>(wire::CreatePartitionsRequest{
       .topics = {&wanted, 1}, .timeout_ms = options.timeout_ms(), .validate_only = topic.validate_only});
   if (!reply) return std::unexpected(reply.error());
-  if (reply->message.results.size() != 1) return fail(Errc::corruption, "the answer names no topic");
+  if (reply->message.results.size() != 1)
+    return fail(Errc::corruption, "the response does not include the topic");
   const auto& answer = reply->message.results.front();
   if (answer.error_code == wire::ErrorCode::none) return {};
-  return std::unexpected(
-      server_error(fmt::format("cannot give topic {} {} partitions", topic.name, topic.partitions),
-                   answer.error_code, answer.error_message.value_or("")));
+  return std::unexpected(server_error(
+      fmt::format("cannot increase the partition count of topic {} to {}", topic.name, topic.partitions),
+      answer.error_code, answer.error_message.value_or("")));
 }
 
 // What is not given is as it is of the topic that the new one shall be like.
@@ -103,10 +105,11 @@ Status fill_from(const Options& options, TopicCreateOptions& topic) {
   const auto reply =
       client->call<wire::DescribeConfigsResponse>(wire::DescribeConfigsRequest{.resources = {&wanted, 1}});
   if (!reply) return std::unexpected(reply.error());
-  if (reply->message.results.size() != 1) return fail(Errc::corruption, "the answer names no topic");
+  if (reply->message.results.size() != 1)
+    return fail(Errc::corruption, "the response does not include the topic");
   const auto& answer = reply->message.results.front();
   if (answer.error_code != wire::ErrorCode::none)
-    return std::unexpected(server_error("topic " + topic.like, answer.error_code, ""));
+    return std::unexpected(server_error("cannot describe topic " + topic.like, answer.error_code, ""));
   for (const auto& config : answer.configs) {
     const std::string key = std::string(config.name) + "=";
     const bool given =
@@ -136,7 +139,8 @@ Status topic_create(const Options& options, const TopicCreateOptions& asked) {
       .topics = {&wanted, 1}, .timeout_ms = options.timeout_ms(), .validate_only = topic.validate_only};
   const auto reply = client->call<wire::CreateTopicsResponse>(request);
   if (!reply) return std::unexpected(reply.error());
-  if (reply->message.topics.size() != 1) return fail(Errc::corruption, "the answer names no topic");
+  if (reply->message.topics.size() != 1)
+    return fail(Errc::corruption, "the response does not include the topic");
   const auto& answer = reply->message.topics.front();
   const bool existed = answer.error_code == wire::ErrorCode::topic_already_exists;
   if (answer.error_code != wire::ErrorCode::none && !(existed && topic.if_not_exists)) {
@@ -155,7 +159,7 @@ Status topic_create(const Options& options, const TopicCreateOptions& asked) {
 Status topic_alter(const Options& options, const TopicAlterOptions& topic) {
   const bool changes_settings = !topic.set.empty() || !topic.removed.empty();
   if (!changes_settings && topic.partitions == 0)
-    return fail(Errc::invalid_argument, "nothing to change: give --partitions, --set or --default");
+    return fail(Errc::invalid_argument, "nothing to change: specify --partitions, --set or --default");
   if (topic.partitions > 0 && changes_settings) {  // partitions cannot be removed if a setting then fails
     TopicAlterOptions trial = topic;
     trial.validate_only = true;
@@ -200,10 +204,9 @@ Status topic_delete(const Options& options, const TopicDeleteOptions& topics) {
     if (missing && topics.if_exists) {
       text += fmt::format("Topic {} does not exist.\n", name);
     } else if (answer.error_code != wire::ErrorCode::none) {
-      add_failure(
-          status,
-          server_error(fmt::format("cannot delete topic {}", name), answer.error_code,
-                       answer.error_message.value_or(missing ? "esctl topic list shows what exists" : "")));
+      add_failure(status, server_error(fmt::format("cannot delete topic {}", name), answer.error_code,
+                                       answer.error_message.value_or(
+                                           missing ? "to see all topics, run esctl topic list" : "")));
     } else {
       deleted.push(name);
       text += fmt::format("Topic {} deleted.\n", name);

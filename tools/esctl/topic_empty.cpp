@@ -26,7 +26,8 @@ Status delete_records(const Options& options, const std::string& topic, const Fo
                                                         .offset = place.offset};
   const wire::DeleteRecordsRequest::Topic wanted{.name = topic, .partitions = {&partition, 1}};
   const wire::DeleteRecordsRequest request{.topics = {&wanted, 1}, .timeout_ms = options.timeout_ms()};
-  const std::string what = fmt::format("cannot empty partition {} of topic {}", place.partition, topic);
+  const std::string what =
+      fmt::format("cannot delete records from partition {} of topic {}", place.partition, topic);
   while (true) {
     const auto leaders = find_leaders(options.addresses(), topic, deadline);
     if (!leaders) return std::unexpected(leaders.error());
@@ -38,7 +39,7 @@ Status delete_records(const Options& options, const std::string& topic, const Fo
       const auto reply = client->call<wire::DeleteRecordsResponse>(request);
       if (!reply) return std::unexpected(reply.error());
       if (reply->message.topics.size() != 1 || reply->message.topics[0].partitions.size() != 1)
-        return fail(Errc::corruption, "the answer names no partition");
+        return fail(Errc::corruption, "the response does not include the partition");
       code = reply->message.topics[0].partitions[0].error_code;
     }
     if (code == wire::ErrorCode::none) return {};
@@ -62,8 +63,8 @@ Status topic_empty(const Options& options, const TopicEmptyOptions& topic) {
   if (!places) return std::unexpected(places.error());
   Json list = Json::array();
   Table table({{"PARTITION", Table::Align::right},
-               {"FIRST", Table::Align::right},
-               {"THEN", Table::Align::right},
+               {"EARLIEST", Table::Align::right},
+               {"NEW EARLIEST", Table::Align::right},
                {"RECORDS", Table::Align::right}});
   std::int64_t records = 0;
   // The topic may have got more partitions between the two questions: there is nothing old in those.
@@ -88,7 +89,7 @@ Status topic_empty(const Options& options, const TopicEmptyOptions& topic) {
     fmt::print("{}\n", json.set("partitions", std::move(list)).text());
   } else {
     fmt::print("{}{}\n", table.text(),
-               topic.execute ? "Done." : "Nothing was changed: add --execute to do it.");
+               topic.execute ? "Done." : "Nothing was changed. Add --execute to delete the records.");
   }
   return {};
 }

@@ -41,7 +41,7 @@ Result<std::string> decoded(const TopicSendOptions& event, const std::string& te
                       reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
   const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
   if (length < 0 || std::cmp_less(length, padding))
-    return fail(Errc::invalid_argument, fmt::format("'{}' is no base64", shown(text)));
+    return fail(Errc::invalid_argument, fmt::format("'{}' is not valid base64", shown(text)));
   bytes.resize(static_cast<std::size_t>(length) - padding);
   return bytes;
 }
@@ -99,7 +99,7 @@ Result<wire::BatchOptions> new_producer(const Options& options, Deadline deadlin
   const auto reply = client->call<wire::InitProducerIdResponse>(wire::InitProducerIdRequest{});
   if (!reply) return std::unexpected(reply.error());
   if (reply->message.error_code != wire::ErrorCode::none)
-    return std::unexpected(server_error("cannot send", reply->message.error_code, ""));
+    return std::unexpected(server_error("cannot get a producer id", reply->message.error_code, ""));
   return wire::BatchOptions{.producer_id = reply->message.producer_id,
                             .producer_epoch = reply->message.producer_epoch,
                             .base_sequence = 0};
@@ -120,8 +120,8 @@ Result<std::int32_t> choose_partition(const TopicSendOptions& event, const NewEv
                                       const TopicMap& leaders) {
   const auto partitions = static_cast<std::int32_t>(std::max<std::size_t>(leaders.leaders.size(), 1));
   if (event.partition && *event.partition >= partitions)
-    return fail(Errc::not_found,
-                fmt::format("topic {} has {} partitions, from 0 on", event.name, partitions));
+    return fail(Errc::not_found, fmt::format("no such partition: topic {} has {} partitions, numbered from 0",
+                                             event.name, partitions));
   if (event.partition) return *event.partition;
   return read.key ? client::partition_of(*read.key, partitions)
                   : static_cast<std::int32_t>(wall_ms() % partitions);
@@ -161,11 +161,12 @@ Status topic_send(const Options& options, const TopicSendOptions& event) {
       return {};
     }
     if (sent && !client::passes(sent->error))
-      return std::unexpected(server_error("cannot send to topic " + event.name, sent->error, ""));
+      return std::unexpected(server_error("cannot produce to topic " + event.name, sent->error, ""));
     if (std::chrono::steady_clock::now() >= deadline) {
       const std::string why = sent ? std::string(wire::to_string(sent->error)) : sent.error().message;
-      return fail(Errc::timeout,
-                  why + ". Nobody knows whether the event was stored: look before you send it again");
+      return fail(
+          Errc::timeout,
+          why + ". The record may or may not have been stored. Check the topic before you produce it again");
     }
     std::this_thread::sleep_for(kSendPause);
     auto now = find_leaders(options.addresses(), event.name, deadline);

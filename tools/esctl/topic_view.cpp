@@ -186,7 +186,7 @@ std::string describe_text(const Description& description) {
                     size_text(size_of(description.sizes, description.topic, partition.partition_index))},
                    partition.leader_id < 0 ? Tone::bad : Tone::plain);
   }
-  Table configs({{"CONFIG", left}, {"VALUE", left}, {"FROM", left}});
+  Table configs({{"CONFIG", left}, {"VALUE", left}, {"SOURCE", left}});
   for (const auto& config : description.configs) {
     configs.add({std::string(config.name), std::string(config.value.value_or("(none)")),
                  source_name(config.config_source)});
@@ -237,11 +237,12 @@ Status topic_describe(const Options& options, const std::string& name) {
   if (!client) return std::unexpected(client.error());
   const auto metadata = fetch_metadata(*client, &name);
   if (!metadata) return std::unexpected(metadata.error());
-  if (metadata->message.topics.size() != 1) return fail(Errc::corruption, "the answer names no topic");
+  if (metadata->message.topics.size() != 1)
+    return fail(Errc::corruption, "the response does not include the topic");
   const Topic& topic = metadata->message.topics.front();
   if (topic.error_code != wire::ErrorCode::none) {
     return std::unexpected(server_error(fmt::format("cannot describe topic {}", name), topic.error_code,
-                                        "esctl topic list shows what exists"));
+                                        "to see all topics, run esctl topic list"));
   }
   const Deadline deadline = options.deadline();
   const Offsets earliest = fetch_offsets(metadata->message, topic, wire::kEarliestTimestamp, deadline);

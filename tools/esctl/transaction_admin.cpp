@@ -45,11 +45,13 @@ Deadline for_one_node(Deadline deadline) {
 
 Error transaction_error(std::string what, ErrorCode code) {
   std::string_view fix;
-  if (code == ErrorCode::transactional_id_not_found) fix = "esctl transaction list shows what exists";
-  if (code == ErrorCode::cluster_authorization_failed) fix = "this needs the right to alter the cluster";
+  if (code == ErrorCode::transactional_id_not_found)
+    fix = "to see all transactional ids, run esctl transaction list";
+  if (code == ErrorCode::cluster_authorization_failed)
+    fix = "this operation requires the Alter permission on the cluster";
   if (code == ErrorCode::invalid_producer_epoch || code == ErrorCode::producer_fenced ||
       code == ErrorCode::invalid_txn_state)
-    fix = "it has ended meanwhile, and esctl transaction describe shows how";
+    fix = "the transaction has already ended. To see its outcome, run esctl transaction describe";
   Error error = server_error(std::move(what), code, fix);
   if (code == ErrorCode::transactional_id_not_found) error.code = Errc::not_found;
   return error;
@@ -162,7 +164,7 @@ Result<Coordinated> find_transaction(const Options& options, const std::string& 
         wire::DescribeTransactionsRequest{.transactional_ids = {&name, 1}});
     if (!reply) return std::unexpected(reply.error());
     if (reply->message.transaction_states.size() != 1)
-      return fail(Errc::corruption, "the answer names no transactional id");
+      return fail(Errc::corruption, "the response does not include the transactional id");
     found.transaction = Transaction::of(reply->message.transaction_states[0]);
     const auto metadata = metadata_of(client, {});
     if (!metadata) return std::unexpected(metadata.error());
@@ -234,7 +236,7 @@ Result<ErrorCode> abort_by_marker(Client& client, const Transaction& transaction
   if (!reply) return std::unexpected(reply.error());
   const auto& markers = reply->message.markers;
   if (markers.size() != 1 || markers[0].topics.size() != 1 || markers[0].topics[0].partitions.size() != 1)
-    return fail(Errc::corruption, "the answer names no partition");
+    return fail(Errc::corruption, "the response does not include the partition");
   return markers[0].topics[0].partitions[0].error_code;
 }
 
@@ -259,9 +261,9 @@ Status transaction_list(const Options& options, const TransactionListOptions& wa
   Status status;
   for (const auto& broker : metadata->message.brokers) {
     if (const Status added = add_of_node(broker, wanted, options.deadline(), all); !added) {
-      add_failure(status,
-                  {added.error().code, fmt::format("transactions that node {} coordinates are missing: {}",
-                                                   broker.node_id, added.error().message)});
+      add_failure(status, {added.error().code,
+                           fmt::format("cannot list the transactions that node {} coordinates: {}",
+                                       broker.node_id, added.error().message)});
     }
   }
   std::erase_if(all, [&](const Coordinated& one) {
@@ -275,7 +277,7 @@ Status transaction_list(const Options& options, const TransactionListOptions& wa
   if (options.output == Output::json || !all.empty()) {
     print_transactions(options, all);
   } else if (status) {
-    fmt::print("{}\n", wanted.open ? "No such transaction is open." : "No transactional ids.");
+    fmt::print("{}\n", wanted.open ? "No matching transaction is open." : "No transactional ids.");
   }
   return status;
 }
@@ -327,7 +329,7 @@ Status transaction_abort(const Options& options, const std::string& id) {
   const Transaction& transaction = found->transaction;
   if (transaction.state == "PrepareCommit")
     return fail(Errc::invalid_argument,
-                fmt::format("the transaction of {} is committed: it cannot be aborted", shown(id)));
+                fmt::format("the transaction of {} is already committed and cannot be aborted", shown(id)));
   if (!transaction.is_open()) {
     return fail(Errc::invalid_argument,
                 fmt::format("{} has no open transaction: its state is {}", shown(id), transaction.state));
@@ -347,7 +349,7 @@ Status transaction_abort(const Options& options, const std::string& id) {
       .set("producer_epoch", transaction.producer_epoch);
   fmt::print("{}\n", options.output == Output::json
                          ? json.text()
-                         : fmt::format("The transaction of {} is aborted.", shown(id)));
+                         : fmt::format("The transaction of {} was aborted.", shown(id)));
   return {};
 }
 

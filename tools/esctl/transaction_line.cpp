@@ -11,20 +11,20 @@ namespace {
 
 void add_transaction_list(CLI::App& parent, const Options& options, Command& chosen) {
   auto* app =
-      parent.add_subcommand("list", "List transactional ids; open transactions first, the oldest on top.");
+      parent.add_subcommand("list", "List transactional ids, starting with the oldest open transaction.");
   auto wanted = std::make_shared<TransactionListOptions>();
-  app->add_flag("--open", wanted->open, "Only those with an open transaction");
+  app->add_flag("--open", wanted->open, "Show only open transactions");
   app->add_option_function<std::string>(
          "--longer-than",
          [wanted](const std::string& time) {
            const auto length = parse_length(time);
            if (!length || *length < 0)
-             throw CLI::ValidationError("--longer-than", time + " is no time, such as 5min");
+             throw CLI::ValidationError("--longer-than", time + " is not a duration such as 5min");
            wanted->longer_than_ms = *length;
          },
-         "Only transactions that have been open for longer: 30s, 5min")
+         "Show only transactions that have been open longer than this (30s, 5min)")
       ->type_name("TIME");
-  app->add_option("--topic", wanted->topic, "Only transactions that are open in this topic")
+  app->add_option("--topic", wanted->topic, "Show only open transactions that include this topic")
       ->type_name("NAME");
   app->footer(
       "\nEXAMPLES\n  esctl transaction list --open\n  esctl transaction list --topic orders --longer-than "
@@ -38,7 +38,7 @@ void add_transaction_list(CLI::App& parent, const Options& options, Command& cho
 }  // namespace
 
 void add_transaction(CLI::App& root, const Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("transaction", "Transactions of producers: list, describe, abort.");
+  auto* app = root.add_subcommand("transaction", "List, describe and abort transactions.");
   app->require_subcommand(1);
   add_transaction_list(*app, options, chosen);
   const auto named = [&](const char* command, const char* meaning,
@@ -47,24 +47,27 @@ void add_transaction(CLI::App& root, const Options& options, Command& chosen) {
     auto id = std::make_shared<std::string>();
     sub->add_option("ID", *id, "The producer's transactional.id")
         ->required()
-        ->check(
-            [](const std::string& text) { return text.empty() ? "a transactional id is never empty" : ""; });
+        ->check([](const std::string& text) {
+          return text.empty() ? "the transactional id must not be empty" : "";
+        });
     sub->callback([&options, &chosen, id, run] {
       chosen = [&options, id, run] { return plain(run(options, typed(*id))); };
     });
     return sub;
   };
-  named("describe", "Show a transactional id: its producer, and where its transaction is open.",
-        &transaction_describe)
+  named("describe", "Show the state, producer and partitions of a transaction.", &transaction_describe)
       ->footer(
-          "\nConsumers that read what is committed get nothing from FIRST OFFSET on until the transaction "
-          "ends.\n"
-          "Exit code 3 when there is no such id. One that begins with '-' goes behind '--'.");
-  named("abort", "Abort an open transaction, in all its partitions and with its offsets.", &transaction_abort)
+          "\n"
+          "read_committed consumers are blocked at FIRST OFFSET until the transaction ends.\n"
+          "The exit code is 3 if the id does not exist. Put '--' before an id that begins with '-'.");
+  named("abort", "Abort an open transaction, including its consumer offset commits.", &transaction_abort)
       ->footer(
-          "\nIts events never count, and consumers go on behind them. The producer's commit fails.\n"
-          "Exit code 1 when nothing is open or the transaction is committed, 3 when there is no such id."
-          "\n\nEXAMPLES\n  esctl transaction abort billing-1");
+          "\n"
+          "read_committed consumers skip the aborted records, and the producer's commit fails. The exit code "
+          "is 1\n"
+          "if no transaction is open or it is already committed, and 3 if the id does not exist.\n\n"
+          "EXAMPLES\n"
+          "  esctl transaction abort billing-1");
 }
 
 }  // namespace esc::esctl

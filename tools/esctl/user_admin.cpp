@@ -122,7 +122,7 @@ std::vector<std::string> mechanisms_of(const Users::User& user) {
 
 void print_users(const Options& options, const Users& answer) {
   Json users = Json::array();
-  Table table({{"USER"}, {"ADMINISTRATOR"}, {"LOCKED"}, {"LOGS IN BY"}, {"GROUPS"}});
+  Table table({{"USER"}, {"ADMINISTRATOR"}, {"LOCKED"}, {"MECHANISMS"}, {"GROUPS"}});
   for (const Users::User& user : answer.users) {
     const std::vector<std::string> mechanisms = mechanisms_of(user);
     Json names = Json::array();
@@ -150,10 +150,10 @@ void warn_if_administrator(const Options& options, const std::string& name) {
   if (!client) return;
   const auto reply = describe_user(*client, name);
   if (!reply || std::ranges::none_of(reply->message.users, &Users::User::administrator)) return;
-  fmt::print(
-      stderr,
-      "esctl: {} is still an administrator through a group in kafka.administrators; use --remove-group\n",
-      shown(name));
+  fmt::print(stderr,
+             "esctl: {} is still an administrator through a user group in kafka.administrators; use "
+             "--remove-group\n",
+             shown(name));
 }
 
 }  // namespace
@@ -219,7 +219,7 @@ Status user_password(const Options& options, const UserPasswordOptions& user) {
 Status user_alter(const Options& options, const UserAlterOptions& user) {
   if (!user.administrator && !user.locked && user.groups_added.empty() && user.groups_removed.empty())
     return fail(Errc::invalid_argument,
-                "nothing to change: give --lock, --unlock, --administrator, --no-administrator, "
+                "nothing to change: specify --lock, --unlock, --administrator, --no-administrator, "
                 "--add-group or --remove-group");
   const std::vector<wire::String> removed(user.groups_removed.begin(), user.groups_removed.end());
   const std::vector<wire::String> added(user.groups_added.begin(), user.groups_added.end());

@@ -12,6 +12,7 @@
 #include "acl_import.h"
 #include "administrator.h"
 #include "commands.h"
+#include "esc/base/setting_aliases.h"
 #include "esc/wire/api/alter_client_quotas.h"
 #include "esc/wire/api/describe_client_quotas.h"
 #include "esc/wire/api/describe_configs.h"
@@ -234,11 +235,11 @@ void Importer::warn_unless_enforced() {
   for (const auto& result : reply->message.results) {
     if (result.error_code != wire::ErrorCode::none) return;
     for (const auto& config : result.configs)
-      if (config.name == "kafka.rights" && config.value == "on") return;
+      if (released_setting_name(config.name) == "kafka.rights" && config.value == "on") return;
   }
   fmt::print(stderr,
              "esctl: this cluster does not enforce ACLs yet. Before clients connect, run: esctl config set "
-             "kafka.rights=on\n");
+             "kafka.authorization=on\n");
 }
 
 void print_import(const Options& options, const ImportReport& report) {
@@ -260,12 +261,12 @@ void print_import(const Options& options, const ImportReport& report) {
   for (const ImportedUser& each : report.users) {
     table.add({each.name, each.is_locked          ? "locked, as at the source"
                           : !each.is_new          ? "unchanged: the user already exists"
-                          : each.password.empty() ? "none yet: esctl user password"
+                          : each.password.empty() ? "not set: run esctl user password"
                                                   : each.password});
   }
-  fmt::print("{}{} rules taken over.\n{} quotas taken over.\n", table.empty() ? "" : table.text(),
-             report.acls, report.quotas);
-  for (const std::string& each : report.left_out) fmt::print("Left out: {}\n", each);
+  fmt::print("{}{} ACLs imported.\n{} quotas imported.\n", table.empty() ? "" : table.text(), report.acls,
+             report.quotas);
+  for (const std::string& each : report.left_out) fmt::print("Skipped: {}\n", each);
 }
 
 }  // namespace

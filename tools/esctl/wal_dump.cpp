@@ -31,11 +31,9 @@ bool readable(const fs::path& directory) {
 }
 
 std::unexpected<Error> forbidden(const std::string& directory) {
-  return fail(
-      Errc::io_error,
-      fmt::format("{} cannot be read: permission denied; run this as root, or as the user of escd: sudo -u "
-                  "escd esctl wal dump",
-                  directory));
+  return fail(Errc::io_error, fmt::format("cannot read {}: permission denied. Run the command as root or as "
+                                          "the server's user: sudo -u escd esctl wal dump",
+                                          directory));
 }
 
 // Directories that hold segment files, sorted.
@@ -44,10 +42,9 @@ Result<std::vector<std::string>> find_logs(const std::string& root) {
   const bool is_directory = fs::is_directory(root, error);
   if (error == std::errc::permission_denied || (is_directory && !readable(root))) return forbidden(root);
   if (!is_directory) {
-    return fail(Errc::not_found,
-                fmt::format("{} is not a directory that can be read; name a server's data directory, "
-                            "or its wal_dir",
-                            root));
+    return fail(
+        Errc::not_found,
+        fmt::format("{} is not a readable directory. Specify a node's data directory or its wal_dir", root));
   }
   std::vector<std::string> found;
   std::string closed;  // a directory that we may not look into
@@ -62,8 +59,9 @@ Result<std::vector<std::string>> find_logs(const std::string& root) {
   found.erase(std::unique(found.begin(), found.end()), found.end());
   if (found.empty() && !closed.empty()) return forbidden(closed);
   if (found.empty()) {
-    return fail(Errc::not_found,
-                fmt::format("{} holds no write-ahead log (no wal-*.seg file in it or below)", root));
+    return fail(
+        Errc::not_found,
+        fmt::format("{} contains no write-ahead log (no wal-*.seg file in it or its subdirectories)", root));
   }
   return found;
 }
@@ -126,8 +124,10 @@ Status wal_dump(const Options& options, const WalDumpOptions& dump) {
     if (!dump.group || (directory.identified && directory.group == *dump.group)) wanted.push_back(directory);
   }
   if (wanted.empty()) {
-    return fail(Errc::not_found, fmt::format("{} holds no log of group {}; without --group all are shown",
-                                             dump.directory, dump.group.value_or(0)));
+    return fail(
+        Errc::not_found,
+        fmt::format("{} contains no WAL for Raft group {}. Omit --raft-group to print all Raft groups",
+                    dump.directory, dump.group.value_or(0)));
   }
   const auto printer = make_wal_printer(options.output, dump.entries);
   std::string corruption;
@@ -142,8 +142,8 @@ Status wal_dump(const Options& options, const WalDumpOptions& dump) {
   printer->finish();
   if (corruption.empty()) return {};
   return fail(Errc::corruption, corruption +
-                                    ". If the server is running, run this again: segments are recycled "
-                                    "while they are read");
+                                    ". If the server is running, run the command again, because a segment "
+                                    "may have been recycled while it was being read");
 }
 
 }  // namespace esc::esctl

@@ -78,10 +78,10 @@ class TextPrinter final : public WalPrinter {
 
   void begin_group(const WalDirectory& directory) override {
     if (directory.identified) {
-      fmt::print("Group {} of node {}, cluster {:016x}: {}\n", directory.group, directory.node,
+      fmt::print("Raft group {} of node {}, cluster {:016x}: {}\n", directory.group, directory.node,
                  directory.cluster_id, directory.path);
     } else {
-      fmt::print("Unknown group (no segment header is readable): {}\n", directory.path);
+      fmt::print("Unknown Raft group (no segment header is readable): {}\n", directory.path);
     }
     segments_ = 0;
   }
@@ -135,7 +135,7 @@ class TextPrinter final : public WalPrinter {
   }
 
   void on_malformed_entry(const wal::DumpedFrame&, std::size_t position) override {
-    fmt::print("    {:>10} ! no entry at byte {} of the payload\n", "", position);
+    fmt::print("    {:>10} ! malformed entry at byte {} of the payload\n", "", position);
   }
 
   void end_group(const WalVerdict& verdict) override {
@@ -144,8 +144,8 @@ class TextPrinter final : public WalPrinter {
                verdict.frames(), verdict.first_lsn(), verdict.last_lsn(), verdict.durable_lsn(),
                !corruption.empty() ? "CORRUPT"
                : verdict.findings().empty()
-                   ? "whole"
-                   : "whole up to its watermark; what follows is an unfinished write");
+                   ? "intact"
+                   : "intact up to the durable LSN, followed by an incomplete write");
     if (!corruption.empty()) fmt::print("  ! {}\n\n", corruption);
   }
   void finish() override {}

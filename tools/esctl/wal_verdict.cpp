@@ -28,9 +28,9 @@ void WalVerdict::on_frame(const wal::DumpedFrame& frame) {
 
 void WalVerdict::on_malformed_entry(const wal::DumpedFrame& frame, std::size_t position) {
   if (!malformed_.empty()) return;
-  malformed_ =
-      fmt::format("{} at byte {}: the frame's checksum is right, but its payload is no entry from byte {} on",
-                  frame.segment->path, frame.position, position);
+  malformed_ = fmt::format(
+      "{} at byte {}: the frame's checksum is valid, but its payload has a malformed entry at byte {}",
+      frame.segment->path, frame.position, position);
 }
 
 std::vector<WalVerdict::Gap> WalVerdict::corrupt_gaps() const {

@@ -1,5 +1,5 @@
-# Completion of escd, esctl and esc-bench: the commands and options that their own --help lists. Those for zsh and fish ask
-# this one.
+# Bash completion for escd, esctl and esc-bench. It offers the commands and options that --help lists. The zsh and fish
+# completions call this script.
 
 _escd_help() {   # PROGRAM [COMMAND...]
   "$@" --help 2>/dev/null | awk '
@@ -8,10 +8,10 @@ _escd_help() {   # PROGRAM [COMMAND...]
     /^  [a-z]/ && commands { print $1 }'
 }
 
-_escd_offered() {   # PROGRAM [WORD...]: what may follow them, one a line
+_escd_offered() {   # PROGRAM [WORD...]: prints the possible next words, one per line
   local word command=("$1") offered
   offered=$(_escd_help "$1")
-  # Only names of commands are handed to the program, never what else has been typed.
+  # Pass only command names to the program, never other words from the command line.
   for word in "${@:2}"; do
     if [[ $word != -* ]] && grep -qxF -- "$word" <<<"$offered"; then
       command+=("$word")
@@ -22,7 +22,7 @@ _escd_offered() {   # PROGRAM [WORD...]: what may follow them, one a line
 }
 
 _escd() {
-  # Behind an option comes its value: a file, if anything can be said.
+  # Use the default file name completion for an option's value.
   if [[ $3 == -* && $2 != -* ]]; then return; fi
   mapfile -t COMPREPLY < <(compgen -W "$(_escd_offered "${COMP_WORDS[@]:0:COMP_CWORD}")" -- "$2")
 }
