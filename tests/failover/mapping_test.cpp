@@ -1,4 +1,4 @@
-// promises.txt names the tests of each row and each section of docs/FAILOVER.md.
+// promises.txt names the tests of each row and each section of docs/reference/failures.md.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -26,11 +26,11 @@ std::vector<std::string> read_lines(const std::string& path_from_here) {
 Names promises_of_page() {
   Names promises;
   bool in_first_section = true;
-  for (const std::string& line : read_lines("../../docs/FAILOVER.md")) {
+  for (const std::string& line : read_lines("../../docs/reference/failures.md")) {
     if (line.starts_with("# ") || line.starts_with("## ")) {
       in_first_section = line.starts_with("# ");
       promises.insert("Section: " + line.substr(line.find(' ') + 1));
-    } else if (in_first_section && line.starts_with("| ") && !line.starts_with("| What fails |")) {
+    } else if (in_first_section && line.starts_with("| ") && !line.starts_with("| Failure |")) {
       promises.insert(line.substr(2, line.find(" |", 2) - 2));
     }
   }

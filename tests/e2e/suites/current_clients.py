@@ -1,6 +1,6 @@
 """Every client in ordinary use, on one cluster with many topics: python/tour.py says what each does.
 
-A client is a line of CLIENTS and a program that answers with one line of JSON. docs/CLIENTS.md names the same versions.
+A client is a line of CLIENTS and a program that answers with one line of JSON. docs/clients.md names the same versions.
 """
 
 import importlib.util
@@ -87,8 +87,8 @@ def judge(context: Context, client: Client, bootstrap: str, protocols: list[str]
              for step, wanted in expected(client, protocols).items() if answers.get(step) != wanted]
     if wrong and errors:
         wrong[-1] += f"; standard error: {errors!r}"
-    if client.is_pinned and f"| {client.name} | {version} |" not in (ROOT / "docs" / "CLIENTS.md").read_text():
-        wrong.append(f"docs/CLIENTS.md has no line '| {client.name} | {version} |'")
+    if client.is_pinned and f"| {client.name} | {version} |" not in (ROOT / "docs" / "clients.md").read_text():
+        wrong.append(f"docs/clients.md has no line '| {client.name} | {version} |'")
     return wrong
 
 

@@ -1,4 +1,4 @@
-"""docs/GUARANTEES.md names the tests that hold each promise."""
+"""tests/guarantees.md names the tests of each guarantee."""
 
 import re
 from pathlib import Path
@@ -10,7 +10,7 @@ ROOT = Path(__file__).resolve().parents[3]
 
 @test()
 def every_test_that_is_named_runs_for_each_commit(context: Context) -> None:
-    table = (ROOT / "docs/GUARANTEES.md").read_text().split("## How it is held")[1]
+    table = (ROOT / "tests/guarantees.md").read_text().split("## Tests by guarantee")[1].split("\n## ")[0]
     named = {name for row in table.splitlines() if row.startswith("| ") for name in re.findall(r"`(\w+)`", row)}
     check(len(named) > 30, f"only {len(named)} tests are named")
     run = {case.name.split("/")[1] for case in load_all() if case.turns == 1 and not case.long_only}

@@ -1,15 +1,17 @@
-"""The operator's half of the manual says what the program does: its commands run, and its headings are the log's events."""
+"""Checks the manual: its commands run, its links resolve, and it explains every warning and error of the server log."""
 
+import os
 import re
 from collections.abc import Iterator
 from dataclasses import replace
+from pathlib import Path
 
 from harness.cases import Context, check, check_equal, test
 from harness.pages import Block, commands, headings
 from harness.programs import ROOT
 from harness.reader import follow
 
-PLAYBOOK = "docs/PLAYBOOK.md"
+PLAYBOOK = "docs/reference/log-messages.md"
 # The argument that is the event: a name, a choice between two, or a variable.
 LOGGED = [
     re.compile(r"\.(?:warn|error)\(([^{;]*?)(?:,\s*\{|\);)"),
@@ -38,9 +40,16 @@ def anchor(heading: str) -> str:
     return re.sub(r"[^\w -]", "", heading.lstrip("# ").lower()).replace(" ", "-")
 
 
+def markdown_files() -> Iterator[Path]:
+    """Yields the project's Markdown files, without those of build output and dependencies."""
+    for directory, subdirectories, files in os.walk(ROOT):
+        subdirectories[:] = [name for name in subdirectories if name not in ("build", "node_modules", ".git", ".cache")]
+        yield from (Path(directory, name) for name in files if name.endswith(".md"))
+
+
 @test()
 def links_lead_somewhere(context: Context) -> None:
-    pages = [ROOT / "README.md", *(ROOT / "docs").rglob("*.md")]
+    pages = sorted(markdown_files())
     lost = []
     for page in pages:
         for path, name in re.findall(r"\]\(([^)#:]*)#?([\w-]*)\)", page.read_text()):
@@ -54,8 +63,8 @@ def links_lead_somewhere(context: Context) -> None:
 # What the commands of a page print once, among other things.
 PRINTED = {
     "README.md": ["\nhello\n", "0 lost, 0 out of place"],
-    "docs/CLIENTS.md": ["durable at offset 0", "b'from python'", "topicName: 'orders'", "Group billing: 0 events behind", "paid 7"],
-    "docs/FAILOVER.md": ["0 lost, 0 out of place"],
+    "docs/clients.md": ["durable at offset 0", "b'from python'", "topicName: 'orders'", "Group billing: 0 events behind", "paid 7"],
+    "docs/reference/failures.md": ["0 lost, 0 out of place"],
 }
 # These build what all tests run: tools/check does it with the same commands. suites/operate.py installs the package, and
 # suites/quickstart.py does the main job.
@@ -80,9 +89,9 @@ def the_readme_can_be_followed(context: Context) -> None:
 
 @test(timeout=300)
 def the_examples_of_clients_run(context: Context) -> None:
-    check_page(context, "docs/CLIENTS.md")
+    check_page(context, "docs/clients.md")
 
 
 @test(timeout=300)
 def a_failover_can_be_measured(context: Context) -> None:
-    check_page(context, "docs/FAILOVER.md")
+    check_page(context, "docs/reference/failures.md")

@@ -1,6 +1,6 @@
-"""This server answers as a real Kafka 4.4 did when tests/e2e/real_kafka/record asked it the same.
+"""Compares the server's responses with those that tests/e2e/real_kafka/record recorded from Kafka 4.4.
 
-Each difference that is meant has a row in docs/PROTOCOL.md, which begins with the name that it has here.
+Each intended difference has a row in docs/reference/kafka-api.md, which begins with the name that it has here.
 """
 
 import re
@@ -17,32 +17,32 @@ from suites.logins import change, esctl
 
 ROOT = Path(__file__).resolve().parents[3]
 
-# Row of docs/PROTOCOL.md -> what differs, as a Difference is written.
+# Row of docs/reference/kafka-api.md -> what differs, as a Difference is written.
 MEANT = {
-    "APIs that are not there": r"ApiVersions: usual .*: apis\[(34|38|39|40|41|64|7[6-9]|[89]\d)\]: .* escd None",
+    "Unsupported APIs": r"ApiVersions: usual .*: apis\[(34|38|39|40|41|64|7[6-9]|[89]\d)\]: .* escd None",
     "AddPartitionsToTxn 4 and 5": r"ApiVersions: usual .*: apis\[24\]: .* escd versions 0-3",
     "TxnOffsetCommit 6": r"(TxnOffsetCommit: .* \(6\): |ApiVersions: usual .*: apis\[28\]: .* escd versions 0-5)",
-    "A commit of nothing": r"EndTxn: (a commit of nothing \(5\): |an abort of nothing \(5\): producer_epoch)",
-    "An unknown codec": r"Produce: a codec that does not exist .* escd 76",
+    "Commit of an empty transaction": r"EndTxn: (a commit of nothing \(5\): |an abort of nothing \(5\): producer_epoch)",
+    "Unknown compression codec": r"Produce: a codec that does not exist .* escd 76",
     "`LogAppendTime` set by the client": r"Produce: the time of the log, set by the client .* escd (32|None)",
-    "A producer id without an epoch": r"Produce: a producer without an epoch .* escd (87|None)",
-    "An idempotent batch again": r"Produce: .*log_append_time_ms: .* escd -1",
+    "Producer id without an epoch": r"Produce: a producer without an epoch .* escd (87|None)",
+    "Retry of an idempotent batch": r"Produce: .*log_append_time_ms: .* escd -1",
     "InitProducerId 6": r"(InitProducerId: .* \(6\): |ApiVersions: usual .*: apis\[22\]: .* escd versions 0-6)",
-    "A setting without a value": r"(CreateTopics: a setting without a value|\w*AlterConfigs: no value) ",
-    "An empty `cleanup.policy`": r"IncrementalAlterConfigs: take from a list .* escd (40|None)",
+    "Setting with a null value": r"(CreateTopics: a setting without a value|\w*AlterConfigs: no value) ",
+    "Empty `cleanup.policy`": r"IncrementalAlterConfigs: take from a list .* escd (40|None)",
     "`last_fetched_epoch`": r"Fetch: a last epoch that is to come ",
-    "OffsetCommit for a generation of an unknown group": r"OffsetCommit: of a generation of a group that is not there .* escd 22",
-    "Levels of features": r"(UpdateFeatures: a level that does not exist .* escd (95|None)|ApiVersions: .*features\[(?!transaction).* escd None)",
-    "Addresses of the quorum": r"DescribeQuorum: .*: nodes",
-    "Users": r"AlterUserScramCredentials: .* escd 31",
-    "Logins": r"SaslHandshake: usual ",
-    "Controllers of the cluster": r"DescribeCluster: its controllers ",
-    "Settings that only this server has": r".*configs\[dedup\.",
-    "Defaults of topics": r".*configs\[(segment.bytes|max.message.bytes|min.insync.replicas)\]\.(value|source): .* escd (\"67108864\"|\"1048576\"|5)",
-    "Settings that cannot be changed": r".*configs\[(remote.storage|unclean.leader).*read_only: .* escd true",
-    "Settings of nodes": r"DescribeConfigs: of a node .*(read_only|log.retention.ms)",
-    "A group without a name": r"FindCoordinator: of a group without a name ",
-    "Heartbeats of consumer groups": r"(ConsumerGroupHeartbeat: .*heartbeat_interval_ms: .* escd 1000|DescribeConfigs: of a group .*heartbeat)",
+    "OffsetCommit with a generation for an unknown consumer group": r"OffsetCommit: of a generation of a group that is not there .* escd 22",
+    "Finalized features": r"(UpdateFeatures: a level that does not exist .* escd (95|None)|ApiVersions: .*features\[(?!transaction).* escd None)",
+    "Addresses in DescribeQuorum": r"DescribeQuorum: .*: nodes",
+    "Changing users without authorization enabled": r"AlterUserScramCredentials: .* escd 31",
+    "SASL authentication": r"SaslHandshake: usual ",
+    "DescribeCluster for controllers": r"DescribeCluster: its controllers ",
+    "Additional topic settings": r".*configs\[dedup\.",
+    "Topic defaults": r".*configs\[(segment.bytes|max.message.bytes|min.insync.replicas)\]\.(value|source): .* escd (\"67108864\"|\"1048576\"|5)",
+    "Read-only topic settings": r".*configs\[(remote.storage|unclean.leader).*read_only: .* escd true",
+    "Broker settings": r"DescribeConfigs: of a node .*(read_only|log.retention.ms)",
+    "FindCoordinator with an empty group id": r"FindCoordinator: of a group without a name ",
+    "Consumer heartbeat interval": r"(ConsumerGroupHeartbeat: .*heartbeat_interval_ms: .* escd 1000|DescribeConfigs: of a group .*heartbeat)",
 }
 # The same for authorization. A difference is written as `API: request (version) with ACLS: Kafka OUTCOME, escd OUTCOME`.
 MEANT_FOR_ACLS = {
@@ -69,9 +69,9 @@ def check_only_documented(found: list[str], meant: dict[str, str]) -> None:
     new = [one for one in found if not any(re.fullmatch(pattern, one) for pattern in meant.values())]
     check_equal(new, [], "other than Kafka")
     gone = [name for name, pattern in meant.items() if not any(re.fullmatch(pattern, one) for one in found)]
-    check_equal(gone, [], "no difference any more, but still a row in docs/PROTOCOL.md")
-    manual = (ROOT / "docs/PROTOCOL.md").read_text()
-    check_equal([name for name in meant if f"\n| {name} |" not in manual], [], "not in docs/PROTOCOL.md")
+    check_equal(gone, [], "no difference any more, but still a row in docs/reference/kafka-api.md")
+    manual = (ROOT / "docs/reference/kafka-api.md").read_text()
+    check_equal([name for name in meant if f"\n| {name} |" not in manual], [], "not in docs/reference/kafka-api.md")
 
 
 @test()
@@ -91,7 +91,7 @@ def authorization_equals_kafkas_or_the_manual_says_otherwise(context: Context) -
     server = context.start()
     change(server, context, "create", "root", "--administrator", password=PASSWORD)
     change(server, context, "create", USER, password=PASSWORD)
-    esctl(context, "config", "set", "kafka.rights=on", "--socket", server.own_socket)
+    esctl(context, "config", "set", "kafka.authorization=on", "--socket", server.own_socket)
     with RawClient(server.port, path=server.own_socket) as admin:
         advertised = {api["key"] for api in admin.call("ApiVersions", 0)["apis"]}
         got = run_matrix(admin, server.port)
