@@ -49,7 +49,7 @@ Task<Outcome<DescribedGroup>> describe_classic(Kafka& kafka, const std::string& 
       co_await kafka.ask<wire::DescribeGroupsResponse>(Place::coordinator(group), request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   const ErrorCode code = code_of(reply->message);
-  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "group " + group));
+  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "consumer group " + group));
   const auto& found = reply->message.groups[0];
   DescribedGroup described{.state = std::string(found.group_state),
                            .protocol_type = std::string(found.protocol_type),
@@ -75,7 +75,7 @@ Task<Outcome<std::optional<DescribedGroup>>> describe_consumer(Kafka& kafka, con
   if (!reply) co_return std::unexpected(reply.error());
   const ErrorCode code = code_of(reply->message);
   if (code == ErrorCode::group_id_not_found) co_return std::optional<DescribedGroup>();
-  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "group " + group));
+  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "consumer group " + group));
   const auto& found = reply->message.groups[0];
   DescribedGroup described{.state = std::string(found.group_state),
                            .protocol_type = "consumer",
@@ -150,8 +150,9 @@ Task<Outcome<std::vector<ListedGroup>>> list_groups(Kafka& kafka, Kafka& nodes) 
       co_await ask_groups(kafka, nodes, client::address_text(broker.host, broker.port), broker.node_id, told);
     if (told.all()) break;
     if (std::chrono::steady_clock::now() >= patience)
-      co_return refuse(503, 50302,
-                       "some consumer groups have no coordinator: a majority of the nodes has to answer");
+      co_return refuse(
+          503, 50302,
+          "some consumer groups have no coordinator: try again when a majority of the nodes is up");
     co_await kafka.pause(kListPause);
   }
   std::vector<ListedGroup> list;
@@ -175,7 +176,7 @@ Task<Outcome<std::int32_t>> coordinator_of(Kafka& kafka, const std::string& grou
   const auto reply = co_await kafka.ask<wire::FindCoordinatorResponse>(Place::any_node(), request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   const ErrorCode code = code_of(reply->message);
-  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "group " + group));
+  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "consumer group " + group));
   co_return reply->message.coordinators[0].node_id;
 }
 
@@ -185,7 +186,7 @@ Task<Outcome<client::Reply<wire::GroupLagResponse>>> lag_of(Kafka& kafka, const 
   auto reply = co_await kafka.ask<wire::GroupLagResponse>(Place::coordinator(group), request, code_of);
   if (!reply) co_return std::unexpected(std::move(reply.error()));
   const ErrorCode code = reply->message.error_code;
-  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "group " + group));
+  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "consumer group " + group));
   co_return std::move(*reply);
 }
 
@@ -199,7 +200,7 @@ Task<Outcome<Offsets>> committed_offsets(Kafka& kafka, const std::string& group)
                                                                    code_of, kOffsetsByName);
   if (!reply) co_return std::unexpected(reply.error());
   const ErrorCode code = code_of(reply->message);
-  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "group " + group));
+  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "consumer group " + group));
   Offsets offsets;
   for (const auto& topic : reply->message.groups[0].topics) {
     for (const auto& partition : topic.partitions) {
@@ -212,7 +213,8 @@ Task<Outcome<Offsets>> committed_offsets(Kafka& kafka, const std::string& group)
 
 namespace {
 
-constexpr std::string_view kGroupHasMembers = "it has members: stop them, or wait until their sessions end";
+constexpr std::string_view kGroupHasMembers =
+    "it has active members. Stop them, or wait until their sessions time out";
 
 // A partition with the result `expected` is no error.
 Task<Outcome<void>> send_commit(Kafka& kafka, const std::string& group, const Offsets& offsets,
@@ -243,7 +245,7 @@ Task<Outcome<void>> send_commit(Kafka& kafka, const std::string& group, const Of
   if (code == ErrorCode::none) co_return Outcome<void>();
   const bool busy = code == ErrorCode::unknown_member_id || code == ErrorCode::non_empty_group;
   co_return std::unexpected(trouble_of(busy && who.member.empty() ? ErrorCode::non_empty_group : code,
-                                       "group " + group,
+                                       "consumer group " + group,
                                        busy && who.member.empty() ? std::string(kGroupHasMembers) : ""));
 }
 
@@ -267,7 +269,7 @@ Task<Outcome<void>> check_reset(Kafka& kafka, const std::string& group, const st
   if (!lag && lag.error().status != 404) co_return std::unexpected(lag.error());
   if (!lag || lag->message.group_state == "Empty") co_return Outcome<void>();
   co_return std::unexpected(
-      trouble_of(ErrorCode::non_empty_group, "group " + group, std::string(kGroupHasMembers)));
+      trouble_of(ErrorCode::non_empty_group, "consumer group " + group, std::string(kGroupHasMembers)));
 }
 
 }  // namespace esc::async_client

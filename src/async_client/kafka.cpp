@@ -79,7 +79,7 @@ Task<Outcome<void>> Kafka::perform(const Place& place, KafkaCall& call, std::int
 
 Task<Outcome<Kafka::Lease>> Kafka::connect(std::string address) {
   if (auto link = pool_->take(caller_, address)) co_return Lease(*this, std::move(link));
-  if (pool_->is_exhausted(caller_)) co_return not_now("too many requests at a time");
+  if (pool_->is_exhausted(caller_)) co_return not_now("too many concurrent requests");
   Lease lease(*this, nullptr);
   auto link = co_await connector_.open(address, caller_, kConnectPatience);
   if (link) {
@@ -168,7 +168,7 @@ Task<Outcome<std::string>> Kafka::coordinator_of(const Place& place) {
   client::Coordinator found = client::coordinator_in(reply->message);
   if (found.error == ErrorCode::none) co_return std::move(found.address);
   avoid((*lease)->address());
-  co_return std::unexpected(trouble_of(found.error, "group " + place.name));
+  co_return std::unexpected(trouble_of(found.error, "consumer group " + place.name));
 }
 
 Task<Outcome<std::string>> Kafka::address_of(const Place& place) {

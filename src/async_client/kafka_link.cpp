@@ -19,7 +19,8 @@ KafkaLink::KafkaLink(boost::asio::io_context& context, std::string address)
     : address_(std::move(address)), socket_(context, address_), dialogue_(auth::kNodeClientId) {}
 
 Task<Status> KafkaLink::connect(Nanos patience) {
-  if (!address_.contains(':')) co_return fail(Errc::invalid_argument, address_ + " is no address");
+  if (!address_.contains(':'))
+    co_return fail(Errc::invalid_argument, address_ + " is not a valid address (HOST:PORT)");
   const auto connected =
       co_await async::ended<Transferred>([&](auto done) { socket_.connect(patience, done); });
   if (!connected) co_return std::unexpected(connected.error());
@@ -52,7 +53,7 @@ Task<Status> KafkaLink::learn_versions(Nanos patience) {
   const Result<ByteView> body = co_await exchange(message, patience);
   if (!body) co_return std::unexpected(body.error());
   versions_ = client::Reply<wire::ApiVersionsResponse>(*body, 0);
-  if (!versions_) co_return fail(Errc::corruption, address_ + " does not speak Kafka's protocol");
+  if (!versions_) co_return fail(Errc::corruption, address_ + " does not use the Kafka protocol");
   co_return Status{};
 }
 
@@ -84,24 +85,24 @@ Task<Result<std::string>> KafkaLink::say(std::string word, Nanos patience) {
   const auto reply = co_await call<wire::SaslAuthenticateResponse>(request, patience);
   if (!reply) co_return std::unexpected(reply.error());
   if (reply->message.error_code != wire::ErrorCode::none) {
-    co_return fail(kLoginRefused, shown(reply->message.error_message.value_or("no reason")));
+    co_return fail(kLoginRefused, shown(reply->message.error_message.value_or("no reason given")));
   }
   co_return std::string(as_text(reply->message.auth_bytes));
 }
 
 Task<Status> KafkaLink::perform(KafkaCall& call, Nanos patience, std::int16_t newest) {
   const auto version = client::pick_version(versions_.message, call.api(), newest);
-  if (!version) co_return fail(Errc::unsupported, address_ + " does not offer what this needs");
+  if (!version) co_return fail(Errc::unsupported, address_ + " does not support the required API version");
   const ByteView request = call.encode(dialogue_, ByteSpan(request_.get(), kRequestBytesMax), *version);
   const Result<ByteView> body = co_await exchange(request, patience);
   if (!body) co_return std::unexpected(body.error());
   if (!call.decode(*body, *version))
-    co_return fail(Errc::corruption, address_ + " sent an answer that cannot be read");
+    co_return fail(Errc::corruption, address_ + " sent a malformed response");
   co_return Status{};
 }
 
 Task<Result<ByteView>> KafkaLink::exchange(ByteView request, Nanos patience) {
-  if (request.empty()) co_return fail(Errc::too_large, "the request is too long");
+  if (request.empty()) co_return fail(Errc::too_large, "the request is too large");
   if (!std::exchange(usable_, false)) co_return fail(Errc::closed, address_ + ": an earlier request failed");
   socket_.expire_after(patience);
   while (!request.empty()) {
@@ -113,12 +114,13 @@ Task<Result<ByteView>> KafkaLink::exchange(ByteView request, Nanos patience) {
   while (true) {
     if (const auto message = inbox_.next()) {
       const auto body = dialogue_.take(*message);
-      if (!body) co_return fail(Errc::corruption, address_ + " sent a foreign answer");
+      if (!body)
+        co_return fail(Errc::corruption, address_ + " sent a response that does not match the request");
       usable_ = true;
       co_return *body;
     }
     if (inbox_.broken() != nullptr)
-      co_return fail(Errc::corruption, address_ + " does not speak Kafka's protocol");
+      co_return fail(Errc::corruption, address_ + " does not use the Kafka protocol");
     const auto read =
         co_await async::ended<Transferred>([&](auto done) { socket_.read_some(inbox_.room(), done); });
     if (!read) co_return std::unexpected(read.error());

@@ -32,7 +32,7 @@ Task<Outcome<void>> read_between(Kafka& kafka, const Offsets& from, const Offset
     const auto now = std::chrono::steady_clock::now();
     if (!records.empty()) heard = now;
     if (now > heard + std::chrono::nanoseconds(kSilenceBefore))
-      co_return refuse(503, 50302, "some partitions cannot be read right now: ask again");
+      co_return refuse(503, 50302, "some partitions are temporarily unavailable: try again");
     for (ReadRecord& record : records) {
       const auto end = to.find({record.topic, record.partition});
       if (end != to.end() && record.offset < end->second) take(record);
@@ -59,7 +59,7 @@ Task<Outcome<Offsets>> begin_of_last(Kafka& kafka, const std::string& topic, con
   if (!firsts) co_return std::unexpected(firsts.error());
   const auto has_first = [&](const auto& end) { return firsts->contains(end.first); };
   if (!std::ranges::all_of(ends, has_first))
-    co_return refuse(503, 50302, "some partitions cannot be read right now: ask again");
+    co_return refuse(503, 50302, "some partitions are temporarily unavailable: try again");
   Offsets begins = ends;
   Offsets to = ends;
   std::map<Spot, std::int64_t> left;  // events that are still wanted

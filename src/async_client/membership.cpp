@@ -91,7 +91,7 @@ Task<Outcome<Nanos>> Membership::beat() {
   }
   if (answer.error_code != ErrorCode::none)
     co_return std::unexpected(
-        trouble_of(answer.error_code, "group " + group_, answer.error_message.value_or("")));
+        trouble_of(answer.error_code, "consumer group " + group_, answer.error_message.value_or("")));
   epoch_ = answer.member_epoch;
   tells_partitions_ = false;
   if (!answer.assignment) co_return answer.heartbeat_interval_ms* kMillisecond;

@@ -19,7 +19,7 @@ constexpr Nanos kPointPause = 100 * kMillisecond;
 std::unexpected<Trouble> leaderless(const std::string& topic) {
   return refuse(
       503, 50302,
-      "topic " + topic + " has partitions without a leader: ask again when a majority of the nodes answers");
+      "topic " + topic + " has partitions without a leader: try again when a majority of the nodes is up");
 }
 
 }  // namespace

@@ -126,7 +126,7 @@ Task<Outcome<std::int64_t>> store_batch(Kafka& kafka, Producers& producers, cons
   if (offset)
     next = static_cast<std::int32_t>((static_cast<std::uint32_t>(next) + batch.records.size()) % kNumbers);
   if (!offset && offset.error().code == kUnknownOutcome) {
-    offset.error().message += ", or give events an event-id, so that they are stored once";
+    offset.error().message += ", or give each record an event-id header so that retries can be deduplicated";
     producer.reset();
   }
   co_return std::move(offset);

@@ -69,8 +69,9 @@ Task<Outcome<ReadAnswer>> read_once(Kafka& kafka, const ReadRequest& request) {
                     .end = client::readable_end(found, request.isolation)};
   const Errc read = take_records(found, request.isolation, {request.topic, request.partition}, request.offset,
                                  request.records_max, answer);
-  if (read == Errc::too_large) co_return refuse(413, what + ": a batch is too long when it is unpacked");
-  if (read != Errc::ok) co_return refuse(500, 50002, what + ": a batch cannot be read");
+  if (read == Errc::too_large)
+    co_return refuse(413, what + ": a record batch is too large after decompression");
+  if (read != Errc::ok) co_return refuse(500, 50002, what + ": a record batch cannot be decoded");
   co_return std::move(answer);
 }
 

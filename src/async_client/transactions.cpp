@@ -83,7 +83,7 @@ Task<Outcome<OpenParts>> open_parts_of(Kafka& kafka, const std::string& topic) {
   const bool may_read =
       told.topic_authorized_operations == wire::kNoAuthorizedOperations ||
       (static_cast<std::uint32_t>(told.topic_authorized_operations) & auth::bit(auth::Operation::read)) != 0;
-  if (!may_read) co_return refuse(403, 40301, "this needs the right to read topic " + topic);
+  if (!may_read) co_return refuse(403, 40301, "this request requires the Read permission on topic " + topic);
   std::map<std::string, std::vector<std::int32_t>> by_leader;
   for (const auto& partition : told.partitions) {
     const std::string address = client::address_in(metadata->message, partition.leader_id);

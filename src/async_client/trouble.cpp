@@ -71,7 +71,7 @@ std::unexpected<Trouble> refuse(unsigned status, std::string message) {
 Trouble unknown(const Trouble& why) {
   return {.status = 500,
           .code = kUnknownOutcome,
-          .message = why.message + ". Nobody knows whether it was done: look before you do it again"};
+          .message = why.message + ". The request may or may not have been applied: check before you retry"};
 }
 
 Trouble refused(Trouble trouble) {

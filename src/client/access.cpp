@@ -70,7 +70,7 @@ bool is_quoted(std::string_view value) {
 // What to do about a value that is none of `choices`.
 std::string choose(std::string_view value, std::string_view choices) {
   return is_quoted(value) ? ": remove the quotes, which are part of a value in this format"
-                          : ": write " + std::string(choices);
+                          : ": use " + std::string(choices);
 }
 
 // A line that is no setting may be a password, so only names of settings are shown.
@@ -80,7 +80,7 @@ void note_unused(const Settings& settings, std::vector<std::string>& notes) {
   std::size_t others = 0;
   for (const std::string& key : settings.unused()) {
     if (key == "bootstrap.servers" || key == "metadata.broker.list") {
-      notes.push_back(key + " is not used: name the addresses with --bootstrap");
+      notes.push_back(key + " is not used: pass the addresses with --bootstrap");
     } else if (key.contains('.') && key.find_first_not_of(kOfNames) == std::string::npos) {
       names += (names.empty() ? "" : ", ") + key;
     } else {
@@ -89,10 +89,9 @@ void note_unused(const Settings& settings, std::vector<std::string>& notes) {
   }
   if (!names.empty()) notes.push_back("these settings are not used: " + names);
   if (others == 0) return;
-  notes.push_back(
-      std::to_string(others) +
-      " line(s) are not used, because they are no Kafka settings such as security.protocol=SSL; JAAS files "
-      "and environment files have another format");
+  notes.push_back(std::to_string(others) +
+                  " line(s) are not used, because they are not Kafka properties such as "
+                  "security.protocol=SSL; JAAS files and environment files have a different format");
 }
 
 std::string upper(std::string text) {
@@ -154,16 +153,18 @@ Result<Properties> jaas_options(Settings& properties, bool for_tokens) {
   const std::string module = take_word(text);
   const bool fits = for_tokens ? module.ends_with("OAuthBearerLoginModule")
                                : module.ends_with("ScramLoginModule") || module.ends_with("PlainLoginModule");
-  if (!fits) return refuse("sasl.jaas.config names the login module " + shown(module) + ": write " + example);
+  if (!fits) return refuse("sasl.jaas.config names the login module " + shown(module) + ": use " + example);
   (void)take_word(text);  // "required"
   while (!take_sign(text, ';')) {
     const std::string key = take_word(text);
     if (key.empty() || !take_sign(text, '='))
-      return refuse("sasl.jaas.config cannot be read to its end, a semicolon: write " + example);
+      return refuse("sasl.jaas.config is malformed or lacks the final semicolon: use " + example);
     options[key] = take_word(text);
   }
   if (options["tokenauth"] == "true")
-    return refuse("sasl.jaas.config asks for a login by delegation token: write a user and a password");
+    return refuse(
+        "sasl.jaas.config requests a delegation token, which is not supported: set a user name and a "
+        "password");
   return options;
 }
 
@@ -220,7 +221,7 @@ Result<Properties> sasl_extensions(Settings& properties, const Properties& jaas)
     const bool letters = std::ranges::all_of(name, [](unsigned char c) { return std::isalpha(c) != 0; });
     if (name.empty() || !letters || name == "auth" || value.empty() || !is_text(value))
       return refuse("the SASL extension " + shown(name) +
-                    " is invalid: write NAME=VALUE, with a name of letters other than auth");
+                    " is invalid: use NAME=VALUE, where NAME consists of letters and is not auth");
   }
   return extensions;
 }
@@ -257,7 +258,7 @@ Result<Login> token_login_of(Settings& properties) {
         "the token endpoint needs client credentials: set sasl.oauthbearer.client.id and "
         "sasl.oauthbearer.client.secret, or clientId and clientSecret in sasl.jaas.config");
   if (value_of(properties, "config.providers") != nullptr && endpoint.client_secret.starts_with("${"))
-    return refuse("config.providers are classes of Java: write the client secret itself");
+    return refuse("config.providers is supported only by Java clients: put the client secret in the file");
   auto extensions = sasl_extensions(properties, jaas);
   if (!extensions) return std::unexpected(extensions.error());
   Login login;
@@ -285,10 +286,10 @@ Result<Login> login_of(Settings& properties) {
   login.password = first_of(properties, {"sasl.password"}, (*jaas)["password"]);
   if (login.user.empty() || login.password.empty())
     return refuse(
-        "there is no user or no password to log in with: write both into sasl.jaas.config, or as "
-        "sasl.username and sasl.password");
+        "the user name or the password is missing: set both in sasl.jaas.config, or set sasl.username and "
+        "sasl.password");
   if (value_of(properties, "config.providers") != nullptr && login.password.starts_with("${"))
-    return refuse("config.providers are classes of Java: write the password itself");
+    return refuse("config.providers is supported only by Java clients: put the password in the file");
   return login;
 }
 
@@ -297,7 +298,7 @@ Status take_trust(Settings& properties, Access& access) {
     const std::string name = upper(*algorithm);
     if (!name.empty() && name != "NONE" && name != "HTTPS")
       return refuse("ssl.endpoint.identification.algorithm is " + shown(name) +
-                    ": write https, or nothing to take a certificate for any host");
+                    ": use https, or leave it empty to disable host name verification");
     access.checks_host = name == "HTTPS";
   }
   (void)properties.find("ssl.truststore.type");  // the content decides
@@ -352,7 +353,9 @@ Result<Access> parse_access(std::string_view saved) {
                   choose(protocol, "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
   if (written == nullptr && (value_of(properties, "sasl.jaas.config") != nullptr ||
                              value_of(properties, "sasl.username") != nullptr))
-    return refuse("security.protocol is missing, so nobody would log in: write SASL_SSL or SASL_PLAINTEXT");
+    return refuse(
+        "security.protocol is missing, so the SASL credentials would be ignored: use SASL_SSL or "
+        "SASL_PLAINTEXT");
   if (access.tls) {
     if (Status status = take_trust(properties, access); !status) return std::unexpected(status.error());
     if (Status status = take_client_certificate(properties, access); !status)
@@ -372,8 +375,7 @@ Result<Access> parse_access(std::string_view saved) {
 Result<AccessFile> read_access(const std::string& path) {
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return std::unexpected(system_error("cannot read " + shown(path)));
-  if (S_ISDIR(status.st_mode))
-    return refuse(shown(path) + " is a directory: a file of properties is expected");
+  if (S_ISDIR(status.st_mode)) return refuse(shown(path) + " is a directory, not a properties file");
   const auto text = read_small_file(path);
   if (!text) return std::unexpected(text.error());
   auto access = parse_access(*text);
@@ -392,7 +394,8 @@ std::vector<std::string> warnings_of(const AccessFile& file, const std::string& 
   warnings.reserve(file.access.notes.size() + 1);
   for (const std::string& note : file.access.notes) warnings.push_back(shown(path) + ": " + note);
   if (file.is_exposed)
-    warnings.push_back("others can read the password in " + shown(path) + ": chmod 600 keeps it from them");
+    warnings.push_back("other users can read the password in " + shown(path) +
+                       ": restrict the file with chmod 600");
   return warnings;
 }
 

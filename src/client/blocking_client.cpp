@@ -82,7 +82,8 @@ Status BlockingClient::log_in(const Login& login) {
     for (const std::string_view each : begun->message.mechanisms)
       offered.append(offered.empty() ? "" : ", ").append(each);
     return refused(wire::ApiKey::sasl_handshake,
-                   "no login by " + mechanism + ", but by " + (offered.empty() ? "nothing" : offered));
+                   "the SASL mechanism " + mechanism +
+                       " is not enabled; enabled mechanisms: " + (offered.empty() ? "none" : offered));
   }
   if (login.tokens != nullptr) return present_token(*login.tokens, *bearer);
   if (!login.hash) {

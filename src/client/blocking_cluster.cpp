@@ -49,7 +49,7 @@ Result<BlockingClient> BlockingCluster::any(Deadline deadline) {
       lost = metadata->message.controller_id < 0;
     }
     found.emplace(std::move(client));
-    if (lost) return fail(Errc::not_leader, found->address() + " knows of no controller");
+    if (lost) return fail(Errc::not_leader, found->address() + " reports no controller");
     return {};
   });
   if (!found) return std::unexpected(visited.error());
@@ -80,7 +80,7 @@ Result<TopicMap> BlockingCluster::look(BlockingClient& client, const std::string
   if (!metadata) return std::unexpected(metadata.error());
   contacts_.learn(metadata->message);
   if (metadata->message.topics.size() != 1)
-    return fail(Errc::corruption, client.address() + " did not answer for topic " + topic);
+    return fail(Errc::corruption, client.address() + " returned no metadata for topic " + topic);
   return map_of(metadata->message, metadata->message.topics[0]);
 }
 
@@ -98,7 +98,7 @@ Result<TopicMap> BlockingCluster::find_topic(std::string_view topic, Deadline de
     if (!seen) return std::unexpected(seen.error());
     found->add(*seen);
     if (found->complete()) return {};
-    return fail(Errc::not_leader, other.address() + " does not know all leaders");
+    return fail(Errc::not_leader, other.address() + " reports partitions without a leader");
   });
   return found;
 }

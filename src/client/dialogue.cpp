@@ -18,13 +18,14 @@ std::optional<std::int16_t> pick_version(const wire::ApiVersionsResponse& server
 
 wire::Decoded<ByteView> Dialogue::take(ByteView message) {
   if (questions_.empty())
-    return std::unexpected(wire::DecodeError{Errc::out_of_order, "nothing was asked", 0});
+    return std::unexpected(wire::DecodeError{Errc::out_of_order, "no request is in flight", 0});
   const Question question = questions_.front();
   questions_.pop_front();
   const auto response = wire::parse_response(message, question.api, question.version);
   if (!response) return std::unexpected(response.error());
   if (response->correlation_id != question.number)
-    return std::unexpected(wire::DecodeError{Errc::out_of_order, "it answers another request", 0});
+    return std::unexpected(
+        wire::DecodeError{Errc::out_of_order, "the correlation id does not match the request", 0});
   return response->body;
 }
 

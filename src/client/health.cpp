@@ -51,7 +51,7 @@ class Judge {
     for (const NodeWord& node : nodes_) {
       if (node.status == nullptr)
         health_.degraded.push_back(counted("node", Numbers{node.id}) +
-                                   (node.trouble.empty() ? " does not answer" : ": " + node.trouble));
+                                   (node.trouble.empty() ? " is unreachable" : ": " + node.trouble));
     }
     judge_leaders();
     judge_data();
@@ -136,7 +136,7 @@ class Judge {
     if (silent_ms > kBehindMsMax) return time_text(silent_ms);
     const std::int64_t entries = leader.last_index - peer->match_index;
     if (entries <= kEntriesBehindMax) return std::nullopt;
-    return std::to_string(entries) + " log entries";
+    return std::to_string(entries) + " Raft log entries";
   }
   // It can take part in decisions of the group.
   [[nodiscard]] bool fit(std::int32_t node, std::int32_t group) const {
@@ -164,14 +164,15 @@ class Judge {
     }
     const std::size_t needed = all.size() / 2 + 1;
     if (left.size() < needed && !without.empty()) {
-      return counted("node", without) + (without.size() == 1 ? " runs and has" : " run and have") +
-             " no data of it. Is a disk not mounted? If the data are lost, see \"The majority has lost its "
-             "disks\" in the manual";
+      return counted("node", without) +
+             (without.size() == 1 ? " is running but has" : " are running but have") +
+             " no replica data. Check that the disks are mounted. If the data is lost, see \"Recover from "
+             "data loss on a majority of nodes\" in docs/operations.md";
     }
     if (left.size() < needed)
       return counted("node", silent) +
-             (silent.size() == 1 ? " does not answer: start it" : " do not answer: start them");
-    if (!can_go_on(left, needed, group)) return "its nodes run, and do not reach each other";
+             (silent.size() == 1 ? " is unreachable; start it" : " are unreachable; start them");
+    if (!can_go_on(left, needed, group)) return "the voters are running but cannot reach each other";
     return std::string(kElecting);
   }
 
@@ -181,7 +182,7 @@ class Judge {
       if (leading(group) == nullptr) reasons[why_no_leader(group)].push_back(group);
     }
     for (const auto& [why, groups] : reasons) {
-      health_.unhealthy.push_back(counted("group", groups) + (groups.size() == 1 ? " has" : " have") +
+      health_.unhealthy.push_back(counted("Raft group", groups) + (groups.size() == 1 ? " has" : " have") +
                                   " no leader: " + why);
     }
   }
@@ -201,8 +202,9 @@ class Judge {
       const Numbers groups = groups_where(
           [&](std::int32_t group) { return leading(group) != nullptr && blank(node.id, group); });
       if (!groups.empty())
-        health_.degraded.push_back(counted("node", Numbers{node.id}) + " has no data of " +
-                                   counted("group", groups) + " yet: it gets them from the others");
+        health_.degraded.push_back(counted("node", Numbers{node.id}) + " has no data for " +
+                                   counted("Raft group", groups) +
+                                   " yet and is resynchronizing from the other nodes");
     }
   }
 
@@ -217,9 +219,10 @@ class Judge {
       const std::string name = counted("node", Numbers{node.id});
       const bool full = !with(NodeStatus::kDiskFull).empty();
       if (full)
-        health_.degraded.push_back(name + ": its disk is full, and stores no more events" + space_of(node));
+        health_.degraded.push_back(name + ": its disk is full and cannot store more records" +
+                                   space_of(node));
       if (!with(NodeStatus::kDiskHangs).empty())
-        health_.degraded.push_back(name + ": its disk hangs, and takes no writes");
+        health_.degraded.push_back(name + ": its disk is stalled and does not complete writes");
       if (full || node.status == nullptr) continue;
       for (const NodeStatus::Disk& disk : node.status->disks) {
         if (disk.free_bytes * 100 < disk.total_bytes * kFreePercentMin || lacks_inodes(disk))
@@ -264,7 +267,7 @@ class Judge {
       }
       if (!unreached.empty() && unreached.size() == others && others > 1) {
         health_.degraded.push_back(counted("node", Numbers{nodes_[a].id}) +
-                                   " runs and reaches no other node: its log says why");
+                                   " is running but cannot reach any other node: see its server log");
         cut_off_.insert(nodes_[a].id);
       }
       for (const std::int32_t other : unreached) broken_.insert(std::minmax(nodes_[a].id, other));
@@ -273,7 +276,7 @@ class Judge {
       if (!cut_off_.contains(a) && !cut_off_.contains(b))
         health_.degraded.push_back(
             counted("node", Numbers{a, b}) +
-            " do not reach each other: look at the network between them, and at their logs");
+            " cannot reach each other: check the network between them and their server logs");
     }
   }
 
@@ -291,7 +294,7 @@ class Judge {
       });
       if (!groups.empty())
         health_.degraded.push_back(counted("node", Numbers{node.id}) + " is behind in " +
-                                   counted("group", groups) + ", by " + by);
+                                   counted("Raft group", groups) + " by " + by);
     }
   }
 
@@ -310,7 +313,7 @@ class Judge {
       if (std::abs(off) > kClockStepMs)
         health_.notes.push_back(counted("node", Numbers{node.id}) + ": its clock is " +
                                 time_text(std::abs(off)) + (off > 0 ? " ahead of" : " behind") +
-                                " the others'");
+                                " the other nodes");
     }
   }
 
@@ -318,10 +321,10 @@ class Judge {
     const std::int64_t left = end_ms - node.heard_ms;
     if (end_ms == 0 || left >= kCertificateDaysNoted * kDayMs) return;
     const std::string what =
-        left <= 0 ? " has ended, and clients with TLS refuse the node" : " ends in " + time_text(left);
+        left <= 0 ? " has expired, so TLS clients cannot connect" : " expires in " + time_text(left);
     (left < kCertificateDaysLeast * kDayMs ? health_.degraded : health_.notes)
         .push_back(counted("node", Numbers{node.id}) + ": " + name + what +
-                   ": renew it, see \"certificate_ends\" in the manual");
+                   ". Renew it; see \"certificate_ends\" in docs/reference/log-messages.md");
   }
 
   void judge_certificates() {
@@ -351,7 +354,8 @@ class Judge {
       }
     }
     for (const auto& [text, ids] : reporters)
-      health_.notes.push_back(counted("node", ids) + ": " + text + ": see \"limit_near\" in the manual");
+      health_.notes.push_back(counted("node", ids) + ": " + text +
+                              ". See \"limit_near\" in docs/reference/log-messages.md");
   }
 
   void report_lanes() {
@@ -361,9 +365,9 @@ class Judge {
       for (const NodeStatus::Group& group : node.status->groups) links += std::ssize(group.linked);
       if (node.status->lane_links >= links) continue;
       health_.notes.push_back(
-          counted("node", Numbers{node.id}) + ": tuning.net.lane is " + shown(node.status->lane) + ", but " +
-          std::to_string(links - node.status->lane_links) + " of " + std::to_string(links) +
-          " links to other nodes use only TCP: the server log has the cause");
+          counted("node", Numbers{node.id}) + ": tuning.net.datagram_path is " + shown(node.status->lane) +
+          ", but " + std::to_string(links - node.status->lane_links) + " of " + std::to_string(links) +
+          " links to other nodes use only TCP. The server log has the cause");
     }
   }
 
@@ -373,8 +377,9 @@ class Judge {
       if (node.status != nullptr && node.status->open_addresses > 0) open.push_back(node.id);
     }
     if (!open.empty())
-      health_.notes.push_back(counted("node", open) + (open.size() == 1 ? " serves" : " serve") +
-                              " whoever comes, without a login: see \"open_to_others\" in the manual");
+      health_.notes.push_back(
+          counted("node", open) + (open.size() == 1 ? " accepts" : " accept") +
+          " unauthenticated connections: see \"open_to_others\" in docs/reference/log-messages.md");
   }
 
   void tell_unknown() {
@@ -384,8 +389,8 @@ class Judge {
       if (own != nullptr && own->disk == NodeStatus::kDiskUnknown) silent.push_back(node.id);
     }
     if (!silent.empty())
-      health_.notes.push_back("not known of " + counted("node", silent) +
-                              ", of an earlier release: full disks, clocks, and whom they reach");
+      health_.notes.push_back("the disk, clock and connection status of " + counted("node", silent) +
+                              " is unknown, because an earlier release does not report it");
   }
 
   void judge_stops() {
@@ -405,8 +410,9 @@ class Judge {
     if (nodes_.size() < kNodesThatSpareOne || needed_for.empty() || !health_.degraded.empty() ||
         !health_.unhealthy.empty())
       return;
-    health_.degraded.push_back(counted("node", needed_for) +
-                               " cannot be spared yet: not every other node votes in every group");
+    health_.degraded.push_back(
+        counted("node", needed_for) +
+        " cannot be stopped safely yet, because some other nodes are not voters in all Raft groups");
   }
 
   std::span<const NodeWord> nodes_;

@@ -61,7 +61,7 @@ std::expected<std::unique_ptr<TlsLine>, std::string> TlsLine::open(const Access&
   line->context_.reset(SSL_CTX_new(TLS_client_method()));
   SSL_CTX* const context = line->context_.get();
   if (context == nullptr || SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1)
-    return std::unexpected("OpenSSL has no TLS 1.2 here: " + openssl_reason());
+    return std::unexpected("cannot enable TLS 1.2 in OpenSSL: " + openssl_reason());
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   if (const Status status =
@@ -73,7 +73,7 @@ std::expected<std::unique_ptr<TlsLine>, std::string> TlsLine::open(const Access&
   line->ssl_.reset(SSL_new(context));
   SSL* const ssl = line->ssl_.get();
   if (ssl == nullptr || !expect_host(ssl, access, host))
-    return std::unexpected("no certificate can name " + shown(host));
+    return std::unexpected("cannot verify a certificate for the host name " + shown(host));
   SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
   SSL_set_connect_state(ssl);
   (void)SSL_do_handshake(ssl);  // says hello, and waits for the server

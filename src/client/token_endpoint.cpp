@@ -115,7 +115,8 @@ Status post_credentials(TokenTransfer& transfer, std::chrono::milliseconds timeo
   if (code == CURLE_OK) return {};
   std::string message = transfer.error.empty() ? shown(reason.data()) : transfer.error;
   if (message.empty()) message = "libcurl error " + std::to_string(code);
-  if (code == CURLE_PEER_FAILED_VERIFICATION) message += ". Name the issuer's CA in https.ca.location";
+  if (code == CURLE_PEER_FAILED_VERIFICATION)
+    message += ". Set https.ca.location to the issuer's CA certificate";
   return fail(Errc::io_error, std::move(message));
 }
 

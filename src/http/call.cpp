@@ -13,7 +13,7 @@ namespace esc::http {
 Outcome<json::JsonView> Call::object() const {
   const auto body = json::JsonView::parse(request.body);
   if (!body) return std::unexpected(no_json(request.body));
-  if (!body->is_object()) return refuse(400, "the body has to be a JSON object");
+  if (!body->is_object()) return refuse(400, "the body must be a JSON object");
   return *body;
 }
 
@@ -21,7 +21,7 @@ Trouble no_json(std::string_view text, json::LinePlace begins) {
   if (decode_saved_text(text) != text) {
     return {.status = 400,
             .code = 400,
-            .message = "the body has a byte order mark or is in UTF-16; JSON has to be plain UTF-8"};
+            .message = "the body has a byte order mark or is in UTF-16; JSON must be plain UTF-8"};
   }
   const json::JsonFault fault = json::fault_in(text);
   return {.status = 400,
@@ -32,7 +32,8 @@ Trouble no_json(std::string_view text, json::LinePlace begins) {
 
 Outcome<std::int32_t> index_of(const std::string& text, std::string_view what) {
   const auto value = parse_integer(text);
-  if (!value || *value < 0 || *value > INT32_MAX) return refuse(404, fmt::format("{} is no {}", text, what));
+  if (!value || *value < 0 || *value > INT32_MAX)
+    return refuse(404, fmt::format("{} is not a valid {}", text, what));
   return static_cast<std::int32_t>(*value);
 }
 

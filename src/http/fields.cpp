@@ -24,7 +24,7 @@ Fields::Fields(const json::JsonView& object, unsigned status, std::string place,
     trouble_ = Trouble{
         .status = status_,
         .code = static_cast<int>(status_),
-        .message = fmt::format("{} has to be a JSON object, not {}{}", place_.empty() ? "this" : place_,
+        .message = fmt::format("{} must be a JSON object, not {}{}", place_.empty() ? "the value" : place_,
                                cut(object.text(), kShownBytesMax), line_of(object))};
   }
   for (auto& [name, value] : object.members()) fields_.push_back({std::move(name), value});
@@ -95,35 +95,35 @@ std::optional<std::string> Fields::text(std::string_view name) {
   const Field* field = ask(name);
   if (field == nullptr) return std::nullopt;
   auto text = field->written();
-  if (!text) refuse_field(name, "has to be text");
+  if (!text) refuse_field(name, "must be a string");
   return text;
 }
 
 std::optional<std::int64_t> Fields::number(std::string_view name, std::int64_t low, std::int64_t high) {
   const Field* field = ask(name);
   if (field == nullptr) return std::nullopt;
-  const std::string text = field->written().value_or("a list or an object");
+  const std::string text = field->written().value_or("an array or an object");
   const auto number = parse_integer(text);
   if (number && *number >= low && *number <= high) return number;
   const std::string bounds =
-      high >= INT64_MAX - 1 ? fmt::format("from {} on", low) : fmt::format("from {} to {}", low, high);
-  refuse_field(name, fmt::format("has to be a whole number {}, not {}", bounds, cut(text, kShownBytesMax)));
+      high >= INT64_MAX - 1 ? fmt::format("of at least {}", low) : fmt::format("from {} to {}", low, high);
+  refuse_field(name, fmt::format("must be an integer {}, not {}", bounds, cut(text, kShownBytesMax)));
   return std::nullopt;
 }
 
 std::optional<bool> Fields::truth(std::string_view name) {
   const Field* field = ask(name);
   if (field == nullptr) return std::nullopt;
-  const std::string text = field->written().value_or("a list or an object");
+  const std::string text = field->written().value_or("an array or an object");
   if (text != "true" && text != "false")
-    refuse_field(name, fmt::format("has to be true or false, not {}", cut(text, kShownBytesMax)));
+    refuse_field(name, fmt::format("must be true or false, not {}", cut(text, kShownBytesMax)));
   return text == "true";
 }
 
 std::vector<json::JsonView> Fields::list(std::string_view name) {
   const auto value = any(name);
   if (!value) return {};
-  if (!value->is_array()) refuse_field(name, "has to be a list");
+  if (!value->is_array()) refuse_field(name, "must be an array");
   return value->items();
 }
 
@@ -156,9 +156,9 @@ Outcome<void> Fields::check() const {
     const std::string path = path_of(cut(name, kShownBytesMax));
     const std::string line = object_ ? line_of(object_->names()[at]) : std::string();
     if (near.empty())
-      return refuse(status_,
-                    fmt::format("{} is unknown here: there are {}{}", path, fmt::join(known_, ", "), line));
-    return refuse(status_, fmt::format("{} is unknown here: did you mean {}?{}", path, near, line));
+      return refuse(status_, fmt::format("{} is an unknown field: the valid fields are {}{}", path,
+                                         fmt::join(known_, ", "), line));
+    return refuse(status_, fmt::format("{} is an unknown field: did you mean {}?{}", path, near, line));
   }
   if (trouble_) return std::unexpected(*trouble_);
   return {};
@@ -167,7 +167,7 @@ Outcome<void> Fields::check() const {
 Outcome<void> Fields::check(const std::map<std::string, std::string>& parameters) const {
   for (const std::string_view name : known_) {
     if (parameters.contains(std::string(name)))
-      return refuse(status_, fmt::format("{} belongs into the JSON of the body, not into the address", name));
+      return refuse(status_, fmt::format("{} must be in the JSON body, not in the query string", name));
   }
   return check();
 }

@@ -22,8 +22,8 @@ APOLOGY = """<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>EventStreamCore</title>
 <h1>This server was built without its console</h1>
 <p>{why}</p>
-<p>Everything else is there: <a href="/metrics">metrics</a>, <a href="/api/state">the state of the cluster</a>, the REST API, and
-the program <code>esctl</code>. To have the console, install <code>nodejs</code> ({node} or newer) and <code>npm</code>, and build again.</p>
+<p>All other features are available: <a href="/metrics">metrics</a>, <a href="/api/state">the cluster status</a>, the REST API, and
+the program <code>esctl</code>. To include the console, install <code>nodejs</code> ({node} or newer) and <code>npm</code>, and build again.</p>
 </html>
 """
 
@@ -50,7 +50,7 @@ def sources(directory: Path) -> list[Path]:
 def build(directory: Path, work: Path) -> Path:
     """The folder with the finished files. The packages are installed once for each lock file."""
     if shutil.which("node") is None or shutil.which("npm") is None:
-        raise NoConsole("Node.js or npm was not found when it was built.")
+        raise NoConsole("Node.js or npm was not found at build time.")
     version = run("node", "--version", cwd=directory).strip()
     if int(version.lstrip("v").split(".")[0]) < NODE_MIN:
         raise NoConsole(f"Node.js {version} is older than {NODE_MIN}.")

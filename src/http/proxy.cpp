@@ -54,46 +54,45 @@ AddressParts parts_of(std::string_view address) {
 
 Omission no_host(const AddressParts& given) {
   return {.what = "host",
-          .effect = fmt::format("Links in answers begin with {}, and the node may take this page for a "
-                                "stranger's, whose changes it refuses.",
+          .effect = fmt::format("Links in responses begin with {}, and the node may reject changes from this "
+                                "page as cross-origin requests.",
                                 given.text()),
           .lines = {{"nginx", "proxy_set_header Host $http_host;"}}};
 }
 
 Omission no_scheme(const AddressParts& given) {
   return {.what = "scheme",
-          .effect =
-              fmt::format("Links in answers begin with {}{}.", given.scheme,
-                          given.scheme == "http"
-                              ? ", and the browser would send the session of a login without encryption, too"
-                              : ""),
+          .effect = fmt::format(
+              "Links in responses begin with {}{}.", given.scheme,
+              given.scheme == "http" ? ", and the browser may send the session cookie unencrypted" : ""),
           .lines = {{"nginx", "proxy_set_header X-Forwarded-Proto $scheme;"},
                     {"apache", "RequestHeader set X-Forwarded-Proto expr=%{REQUEST_SCHEME}"}}};
 }
 
 Omission no_path(const std::string& path) {
-  return {
-      .what = "path",
-      .effect = fmt::format("Links in answers lack {}, so programs that follow them end elsewhere.", path),
-      .lines = {{"nginx", fmt::format("proxy_set_header X-Forwarded-Prefix {};", path)},
-                {"apache", fmt::format("RequestHeader set X-Forwarded-Prefix {}", path)},
-                {"caddy", fmt::format("header_up X-Forwarded-Prefix {}", path)},
-                {"traefik", fmt::format("stripPrefix: {{ prefixes: [{}] }}", path)}}};
+  return {.what = "path",
+          .effect = fmt::format(
+              "Links in responses lack the prefix {}, so clients that follow them use the wrong URL.", path),
+          .lines = {{"nginx", fmt::format("proxy_set_header X-Forwarded-Prefix {};", path)},
+                    {"apache", fmt::format("RequestHeader set X-Forwarded-Prefix {}", path)},
+                    {"caddy", fmt::format("header_up X-Forwarded-Prefix {}", path)},
+                    {"traefik", fmt::format("stripPrefix: {{ prefixes: [{}] }}", path)}}};
 }
 
 Omission no_websocket(const std::string& path) {
-  return {.what = "websocket",
-          .effect = "No WebSocket comes through: the page has to ask for events again and again.",
-          .lines = {{"nginx",
-                     "proxy_http_version 1.1; proxy_set_header Upgrade $http_upgrade; proxy_set_header "
-                     "Connection upgrade;"},
-                    {"apache", fmt::format("ProxyPass {}/ http://127.0.0.1:9644/ upgrade=websocket", path)}}};
+  return {
+      .what = "websocket",
+      .effect = "The proxy blocks WebSocket connections, so the console uses HTTP requests for live updates.",
+      .lines = {{"nginx",
+                 "proxy_http_version 1.1; proxy_set_header Upgrade $http_upgrade; proxy_set_header "
+                 "Connection upgrade;"},
+                {"apache", fmt::format("ProxyPass {}/ http://127.0.0.1:9644/ upgrade=websocket", path)}}};
 }
 
 Omission no_name(std::string_view host) {
   return {.what = "name",
-          .effect = fmt::format("The node does not go by the name {}: it refuses changes, and everything as "
-                                "soon as the proxy passes the name on.",
+          .effect = fmt::format("The host name {} is not in http.host_names. The node rejects changes, and "
+                                "will reject all requests once the proxy forwards that name.",
                                 host),
           .lines = {{"escd.toml", fmt::format("http.host_names = \"{}\"", host)}}};
 }

@@ -205,9 +205,10 @@ Outcome<std::map<std::string, std::string>> parameters_of(const ops::HttpRequest
   if (effect != Effect::reads || request.method != "POST") return query;
   const std::string_view kind = request.field("Content-Type");
   if (!is_same_word(kind.substr(0, kFormType.size()), kFormType))
-    return refuse(415, fmt::format("the body has to be {}, with the parameters of the address", kFormType));
+    return refuse(415,
+                  fmt::format("the body must have the type {} and contain the query parameters", kFormType));
   if (request.body.size() > kFormBytesMax)
-    return refuse(413, fmt::format("the parameters have at most {} bytes", kFormBytesMax));
+    return refuse(413, fmt::format("the parameters must not exceed {} bytes", kFormBytesMax));
   std::map<std::string, std::string> form = form_in(request.body);
   form.merge(query);
   return form;

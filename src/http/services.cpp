@@ -29,7 +29,7 @@ Outcome<std::shared_ptr<Services>> ServicesByUser::of(const Visitor& visitor, co
     forget_idle();
     if (users_.size() >= kUsersMax && !evict_user() && !user.empty()) {  // the login page is always served
       house_.options.usage->reject(obs::HttpUsage::Limit::users, "user " + user);
-      return refuse(503, 50301, "too many users ask at the same time");
+      return refuse(503, 50301, "too many users are active on this node: try again later");
     }
     users_[caller.user].services = std::make_shared<UserServices>(house_);
   }

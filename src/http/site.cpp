@@ -86,7 +86,8 @@ class Site final : public ops::HttpSite {
     if (const auto trouble = house_->gate.objection(head, effect)) return refusal(*trouble, head);
     if (auto answer = reject_compressed(head)) return answer;
     if (found.route != nullptr) return other_cluster(found);
-    return trouble_answer({.status = 405, .code = 405, .message = head.method + " is not for this path"});
+    return trouble_answer(
+        {.status = 405, .code = 405, .message = head.method + " is not allowed for this path"});
   }
 
   bool streams(const ops::HttpRequest& head) override {
@@ -102,10 +103,10 @@ class Site final : public ops::HttpSite {
   [[nodiscard]] std::optional<ops::HttpAnswer> other_cluster(const Found& found) const {
     if (!found.route->path.starts_with("/v3/clusters/*") || found.parts[0] == options_.cluster_id)
       return std::nullopt;
-    return trouble_answer(
-        {.status = 404,
-         .code = 40403,
-         .message = fmt::format("there is no cluster {} here, but {}", found.parts[0], options_.cluster_id)});
+    return trouble_answer({.status = 404,
+                           .code = 40403,
+                           .message = fmt::format("cluster {} does not exist; the id of this cluster is {}",
+                                                  found.parts[0], options_.cluster_id)});
   }
 
   Task<void> answer(std::shared_ptr<ops::HttpExchange> exchange) {

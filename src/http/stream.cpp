@@ -34,8 +34,11 @@ std::string socket_text(const Message& message) {
 Outcome<StreamPlace> StreamPlace::take(Services& services) {
   if (services.house.streams >= Services::kStreamsMax) {
     services.options.usage->reject(obs::HttpUsage::Limit::streams, services.subject);
-    return refuse(503, 50301,
-                  fmt::format("this node has {} streams, and takes no more", Services::kStreamsMax));
+    return refuse(
+        503, 50301,
+        fmt::format(
+            "this node has reached its limit of {} streams: close unused streams, or use another node",
+            Services::kStreamsMax));
   }
   return StreamPlace(services);
 }

@@ -17,7 +17,7 @@ constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 // What the library passes over: a byte order mark at the beginning, and all that follows a zero byte.
 JsonFault passed_over_in(std::string_view text) {
   if (text.starts_with(kByteOrderMark)) return {.at = 0, .why = "it begins with a byte order mark"};
-  return {.at = std::min(text.find('\0'), text.size()), .why = "it has a zero byte"};
+  return {.at = std::min(text.find('\0'), text.size()), .why = "it contains a zero byte"};
 }
 
 }  // namespace
@@ -26,7 +26,7 @@ JsonFault fault_in(std::string_view text) {
   JsonCursor cursor(text, kJsonDepthMax);
   (void)cursor.take_value();
   const std::size_t end = cursor.too_deep_at();
-  JsonFault fault{.at = end, .why = fmt::format("it is nested deeper than {}", kJsonDepthMax)};
+  JsonFault fault{.at = end, .why = fmt::format("it is nested deeper than {} levels", kJsonDepthMax)};
   if (end == text.size()) fault = passed_over_in(text);
   const auto pass_over = [](int, Json::parse_event_t, Json&) { return false; };
   try {

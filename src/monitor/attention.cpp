@@ -31,7 +31,11 @@ constexpr std::ptrdiff_t kSlowMinutes = 3;
 constexpr std::size_t kPartitionsNamed = 5;
 
 std::string waited(std::int64_t lag_ms) {
-  return lag_ms < 0 ? "" : ", the oldest for " + duration_text(lag_ms);
+  return lag_ms < 0 ? "" : " (" + duration_text(lag_ms) + ")";
+}
+
+std::string records_text(std::int64_t count) {
+  return fmt::format("{} record{}", fmt::group_digits(count), count == 1 ? "" : "s");
 }
 
 // Each look of the second half is above all of the first one: what only goes up and down is not counted.
@@ -54,11 +58,11 @@ std::vector<std::pair<std::string, TopicLag>> late_topics(const GroupFacts& grou
   return late;
 }
 
-// " on orders and others"; nothing, when nobody may know.
+// " on orders and other topics"; nothing, when nobody may know.
 std::string on_topics(const NeedsYou& need) {
   if (need.topics.empty()) return "";
   return fmt::format(" on {}{}", shown(need.topics.front().first),
-                     need.topics.size() > 1 ? " and others" : "");
+                     need.topics.size() > 1 ? " and other topics" : "");
 }
 
 std::string partitions_text(const std::vector<std::int32_t>& partitions) {
@@ -75,9 +79,12 @@ std::optional<NeedsYou> judge_unread(NeedsYou need) {
   if (found == need.topics.end()) return std::nullopt;
   const auto& [name, topic] = *found;
   need.kind = "partitions_unread";
-  need.sentence = fmt::format("No member of {} reads {} of {}, where events wait{}.", shown(need.group),
-                              partitions_text(topic.unread), shown(name), waited(topic.unread_ms));
-  need.next = "Have its consumers read the topic, or let the group forget it when they are done with it.";
+  need.sentence =
+      fmt::format("Consumer group {} has no member assigned to {} of {}, which has unconsumed records{}.",
+                  shown(need.group), partitions_text(topic.unread), shown(name), waited(topic.unread_ms));
+  need.next =
+      "Subscribe its consumers to the topic, or delete its offsets for the topic if they are no longer "
+      "needed.";
   need.commands = {{"group", "describe", need.group}, {"group", "delete", need.group, "--topic", name}};
   return need;
 }
@@ -115,9 +122,9 @@ std::optional<NeedsYou> judge_group(const std::string& name, const GroupFacts& g
         group.lag_ms >= 0 || group.looks.empty() ? group.lag_ms : now - group.looks.front().at;
     need.level = since >= kUnreadMsMax ? Level::bad : Level::warn;
     need.kind = "group_unread";
-    need.sentence = fmt::format("Nobody reads for {}, which is {} events behind{}{}.", shown(name),
-                                group.lag_events, on_topics(need), waited(group.lag_ms));
-    need.next = "Start its consumers, or delete the group when nobody needs it.";
+    need.sentence = fmt::format("Consumer group {} has no active members. Lag{}: {}{}.", shown(name),
+                                on_topics(need), records_text(group.lag_events), waited(group.lag_ms));
+    need.next = "Start its consumers, or delete the consumer group if it is no longer needed.";
     need.commands = {{"group", "describe", name}, {"group", "delete", name}};
     return need;
   }
@@ -125,10 +132,11 @@ std::optional<NeedsYou> judge_group(const std::string& name, const GroupFacts& g
   if (!grows(group.looks) || (group.lag_ms >= 0 && group.lag_ms < kLateMsMin)) return std::nullopt;
   need.kind = "group_falls_behind";
   need.sentence =
-      fmt::format("{} falls further behind{}: {} events, {} more than {} ago{}.", shown(name),
-                  on_topics(need), group.lag_events, group.lag_events - group.looks.front().lag_events,
-                  duration_text(now - group.looks.front().at), waited(group.lag_ms));
-  need.next = "Start more consumers, up to one for each partition, or see what holds them up.";
+      fmt::format("Consumer group {} is falling behind. Lag{}: {}{}, up by {} in the last {}.", shown(name),
+                  on_topics(need), records_text(group.lag_events), waited(group.lag_ms),
+                  fmt::group_digits(group.lag_events - group.looks.front().lag_events),
+                  duration_text(now - group.looks.front().at));
+  need.next = "Add consumers (up to one per partition), or find out why they are slow.";
   need.commands = {{"group", "describe", name}};
   return need;
 }
@@ -149,10 +157,10 @@ std::optional<NeedsYou> judge_disk(const DiskCurve& disk) {
   need.node = disk.node;
   const std::string left = size_text(static_cast<std::int64_t>(free));
   need.sentence = days < kDaysWarned
-                      ? fmt::format("The disk of node {} is full in {} if it goes on like this: {} are free.",
+                      ? fmt::format("The disk of node {} will be full in {} at the current rate ({} free).",
                                     disk.node, when_full(days), left)
-                      : fmt::format("The disk of node {} is nearly full: {} are free.", disk.node, left);
-  need.next = "See which topics grow, and keep their events for a shorter time, or give the node more room.";
+                      : fmt::format("The disk of node {} is nearly full ({} free).", disk.node, left);
+  need.next = "Reduce the retention of the fastest-growing topics, or add disk space.";
   need.commands = {{"cluster", "disk"}};
   return need;
 }
@@ -162,9 +170,9 @@ std::optional<NeedsYou> judge_follower(std::int32_t node, const std::vector<doub
   if (slow < kSlowMinutes) return std::nullopt;
   NeedsYou need{.kind = "follower_slow"};
   need.node = node;
-  need.sentence = fmt::format("Node {} is slow: in {} of the last {} minutes it was behind the others.", node,
+  need.sentence = fmt::format("Node {} is slow: its replicas lagged in {} of the last {} minutes.", node,
                               slow, behind_ms.size());
-  need.next = "Measure whether its disk or its network holds it up.";
+  need.next = "Check whether its disk or its network is the cause.";
   need.commands = {{"cluster", "slow"}};
   return need;
 }
@@ -176,7 +184,7 @@ std::optional<NeedsYou> judge_transaction(const client::Transaction& transaction
   std::string held_up;
   if (!transaction.partitions.empty()) {
     need.topic = transaction.partitions.begin()->first;
-    held_up = fmt::format(": consumers of {}{} that read what is committed wait for it", shown(need.topic),
+    held_up = fmt::format(" and blocks read_committed consumers of {}{}", shown(need.topic),
                           transaction.partitions.size() > 1 ? " and other topics" : "");
   }
   need.sentence = fmt::format("The transaction of {} has been open for {}{}.", shown(transaction.id),
@@ -189,11 +197,11 @@ std::optional<NeedsYou> judge_transaction(const client::Transaction& transaction
   };
   if (transaction.state != "Ongoing") {
     need.level = Level::bad;
-    need.next = "It is decided, and ends as soon as all Raft groups commit.";
+    need.next = "Its outcome is decided, and it completes as soon as all Raft groups can commit.";
     need.commands = {command("describe"), {"cluster", "status"}};
     return need;
   }
-  need.next = fmt::format("See what holds its producer up, or abort it. Its timeout is {}.",
+  need.next = fmt::format("Check its producer, or abort the transaction. Its timeout is {}.",
                           duration_text(transaction.timeout_ms));
   need.commands = {command("describe"), command("abort")};
   return need;
@@ -202,7 +210,7 @@ std::optional<NeedsYou> judge_transaction(const client::Transaction& transaction
 NeedsYou from_health(const std::string& sentence, Level level) {
   NeedsYou need{.level = level, .kind = "cluster"};
   need.sentence = client::capitalized(sentence) + ".";
-  need.next = "The state of all nodes says more.";
+  need.next = "Run esctl cluster status for details.";
   need.commands = {{"cluster", "status"}};
   return need;
 }

@@ -11,9 +11,9 @@ namespace {
 
 // "Node 3 does", "Nodes 2 and 3 do".
 std::string subject(const std::vector<std::int32_t>& nodes) {
-  if (nodes.size() == 1) return fmt::format("Node {} does", nodes[0]);
+  if (nodes.size() == 1) return fmt::format("Node {} is", nodes[0]);
   const std::vector<std::int32_t> first(nodes.begin(), nodes.end() - 1);
-  return fmt::format("Nodes {} and {} do", fmt::join(first, ", "), nodes.back());
+  return fmt::format("Nodes {} and {} are", fmt::join(first, ", "), nodes.back());
 }
 
 // How many more voters a group can lose and still write; below 0: it has stopped.
@@ -27,8 +27,9 @@ int spare_of(const GroupView& group, const std::vector<NodeView>& nodes) {
 }
 
 std::string future(int spare) {
-  if (spare == 0) return "one more loss stops them";
-  return spare == 1 ? "one more node may fail" : fmt::format("{} more nodes may fail", spare);
+  if (spare == 0) return "one more node failure would stop them";
+  return spare == 1 ? "the cluster tolerates one more failure"
+                    : fmt::format("the cluster tolerates {} more failures", spare);
 }
 
 }  // namespace
@@ -46,24 +47,25 @@ Judgement judge(const std::vector<NodeView>& nodes, const std::vector<GroupView>
   int spare = nodes.empty() ? -1 : static_cast<int>(nodes.size());
   for (const GroupView& group : groups) spare = std::min(spare, spare_of(group, nodes));
   const auto without_leader = std::ranges::count(groups, -1, &GroupView::leader);
-  const std::string who = silent.empty() ? "" : subject(silent) + " not answer. ";
-  if (groups.empty()) return {Level::bad, who + "No node of the cluster answers."};
-  if (spare < 0) return {Level::bad, who + "Writes have stopped until a majority is back."};
+  const std::string who = silent.empty() ? "" : subject(silent) + " unreachable. ";
+  if (groups.empty()) return {Level::bad, who + "No node of the cluster is reachable."};
+  if (spare < 0) return {Level::bad, who + "Writes have stopped until a majority of the nodes is up."};
   if (without_leader > 0) {
     const bool elects = health.unhealthy.empty() || health.unhealthy[0].ends_with(client::kElecting);
-    return {Level::bad, elects ? who + "A leader is being elected; some writes wait for it."
+    return {Level::bad, elects ? who + "A leader election is in progress; some writes are delayed."
                                : client::capitalized(health.unhealthy[0]) + ". Some writes have stopped."};
   }
-  if (!silent.empty()) return {Level::warn, fmt::format("{}Writes go on; {}.", who, future(spare))};
+  if (!silent.empty()) return {Level::warn, fmt::format("{}Writes continue; {}.", who, future(spare))};
   if (!health.degraded.empty()) {
-    return {Level::warn, client::capitalized(health.degraded[0]) + ". Writes go on; " +
+    return {Level::warn, client::capitalized(health.degraded[0]) + ". Writes continue; " +
                              client::stops_text(health, nodes.size()) + "."};
   }
-  if (nodes.size() == 1) return {Level::ok, "All well. There is one node, and none to take over from it."};
-  return {Level::ok, fmt::format("All well. {} nodes answer; {}.", nodes.size(),
-                                 spare == 0   ? "one loss stops writes"
-                                 : spare == 1 ? "one may fail"
-                                              : fmt::format("{} may fail", spare))};
+  if (nodes.size() == 1)
+    return {Level::ok, "Healthy. The cluster has a single node and tolerates no failure."};
+  return {Level::ok, fmt::format("Healthy. {0} of {0} nodes are up; the cluster tolerates {1}.", nodes.size(),
+                                 spare == 0   ? "no failure"
+                                 : spare == 1 ? "one failure"
+                                              : fmt::format("{} failures", spare))};
 }
 
 }  // namespace esc::monitor

@@ -115,7 +115,7 @@ void State::hide() {
   last_ = json({});
   last_["hidden"] = true;
   last_["level"] = word_of(Level::warn);
-  last_["sentence"] = "You have no right to see the state of the cluster: it needs Describe on the cluster.";
+  last_["sentence"] = "You need the Describe permission on the cluster to see its status.";
   for (const char* list : {"trouble", "notes", "may_be_stopped"}) last_[list] = Json::array();
   last_["cluster_id"] = options_.cluster_id;
 }
@@ -174,7 +174,7 @@ void State::note_changes(const std::vector<Group>& groups) {
   for (const Node& node : nodes_) {
     const auto before = answered_.find(node.id);
     if (before != answered_.end() && before->second != node.answers())
-      note(fmt::format("Node {} {}", node.id, node.answers() ? "answers again" : "does not answer any more"));
+      note(fmt::format("Node {} {}", node.id, node.answers() ? "is up again" : "became unreachable"));
     answered_[node.id] = node.answers();
   }
   const bool first = led_.empty();
@@ -184,7 +184,7 @@ void State::note_changes(const std::vector<Group>& groups) {
     if (group.leader < 0 || led_[i].second == group.term) continue;
     if (!first && led_[i].first != group.leader) {
       note(fmt::format("Node {} leads Raft group {}{}", group.leader, i,
-                       led_[i].first < 0 ? "" : fmt::format(", as node {} did before", led_[i].first)));
+                       led_[i].first < 0 ? "" : fmt::format(" (previous leader: node {})", led_[i].first)));
     }
     // What was before somebody looked is known by its age only.
     if (first && group.elected_ms >= 0 && group.elected_ms < kNoticedTermsMs) {

@@ -131,7 +131,7 @@ void HttpSession::greet() {
 
 // A handshake takes this thread 0.1 ms with a P-256 key, 0.8 ms with RSA.
 void HttpSession::on_greeting(bool speaks_tls) {
-  if (!speaks_tls) return refuse(400, "this port speaks TLS: the address begins with https://");
+  if (!speaks_tls) return refuse(400, "this port requires TLS: use a URL that begins with https://");
   stream_.encrypt(shared_.credentials->context(), buffer_.data(),
                   [self = shared_from_this()](const ErrorCode& error, std::size_t) {
                     self->buffer_.clear();  // what came in the clear is no request
@@ -163,15 +163,15 @@ void HttpSession::on_header(const ErrorCode& error) {
   if (!error) return on_request();
   if (error == http::error::header_limit || error == http::error::buffer_overflow) {
     return refuse(
-        431, fmt::format("the header of a request has at most {} bytes", shared_.limits.header_bytes_max));
+        431, fmt::format("the request headers must not exceed {} bytes", shared_.limits.header_bytes_max));
   }
   if (error == http::error::body_limit)
     return refuse(413,
-                  fmt::format("the body of a request has at most {} bytes", shared_.limits.body_bytes_max));
+                  fmt::format("the request body must not exceed {} bytes", shared_.limits.body_bytes_max));
   const bool ended = error == http::error::end_of_stream || error == http::error::partial_message;
   const bool nonsense = error.category() == http::make_error_code(http::error::bad_target).category();
   // Else the client has gone or was too slow: nobody is there to be told.
-  if (nonsense && !ended) refuse(400, fmt::format("this is no HTTP request: {}", error.message()));
+  if (nonsense && !ended) refuse(400, fmt::format("malformed HTTP request: {}", error.message()));
 }
 
 void HttpSession::on_request() {
@@ -181,7 +181,7 @@ void HttpSession::on_request() {
                       // A body that is not read hides what follows it.
                       .keep_alive = request.keep_alive() && parser_->is_done()};
   if (request.version() == 11 && request.count(http::field::host) != 1)
-    return refuse(400, "a request of HTTP/1.1 names its host once");
+    return refuse(400, "an HTTP/1.1 request must have exactly one Host header");
   const std::string_view path = path_of(view_of(request.target()));
   const auto page = std::ranges::find(shared_.pages, path, &HttpPage::path);
   const bool is_guarded = shared_.site != nullptr && shared_.site->guards(path);
@@ -199,7 +199,7 @@ void HttpSession::answer_page(const HttpPage& page, Manner manner) {
   if (parser_->get().method() != http::verb::get && !manner.head) {
     return write({.status = 405,
                   .content_type = std::string(kText),
-                  .body = "Only GET and HEAD.\n",
+                  .body = "Only GET and HEAD are allowed.\n",
                   .fields = {{"Allow", "GET, HEAD"}}},
                  manner);
   }
@@ -266,10 +266,10 @@ void HttpSession::receive_part(Received received) {
 void HttpSession::on_body(const ErrorCode& error) {
   if (error == http::error::body_limit)
     return refuse(413,
-                  fmt::format("the body of a request has at most {} bytes", shared_.limits.body_bytes_max));
+                  fmt::format("the request body must not exceed {} bytes", shared_.limits.body_bytes_max));
   const bool nonsense = error.category() == http::make_error_code(http::error::bad_target).category();
   if (error && nonsense && error != http::error::partial_message)
-    return refuse(400, fmt::format("this is no HTTP request: {}", error.message()));
+    return refuse(400, fmt::format("malformed HTTP request: {}", error.message()));
   if (error) return;
   manner_.keep_alive = parser_->get().keep_alive();
   request_.body = std::move(parser_->get().body());
@@ -282,9 +282,9 @@ void HttpSession::answer(HttpAnswer answer) {
 }
 
 HttpAnswer HttpSession::not_found() const {
-  std::string text = "There is no such page. There are:\n";
+  std::string text = "Page not found. Available pages:\n";
   for (const HttpPage& page : shared_.pages) text += fmt::format("  {:<10} {}\n", page.path, page.meaning);
-  if (shared_.site != nullptr) text += fmt::format("  {:<10} {}\n", "/", "the console, for browsers");
+  if (shared_.site != nullptr) text += fmt::format("  {:<10} {}\n", "/", "the web console");
   return {.status = 404, .content_type = std::string(kText), .body = std::move(text)};
 }
 

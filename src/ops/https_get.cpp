@@ -67,7 +67,7 @@ Result<std::string> https_get(const std::string& url, std::size_t bytes_max, Nan
   const std::string via = route.proxy.empty() ? "" : " through the proxy " + route.proxy;
   if (!response) return fail(response.error().code, url + via + ": " + response.error().message);
   if (response->status != 200)
-    return fail(Errc::not_found, url + " answers with status " + std::to_string(response->status));
+    return fail(Errc::not_found, url + " returned status " + std::to_string(response->status));
   return std::move(response->body);
 }
 

@@ -27,9 +27,10 @@ class NodeMetrics {
         info_(info),
         scope_(registry.scope(info.cluster_id.empty() ? obs::Labels()
                                                       : obs::Labels{{"cluster", info.cluster_id}})),
-        ready_(scope_.gauge("esc_ready", "1 while this node serves clients, as /readyz says, else 0.")) {
+        ready_(scope_.gauge("esc_ready",
+                            "1 if this node is ready to serve clients (see /readyz), otherwise 0.")) {
     scope_
-        .gauge("esc_build_info", "What escd was built from; always 1.",
+        .gauge("esc_build_info", "The version and commit of escd, as labels. The value is always 1.",
                {{"version", info.version}, {"commit", info.commit}})
         .set(1);
   }
@@ -62,13 +63,13 @@ class NodeMetrics {
     scope_.gauge("esc_disk_bytes", "Size of a file system that this node uses.", labels)
         .set(static_cast<std::int64_t>(space.total_bytes));
     scope_
-        .gauge("esc_disk_free_bytes", "What is free of it; 0 also when it has no room for more files.",
-               labels)
+        .gauge("esc_disk_free_bytes",
+               "Free space of a file system that this node uses; 0 if it has no free inodes.", labels)
         .set(static_cast<std::int64_t>(space.free_bytes));
     if (space.total_inodes == 0) return;
     scope_.gauge("esc_disk_inodes", "Inodes of a file system that this node uses.", labels)
         .set(static_cast<std::int64_t>(space.total_inodes));
-    scope_.gauge("esc_disk_free_inodes", "Free inodes of that file system.", labels)
+    scope_.gauge("esc_disk_free_inodes", "Free inodes of a file system that this node uses.", labels)
         .set(static_cast<std::int64_t>(space.free_inodes));
   }
 
@@ -111,7 +112,7 @@ std::vector<HttpPage> node_pages(obs::Registry& registry, const NodeInfo& info,
                      return {.content_type = std::string(kJsonType), .body = "{\"status\":\"alive\"}\n"};
                    }});
   pages.push_back({.path = "/readyz",
-                   .meaning = "200 while clients are served, else 503",
+                   .meaning = "200 if the node is ready to serve clients, otherwise 503",
                    .make = [metrics, state = std::move(state)] {
                      const NodeState now = state();
                      return ready_answer(

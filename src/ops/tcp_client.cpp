@@ -36,7 +36,7 @@ struct TcpClient::Impl : std::enable_shared_from_this<Impl> {
   [[nodiscard]] Result<std::size_t> result_of(const StreamError& error, std::size_t bytes) const {
     if (!error) return bytes;
     if (error == boost::beast::error::timeout)
-      return fail(Errc::timeout, address + " did not answer in time");
+      return fail(Errc::timeout, address + " did not respond in time");
     if (error.category() == boost::asio::error::get_ssl_category() &&
         ERR_GET_REASON(static_cast<unsigned long>(error.value())) == SSL_R_CERTIFICATE_VERIFY_FAILED)
       return fail(Errc::not_found, address + " does not have this node's TLS key");

@@ -57,9 +57,9 @@ class ConditionReader {
   ConditionReader(std::string_view text, WallMs now) : text_(text), now_(now) { advance(); }
 
   std::expected<Condition, std::string> read() {
-    if (word_.kind == WordKind::end) refuse("there is nothing in it");
+    if (word_.kind == WordKind::end) refuse("the filter is empty");
     read_either(0);
-    if (word_.kind != WordKind::end) refuse("nothing opens this parenthesis");
+    if (word_.kind != WordKind::end) refuse("unmatched closing parenthesis");
     if (!trouble_.empty()) return std::unexpected(trouble_);
     return std::move(condition_);
   }
@@ -78,7 +78,7 @@ class ConditionReader {
 
   void refuse(std::string_view why) { refuse(why, word_.at); }
   void refuse(std::string_view why, std::size_t at) {
-    if (trouble_.empty()) trouble_ = fmt::format("{} (at letter {})", why, at + 1);
+    if (trouble_.empty()) trouble_ = fmt::format("{} (at character {})", why, at + 1);
     at_ = text_.size();
     word_ = {.at = at};
   }
@@ -109,7 +109,7 @@ class ConditionReader {
         continue;
       }
       std::string inside;
-      if (!take_quoted(c, inside)) return refuse("this quotation mark has no end", begin);
+      if (!take_quoted(c, inside)) return refuse("missing closing quotation mark", begin);
       if (word_.text.empty()) {
         word_.text = std::move(inside);
         quoted_end = at_;
@@ -156,7 +156,7 @@ class ConditionReader {
     return left;
   }
   std::size_t read_one(int depth) {
-    if (depth > Condition::kDepthMax) refuse("this is nested too deep");
+    if (depth > Condition::kDepthMax) refuse("the filter is nested too deeply");
     if (is_keyword("not")) {
       advance();
       const std::size_t of = read_one(depth + 1);
@@ -166,7 +166,7 @@ class ConditionReader {
       const std::size_t opened = word_.at;
       advance();
       const std::size_t inside = read_either(depth + 1);
-      if (word_.kind != WordKind::closes) refuse("this parenthesis has no end", opened);
+      if (word_.kind != WordKind::closes) refuse("missing closing parenthesis", opened);
       advance();
       return inside;
     }
@@ -178,10 +178,11 @@ class ConditionReader {
     const Word subject = word_;
     const std::string raw(raw_);
     if (subject.kind != WordKind::plain && subject.kind != WordKind::quoted) {
-      refuse(subject.kind == WordKind::sign ? "there is no field before this" : "something is missing here");
+      refuse(subject.kind == WordKind::sign ? "expected a field name before the operator"
+                                            : "expected a condition");
       return add({});
     }
-    if (is_keyword("and") || is_keyword("or")) refuse("there is nothing before this word");
+    if (is_keyword("and") || is_keyword("or")) refuse("expected a condition before this keyword");
     advance();
     if (word_.kind != WordKind::sign && !is_keyword("contains"))
       return add({.kind = Kind::has_text, .literal = {.text = subject.text}});
@@ -190,14 +191,14 @@ class ConditionReader {
 
   std::size_t read_comparison(const Word& subject, std::string_view raw) {
     Part part{.kind = Kind::compares};
-    if (!set_subject(part, subject, raw)) refuse("this is no name of a field", subject.at);
+    if (!set_subject(part, subject, raw)) refuse("invalid field name", subject.at);
     const Word sign = word_;
     const auto meaning = sign_of(sign);
-    if (!meaning) refuse("there are only = != < <= > >= and contains", sign.at);
+    if (!meaning) refuse("unknown operator: use = != < <= > >= or contains", sign.at);
     part.sign = meaning.value_or(Sign::equal);
     advance();
     if (word_.kind != WordKind::plain && word_.kind != WordKind::quoted) {
-      refuse("there is no value behind " + sign.text, sign.at);
+      refuse("expected a value after " + sign.text, sign.at);
       return add({});
     }
     part.literal = Condition::literal_of(word_.text, word_.kind == WordKind::quoted);
@@ -264,14 +265,14 @@ class ConditionReader {
     if (part.about == About::transaction) return check_fate(part);
     const bool counts = part.about != About::value && part.about != About::key && part.about != About::header;
     if (counts && (!part.literal.is_number || part.sign == Sign::contains))
-      refuse("this can only be compared with a number, a time or a size");
+      refuse("this field can only be compared with a number, a time or a size");
   }
   void check_fate(const Part& part) {
     const auto is = [&](async_client::Fate fate) { return part.literal.text == word_of(fate); };
     const bool is_fate = part.literal.is_null || is(async_client::Fate::aborted) ||
                          is(async_client::Fate::undecided) || is(async_client::Fate::unknown);
     if (!is_fate || part.sign != Sign::equal)
-      refuse("this is aborted, undecided, unknown or null, or is not");
+      refuse("@transaction supports only = and != with aborted, undecided, unknown or null");
   }
 
   std::string_view text_;
@@ -285,7 +286,7 @@ class ConditionReader {
 
 std::expected<Condition, std::string> Condition::parse(std::string_view text, WallMs now) {
   if (text.size() > kLettersMax)
-    return std::unexpected(fmt::format("it has more than {} letters", kLettersMax));
+    return std::unexpected(fmt::format("the filter is longer than {} characters", kLettersMax));
   return ConditionReader(text, now).read();
 }
 

@@ -113,8 +113,8 @@ Task<Outcome<async_client::Offsets>> ends_of(Kafka& kafka, const std::string& to
   if (filter.partition) only.insert(*filter.partition);
   auto ends = co_await ends_of(kafka, topic, only, isolation);
   if (ends && ends->size() > kPartitionsMax)
-    co_return refuse(
-        400, fmt::format("a stream has at most {} partitions: name one with partition=", kPartitionsMax));
+    co_return refuse(400, fmt::format("a stream can read at most {} partitions: select one with partition=",
+                                      kPartitionsMax));
   co_return std::move(ends);
 }
 

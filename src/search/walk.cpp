@@ -25,7 +25,7 @@ constexpr Nanos kLeaderWait = 10 * kSecond;
 constexpr Nanos kLeaderLook = 100 * kMillisecond;
 
 std::unexpected<Trouble> cannot_be_read() {
-  return refuse(503, 50302, "some partitions cannot be read right now: ask again");
+  return refuse(503, 50302, "some partitions are temporarily unavailable: try again");
 }
 
 std::int32_t fetch_bytes(std::int64_t event_bytes, std::int64_t events) {

@@ -163,14 +163,14 @@ TEST(Access, is_the_same_in_utf16) {
 TEST(Access, reports_every_setting_that_it_does_not_use) {
   using Notes = std::vector<std::string>;
   EXPECT_EQ(read("bootstrap.servers=a:1\nsecurity.protocol=SSL\nssl.provider=k\nsasl.password=x\n").notes,
-            (Notes{"bootstrap.servers is not used: name the addresses with --bootstrap",
+            (Notes{"bootstrap.servers is not used: pass the addresses with --bootstrap",
                    "these settings are not used: sasl.password, ssl.provider"}));
   EXPECT_EQ(read("ssl.ca.location=ca.pem\n").notes, Notes{"these settings are not used: ssl.ca.location"});
   for (const char* other :
        {"KafkaClient {\n password=\"hunter2\";\n};\n", "export SECURITY_PROTOCOL=SSL\n", "hunter2\n"}) {
     const Notes notes = read(other).notes;
     ASSERT_EQ(notes.size(), 1u) << other;
-    EXPECT_TRUE(notes[0].contains("another format") && !notes[0].contains("hunter2")) << notes[0];
+    EXPECT_TRUE(notes[0].contains("a different format") && !notes[0].contains("hunter2")) << notes[0];
   }
 }
 

@@ -126,7 +126,7 @@ TEST(Health, a_silent_node_is_the_only_one_that_three_can_spare) {
   cluster.group(1, 2).leader_id = 1;
   const Health health = cluster.judge();
   EXPECT_EQ(text_of(health.unhealthy), "");
-  EXPECT_EQ(text_of(health.degraded), "node 3 does not answer\n");
+  EXPECT_EQ(text_of(health.degraded), "node 3 is unreachable\n");
   EXPECT_EQ(health.may_stop, Numbers());
   Cluster five(5);
   five.silence(5);
@@ -140,14 +140,14 @@ TEST(Health, a_follower_with_a_full_disk_is_no_follower_to_rely_on) {
   cluster.status(3).disks = {&disk, 1};
   const Health health = cluster.judge();
   EXPECT_EQ(text_of(health.degraded),
-            "node 3: its disk is full, and stores no more events (/data has 0 % free)\n");
+            "node 3: its disk is full and cannot store more records (/data has 0 % free)\n");
   EXPECT_EQ(health.may_stop, (Numbers{3}));
 }
 
 TEST(Health, a_disk_that_hangs_is_named) {
   Cluster cluster;
   cluster.group(1, 2).disk = Status::kDiskHangs;
-  EXPECT_EQ(text_of(cluster.judge().degraded), "node 1: its disk hangs, and takes no writes\n");
+  EXPECT_EQ(text_of(cluster.judge().degraded), "node 1: its disk is stalled and does not complete writes\n");
 }
 
 TEST(Health, a_nearly_full_disk_is_worth_a_note_and_nothing_more) {
@@ -168,7 +168,7 @@ TEST(Health, a_follower_is_behind_by_time_and_not_by_entries) {
   cluster.peer(1, 0, 2).match_index = 998;
   cluster.peer(1, 0, 2).behind_ms = 12'000;
   const Health health = cluster.judge();
-  EXPECT_EQ(text_of(health.degraded), "node 2 is behind in group 0, by 12 s\n");
+  EXPECT_EQ(text_of(health.degraded), "node 2 is behind in Raft group 0 by 12 s\n");
   EXPECT_EQ(health.may_stop, (Numbers{2}));
 }
 
@@ -178,7 +178,7 @@ TEST(Health, without_a_link_between_two_nodes_the_third_must_stay) {
   const Health health = cluster.judge();
   EXPECT_EQ(text_of(health.unhealthy), "");
   EXPECT_EQ(text_of(health.degraded),
-            "nodes 1 and 2 do not reach each other: look at the network between them, and at their logs\n");
+            "nodes 1 and 2 cannot reach each other: check the network between them and their server logs\n");
   EXPECT_EQ(health.may_stop, (Numbers{1, 2}));
 }
 
@@ -188,7 +188,8 @@ TEST(Health, a_node_that_runs_and_reaches_nobody_is_told_once) {
   cluster.cut(3, 2);
   cluster.group(1, 2).leader_id = 1;
   cluster.group(3, 2).leader_id = -1;
-  EXPECT_EQ(text_of(cluster.judge().degraded), "node 3 runs and reaches no other node: its log says why\n");
+  EXPECT_EQ(text_of(cluster.judge().degraded),
+            "node 3 is running but cannot reach any other node: see its server log\n");
 }
 
 TEST(Health, a_majority_without_data_is_no_reason_to_start_nodes) {
@@ -198,8 +199,9 @@ TEST(Health, a_majority_without_data_is_no_reason_to_start_nodes) {
   cluster.wipe(2);
   const Health health = cluster.judge();
   ASSERT_EQ(health.unhealthy.size(), 1u);
-  EXPECT_TRUE(health.unhealthy[0].starts_with(
-      "groups 0, 1 and 2 have no leader: nodes 1 and 2 run and have no data of it. Is a disk not mounted?"))
+  EXPECT_TRUE(
+      health.unhealthy[0].starts_with("Raft groups 0, 1 and 2 have no leader: nodes 1 and 2 are running but "
+                                      "have no replica data. Check that the disks are mounted."))
       << health.unhealthy[0];
   EXPECT_EQ(health.unhealthy[0].find("start"), std::string::npos);
   EXPECT_EQ(health.may_stop, Numbers());
@@ -208,16 +210,17 @@ TEST(Health, a_majority_without_data_is_no_reason_to_start_nodes) {
 TEST(Health, without_a_leader_the_cause_is_told) {
   Cluster cluster;
   cluster.lose_leaders();
-  EXPECT_EQ(text_of(cluster.judge().unhealthy), "groups 0, 1 and 2 have no leader: one is being elected\n");
+  EXPECT_EQ(text_of(cluster.judge().unhealthy),
+            "Raft groups 0, 1 and 2 have no leader: an election is in progress\n");
   cluster.cut(1, 2);
   cluster.cut(1, 3);
   cluster.cut(2, 3);
   EXPECT_EQ(text_of(cluster.judge().unhealthy),
-            "groups 0, 1 and 2 have no leader: its nodes run, and do not reach each other\n");
+            "Raft groups 0, 1 and 2 have no leader: the voters are running but cannot reach each other\n");
   cluster.silence(2);
   cluster.silence(3);
   EXPECT_EQ(text_of(cluster.judge().unhealthy),
-            "groups 0, 1 and 2 have no leader: nodes 2 and 3 do not answer: start them\n");
+            "Raft groups 0, 1 and 2 have no leader: nodes 2 and 3 are unreachable; start them\n");
 }
 
 TEST(Health, of_a_node_that_learns_the_others_are_needed) {
@@ -226,8 +229,9 @@ TEST(Health, of_a_node_that_learns_the_others_are_needed) {
   cluster.set_voters({1, 2});
   cluster.group(1, 2).leader_id = 1;
   const Health health = cluster.judge();
-  EXPECT_EQ(text_of(health.degraded),
-            "node 3 has no data of groups 0, 1 and 2 yet: it gets them from the others\n");
+  EXPECT_EQ(
+      text_of(health.degraded),
+      "node 3 has no data for Raft groups 0, 1 and 2 yet and is resynchronizing from the other nodes\n");
   EXPECT_EQ(health.may_stop, (Numbers{3}));
 }
 
@@ -238,8 +242,9 @@ TEST(Health, three_nodes_of_which_one_votes_are_no_healthy_cluster) {
     for (const std::int32_t node : {1, 2, 3}) cluster.group(node, g).leader_id = 1;
   }
   const Health health = cluster.judge();
-  EXPECT_EQ(text_of(health.degraded),
-            "node 1 cannot be spared yet: not every other node votes in every group\n");
+  EXPECT_EQ(
+      text_of(health.degraded),
+      "node 1 cannot be stopped safely yet, because some other nodes are not voters in all Raft groups\n");
   EXPECT_EQ(health.may_stop, (Numbers{2, 3}));
 }
 
@@ -247,7 +252,7 @@ TEST(Health, a_clock_that_is_off_is_told) {
   Cluster cluster;
   cluster.status(2).wall_ms += 3'600'000 * 5;
   const Health health = cluster.judge();
-  EXPECT_EQ(text_of(health.notes), "node 2: its clock is 5 h ahead of the others'\n");
+  EXPECT_EQ(text_of(health.notes), "node 2: its clock is 5 h ahead of the other nodes\n");
   EXPECT_EQ(text_of(health.degraded), "");
 }
 
@@ -257,24 +262,24 @@ TEST(Health, names_the_listener_whose_certificate_expires) {
       wire::NodeStatusResponse::ListenerCertificate{.listener = "partners", .end_ms = 999'999}};
   cluster.status(2).listener_certificates = own;
   EXPECT_TRUE(text_of(cluster.judge().degraded)
-                  .starts_with("node 2: the certificate of listener partners has ended"));
+                  .starts_with("node 2: the certificate of listener partners has expired"));
 }
 
 TEST(Health, a_certificate_that_ends_is_told_in_time) {
   constexpr std::int64_t kDay = 24 * 3600 * 1000;
-  const std::string to_do = ": renew it, see \"certificate_ends\" in the manual\n";
+  const std::string to_do = ". Renew it; see \"certificate_ends\" in docs/reference/log-messages.md\n";
   Cluster cluster;
   cluster.status(1).certificate_end_ms = 1'000'000 + 61 * kDay;
   cluster.status(2).certificate_end_ms = 1'000'000 + 59 * kDay;
-  EXPECT_EQ(text_of(cluster.judge().notes), "node 2: its certificate ends in 59 days" + to_do);
+  EXPECT_EQ(text_of(cluster.judge().notes), "node 2: its certificate expires in 59 days" + to_do);
   EXPECT_EQ(text_of(cluster.judge().degraded), "");
   cluster.status(2).certificate_end_ms = 1'000'000 + 6 * kDay;
   cluster.status(3).certificate_end_ms = 999'999;
   const Health health = cluster.judge();
   EXPECT_EQ(text_of(health.notes), "");
   EXPECT_EQ(text_of(health.degraded),
-            "node 2: its certificate ends in 6 days" + to_do +
-                "node 3: its certificate has ended, and clients with TLS refuse the node" + to_do);
+            "node 2: its certificate expires in 6 days" + to_do +
+                "node 3: its certificate has expired, so TLS clients cannot connect" + to_do);
   EXPECT_EQ(health.may_stop, (Numbers{1, 2, 3}));
 }
 
@@ -284,7 +289,8 @@ TEST(Health, nodes_that_are_open_to_others_are_told) {
   cluster.status(3).open_addresses = 2;
   const Health health = cluster.judge();
   EXPECT_EQ(text_of(health.notes),
-            "nodes 1 and 3 serve whoever comes, without a login: see \"open_to_others\" in the manual\n");
+            "nodes 1 and 3 accept unauthenticated connections: see \"open_to_others\" in "
+            "docs/reference/log-messages.md\n");
   EXPECT_EQ(text_of(health.degraded), "");
 }
 
@@ -297,11 +303,12 @@ TEST(Health, what_an_earlier_release_does_not_say_is_not_guessed) {
   cluster.peer(2, 1, 1).match_index = 900;
   const Health health = cluster.judge();
   EXPECT_EQ(text_of(health.notes),
-            "not known of node 2, of an earlier release: full disks, clocks, and whom they reach\n");
+            "the disk, clock and connection status of node 2 is unknown, because an earlier release does not "
+            "report it\n");
   EXPECT_EQ(text_of(health.degraded), "");
   EXPECT_EQ(health.may_stop, (Numbers{1, 2, 3}));
   cluster.peer(2, 1, 1).match_index = 1;
-  EXPECT_EQ(text_of(cluster.judge().degraded), "node 1 is behind in group 1, by 999 log entries\n");
+  EXPECT_EQ(text_of(cluster.judge().degraded), "node 1 is behind in Raft group 1 by 999 Raft log entries\n");
 }
 
 TEST(Health, names_exhausted_inodes) {
@@ -321,7 +328,8 @@ TEST(Health, notes_a_configured_lane_that_is_not_in_use) {
   cluster.status(1).lane_links = 6;
   EXPECT_EQ(text_of(cluster.judge().notes), "");
   cluster.status(1).lane_links = 2;
-  EXPECT_TRUE(text_of(cluster.judge().notes).starts_with("node 1: tuning.net.lane is udp, but 4 of 6 links"));
+  EXPECT_TRUE(text_of(cluster.judge().notes)
+                  .starts_with("node 1: tuning.net.datagram_path is udp, but 4 of 6 links"));
 }
 
 TEST(Health, names_the_largest_user_of_a_limit) {

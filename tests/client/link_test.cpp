@@ -81,7 +81,7 @@ TEST_F(LinkTest, closes_when_an_answer_is_for_nobody_or_out_of_order) {
   send(test::versions_answer(2));
   EXPECT_TRUE(run([&] { return link->dead(); }));
   EXPECT_EQ(answers, "--");
-  EXPECT_STREQ(link->nonsense(), "it answers another request");
+  EXPECT_STREQ(link->nonsense(), "the correlation id does not match the request");
 }
 
 TEST_F(LinkTest, fails_a_call_whose_time_is_up) {

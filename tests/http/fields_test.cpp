@@ -38,7 +38,7 @@ TEST(Fields, of_a_body_are_refused_in_the_address) {
   const std::map<std::string, std::string> misplaced = {{"before", "7d"}};
   const auto read = fields.check(misplaced);
   ASSERT_FALSE(read);
-  EXPECT_EQ(read.error().message, "before belongs into the JSON of the body, not into the address");
+  EXPECT_EQ(read.error().message, "before must be in the JSON body, not in the query string");
 }
 
 TEST(Fields, refuse_what_is_no_number_by_its_name) {
@@ -46,23 +46,25 @@ TEST(Fields, refuse_what_is_no_number_by_its_name) {
                            R"({"n":"1 "})", R"({"n":99999999999999999999})"}) {
     Fields fields = fields_of(json);
     EXPECT_EQ(fields.number("n"), std::nullopt) << json;
-    EXPECT_TRUE(trouble_in(fields).starts_with("records[0].n has to be a whole number from 0 on, not "))
+    EXPECT_TRUE(trouble_in(fields).starts_with("records[0].n must be an integer of at least 0, not "))
         << json;
   }
   Fields fields = fields_of(R"({"n":"fals"})");
   (void)fields.truth("n");
-  EXPECT_EQ(trouble_in(fields), "records[0].n has to be true or false, not fals (line 1, column 6)");
+  EXPECT_EQ(trouble_in(fields), "records[0].n must be true or false, not fals (line 1, column 6)");
 }
 
 TEST(Fields, refuse_a_name_that_nobody_asked_for) {
   Fields fields = fields_of(R"({"key":"7","vaule":"Bob"})");
   (void)fields.any("key");
   (void)fields.needed_text("value");
-  EXPECT_EQ(trouble_in(fields), "records[0].vaule is unknown here: did you mean value? (line 1, column 12)");
+  EXPECT_EQ(trouble_in(fields),
+            "records[0].vaule is an unknown field: did you mean value? (line 1, column 12)");
   EXPECT_EQ(fields.check().error().status, 422u);
   Fields strange = fields_of(R"({"colour":null})");
   (void)strange.any("key");
-  EXPECT_EQ(trouble_in(strange), "records[0].colour is unknown here: there are key (line 1, column 2)");
+  EXPECT_EQ(trouble_in(strange),
+            "records[0].colour is an unknown field: the valid fields are key (line 1, column 2)");
 }
 
 TEST(Fields, tell_of_what_is_missing_and_of_what_is_no_object) {
@@ -70,10 +72,10 @@ TEST(Fields, tell_of_what_is_missing_and_of_what_is_no_object) {
   EXPECT_EQ(fields.needed_number("offset"), 0);
   EXPECT_EQ(trouble_in(fields), "records[0].offset is missing (line 1, column 1)");
   EXPECT_EQ(trouble_in(fields_of(R"("Bob")")),
-            R"(records[0] has to be a JSON object, not "Bob" (line 1, column 1))");
+            R"(records[0] must be a JSON object, not "Bob" (line 1, column 1))");
   Fields outer = fields_of(R"({"headers":{"a":"b"}})");
   EXPECT_TRUE(outer.list("headers").empty());
-  EXPECT_EQ(trouble_in(outer), "records[0].headers has to be a list (line 1, column 12)");
+  EXPECT_EQ(trouble_in(outer), "records[0].headers must be an array (line 1, column 12)");
 }
 
 TEST(Fields, say_in_which_line_of_the_body_something_is_wrong) {
@@ -89,7 +91,7 @@ TEST(Fields, say_in_which_line_of_the_body_something_is_wrong) {
   (void)record.number("partition", 0, 9);
   outer.take_trouble(record);
   EXPECT_EQ(trouble_in(outer),
-            "records[1].partition has to be a whole number from 0 to 9, not two (line 5, column 31)");
+            "records[1].partition must be an integer from 0 to 9, not two (line 5, column 31)");
   Fields later(records[1].alone(), 400, "", {.line = 7, .column = 3});
   later.refuse_field("value", "is wrong", 40002);
   later.pass_over({"value", "partition"});
@@ -107,7 +109,7 @@ TEST(Fields, of_an_address_let_strangers_pass_but_no_misspelt_name) {
   };
   EXPECT_EQ(trouble_with("_"), "");
   EXPECT_EQ(trouble_with("api_key"), "");
-  EXPECT_EQ(trouble_with("ofset"), "ofset is unknown here: did you mean offset?");
+  EXPECT_EQ(trouble_with("ofset"), "ofset is an unknown field: did you mean offset?");
 }
 
 }  // namespace

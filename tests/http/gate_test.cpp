@@ -87,7 +87,7 @@ TEST_F(GateTest, the_broker_judges_a_password_once) {
   EXPECT_EQ(enter(basic("ann", "Secret")), "401");
   EXPECT_EQ(enter(basic("bob", "secret")), "401");
   EXPECT_EQ(enter({.method = "GET", .target = "/", .fields = {}, .body = {}}), "401");
-  EXPECT_EQ(enter(basic("ann", "secret")), "ann") << "others who fail do not matter";
+  EXPECT_EQ(enter(basic("ann", "secret")), "ann") << "failures of other clients have no effect";
   EXPECT_EQ(door.logins_of("ann"), 1);
 }
 

@@ -19,7 +19,7 @@ TEST(Point, that_is_none_is_refused_by_the_name_of_its_parameter) {
   (void)wanted_point(query, "from", Point());
   const auto read = query.check();
   ASSERT_FALSE(read);
-  EXPECT_TRUE(read.error().message.starts_with("from is start, end, an offset")) << read.error().message;
+  EXPECT_TRUE(read.error().message.starts_with("from must be start, end, an offset")) << read.error().message;
 }
 
 TEST(Partitions, are_a_list_of_numbers_or_all) {

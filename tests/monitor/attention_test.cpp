@@ -26,7 +26,7 @@ TEST(Attention, a_group_that_nobody_reads_for_is_bad_and_has_its_next_step) {
   const auto need = judge_group("billing", group_with("Empty", {5000}, 3 * 60 * kAMinute), kLookedAt);
   ASSERT_TRUE(need);
   EXPECT_EQ(need->level, Level::bad);
-  EXPECT_EQ(need->sentence, "Nobody reads for billing, which is 5000 events behind, the oldest for 3 h.");
+  EXPECT_EQ(need->sentence, "Consumer group billing has no active members. Lag: 5,000 records (3 h).");
   EXPECT_EQ(need->commands.back(), (std::vector<std::string>{"group", "delete", "billing"}));
 }
 
@@ -37,10 +37,9 @@ TEST(Attention, a_transaction_needs_somebody_after_five_minutes) {
   const auto need = judge_transaction(open, kLookedAt + 7 * kAMinute);
   ASSERT_TRUE(need);
   EXPECT_EQ(need->level, Level::warn);
-  EXPECT_EQ(
-      need->sentence,
-      "The transaction of -sink has been open for 7 min: consumers of orders and other topics that read "
-      "what is committed wait for it.");
+  EXPECT_EQ(need->sentence,
+            "The transaction of -sink has been open for 7 min and blocks read_committed consumers of orders "
+            "and other topics.");
   EXPECT_EQ(need->commands.back(), (std::vector<std::string>{"transaction", "abort", "--", "-sink"}));
   open.state = "PrepareCommit";
   EXPECT_EQ(judge_transaction(open, kLookedAt + 7 * kAMinute)->commands.back().front(), "cluster")
@@ -51,7 +50,7 @@ TEST(Attention, a_transaction_needs_somebody_after_five_minutes) {
 
 TEST(Attention, consumers_that_are_restarted_have_time_to_come_back) {
   EXPECT_EQ(judge_group("g", group_with("Empty", {10}, kAMinute), kLookedAt)->level, Level::warn);
-  EXPECT_FALSE(judge_group("g", group_with("Empty", {0}, 0), kLookedAt)) << "nothing waits for anybody";
+  EXPECT_FALSE(judge_group("g", group_with("Empty", {0}, 0), kLookedAt)) << "there is no lag";
 }
 
 TEST(Attention, a_group_that_falls_further_behind_is_told_from_one_with_ups_and_downs) {
@@ -60,7 +59,7 @@ TEST(Attention, a_group_that_falls_further_behind_is_told_from_one_with_ups_and_
   ASSERT_TRUE(need);
   EXPECT_EQ(need->level, Level::warn);
   EXPECT_EQ(need->sentence,
-            "g falls further behind: 600 events, 500 more than 5 min ago, the oldest for 5 min.");
+            "Consumer group g is falling behind. Lag: 600 records (5 min), up by 500 in the last 5 min.");
   EXPECT_FALSE(
       judge_group("g", group_with("Stable", {100, 900, 100, 800, 50, 950}, 5 * kAMinute), kLookedAt));
   EXPECT_FALSE(judge_group("g", group_with("Stable", {100, 200, 300, 400, 500, 600}, 900), kLookedAt))
@@ -92,7 +91,7 @@ TEST(Attention, a_group_is_behind_on_topics_that_are_named) {
   ASSERT_TRUE(need);
   EXPECT_EQ(
       need->sentence,
-      "Nobody reads for billing, which is 18 events behind on orders and others, the oldest for 1 min.");
+      "Consumer group billing has no active members. Lag on orders and other topics: 18 records (1 min).");
   ASSERT_EQ(need->topics.size(), 2u) << "there is nothing to read in stock";
   EXPECT_EQ(need->topics[0].first, "orders");
   EXPECT_EQ(need->topics[0].second.lag_events, 11);
@@ -113,7 +112,8 @@ TEST(Attention, partitions_that_no_member_has_are_named) {
   ASSERT_TRUE(need);
   EXPECT_EQ(need->kind, "partitions_unread");
   EXPECT_EQ(need->sentence,
-            "No member of billing reads partitions 1, 2 of orders, where events wait, the oldest for 1 min.");
+            "Consumer group billing has no member assigned to partitions 1, 2 of orders, which has "
+            "unconsumed records (1 min).");
   group.take_lag(lag, nullptr);
   EXPECT_TRUE(judge_group("billing", group, kLookedAt)) << "until the members are known again";
   described.state = "PreparingRebalance";
@@ -129,7 +129,8 @@ TEST(Attention, partitions_that_wait_for_long_are_told_whatever_else_has_just_co
   const auto need = judge_group("billing", group, kLookedAt);
   ASSERT_TRUE(need);
   EXPECT_EQ(need->sentence,
-            "No member of billing reads partition 4 of returns, where events wait, the oldest for 2 min.");
+            "Consumer group billing has no member assigned to partition 4 of returns, which has unconsumed "
+            "records (2 min).");
 }
 
 TEST(Attention, nobody_learns_how_far_a_group_is_behind_on_topics_that_he_may_not_see) {
@@ -140,7 +141,7 @@ TEST(Attention, nobody_learns_how_far_a_group_is_behind_on_topics_that_he_may_no
   const auto need = judge_group("billing", group, kLookedAt);
   ASSERT_TRUE(need);
   EXPECT_EQ(need->sentence,
-            "Nobody reads for billing, which is 40 events behind on orders, the oldest for 2 min.");
+            "Consumer group billing has no active members. Lag on orders: 40 records (2 min).");
   group.leave_topics({});
   EXPECT_FALSE(judge_group("billing", group, kLookedAt));
 }
@@ -182,8 +183,7 @@ TEST(Attention, a_disk_that_fills_up_says_when_it_is_full) {
   ASSERT_TRUE(need);
   EXPECT_EQ(need->level, Level::warn);
   EXPECT_EQ(need->node, 2);
-  EXPECT_EQ(need->sentence,
-            "The disk of node 2 is full in 5 days if it goes on like this: 224 GiB are free.");
+  EXPECT_EQ(need->sentence, "The disk of node 2 will be full in 5 days at the current rate (224 GiB free).");
   EXPECT_EQ(judge_disk(disk_with(240e9, 20e9))->level, Level::bad) << "in twelve hours";
   EXPECT_FALSE(judge_disk(disk_with(900e9, 2e9))) << "in three weeks";
   EXPECT_FALSE(judge_disk(disk_with(240e9, -2e9))) << "retention frees more than comes";
@@ -207,7 +207,7 @@ TEST(Attention, a_follower_is_slow_when_it_is_behind_again_and_again) {
   EXPECT_FALSE(judge_follower(3, {0, 5000, 0, kUnknownSpace, 0, 0, 5000, 0, 0, 0}));
   const auto need = judge_follower(3, {0, 5000, 0, kUnknownSpace, 5000, 0, 5000, 0, 0, 0});
   ASSERT_TRUE(need);
-  EXPECT_EQ(need->sentence, "Node 3 is slow: in 3 of the last 10 minutes it was behind the others.");
+  EXPECT_EQ(need->sentence, "Node 3 is slow: its replicas lagged in 3 of the last 10 minutes.");
 }
 
 }  // namespace

@@ -18,25 +18,26 @@ std::vector<NodeView> nodes(std::vector<std::int32_t> all, const std::vector<std
 TEST(Judgement, all_is_well_and_says_what_may_fail) {
   const Judgement three = judge(nodes({1, 2, 3}), {{1, {1, 2, 3}}, {2, {1, 2, 3}}});
   EXPECT_EQ(three.level, Level::ok);
-  EXPECT_EQ(three.sentence, "All well. 3 nodes answer; one may fail.");
+  EXPECT_EQ(three.sentence, "Healthy. 3 of 3 nodes are up; the cluster tolerates one failure.");
   EXPECT_EQ(judge(nodes({1, 2, 3, 4, 5}), {{1, {1, 2, 3, 4, 5}}}).sentence,
-            "All well. 5 nodes answer; 2 may fail.");
+            "Healthy. 5 of 5 nodes are up; the cluster tolerates 2 failures.");
   EXPECT_EQ(judge(nodes({1}), {{1, {1}}}).sentence,
-            "All well. There is one node, and none to take over from it.");
+            "Healthy. The cluster has a single node and tolerates no failure.");
 }
 
 TEST(Judgement, a_lost_node_is_named_with_what_the_next_loss_does) {
   const Judgement one = judge(nodes({1, 2, 3}, {3}), {{1, {1, 2, 3}}});
   EXPECT_EQ(one.level, Level::warn);
-  EXPECT_EQ(one.sentence, "Node 3 does not answer. Writes go on; one more loss stops them.");
+  EXPECT_EQ(one.sentence, "Node 3 is unreachable. Writes continue; one more node failure would stop them.");
   EXPECT_EQ(judge(nodes({1, 2, 3, 4, 5}, {4}), {{1, {1, 2, 3, 4, 5}}}).sentence,
-            "Node 4 does not answer. Writes go on; one more node may fail.");
+            "Node 4 is unreachable. Writes continue; the cluster tolerates one more failure.");
 }
 
 TEST(Judgement, says_when_writes_have_stopped) {
   const Judgement two = judge(nodes({1, 2, 3}, {1, 3}), {{-1, {1, 2, 3}}});
   EXPECT_EQ(two.level, Level::bad);
-  EXPECT_EQ(two.sentence, "Nodes 1 and 3 do not answer. Writes have stopped until a majority is back.");
+  EXPECT_EQ(two.sentence,
+            "Nodes 1 and 3 are unreachable. Writes have stopped until a majority of the nodes is up.");
   EXPECT_EQ(judge(nodes({1, 2, 3}, {1, 2, 3}), {}).level, Level::bad);
   EXPECT_EQ(judge({}, {}).level, Level::bad);
 }
@@ -44,23 +45,24 @@ TEST(Judgement, says_when_writes_have_stopped) {
 TEST(Judgement, an_election_is_no_loss) {
   const Judgement electing = judge(nodes({1, 2, 3}, {2}), {{1, {1, 2, 3}}, {-1, {1, 2, 3}}});
   EXPECT_EQ(electing.level, Level::bad);
-  EXPECT_EQ(electing.sentence, "Node 2 does not answer. A leader is being elected; some writes wait for it.");
+  EXPECT_EQ(electing.sentence,
+            "Node 2 is unreachable. A leader election is in progress; some writes are delayed.");
 }
 
 TEST(Judgement, what_is_wrong_with_nodes_that_answer_is_told_too) {
   const client::Health full{.degraded = {"node 3: its disk is full"}, .may_stop = {3}};
   const Judgement judgement = judge(nodes({1, 2, 3}), {{1, {1, 2, 3}}}, full);
   EXPECT_EQ(judgement.level, Level::warn);
-  EXPECT_EQ(judgement.sentence, "Node 3: its disk is full. Writes go on; only node 3 may be stopped now.");
-  const client::Health lost{.unhealthy = {"group 0 has no leader: nodes 1 and 2 run and have no data of it"}};
+  EXPECT_EQ(judgement.sentence, "Node 3: its disk is full. Writes continue; only node 3 may be stopped now.");
+  const client::Health lost{.unhealthy = {"Raft group 0 has no leader: nodes 1 and 2 have no replica data"}};
   EXPECT_EQ(judge(nodes({1, 2, 3}), {{-1, {1, 2, 3}}}, lost).sentence,
-            "Group 0 has no leader: nodes 1 and 2 run and have no data of it. Some writes have stopped.");
+            "Raft group 0 has no leader: nodes 1 and 2 have no replica data. Some writes have stopped.");
 }
 
 TEST(Judgement, the_group_with_the_fewest_voters_left_counts) {
   // Node 4 has joined, and votes in one group only.
   EXPECT_EQ(judge(nodes({1, 2, 3, 4}, {3}), {{1, {1, 2, 3}}, {1, {1, 2, 3, 4}}}).sentence,
-            "Node 3 does not answer. Writes go on; one more loss stops them.");
+            "Node 3 is unreachable. Writes continue; one more node failure would stop them.");
 }
 
 }  // namespace

@@ -90,7 +90,7 @@ TEST_F(IssuerKeysTest, are_kept_for_the_address_that_they_came_from) {
   config.jwks_url += "/new";
   Issuers keys = issuers({config});
   ASSERT_TRUE(keys.start([] {}).has_value());
-  EXPECT_FALSE(keys.judge(token(key), kNow).has_value()) << "nobody trusts the issuer of before any more";
+  EXPECT_FALSE(keys.judge(token(key), kNow).has_value()) << "the previous issuer is no longer trusted";
 }
 
 TEST_F(IssuerKeysTest, of_one_issuer_give_no_name_of_another) {

@@ -215,7 +215,8 @@ TEST_F(HttpServerTest, drops_a_client_that_takes_its_response_too_slowly) {
   std::this_thread::sleep_for(std::chrono::seconds(6));
   EXPECT_EQ(slow.receive().status, 0) << "the rest of the response never came";
   EXPECT_TRUE(slow.closed_within(30'000));
-  EXPECT_EQ(client().get("/large").body.size(), kLargeBytes) << "who reads gets all of it";
+  EXPECT_EQ(client().get("/large").body.size(), kLargeBytes)
+      << "a reading client receives the whole response";
 }
 
 TEST_F(HttpServerTest, takes_as_many_connections_as_it_may_and_tells_the_others) {

@@ -42,7 +42,7 @@ TEST_F(TcpClientTest, names_the_address_in_its_errors) {
   std::array<std::byte, 1> buffer{};
   tcp->expire_after(kMillisecond);
   tcp->read_some(buffer, record());
-  EXPECT_EQ(run(), name + " did not answer in time");
+  EXPECT_EQ(run(), name + " did not respond in time");
   EXPECT_FALSE(tcp->idle());
 }
 

@@ -105,17 +105,17 @@ TEST(Condition, finds_nothing_in_what_is_no_json) {
 
 TEST(Condition, says_what_cannot_be_read_and_where) {
   const std::pair<const char*, const char*> wrong[] = {
-      {"", "there is nothing in it (at letter 1)"},
-      {"total >", "there is no value behind > (at letter 7)"},
-      {"> 5", "there is no field before this (at letter 1)"},
-      {"total => 5", "there are only = != < <= > >= and contains (at letter 7)"},
-      {"(a = 1", "this parenthesis has no end (at letter 1)"},
-      {"a = 1)", "nothing opens this parenthesis (at letter 6)"},
-      {"a = \"x", "this quotation mark has no end (at letter 5)"},
-      {"a..b = 1", "this is no name of a field (at letter 1)"},
-      {"@colour = red", "this is no name of a field (at letter 1)"},
-      {"@offset = new", "this can only be compared with a number, a time or a size (at letter 11)"},
-      {"a = 1 and", "something is missing here (at letter 10)"}};
+      {"", "the filter is empty (at character 1)"},
+      {"total >", "expected a value after > (at character 7)"},
+      {"> 5", "expected a field name before the operator (at character 1)"},
+      {"total => 5", "unknown operator: use = != < <= > >= or contains (at character 7)"},
+      {"(a = 1", "missing closing parenthesis (at character 1)"},
+      {"a = 1)", "unmatched closing parenthesis (at character 6)"},
+      {"a = \"x", "missing closing quotation mark (at character 5)"},
+      {"a..b = 1", "invalid field name (at character 1)"},
+      {"@colour = red", "invalid field name (at character 1)"},
+      {"@offset = new", "this field can only be compared with a number, a time or a size (at character 11)"},
+      {"a = 1 and", "expected a condition (at character 10)"}};
   for (const auto& [text, why] : wrong) {
     const auto condition = Condition::parse(text, kConditionNow);
     ASSERT_FALSE(condition) << text;

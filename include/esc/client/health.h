@@ -31,7 +31,7 @@ struct Health {
 };
 
 // How the sentence about a group without a leader ends when that passes by itself.
-inline constexpr std::string_view kElecting = "one is being elected";
+inline constexpr std::string_view kElecting = "an election is in progress";
 
 [[nodiscard]] Health judge_health(std::span<const NodeWord> nodes);
 

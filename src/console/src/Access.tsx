@@ -13,9 +13,9 @@ const EVERY_MS = 10_000
 // --- users ---
 
 function stateOf(user: User) {
-  if (user.locked) return <span className="state bad">locked out</span>
-  if (user.mechanisms.length === 0) return <span className="state warn">has no password</span>
-  return <span className="state ok">may log in</span>
+  if (user.locked) return <span className="state bad">locked</span>
+  if (user.mechanisms.length === 0) return <span className="state warn">no password</span>
+  return <span className="state ok">active</span>
 }
 
 function ChangeUser({ user, state, done }: { user: User; state: ClusterState; done: () => void }) {
@@ -25,26 +25,26 @@ function ChangeUser({ user, state, done }: { user: User; state: ClusterState; do
     <div className="buttons">
       <Opener name={locks ? 'Lock' : 'Unlock'} danger={locks}>
         <Form
-          title={locks ? `Lock ${user.name} out` : `Let ${user.name} in again`}
+          title={locks ? `Lock user ${user.name}` : `Unlock user ${user.name}`}
           command={esctl(state.kafka, 'user', 'alter', ...named(user.name, locks ? '--lock' : '--unlock'))}
           act={async () => {
             await ask(address, 'PATCH', { locked: locks })
             done()
           }}
         >
-          <p>{locks ? 'All connections of the user end at once. Its password and its rights stay.' : 'The password is the one that it was.'}</p>
+          <p>{locks ? 'All connections of this user are closed immediately. The password and ACLs are kept.' : 'The user can authenticate again with the same password.'}</p>
         </Form>
       </Opener>
       <Opener name="Delete" danger>
         <Form
-          title={`Delete ${user.name}`}
+          title={`Delete user ${user.name}`}
           command={esctl(state.kafka, 'user', 'delete', ...named(user.name))}
           act={async () => {
             await ask(address, 'DELETE')
             done()
           }}
         >
-          <p>All connections of the user end at once. Its rules stay, and count for who gets the name next.</p>
+          <p>All connections of this user are closed immediately. The ACLs are kept and apply to any new user with the same name.</p>
         </Form>
       </Opener>
     </div>
@@ -52,9 +52,9 @@ function ChangeUser({ user, state, done }: { user: User; state: ClusterState; do
 }
 
 const MODES: Record<string, string> = {
-  off: 'Everybody may do everything',
-  observe: 'Rules are only observed',
-  on: 'Rules hold',
+  off: 'Disabled',
+  observe: 'Observe only',
+  on: 'Enforced',
 }
 
 function Users({ state, user: own }: { state: ClusterState; user: string | null }) {
@@ -63,25 +63,25 @@ function Users({ state, user: own }: { state: ClusterState; user: string | null 
   const columns: Column<User>[] = [
     { name: 'User', cell: (user) => (user.name === own ? `${user.name} (you)` : user.name) },
     { name: 'State', cell: stateOf },
-    { name: 'Administers', cell: (user) => (user.administrator ? 'yes' : 'no') },
+    { name: 'Administrator', cell: (user) => (user.administrator ? 'yes' : 'no') },
     { name: 'User groups', cell: (user) => user.groups.join(', ') },
-    { name: 'Logs in by', cell: (user) => user.mechanisms.join(', ') },
+    { name: 'SASL mechanisms', cell: (user) => user.mechanisms.join(', ') },
   ]
   if (own !== null && state.may_change) columns.push({ name: 'Actions', cell: (user) => <ChangeUser user={user} state={state} done={again} /> })
   return (
     <>
       {page && (
         <dl className="figures">
-          <Figure name="Rights" value={page.rights === null ? 'not known' : (MODES[page.rights] ?? page.rights)}>
-            <code>kafka.rights</code>
+          <Figure name="ACLs" value={page.rights === null ? 'unknown' : (MODES[page.rights] ?? page.rights)}>
+            <code>kafka.authorization</code>
           </Figure>
         </dl>
       )}
       <Card title={page ? several(page.total, 'user') : 'Users'} aside={<Field label="Filter by name" value={filter} set={find} />}>
         {trouble && <Trouble text={trouble} />}
-        {page && <Table label="Users" columns={columns} rows={page.users} id={(user) => user.name} none={filter ? `No user has "${filter}" in its name.` : 'There are no users yet.'} />}
+        {page && <Table label="Users" columns={columns} rows={page.users} id={(user) => user.name} none={filter ? `No user name contains "${filter}".` : 'There are no users yet.'} />}
         {page && <Pager offset={offset} limit={LIMIT} found={page.found} go={go} />}
-        <p className="quiet">Passwords are made in a shell, and shown once:</p>
+        <p className="quiet">Use esctl to create a user or change a password. A generated password is shown only once.</p>
         <Command line={esctl(state.kafka, 'user', 'create', 'NAME', '--generate')} />
         <Command line={esctl(state.kafka, 'user', 'password', 'NAME', '--generate')} />
       </Card>
@@ -97,7 +97,7 @@ interface Line extends Omit<Rule, 'operation'> {
 }
 
 const OPTIONS: Record<string, string> = { TOPIC: '--topic', GROUP: '--group', TRANSACTIONAL_ID: '--transactional-id' }
-const KINDS: Record<string, string> = { TOPIC: 'topic', GROUP: 'group', TRANSACTIONAL_ID: 'transactional id', CLUSTER: 'the cluster', DELEGATION_TOKEN: 'delegation token', USER: 'user' }
+const KINDS: Record<string, string> = { TOPIC: 'topic', GROUP: 'consumer group', TRANSACTIONAL_ID: 'transactional id', CLUSTER: 'cluster', DELEGATION_TOKEN: 'delegation token', USER: 'user' }
 
 function keyOf({ principal, resource_type, resource_name, pattern_type, host, permission }: Omit<Rule, 'operation'>): string {
   return JSON.stringify([principal, resource_type, resource_name, pattern_type, host, permission])
@@ -145,7 +145,7 @@ function RemoveRule({ line, state, done }: { line: Line; state: ClusterState; do
   const command = removeCommand(line, state.kafka)
   return (
     <Form
-      title={`Take it back from ${userOf(line)}`}
+      title={`Remove ACLs of ${userOf(line)}`}
       command={command}
       act={async () => {
         for (const operation of line.operations) {
@@ -158,7 +158,7 @@ function RemoveRule({ line, state, done }: { line: Line; state: ClusterState; do
       <p>
         {line.operations.map(wordOf).join(', ')}: {resourceOf(line)}
       </p>
-      {command && <p className="quiet">The command also takes back a rule that says the opposite, if there is one.</p>}
+      {command && <p className="quiet">The command below removes both the Allow and the Deny ACLs that match.</p>}
     </Form>
   )
 }
@@ -189,7 +189,7 @@ function AllowWish({ state, done }: { state: ClusterState; done: () => void }) {
   }
   return (
     <Form
-      title="Allow something"
+      title="Add ACL"
       ready={user !== '' && topic !== '' && (!needsGroup || group !== '')}
       command={esctl(state.kafka, 'acl', 'allow', user || 'USER', wish, '--topic', topic || 'TOPIC', ...(needsGroup ? ['--group', group || 'GROUP'] : []))}
       act={async () => {
@@ -199,9 +199,9 @@ function AllowWish({ state, done }: { state: ClusterState; done: () => void }) {
       }}
     >
       <Field label="User" value={user} set={setUser} hint="* means all users, and Group:NAME the members of a user group." />
-      <Field label="May" value={wish} set={setWish} choices={Object.keys(WISHES).map((each) => [each, each])} />
-      <Field label="Topic" value={topic} set={setTopic} hint="team-* is every topic that begins so." />
-      {needsGroup && <Field label="Consumer group" value={group} set={setGroup} hint="Likewise." />}
+      <Field label="Operation" value={wish} set={setWish} choices={Object.keys(WISHES).map((each) => [each, each])} />
+      <Field label="Topic" value={topic} set={setTopic} hint="A name, or a prefix such as team-*" />
+      {needsGroup && <Field label="Consumer group" value={group} set={setGroup} hint="A name, or a prefix such as team-*" />}
     </Form>
   )
 }
@@ -209,13 +209,13 @@ function AllowWish({ state, done }: { state: ClusterState; done: () => void }) {
 function Rules({ state, user }: { state: ClusterState; user: string | null }) {
   const [order, setOrder] = useState('user')
   const { value, trouble, again } = usePolled<{ data: Rule[] }>(`/v3/clusters/${part(state.cluster_id)}/acls`, EVERY_MS)
-  const who: Column<Line> = { name: 'User', cell: (line) => (userOf(line) === '*' ? 'everybody' : userOf(line)) }
-  const what: Column<Line> = { name: 'On', cell: resourceOf }
+  const who: Column<Line> = { name: 'Principal', cell: (line) => (userOf(line) === '*' ? 'all users' : userOf(line)) }
+  const what: Column<Line> = { name: 'Resource', cell: resourceOf }
   const columns: Column<Line>[] = [
     ...(order === 'user' ? [who, what] : [what, who]),
-    { name: 'Rule', cell: (line) => (line.permission === 'DENY' ? <span className="state bad">may not</span> : 'may') },
+    { name: 'Permission', cell: (line) => (line.permission === 'DENY' ? <span className="state bad">Deny</span> : 'Allow') },
     { name: 'Operations', cell: (line) => line.operations.map(wordOf).join(', ') },
-    { name: 'From', cell: (line) => (line.host === '*' ? 'anywhere' : line.host) },
+    { name: 'Host', cell: (line) => (line.host === '*' ? 'any' : line.host) },
   ]
   if (user !== null && state.may_change) {
     const remove = (line: Line) => (
@@ -226,16 +226,16 @@ function Rules({ state, user }: { state: ClusterState; user: string | null }) {
     columns.push({ name: 'Actions', cell: remove })
   }
   const choices: [string, string][] = [
-    ['user', 'by user'],
-    ['resource', 'by topic or group'],
+    ['user', 'Principal'],
+    ['resource', 'Resource'],
   ]
   return (
-    <Card title="Rules" aside={<Field label="Order" value={order} set={setOrder} choices={choices} />}>
+    <Card title="ACLs" aside={<Field label="Sort by" value={order} set={setOrder} choices={choices} />}>
       {trouble && (value ? <Trouble text={trouble} /> : <p className="quiet">{sentence(trouble)}</p>)}
-      {value && <Table label="Rules" columns={columns} rows={linesOf(value.data, order === 'user')} id={keyOf} none="There are no rules yet." />}
+      {value && <Table label="ACLs" columns={columns} rows={linesOf(value.data, order === 'user')} id={keyOf} none="There are no ACLs yet." />}
       {value && user !== null && state.may_change && (
         <div className="buttons">
-          <Opener name="Allow something">
+          <Opener name="Add ACL">
             <AllowWish state={state} done={again} />
           </Opener>
         </div>
@@ -252,7 +252,7 @@ function AllowRefused({ lacked, state, done }: { lacked: Refusal; state: Cluster
   const place = option ? [option, resource_name] : ['--cluster']
   return (
     <Form
-      title={`Allow it to ${userOf(lacked)}`}
+      title={`Allow this operation for ${userOf(lacked)}`}
       command={esctl(state.kafka, 'acl', 'allow', userOf(lacked), wordOf(operation), ...place)}
       act={async () => {
         const rule: Rule = { resource_type, resource_name, pattern_type: 'LITERAL', principal, host: '*', operation, permission: 'ALLOW' }
@@ -260,7 +260,7 @@ function AllowRefused({ lacked, state, done }: { lacked: Refusal; state: Cluster
         done()
       }}
     >
-      <p>A rule that denies it still wins.</p>
+      <p>A matching Deny ACL still takes precedence.</p>
     </Form>
   )
 }
@@ -268,12 +268,12 @@ function AllowRefused({ lacked, state, done }: { lacked: Refusal; state: Cluster
 function Refusals({ state, user }: { state: ClusterState; user: string | null }) {
   const { value, trouble, again } = usePolled<{ refusals: Refusal[]; dropped: number }>('/api/refusals', EVERY_MS)
   const columns: Column<Refusal>[] = [
-    { name: 'User', cell: userOf },
-    { name: 'Lacked', cell: (lacked) => `${wordOf(lacked.operation)}${lacked.list_only ? ' (only to list it)' : ''}` },
-    { name: 'On', cell: (lacked) => resourceOf({ ...lacked, pattern_type: 'LITERAL' }) },
-    { name: 'From', cell: (lacked) => lacked.host },
-    { name: 'Times', cell: (lacked) => count(lacked.times), right: true },
-    { name: 'Last', cell: (lacked) => `${moment(lacked.last_ms)}${lacked.refused ? '' : ', only observed'}` },
+    { name: 'Principal', cell: userOf },
+    { name: 'Operation', cell: (lacked) => `${wordOf(lacked.operation)}${lacked.list_only ? ' (listing only)' : ''}` },
+    { name: 'Resource', cell: (lacked) => resourceOf({ ...lacked, pattern_type: 'LITERAL' }) },
+    { name: 'Host', cell: (lacked) => lacked.host },
+    { name: 'Count', cell: (lacked) => count(lacked.times), right: true },
+    { name: 'Last seen', cell: (lacked) => `${moment(lacked.last_ms)}${lacked.refused ? '' : ' (not enforced)'}` },
   ]
   if (user !== null && state.may_change) {
     const allow = (lacked: Refusal) => (
@@ -286,17 +286,17 @@ function Refusals({ state, user }: { state: ClusterState; user: string | null })
   const id = ({ principal, host, operation, resource_type, resource_name, refused }: Refusal) =>
     JSON.stringify([principal, host, operation, resource_type, resource_name, refused])
   return (
-    <Card title="Who was refused">
+    <Card title="Denied requests">
       {trouble && <Trouble text={trouble} />}
-      {value && value.dropped > 0 && <p>This list is incomplete: {count(value.dropped)} entries did not fit. See the server logs.</p>}
-      {value && <Table label="Refusals" columns={columns} rows={value.refusals} id={id} none="Nobody has lacked a right since the nodes started." />}
+      {value && value.dropped > 0 && <p>This list is incomplete: {count(value.dropped)} entries were dropped. See the server logs.</p>}
+      {value && <Table label="Denied requests" columns={columns} rows={value.refusals} id={id} none="No request has been denied since the nodes started." />}
     </Card>
   )
 }
 
 export function Access({ state, user }: { state: ClusterState | undefined; user: string | null }) {
   useTitle('Access')
-  if (!state) return <p className="quiet">Asking the cluster.</p>
+  if (!state) return <p className="quiet">Loading...</p>
   return (
     <>
       <h1>Access</h1>

@@ -25,7 +25,7 @@ function paths(values: Series, most: number): string {
 
 function told(lines: Line[], index: number, format: (value: number) => string): string {
   return lines
-    .map(({ name, values }) => [name, typeof values[index] === 'number' ? format(values[index]) : 'not known'].filter(Boolean).join(' '))
+    .map(({ name, values }) => [name, typeof values[index] === 'number' ? format(values[index]) : 'unknown'].filter(Boolean).join(' '))
     .join(', ')
 }
 
@@ -47,7 +47,7 @@ export function Chart({ label, history, lines, format, least = 1, low = false }:
   const at = Math.min(chosen ?? points - 1, points - 1)
   const events = history.marks.filter((mark) => Math.round((mark.at - history.begin) / history.step_ms) === at).map((mark) => mark.text)
   const here = [told(lines, at, format), ...events].join('. ')
-  const extreme = all.length === 0 ? '' : `${low ? 'at least' : 'at most'} ${format(low ? Math.min(...all) : Math.max(...all))}`
+  const extreme = all.length === 0 ? '' : `${low ? 'minimum' : 'maximum'} ${format(low ? Math.min(...all) : Math.max(...all))}`
   const time = (index: number) => moment(history.begin + index * history.step_ms).replace(/:\d\d$/, '')
   const choose = (index: number) => setChosen(Math.min(points - 1, Math.max(0, Math.round(index))))
   const point = ({ currentTarget, clientX }: PointerEvent) => {
@@ -60,13 +60,13 @@ export function Chart({ label, history, lines, format, least = 1, low = false }:
     event.preventDefault()
     choose(at + step)
   }
-  if (all.length === 0) return <small className="quiet">Nothing is known yet of the last day.</small>
+  if (all.length === 0) return <small className="quiet">No data yet.</small>
   return (
     <div className="chart">
       <div
         role="slider"
         tabIndex={0}
-        aria-label={`${label}, the last day`}
+        aria-label={`${label}, last 24 hours`}
         aria-valuemin={0}
         aria-valuemax={points - 1}
         aria-valuenow={at}

@@ -14,46 +14,46 @@ const PARTITIONS = 50
 const MINUTE_MS = 60_000
 
 const STATES: Record<string, string> = {
-  Stable: 'reading',
-  Empty: 'no members',
-  Dead: 'gone',
-  PreparingRebalance: 'members are joining',
-  CompletingRebalance: 'partitions are being given out',
-  Assigning: 'partitions are being given out',
-  Reconciling: 'partitions change hands',
+  Stable: 'Stable',
+  Empty: 'Empty',
+  Dead: 'Dead',
+  PreparingRebalance: 'Preparing rebalance',
+  CompletingRebalance: 'Completing rebalance',
+  Assigning: 'Assigning',
+  Reconciling: 'Reconciling',
 }
 
 function behind(group: { lag_events?: number }): string {
   if (group.lag_events === undefined) return '?'
-  return group.lag_events === 0 ? 'nothing' : compact(group.lag_events)
+  return compact(group.lag_events)
 }
 
 export const groupColumns: Column<GroupRow>[] = [
-  { name: 'Group', cell: (group) => <a href={link('groups', group.group)}>{group.group}</a>, sort: 'name' },
+  { name: 'Consumer group', cell: (group) => <a href={link('groups', group.group)}>{group.group}</a>, sort: 'name' },
   { name: 'State', cell: (group) => <span className={`state ${group.level ?? ''}`}>{STATES[group.state] ?? group.state}</span>, sort: 'state' },
   { name: 'Members', cell: (group) => (typeof group.members === 'number' ? count(group.members) : ''), right: true },
-  { name: 'Events behind (lag)', cell: (group) => <span className={`state ${group.level ?? ''}`}>{behind(group)}</span>, right: true, sort: 'lag_events' },
-  { name: 'Oldest of them', cell: (group) => (group.lag_ms ? `${duration(group.lag_ms)} ago` : ''), right: true, sort: 'lag_ms' },
+  { name: 'Lag (records)', cell: (group) => <span className={`state ${group.level ?? ''}`}>{behind(group)}</span>, right: true, sort: 'lag_events' },
+  { name: 'Lag (time)', cell: (group) => (group.lag_ms ? duration(group.lag_ms) : ''), right: true, sort: 'lag_ms' },
   { name: 'Coordinator', cell: (group) => `node ${group.coordinator}` },
 ]
 
 export function Groups() {
-  useTitle('Groups')
+  useTitle('Consumer groups')
   const place = useListPlace('name')
   const { filter, offset, sort } = place
   const { value: page, trouble } = usePolled<GroupPage>(`/api/groups?${query({ filter, offset, sort, limit: LIMIT })}`)
   return (
     <>
       <h1>Consumer groups</h1>
-      <Card title={page ? several(page.total, 'group') : 'Groups'} aside={<SearchField label="Filter by name" value={filter} set={place.find} />}>
+      <Card title={page ? several(page.total, 'consumer group') : 'Consumer groups'} aside={<SearchField label="Filter by name" value={filter} set={place.find} />}>
         {trouble && <Trouble text={trouble} />}
         {page && (
           <Table
-            label="Groups"
+            label="Consumer groups"
             columns={groupColumns}
             rows={page.groups}
             id={(group) => group.group}
-            none={filter ? `No group has "${filter}" in its name.` : 'No consumer group has committed anything yet.'}
+            none={filter ? `No consumer group name contains "${filter}".` : 'There are no consumer groups yet.'}
             place={place}
           />
         )}
@@ -98,12 +98,12 @@ function usePreview(group: GroupDetail, topic: string, to: string | undefined): 
   return preview && preview.of === wish ? preview : {}
 }
 
-const MEMBERS = 'The group has members. Stop them first: they would overwrite it.'
+const MEMBERS = 'The consumer group has active members. Stop them first, because their commits would overwrite this change.'
 
 const previewColumns: Column<Reset['partitions'][number]>[] = [
   { name: 'Partition', cell: (row) => row.partition },
-  { name: 'Now', cell: (row) => (row.from === null ? 'none' : count(row.from)), right: true },
-  { name: 'Then (new offset)', cell: (row) => count(row.to), right: true },
+  { name: 'Current offset', cell: (row) => (row.from === null ? 'none' : count(row.from)), right: true },
+  { name: 'New offset', cell: (row) => count(row.to), right: true },
 ]
 
 interface Options {
@@ -121,9 +121,9 @@ function ResetOffsets({ group, state, done }: Options) {
   const { reset, trouble = '' } = usePreview(group, topic, busy ? undefined : to)
   return (
     <Form
-      title={`Where shall ${group.group} go on (resume)?`}
+      title={`Reset offsets of ${group.group}`}
       ready={reset !== undefined && !busy}
-      wrong={to === undefined ? 'Type earliest, latest, an offset, 14:30, 2026-03-01 14:30, or 2h (ago).' : trouble}
+      wrong={to === undefined ? 'Enter earliest, latest, an offset, a time (14:30, 2026-03-01 14:30) or an age (2h).' : trouble}
       command={esctl(state.kafka, 'group', 'reset', ...named(group.group, '--topic', topic, '--to', wordOfPlace(place), '--execute'))}
       act={async () => {
         await ask<Reset>(`/api/groups/${part(group.group)}/reset`, 'POST', { topic, to, execute: true })
@@ -132,7 +132,7 @@ function ResetOffsets({ group, state, done }: Options) {
     >
       {busy && <Trouble text={MEMBERS} />}
       <Field label="Topic" value={topic} set={setTopic} choices={group.topics.map((each) => [each, each])} />
-      <Field label="Go on at" value={place} set={setPlace} proposed={['earliest', 'latest', '1h', '1d', 'yesterday 14:30']} hint="earliest is the oldest event, latest the end; an offset, a time, how long ago." />
+      <Field label="Reset to" value={place} set={setPlace} proposed={['earliest', 'latest', '1h', '1d', 'yesterday 14:30']} hint="earliest, latest, an offset, a time, or an age such as 2h" />
       {reset && <Table label="Preview" columns={previewColumns} rows={reset.partitions} id={(row) => String(row.partition)} none="Nothing would change." />}
     </Form>
   )
@@ -143,7 +143,7 @@ function ForgetTopic({ group, state, done }: Options) {
   const topic = chosen || (group.topics[0] ?? '')
   return (
     <Form
-      title={`Let ${group.group} forget a topic`}
+      title={`Delete offsets of ${group.group} for a topic`}
       ready={topic !== ''}
       command={esctl(state.kafka, 'group', 'delete', ...named(group.group, '--topic', topic))}
       act={async () => {
@@ -151,9 +151,9 @@ function ForgetTopic({ group, state, done }: Options) {
         done()
       }}
     >
-      {group.members.length > 0 && <p>The group has members: it can only forget what they do not read any more.</p>}
+      {group.members.length > 0 && <p>The consumer group has active members. You can delete offsets only for topics that they do not subscribe to.</p>}
       <Field label="Topic" value={topic} set={setTopic} choices={group.topics.map((each) => [each, each])} />
-      <p>Its offsets are deleted. Whoever reads the topic for this group next begins where the client says (auto.offset.reset).</p>
+      <p>If the consumer group reads this topic again, the client setting auto.offset.reset determines where it starts.</p>
     </Form>
   )
 }
@@ -162,7 +162,7 @@ function DeleteGroup({ group, state }: Options) {
   const busy = group.members.length > 0
   return (
     <Form
-      title={`Delete ${group.group}`}
+      title={`Delete consumer group ${group.group}`}
       ready={!busy}
       command={esctl(state.kafka, 'group', 'delete', ...named(group.group))}
       act={async () => {
@@ -171,7 +171,7 @@ function DeleteGroup({ group, state }: Options) {
       }}
     >
       {busy && <Trouble text={MEMBERS} />}
-      <p>All its offsets go with it. Events stay.</p>
+      <p>All its committed offsets are deleted. No records are deleted.</p>
     </Form>
   )
 }
@@ -179,16 +179,16 @@ function DeleteGroup({ group, state }: Options) {
 const partitionColumns: Column<GroupPartition>[] = [
   { name: 'Topic', cell: (row) => <a href={link('topics', row.topic)}>{row.topic}</a>, by: (row) => row.topic },
   { name: 'Partition', cell: (row) => row.partition, right: true, by: (row) => row.partition },
-  { name: 'Committed', cell: (row) => (row.committed === null ? 'never' : <a href={link('topics', row.topic, row.partition, row.committed)}>{count(row.committed)}</a>), right: true },
-  { name: 'End', cell: (row) => (row.end === null ? '?' : count(row.end)), right: true },
-  { name: 'Behind (lag)', cell: (row) => (row.lag_events === null ? '?' : count(row.lag_events)), right: true, by: (row) => row.lag_events ?? -1 },
-  { name: 'Oldest of them', cell: (row) => (row.lag_ms ? `${duration(row.lag_ms)} ago` : ''), right: true, by: (row) => row.lag_ms ?? -1 },
-  { name: 'Read by', cell: (row) => row.member ?? 'nobody' },
+  { name: 'Committed offset', cell: (row) => (row.committed === null ? 'none' : <a href={link('topics', row.topic, row.partition, row.committed)}>{count(row.committed)}</a>), right: true },
+  { name: 'End offset', cell: (row) => (row.end === null ? '?' : count(row.end)), right: true },
+  { name: 'Lag (records)', cell: (row) => (row.lag_events === null ? '?' : count(row.lag_events)), right: true, by: (row) => row.lag_events ?? -1 },
+  { name: 'Lag (time)', cell: (row) => (row.lag_ms ? duration(row.lag_ms) : ''), right: true, by: (row) => row.lag_ms ?? -1 },
+  { name: 'Member', cell: (row) => row.member ?? 'unassigned' },
 ]
 
 const memberColumns: Column<GroupDetail['members'][number]>[] = [
-  { name: 'Member', cell: (member) => member.id },
-  { name: 'Client', cell: (member) => member.client_id },
+  { name: 'Member id', cell: (member) => member.id },
+  { name: 'Client id', cell: (member) => member.client_id },
   { name: 'Host', cell: (member) => member.host },
   { name: 'Partitions', cell: (member) => member.partitions, right: true, by: (member) => member.partitions },
 ]
@@ -199,8 +199,8 @@ function LagOfADay({ name }: { name: string }) {
   if (!history) return null
   return (
     <dl className="figures">
-      <Figure name="Events behind (lag)" metric="esc_consumer_group_lag_events">
-        <Chart label="Events behind" history={history} lines={lines} format={compact} />
+      <Figure name="Consumer lag (records)" metric="esc_consumer_group_lag_events">
+        <Chart label="Consumer lag" history={history} lines={lines} format={compact} />
       </Figure>
     </dl>
   )
@@ -212,7 +212,7 @@ export function Group({ name, state }: { name: string; state: ClusterState | und
   const { value: group, trouble, again } = usePolled<GroupDetail>(`/api/groups/${part(name)}?${query({ offset, limit: PARTITIONS })}`)
   const stuck = useStuck(group)
   const level = group?.level === 'ok' && stuck ? 'warn' : group?.level
-  const words = stuck ? 'has partitions, but commits nothing' : (STATES[group?.state ?? ''] ?? group?.state)
+  const words = stuck ? 'Active, but not committing offsets' : (STATES[group?.state ?? ''] ?? group?.state)
   const options = group && state && { group, state, done: again }
   return (
     <>
@@ -223,7 +223,7 @@ export function Group({ name, state }: { name: string; state: ClusterState | und
             <Opener name="Reset offsets" danger>
               <ResetOffsets {...options} />
             </Opener>
-            <Opener name="Forget a topic" danger>
+            <Opener name="Delete offsets for a topic" danger>
               <ForgetTopic {...options} />
             </Opener>
             <Opener name="Delete" danger>
@@ -236,17 +236,17 @@ export function Group({ name, state }: { name: string; state: ClusterState | und
       {group && (
         <>
           <p role="status">
-            <span className={`state ${level}`}>{words}</span>, {behind(group)} behind
-            {group.lag_ms ? `, the oldest written ${duration(group.lag_ms)} ago` : ''}
+            <span className={`state ${level}`}>{words}</span>. Lag: {behind(group)} {group.lag_events === 1 ? 'record' : 'records'}
+            {group.lag_ms ? ` (${duration(group.lag_ms)})` : ''}.
           </p>
           {group.sentence && <p className={`state ${group.level}`}>{group.sentence}</p>}
           <Card title="Partitions">
-            <Table label="Partitions" columns={partitionColumns} rows={group.partitions} id={(row) => `${row.topic}:${row.partition}`} none="The group has committed nothing yet." />
+            <Table label="Partitions" columns={partitionColumns} rows={group.partitions} id={(row) => `${row.topic}:${row.partition}`} none="The consumer group has no committed offsets." />
             <Pager offset={offset} limit={PARTITIONS} found={group.total} go={go} />
           </Card>
           <LagOfADay name={name} />
           <Card title="Members">
-            <Table label="Members" columns={memberColumns} rows={group.members} id={(member) => member.id} none="Nobody reads for this group right now." />
+            <Table label="Members" columns={memberColumns} rows={group.members} id={(member) => member.id} none="The consumer group has no active members." />
           </Card>
         </>
       )}

@@ -69,8 +69,8 @@ export function LogIn({ session, done, failure = '' }: { session: Session; done:
           <Passwords done={done} />
         ) : (
           <p>
-            There is no login at this address: a password would pass for all to read. Set <code>admin.tls = true</code> in the node's
-            configuration, or open this page on the machine of the node.
+            Login is disabled on this address because passwords would be sent unencrypted. Set <code>admin.tls = true</code> in the node's
+            configuration, or open this page on the node's host.
           </p>
         )}
       </div>

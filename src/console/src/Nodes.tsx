@@ -10,21 +10,21 @@ const HISTORY_MS = 60_000
 
 const nodeColumns: Column<NodeState>[] = [
   { name: 'Node', cell: (node) => node.id },
-  { name: 'State', cell: (node) => <span className={`state ${node.answers ? 'ok' : 'bad'}`}>{node.leaving ? 'leaving' : node.answers ? 'answers' : 'does not answer'}</span> },
+  { name: 'State', cell: (node) => <span className={`state ${node.answers ? 'ok' : 'bad'}`}>{node.leaving ? 'decommissioning' : node.answers ? 'up' : 'unreachable'}</span> },
   { name: 'Address', cell: (node) => node.address },
-  { name: 'Up for', cell: (node) => (node.answers ? duration(node.uptime_ms) : ''), right: true },
-  { name: 'Release', cell: (node) => node.version },
+  { name: 'Uptime', cell: (node) => (node.answers ? duration(node.uptime_ms) : ''), right: true },
+  { name: 'Version', cell: (node) => node.version },
   { name: 'Data cores', cell: (node) => (node.answers ? node.cores : ''), right: true },
   { name: 'Disk free', cell: (node) => (node.disk ? free(node.disk) : ''), right: true },
-  { name: 'Leads', cell: (node) => node.leads, right: true },
-  { name: 'Entries behind', cell: (node) => (node.behind_entries === null ? 'unknown' : count(node.behind_entries)), right: true },
+  { name: 'Raft groups led', cell: (node) => node.leads, right: true },
+  { name: 'Lag (Raft entries)', cell: (node) => (node.behind_entries === null ? 'unknown' : count(node.behind_entries)), right: true },
 ]
 
 const groupColumns: Column<RaftGroup>[] = [
   { name: 'Raft group', cell: (group) => group.group },
   { name: 'Leader', cell: (group) => (group.leader === null ? <span className="state bad">none</span> : `node ${group.leader}`) },
   { name: 'Term', cell: (group) => count(group.term), right: true },
-  { name: 'Led for', cell: (group) => (group.elected_ms === null ? '' : duration(group.elected_ms)), right: true },
+  { name: 'Time since election', cell: (group) => (group.elected_ms === null ? '' : duration(group.elected_ms)), right: true },
   { name: 'Voters', cell: (group) => group.voters.join(', ') },
 ]
 
@@ -33,11 +33,11 @@ function Day({ history }: { history: History }) {
   const lines = (name: string) => (history.nodes ?? []).map(({ id, series }) => ({ name: `node ${id}:`, values: series[name] ?? [] }))
   return (
     <dl className="figures">
-      <Figure name="Acknowledged (p99)" metric="esc_produce_latency_seconds">
-        <Chart label="99th percentile of acknowledgements" history={history} lines={lines('p99_ms')} format={duration} />
+      <Figure name="Produce latency, p99" metric="esc_produce_latency_seconds">
+        <Chart label="Produce latency, p99" history={history} lines={lines('p99_ms')} format={duration} />
       </Figure>
-      <Figure name="Behind their leaders" metric="esc_raft_behind_seconds">
-        <Chart label="Behind their leaders" history={history} lines={lines('behind_ms')} format={duration} least={1000} />
+      <Figure name="Replication lag" metric="esc_raft_behind_seconds">
+        <Chart label="Replication lag" history={history} lines={lines('behind_ms')} format={duration} least={1000} />
       </Figure>
       <Figure name="Disk free" metric="esc_disk_free_bytes">
         <Chart label="Disk free" history={history} lines={lines('disk_free_bytes')} format={bytes} low />
@@ -49,7 +49,7 @@ function Day({ history }: { history: History }) {
 export function Nodes({ state }: { state: ClusterState | undefined }) {
   useTitle('Nodes')
   const { value: history } = usePolled<History>('/api/history', HISTORY_MS)
-  if (!state) return <p className="quiet">Asking the cluster.</p>
+  if (!state) return <p className="quiet">Loading...</p>
   if (state.hidden) {
     return (
       <>
@@ -62,20 +62,20 @@ export function Nodes({ state }: { state: ClusterState | undefined }) {
   return (
     <>
       <h1>Nodes</h1>
-      <Card title="Nodes of the cluster">
-        <Table label="Nodes" columns={nodeColumns} rows={state.nodes} id={(node) => String(node.id)} none="No node answers." />
+      <Card title="Cluster nodes">
+        <Table label="Nodes" columns={nodeColumns} rows={state.nodes} id={(node) => String(node.id)} none="No node is reachable." />
       </Card>
       {history && <Day history={history} />}
-      <Card title="Who leads">
-        <Table label="Raft groups" columns={groupColumns} rows={state.groups} id={(group) => String(group.group)} none="No node answers." />
+      <Card title="Raft group leaders">
+        <Table label="Raft groups" columns={groupColumns} rows={state.groups} id={(group) => String(group.group)} none="No node is reachable." />
       </Card>
-      <Card title="Elections and losses">
+      <Card title="Elections and node failures">
         <ClusterLog state={state} />
       </Card>
-      <Card title="Add a node, remove one">
+      <Card title="Add or decommission a node">
         <p>
-          Nodes are added and removed from a shell. A node that is removed hands over what it leads first; the command refuses
-          when no majority of the others would be up.
+          Use esctl to add and decommission nodes. A node transfers its leadership before it is removed. The command fails
+          unless a majority of the remaining nodes is up.
         </p>
         <Command line={esctl(state.kafka, 'node', 'add', '--id', String(newest), '--peer', 'HOST:9192', '--kafka', 'HOST:9092')} />
         <Command line={esctl(state.kafka, 'node', 'remove', '--id', String(state.nodes.at(-1)?.id ?? 1))} />

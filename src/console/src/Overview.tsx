@@ -14,7 +14,7 @@ function NodeTile({ node }: { node: NodeState }) {
   return (
     <li className={`tile ${node.answers ? 'ok' : 'bad'}`}>
       <strong>Node {node.id}</strong>
-      <span>{node.answers ? `answers, leads ${several(node.leads, 'Raft group')}` : 'does not answer'}</span>
+      <span>{node.answers ? `up, leads ${several(node.leads, 'Raft group')}` : 'unreachable'}</span>
       <small>{node.address}</small>
       {node.disks.length > 1
         ? node.disks.map((disk) => (
@@ -22,14 +22,14 @@ function NodeTile({ node }: { node: NodeState }) {
               {free(disk)} free at {disk.directory}
             </small>
           ))
-        : node.disk && <small>{free(node.disk)} of its disk free</small>}
-      {node.behind_entries !== null && node.behind_entries > 200 && <small>{count(node.behind_entries)} entries behind</small>}
+        : node.disk && <small>{free(node.disk)} of disk space free</small>}
+      {node.behind_entries !== null && node.behind_entries > 200 && <small>{count(node.behind_entries)} Raft entries behind</small>}
     </li>
   )
 }
 
 export function ClusterLog({ state }: { state: ClusterState }) {
-  if (state.log.length === 0) return <p className="quiet">Nothing has changed since somebody began to look.</p>
+  if (state.log.length === 0) return <p className="quiet">No elections or node failures have been observed.</p>
   return (
     <ol className="log">
       {state.log.slice(0, 12).map((event) => (
@@ -44,10 +44,10 @@ export function ClusterLog({ state }: { state: ClusterState }) {
 type Item = Attention['items'][number]
 
 function placeOf({ kind, group, node, topic }: Item): [string, string] | undefined {
-  if (topic !== undefined) return [link('topics', topic, 'transactions'), 'Look at the topic']
-  if (group !== undefined) return [link('groups', group), 'Look at the group']
-  if (kind === 'disk_fills') return [linkWith({ sort: '-bytes_per_day' }, 'topics'), 'Look at the topics that grow']
-  return node === undefined ? undefined : [link('nodes'), 'Look at the nodes']
+  if (topic !== undefined) return [link('topics', topic, 'transactions'), 'View topic']
+  if (group !== undefined) return [link('groups', group), 'View consumer group']
+  if (kind === 'disk_fills') return [linkWith({ sort: '-bytes_per_day' }, 'topics'), 'View topics by growth']
+  return node === undefined ? undefined : [link('nodes'), 'View nodes']
 }
 
 // Its sentence changes with each event, and what somebody has just clicked shall stay.
@@ -58,27 +58,27 @@ function keyOf({ kind, group, node, transactional_id: id, sentence: text }: Item
 function unreadOf({ unread, unread_partitions: all }: LateTopic): string {
   if (all === 0) return ''
   const others = all > unread.length ? ` and ${several(all - unread.length, 'other')}` : ''
-  return `; nobody reads partition${all === 1 ? '' : 's'} ${unread.join(', ')}${others}`
+  return `; no member is assigned to partition${all === 1 ? '' : 's'} ${unread.join(', ')}${others}`
 }
 
 function LateTopics({ topics }: { topics: LateTopic[] }) {
   return (
-    <ul aria-label="Behind on">
+    <ul aria-label="Lag by topic">
       {topics.map((late) => (
         <li key={late.topic}>
-          <a href={link('topics', late.topic, 'readers')}>{late.topic}</a>: {several(late.lag_events, 'event')} behind{unreadOf(late)}
+          <a href={link('topics', late.topic, 'readers')}>{late.topic}</a>: {several(late.lag_events, 'record')} behind{unreadOf(late)}
         </li>
       ))}
     </ul>
   )
 }
 
-const SIGNS: Record<Level, string> = { ok: '', warn: 'Soon', bad: 'Now' }
+const SIGNS: Record<Level, string> = { ok: '', warn: 'Warning', bad: 'Critical' }
 
 export function NeedsYou({ items, kafka }: { items: Item[]; kafka: string }) {
   if (items.length === 0) return null
   return (
-    <Card title="What needs you">
+    <Card title="Needs attention">
       <ol className="needs">
         {items.map((item) => {
           const [address, name] = placeOf(item) ?? []
@@ -112,23 +112,23 @@ function Figures({ state, history }: { state: ClusterState; history: History | u
     values: (series['disk_free_bytes'] ?? []).map((value, index) => freeShare(value, series['disk_bytes']?.[index])),
   }))
   const least = state.nodes.flatMap((node) => freeShare(node.disk?.free_bytes, node.disk?.total_bytes) ?? [])
-  const stored = state.events < 0 ? 'not known' : compact(state.events)
+  const stored = state.events < 0 ? 'an unknown number of' : compact(state.events)
   return (
     <dl className="figures">
-      <Figure name="Events a second" value={led ? compact(state.events_per_second) : 'not known'} metric="esc_produced_records_total">
-        {history && <Chart label="Events a second" history={history} lines={line('events_per_second')} format={compact} />}
+      <Figure name="Records per second" value={led ? compact(state.events_per_second) : 'unknown'} metric="esc_produced_records_total">
+        {history && <Chart label="Records per second" history={history} lines={line('events_per_second')} format={compact} />}
       </Figure>
-      <Figure name="Acknowledged (p99 here)" value={state.p99_ms === null ? 'no producers' : duration(state.p99_ms)} metric="esc_produce_latency_seconds">
-        {history && <Chart label="99th percentile of acknowledgements" history={history} lines={line('p99_ms')} format={duration} />}
+      <Figure name="Produce latency, p99 (this node)" value={state.p99_ms === null ? 'no producers' : duration(state.p99_ms)} metric="esc_produce_latency_seconds">
+        {history && <Chart label="Produce latency, p99" history={history} lines={line('p99_ms')} format={duration} />}
       </Figure>
-      <Figure name="Events behind (lag), all groups" metric="esc_consumer_group_lag_events">
-        {history && <Chart label="Events behind" history={history} lines={line('lag_events')} format={compact} />}
+      <Figure name="Total consumer lag (records)" metric="esc_consumer_group_lag_events">
+        {history && <Chart label="Consumer lag" history={history} lines={line('lag_events')} format={compact} />}
       </Figure>
-      <Figure name="Disk free" value={least.length === 0 ? 'not known' : `${Math.floor(Math.min(...least))} %`} metric="esc_disk_free_bytes">
+      <Figure name="Disk free" value={least.length === 0 ? 'unknown' : `${Math.floor(Math.min(...least))} %`} metric="esc_disk_free_bytes">
         {history && <Chart label="Disk free" history={history} lines={disks} format={(share) => `${Math.floor(share)} %`} least={100} low />}
       </Figure>
-      <Figure name="Topics" value={state.topics === null ? 'not known' : count(state.topics)}>
-        <span className="quiet">{led ? `with ${several(state.partitions, 'partition')} and ${stored} events` : 'It is not known how many partitions they have.'}</span>
+      <Figure name="Topics" value={state.topics === null ? 'unknown' : count(state.topics)}>
+        <span className="quiet">{led ? `with ${several(state.partitions, 'partition')} and ${stored} records` : 'The partition count is unknown.'}</span>
       </Figure>
     </dl>
   )
@@ -139,13 +139,13 @@ export function Overview({ live }: { live: Live }) {
   const { value: attention } = usePolled<Attention>('/api/attention', ATTENTION_MS)
   const { value: history } = usePolled<History>('/api/history', HISTORY_MS)
   const { state } = live
-  if (!state) return <p className="quiet">Asking the cluster.</p>
+  if (!state) return <p className="quiet">Loading...</p>
   if (state.hidden) {
     return (
       <>
         <h1>Overview</h1>
         <p>
-          {state.sentence} Your <a href={link('topics')}>topics</a> and <a href={link('groups')}>consumer groups</a> are shown all the same.
+          {state.sentence} You can still view your <a href={link('topics')}>topics</a> and <a href={link('groups')}>consumer groups</a>.
         </p>
         {attention && <NeedsYou items={attention.items} kafka={state.kafka} />}
       </>
@@ -167,7 +167,7 @@ export function Overview({ live }: { live: Live }) {
         ))}
       </ul>
       <Figures state={state} history={history} />
-      <Card title="Latest changes">
+      <Card title="Recent cluster changes">
         <ClusterLog state={state} />
       </Card>
       <Proxy />

@@ -12,7 +12,7 @@ const NODE = 'escd.toml' // a line for the node, whatever the proxy is
 // Only the browser notices it.
 const BUFFERS: ProxyReport['left_out'][number] = {
   what: 'buffering',
-  effect: 'The proxy keeps answers back until they are complete: the page has to ask for events every second.',
+  effect: 'The proxy buffers responses, so the console polls for updates every second.',
   lines: { nginx: 'proxy_buffering off;' },
 }
 
@@ -27,8 +27,8 @@ export function Proxy() {
   if (all.length === 0) return null
   return (
     <Card
-      title="The proxy before this node leaves something out"
-      aside={kinds.length > 1 && <Field label="Lines for" value={kind} set={setChosen} choices={kinds.map((each) => [each, each])} />}
+      title="The reverse proxy configuration is incomplete"
+      aside={kinds.length > 1 && <Field label="Configuration for" value={kind} set={setChosen} choices={kinds.map((each) => [each, each])} />}
     >
       {all.map(({ what, effect, lines }) => {
         const line = lines[kind] ?? lines[NODE]
@@ -39,7 +39,7 @@ export function Proxy() {
           </div>
         )
       })}
-      <p className="quiet">The manual has all lines for nginx, Apache, Caddy and Traefik: docs/HTTP.md, "Behind a proxy".</p>
+      <p className="quiet">For complete nginx, Apache, Caddy and Traefik configurations, see "Behind a proxy" in docs/reference/http-api.md.</p>
     </Card>
   )
 }

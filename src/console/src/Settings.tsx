@@ -31,7 +31,7 @@ function ChangeSetting(options: Options) {
         done()
       }}
     >
-      <Field label="Value" value={value} set={setValue} {...(unit && { hint: `A number, or as people write it: ${unit}.` })} />
+      <Field label="Value" value={value} set={setValue} {...(unit && { hint: `A number, with or without a unit: ${unit}.` })} />
     </Form>
   )
 }
@@ -40,14 +40,14 @@ function DropSetting(options: Options) {
   const { name, cluster, setting, done } = options
   return (
     <Form
-      title={`Put ${setting.name} back to what other topics have`}
+      title={`Reset ${setting.name} to the default`}
       command={esctl(cluster.kafka, 'topic', 'alter', ...named(name, '--delete', setting.name))}
       act={async () => {
         await ask(addressOf(options), 'DELETE')
         done()
       }}
     >
-      <p>This topic has {setting.value}.</p>
+      <p>The current value is {setting.value}.</p>
     </Form>
   )
 }
@@ -76,7 +76,7 @@ export function Settings({ name, cluster }: { name: string; cluster: Cluster }) 
   const columns: Column<Setting>[] = [
     { name: 'Setting', cell: (setting) => <code>{setting.name}</code>, by: (setting) => setting.name },
     { name: 'Value', cell: valueOf },
-    { name: 'From', cell: (setting) => SET_BY[setting.source] ?? setting.source, by: (setting) => SET_BY[setting.source] ?? setting.source },
+    { name: 'Source', cell: (setting) => SET_BY[setting.source] ?? setting.source, by: (setting) => SET_BY[setting.source] ?? setting.source },
   ]
   if (cluster.may_change) {
     const change = (setting: Setting) => (
@@ -97,7 +97,7 @@ export function Settings({ name, cluster }: { name: string; cluster: Cluster }) 
   return (
     <Card title="Settings">
       {trouble && <Trouble text={trouble} />}
-      {rows && <Table label="Settings" columns={columns} rows={rows} id={(setting) => setting.name} none="There are none." />}
+      {rows && <Table label="Settings" columns={columns} rows={rows} id={(setting) => setting.name} none="There are no settings." />}
     </Card>
   )
 }

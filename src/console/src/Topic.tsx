@@ -22,9 +22,9 @@ const MINUTE_MS = 60_000
 const partitionColumns: Column<PartitionRow>[] = [
   { name: 'Partition', cell: (row) => row.partition, by: (row) => row.partition },
   { name: 'Leader', cell: (row) => (row.leader < 0 ? <span className="state bad">none</span> : `node ${row.leader}`), by: (row) => row.leader },
-  { name: 'Replicas', cell: (row) => row.replicas.map((node) => (row.in_sync.includes(node) ? node : `${node} (behind)`)).join(', ') },
-  { name: 'First offset', cell: (row) => (row.first < 0 ? '?' : count(row.first)), right: true, by: (row) => row.first },
-  { name: 'End', cell: (row) => (row.end < 0 ? '?' : count(row.end)), right: true, by: (row) => row.end },
+  { name: 'Replicas', cell: (row) => row.replicas.map((node) => (row.in_sync.includes(node) ? node : `${node} (out of sync)`)).join(', ') },
+  { name: 'Start offset', cell: (row) => (row.first < 0 ? '?' : count(row.first)), right: true, by: (row) => row.first },
+  { name: 'End offset', cell: (row) => (row.end < 0 ? '?' : count(row.end)), right: true, by: (row) => row.end },
   { name: 'Size', cell: (row) => (row.bytes === null ? '?' : bytes(row.bytes)), right: true, by: (row) => row.bytes ?? -1 },
 ]
 
@@ -48,17 +48,17 @@ function Readers({ name }: { name: string }) {
     <>
       {history && (
         <dl className="figures">
-          <Figure name="Events a second" metric="esc_produced_records_total">
-            <Chart label="Events a second" history={history} lines={[{ name: '', values: history.series['events_per_second'] ?? [] }]} format={compact} />
+          <Figure name="Records per second" metric="esc_produced_records_total">
+            <Chart label="Records per second" history={history} lines={[{ name: '', values: history.series['events_per_second'] ?? [] }]} format={compact} />
           </Figure>
-          <Figure name="Bytes on each node">
-            <Chart label="Bytes on each node" history={history} lines={[{ name: '', values: history.series['bytes'] ?? [] }]} format={bytes} />
+          <Figure name="Size per node">
+            <Chart label="Size per node" history={history} lines={[{ name: '', values: history.series['bytes'] ?? [] }]} format={bytes} />
           </Figure>
         </dl>
       )}
-      <Card title="Who reads it (consumer groups)">
+      <Card title="Consumer groups">
         {trouble && <Trouble text={trouble} />}
-        {page && <Table label="Readers" columns={groupColumns} rows={page.groups} id={(group) => group.group} none="No consumer group reads this topic." place={place} />}
+        {page && <Table label="Consumer groups" columns={groupColumns} rows={page.groups} id={(group) => group.group} none="No consumer group reads this topic." place={place} />}
         {page && <Pager offset={place.offset} limit={LIMIT} found={page.found} go={place.go} />}
       </Card>
     </>
@@ -79,15 +79,15 @@ function useMade(topic: TopicDetail | undefined): number {
 
 function sizeOf(topic: TopicDetail): string {
   const partitions = several(topic.total, 'partition')
-  if (!topic.known) return `${partitions}. Not all of them have a leader, so it is not known how many events there are.`
+  if (!topic.known) return `${partitions}. The record count is unknown because some partitions have no leader.`
   const size = topic.bytes === null ? '' : `, ${bytes(topic.bytes)} on each node`
-  return `${topic.compacted ? 'At most ' : ''}${several(topic.events, 'event')} in ${partitions}${size}.`
+  return `${topic.compacted ? 'At most ' : ''}${several(topic.events, 'record')} in ${partitions}${size}.`
 }
 
 function pace({ events_per_second: rate, bytes_per_day: day, newest_ms: newest }: TopicDetail): string {
-  const last = typeof newest === 'number' ? ` The newest event is ${duration(Math.max(0, Date.now() - newest))} old.` : ''
+  const last = typeof newest === 'number' ? ` The newest record is ${duration(Math.max(0, Date.now() - newest))} old.` : ''
   if (rate === null) return last
-  return ` ${compact(rate)} events a second${day === null ? '' : `, ${bytes(day)} a day`}.${last}`
+  return ` ${compact(rate)} records per second${day === null ? '' : `, ${bytes(day)} per day`}.${last}`
 }
 
 // What one wants to know before any detail.
@@ -101,13 +101,13 @@ function Story({ topic }: { topic: TopicDetail }) {
       </p>
       {page && (
         <p>
-          {page.groups.length === 0 ? 'Nobody reads it.' : 'Read by '}
+          {page.groups.length === 0 ? 'No consumer groups.' : 'Consumer groups: '}
           {page.groups.map((group, index) => (
             <span key={group.group}>
               {index > 0 && ', '}
               <a href={link('groups', group.group)}>{group.group}</a>
               {group.lag_events !== undefined && (
-                <span className={`state ${group.level ?? ''}`}> {group.lag_events === 0 ? 'up to date' : `${compact(group.lag_events)} behind`}</span>
+                <span className={`state ${group.level ?? ''}`}> {group.lag_events === 0 ? '(no lag)' : `(lag ${compact(group.lag_events)})`}</span>
               )}
             </span>
           ))}
@@ -123,7 +123,8 @@ function Story({ topic }: { topic: TopicDetail }) {
   )
 }
 
-const TABS = ['events', 'readers', 'transactions', 'partitions', 'settings']
+// The keys appear in links and must not change.
+const TABS = { events: 'Records', readers: 'Consumers', transactions: 'Transactions', partitions: 'Partitions', settings: 'Settings' }
 
 export function Topic({ name, tab, state }: { name: string; tab: string; state: ClusterState | undefined }) {
   useTitle(name)
@@ -135,11 +136,11 @@ export function Topic({ name, tab, state }: { name: string; tab: string; state: 
     return (
       <>
         <h1>{name}</h1>
-        {trouble ? <Trouble text={trouble} /> : <p className="quiet">Asking the cluster.</p>}
+        {trouble ? <Trouble text={trouble} /> : <p className="quiet">Loading...</p>}
       </>
     )
   }
-  const shown = TABS.includes(tab) ? tab : 'events' // a number is a partition: the link leads to an event
+  const shown = Object.keys(TABS).includes(tab) ? tab : 'events' // a number is a partition: the link leads to an event
   return (
     <>
       <div className="heading">
@@ -149,9 +150,9 @@ export function Topic({ name, tab, state }: { name: string; tab: string; state: 
       {trouble && <Trouble text={trouble} />}
       <Story topic={topic} />
       <nav className="tabs" aria-label="Topic">
-        {TABS.map((each) => (
+        {Object.entries(TABS).map(([each, label]) => (
           <a key={each} href={link('topics', name, each)} aria-current={each === shown ? 'page' : undefined}>
-            {each[0]?.toUpperCase() + each.slice(1)}
+            {label}
           </a>
         ))}
       </nav>

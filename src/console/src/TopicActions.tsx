@@ -18,7 +18,7 @@ function AddPartitions({ name, partitions, cluster, done }: Options) {
   const [wanted, setWanted] = useState(String(partitions + 1))
   return (
     <Form
-      title={`Give ${name} more partitions`}
+      title={`Add partitions to ${name}`}
       ready={Number(wanted) > partitions}
       command={esctl(cluster.kafka, 'topic', 'alter', ...named(name, '--partitions', wanted))}
       act={async () => {
@@ -26,7 +26,7 @@ function AddPartitions({ name, partitions, cluster, done }: Options) {
         done()
       }}
     >
-      <p>More consumers can share the work then. Events of a key may go to another partition than before, and there is no way back.</p>
+      <p>More partitions allow more parallel consumers. Existing keys may map to different partitions, and the count cannot be reduced later.</p>
       <Field label="Partitions" value={wanted} set={setWanted} type="number" />
     </Form>
   )
@@ -38,7 +38,7 @@ function CopyTopic({ name, partitions, cluster }: Options) {
   const other = wanted === String(partitions) ? [] : ['--partitions', wanted]
   return (
     <Form
-      title={`Make a topic like ${name}`}
+      title={`Clone topic ${name}`}
       ready={copy !== '' && Number(wanted) > 0}
       command={esctl(cluster.kafka, 'topic', 'create', ...named(copy || 'NAME', '--like', name, ...other))}
       act={async () => {
@@ -46,7 +46,7 @@ function CopyTopic({ name, partitions, cluster }: Options) {
         go('topics', copy)
       }}
     >
-      <p>It gets the same settings, and none of the events.</p>
+      <p>The new topic has the same settings. Records are not copied.</p>
       <Field label="Name" value={copy} set={setCopy} />
       <Field label="Partitions" value={wanted} set={setWanted} type="number" />
     </Form>
@@ -77,18 +77,18 @@ function EmptyTopic({ name, cluster, done }: Options) {
   const { found, trouble = '' } = useEmptying(name, before)
   return (
     <Form
-      title={`Delete the events of ${name}, and keep the topic`}
+      title={`Delete records from ${name}`}
       ready={typed === name && found !== undefined}
-      wrong={before === undefined ? 'Up to which event? Type end, an offset, 14:30, 2026-03-01 14:30, or 2h (ago).' : trouble}
-      command={esctl(cluster.kafka, 'topic', 'empty', ...named(name, ...(until === 'end' ? [] : ['--before', wordOfPlace(until)]), '--execute'))}
+      wrong={before === undefined ? 'Enter end, an offset, a time (14:30, 2026-03-01 14:30) or an age (2h).' : trouble}
+      command={esctl(cluster.kafka, 'topic', 'delete-records', ...named(name, ...(until === 'end' ? [] : ['--before', wordOfPlace(until)]), '--execute'))}
       act={async () => {
         await ask(`/api/topics/${part(name)}/empty`, 'POST', { before, execute: true })
         done()
       }}
     >
-      <Field label="Those before" value={until} set={setUntil} proposed={['end', '1d', '7d', 'yesterday 00:00']} hint="end means all of them." />
-      <p role="status">{found ? `${several(found.events, 'event')} would go. Nothing brings them back.` : 'Asking how many these are.'}</p>
-      <Field label="Type the topic's name to delete them" value={typed} set={setTyped} />
+      <Field label="Delete records before" value={until} set={setUntil} proposed={['end', '1d', '7d', 'yesterday 00:00']} hint="Enter end to delete all records. The topic is kept." />
+      <p role="status">{found ? `${several(found.events, 'record')} will be deleted. This cannot be undone.` : 'Counting records...'}</p>
+      <Field label="Type the topic name to confirm" value={typed} set={setTyped} />
     </Form>
   )
 }
@@ -97,7 +97,7 @@ function DeleteTopic({ name, cluster }: Options) {
   const [typed, setTyped] = useState('')
   return (
     <Form
-      title={`Delete ${name} with all its events`}
+      title={`Delete topic ${name} and all its records`}
       ready={typed === name}
       command={esctl(cluster.kafka, 'topic', 'delete', ...named(name))}
       act={async () => {
@@ -105,8 +105,8 @@ function DeleteTopic({ name, cluster }: Options) {
         go('topics')
       }}
     >
-      <p>Nothing brings them back.</p>
-      <Field label="Type the topic's name to delete it" value={typed} set={setTyped} />
+      <p>This cannot be undone.</p>
+      <Field label="Type the topic name to confirm" value={typed} set={setTyped} />
     </Form>
   )
 }
@@ -117,13 +117,13 @@ export function TopicActions(options: Options) {
       <Opener name="Add partitions">
         <AddPartitions {...options} />
       </Opener>
-      <Opener name="Make one like this">
+      <Opener name="Clone topic">
         <CopyTopic {...options} />
       </Opener>
-      <Opener name="Empty" danger>
+      <Opener name="Delete records" danger>
         <EmptyTopic {...options} />
       </Opener>
-      <Opener name="Delete" danger>
+      <Opener name="Delete topic" danger>
         <DeleteTopic {...options} />
       </Opener>
     </div>

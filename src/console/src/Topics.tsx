@@ -11,22 +11,22 @@ const LIMIT = 50
 
 function health(topic: TopicRow) {
   if (topic.without_leader > 0) return <span className="state bad">{topic.without_leader} without a leader</span>
-  if (topic.behind > 0) return <span className="state warn">{topic.behind} behind</span>
+  if (topic.behind > 0) return <span className="state warn">{topic.behind} under-replicated</span>
   return <span className="state ok">in sync</span>
 }
 
 // Partitions without a leader do not tell what they have.
 function events(topic: TopicRow): string {
-  return topic.without_leader === 0 ? compact(topic.events) : 'not known'
+  return topic.without_leader === 0 ? compact(topic.events) : 'unknown'
 }
 
 const columns: Column<TopicRow>[] = [
   { name: 'Topic', cell: (topic) => <a href={link('topics', topic.name)}>{topic.name}</a>, sort: 'name' },
   { name: 'Partitions', cell: (topic) => count(topic.partitions), right: true, sort: 'partitions' },
-  { name: 'Events', cell: events, right: true, sort: 'events' },
-  { name: 'Events/s', cell: (topic) => (topic.events_per_second === null ? '' : compact(topic.events_per_second)), right: true, sort: 'events_per_second' },
+  { name: 'Records', cell: events, right: true, sort: 'events' },
+  { name: 'Records/s', cell: (topic) => (topic.events_per_second === null ? '' : compact(topic.events_per_second)), right: true, sort: 'events_per_second' },
   { name: 'Size', cell: (topic) => (topic.bytes === null ? '' : bytes(topic.bytes)), right: true, sort: 'bytes' },
-  { name: 'Grows a day', cell: (topic) => (topic.bytes_per_day === null ? '' : bytes(topic.bytes_per_day)), right: true, sort: 'bytes_per_day' },
+  { name: 'Growth per day', cell: (topic) => (topic.bytes_per_day === null ? '' : bytes(topic.bytes_per_day)), right: true, sort: 'bytes_per_day' },
   { name: 'Replicas', cell: health },
 ]
 
@@ -52,18 +52,18 @@ function CreateTopic({ state }: { state: ClusterState }) {
       }}
     >
       <Field label="Name" value={name} set={setName} />
-      <Field label="Partitions" value={partitions} set={setPartitions} type="number" hint="Can grow later, never shrink." />
-      <Field label="Keep events for" value={retention} set={setRetention} hint="7d, 12h; as for other topics when empty (retention)." />
+      <Field label="Partitions" value={partitions} set={setPartitions} type="number" hint="You can add partitions later, but you cannot remove them." />
+      <Field label="Retention time" value={retention} set={setRetention} hint="For example 7d or 12h. Leave empty for the default." />
       <Field
-        label="Remember event ids"
+        label="Deduplication window"
         value={window}
         set={setWindow}
         choices={[
-          ['', 'no'],
-          ['1h', 'for an hour'],
-          ['1d', 'for a day'],
+          ['', 'off'],
+          ['1h', '1 hour'],
+          ['1d', '1 day'],
         ]}
-        hint="An event with an id that was seen before is stored once."
+        hint="Records with the same event id are stored only once within this window."
       />
     </Form>
   )
@@ -73,7 +73,7 @@ function CreateTopic({ state }: { state: ClusterState }) {
 function FirstSteps({ kafka }: { kafka: string }) {
   return (
     <>
-      <p>Clients find the cluster at {kafka} (bootstrap.servers). With kcat, this line makes a topic by its first event:</p>
+      <p>Set bootstrap.servers to {kafka} in your clients. This kcat command produces a record and creates its topic:</p>
       <Command line={`echo hello | kcat -P -b ${word(kafka)} -t first`} />
     </>
   )
@@ -100,7 +100,7 @@ export function Topics({ state }: { state: ClusterState | undefined }) {
         aside={
           <div className="fields">
             <label>
-              <input type="checkbox" checked={filled} onChange={(event) => amend({ filled: event.target.checked ? 'true' : '', offset: undefined })} /> Hide empty ones
+              <input type="checkbox" checked={filled} onChange={(event) => amend({ filled: event.target.checked ? 'true' : '', offset: undefined })} /> Hide empty topics
             </label>
             <SearchField label="Filter by name" value={filter} set={place.find} />
           </div>
@@ -108,7 +108,7 @@ export function Topics({ state }: { state: ClusterState | undefined }) {
       >
         {trouble && <Trouble text={trouble} />}
         {page && (
-          <Table label="Topics" columns={columns} rows={page.topics} id={(topic) => topic.name} none={filter || filled ? 'No topic fits.' : 'There are no topics yet.'} place={place} />
+          <Table label="Topics" columns={columns} rows={page.topics} id={(topic) => topic.name} none={filter || filled ? 'No topic matches the filter.' : 'There are no topics yet.'} place={place} />
         )}
         {page?.total === 0 && state && <FirstSteps kafka={state.kafka} />}
         {page && <Pager offset={offset} limit={LIMIT} found={page.found} go={place.go} />}

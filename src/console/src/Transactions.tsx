@@ -9,10 +9,10 @@ const LIMIT = 50
 
 function columnsOf(topic: string): Column<OpenTransaction>[] {
   return [
-    { name: 'Transactional id', cell: (row) => row.transactional_id ?? <span className="quiet">not known</span> },
+    { name: 'Transactional id', cell: (row) => row.transactional_id ?? <span className="quiet">unknown</span> },
     { name: 'Producer', cell: (row) => `${row.producer_id}, epoch ${row.producer_epoch}` },
     { name: 'Partition', cell: (row) => row.partition, right: true },
-    { name: 'Since offset', cell: (row) => <a href={link('topics', topic, row.partition, row.first_offset)}>{count(row.first_offset)}</a>, right: true },
+    { name: 'First offset', cell: (row) => <a href={link('topics', topic, row.partition, row.first_offset)}>{count(row.first_offset)}</a>, right: true },
     { name: 'Open for', cell: (row) => (row.open_ms === null ? '?' : duration(row.open_ms)), right: true },
     { name: 'Timeout', cell: (row) => (row.timeout_ms === null ? '?' : duration(row.timeout_ms)), right: true },
   ]
@@ -26,15 +26,15 @@ export function Transactions({ name, cluster }: { name: string; cluster: Cluster
     <>
       <Card title="Open transactions">
         {trouble && <Trouble text={trouble} />}
-        {page && !page.complete && <Trouble text="Some partitions have no leader that answers: what is open there is missing." />}
-        {page && page.found > 0 && <p>Consumers that read what is committed get nothing of a partition from the first of these offsets on, until that transaction ends.</p>}
+        {page && !page.complete && <Trouble text="This list is incomplete because some partitions have no reachable leader." />}
+        {page && page.found > 0 && <p><code>read_committed</code> consumers are blocked at these offsets until the transactions end.</p>}
         {page && (
           <Table
             label="Open transactions"
             columns={columnsOf(name)}
             rows={page.open}
             id={(row) => `${row.producer_id} ${row.partition}`}
-            none={page.complete ? 'No transaction is open in this topic.' : 'None is open in the others.'}
+            none={page.complete ? 'No transaction is open in this topic.' : 'No transaction is open in the available partitions.'}
           />
         )}
         {page && <Pager offset={offset} limit={LIMIT} found={page.found} go={go} />}
@@ -43,8 +43,8 @@ export function Transactions({ name, cluster }: { name: string; cluster: Cluster
       </Card>
       <Card title="Aborted transactions">
         <p>
-          Their events stay in the topic, and consumers that read what is committed pass over them.{' '}
-          <a href={linkWith({ where: '@transaction = aborted' }, 'topics', name)}>Show aborted events</a>
+          Aborted records remain in the topic, and <code>read_committed</code> consumers skip them.{' '}
+          <a href={linkWith({ where: '@transaction = aborted' }, 'topics', name)}>Show aborted records</a>
         </p>
       </Card>
     </>

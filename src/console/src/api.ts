@@ -348,7 +348,7 @@ export function get(path: string, options: RequestInit = {}): Promise<Response> 
 // Throws Refused.
 export async function ask<T>(path: string, method = 'GET', body?: unknown): Promise<T> {
   // Browsers take these names for directories, however they are written, and would ask for something else.
-  if (/\/\.\.?([/?]|$)/.test(path)) throw new Refused('A browser cannot ask for a name that is only dots. The command esctl can.', 400)
+  if (/\/\.\.?([/?]|$)/.test(path)) throw new Refused('Browsers do not support the names "." and ".." in a URL. Use esctl instead.', 400)
   const request: RequestInit = { method, headers: OWN }
   if (body !== undefined) {
     request.body = JSON.stringify(body)

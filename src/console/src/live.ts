@@ -17,7 +17,7 @@ export function useCluster(): Live {
         credits: 1,
         polled: '/api/state',
         message: ({ data: state }) => setLive({ state, lost: '' }),
-        lost: (why) => setLive((before) => ({ ...before, lost: why ? `This node refuses: ${why}.` : 'This node does not answer.' })),
+        lost: (why) => setLive((before) => ({ ...before, lost: why ? `The node rejected the connection: ${why}.` : 'Connection lost.' })),
       }),
     [],
   )

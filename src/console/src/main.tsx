@@ -12,13 +12,14 @@ import { Guard } from './parts'
 import { link, useRoute, type Route } from './route'
 import { finishLogin } from './sso'
 import './style.css'
+import { moment } from './text'
 import { Topic } from './Topic'
 import { Topics } from './Topics'
 
 const SCREENS: [string, string][] = [
   ['', 'Overview'],
   ['topics', 'Topics'],
-  ['groups', 'Groups'],
+  ['groups', 'Consumer groups'],
   ['nodes', 'Nodes'],
   ['access', 'Access'],
 ]
@@ -66,35 +67,35 @@ function Screens(props: { session: Session | undefined; left: () => void; theme:
   return (
     <>
       <a className="skip" href="#main" onClick={(event) => (event.preventDefault(), document.getElementById('main')?.focus())}>
-        Skip to the content
+        Skip to content
       </a>
       <header className="top">
         <span className="brand">{live.state?.cluster_id || 'EventStreamCore'}</span>
-        <nav aria-label="Screens">
+        <nav aria-label="Main">
           {SCREENS.map(([path, title]) => (
             <a key={path} href={path ? link(path) : '#/'} aria-current={screen === path ? 'page' : undefined}>
               {title}
             </a>
           ))}
         </nav>
-        <button className="plain" onClick={changeTheme} aria-label={`Use ${other} colours`}>
+        <button className="plain" onClick={changeTheme} aria-label={`Use the ${other} theme`}>
           {other === 'dark' ? 'Dark' : 'Light'}
         </button>
         {user !== null && (
-          <button className="plain" title={`You are ${user}`} onClick={() => void logOut().then(left)}>
+          <button className="plain" title={`Logged in as ${user}`} onClick={() => void logOut().then(left)}>
             Log out
           </button>
         )}
       </header>
       {live.lost && (
         <p className="banner warn" role="alert">
-          {live.lost} What you see is old; the page goes on by itself.
+          {live.lost} {live.state && `Data is from ${moment(live.state.at)}. `}Reconnecting.
         </p>
       )}
       <main id="main" tabIndex={-1}>
         {live.state && live.state.level !== 'ok' && !live.state.hidden && screen !== '' && (
           <div className={`banner ${live.state.level}`}>
-            {live.state.sentence} <a href="#/">What needs you</a>
+            {live.state.sentence} <a href="#/">View details</a>
           </div>
         )}
         <Guard key={route.parts.slice(0, 2).join('/')}>

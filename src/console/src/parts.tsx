@@ -94,7 +94,7 @@ function Orders<Row>({ columns, order, change }: Order & { columns: Column<Row>[
   const choices = columns.filter((column) => wordOf(column) !== undefined).map((column): [string, string] => [orderBy(column, ''), column.name])
   if (choices.length === 0) return null
   const known = choices.some(([choice]) => choice === order)
-  return <Field label="Order by" value={order} set={change} choices={known ? choices : [[order, ''], ...choices]} />
+  return <Field label="Sort by" value={order} set={change} choices={known ? choices : [[order, ''], ...choices]} />
 }
 
 // Where there is no room for the columns, the cells of a row stand below each other, each behind the name of its column. Roles say
@@ -156,7 +156,7 @@ export function Pager(props: { offset: number; limit: number; found: number; go:
   return (
     <nav className="pager" aria-label="Pages">
       <button type="button" disabled={offset === 0} onClick={() => go(Math.max(0, offset - limit))}>
-        Back
+        Previous
       </button>
       <span>
         {count(offset + 1)} to {count(Math.min(offset + limit, found))} of {count(found)}

@@ -52,13 +52,13 @@ test('a draft becomes what REST and esctl take', () => {
       { name: 'empty', value: null },
     ],
   })
-  deepEqual(wordsOf('orders', draft), ['topic', 'send', 'orders', '--key', '7', '--value', 'paid', '--header', 'trace=a=b', '--header', 'empty', '--partition', '3'])
+  deepEqual(wordsOf('orders', draft), ['topic', 'produce', 'orders', '--key', '7', '--value', 'paid', '--header', 'trace=a=b', '--header', 'empty', '--partition', '3'])
 })
 
 test('bytes are typed in two ways, and what is none is refused', () => {
-  deepEqual(wordsOf('t', { ...EMPTY, kind: 'hex', value: '0x0a 07 4f' }), ['topic', 'send', 't', '--value', 'CgdP', '--base64'])
+  deepEqual(wordsOf('t', { ...EMPTY, kind: 'hex', value: '0x0a 07 4f' }), ['topic', 'produce', 't', '--value', 'CgdP', '--base64'])
   throws(() => bodyOf({ ...EMPTY, kind: 'hex', value: '0a0' }), /two hexadecimal digits/)
-  throws(() => bodyOf({ ...EMPTY, kind: 'base64', value: '%' }), /no base64/)
+  throws(() => bodyOf({ ...EMPTY, kind: 'base64', value: '%' }), /Invalid base64/)
 })
 
 test('a copy of an event has all but its id, and a tombstone stays one', () => {

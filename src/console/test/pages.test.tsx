@@ -37,11 +37,11 @@ test('text of users is text, wherever it stands', () => {
 test('an event in a line has its place, size and headers, and its fields as columns', () => {
   const json = '{"status": "PAID", "total": 12}'
   const record = { value: { text: json, size: json.length }, headers: [{ name: 'trace', value: null }] }
-  shows(line(record), '3:6140', '2.0 KiB', '1 header', 'trace', 'href="#/topics/orders/3/6140"', 'Only events with total = 12')
+  shows(line(record), '3:6140', '2.0 KiB', '1 header', 'trace', 'href="#/topics/orders/3/6140"', 'Filter by total = 12')
   shows(line(record, ['status']), '<small>status </small>PAID')
   shows(line({ value: { base64: 'gqJpZAekcGFpZMM=', size: 11 } }), 'MessagePack', '{&quot;id&quot;: 7, &quot;paid&quot;: true}')
   shows(line({}), 'no value', 'a tombstone')
-  shows(line({ transaction: 'aborted' }), '>aborted<', 'never get it')
+  shows(line({ transaction: 'aborted' }), '>aborted<', 'consumers skip it')
   shows(line({ transaction: 'unknown' }), '>undecided<', 'href="#/topics/orders/transactions"')
 })
 
@@ -57,16 +57,16 @@ test('an ACL that esctl cannot name gets no command that would remove another on
 test('a curve has gaps where nothing is known, and tells what happened', () => {
   const history: History = { begin: 0, step_ms: 300_000, series: {}, marks: [{ at: 600_000, kind: 'election', text: 'Node 2 leads Raft group 0' }] }
   const chart = <Chart label="Rate" history={history} lines={[{ name: '', values: [1, null, 4] }]} format={String} />
-  shows(chart, 'd="M0,74.0M2,2.0"', 'at most 4', ': 4. Node 2 leads Raft group 0"')
-  shows(<Chart label="Rate" history={history} lines={[]} format={String} />, 'Nothing is known yet')
+  shows(chart, 'd="M0,74.0M2,2.0"', 'maximum 4', ': 4. Node 2 leads Raft group 0"')
+  shows(<Chart label="Rate" history={history} lines={[]} format={String} />, 'No data yet')
 })
 
 test('what needs somebody leads to the group, and to the topics on which it is behind', () => {
   const topics = [{ topic: 'orders', lag_events: 1200, unread: [3, 5], unread_partitions: 7 }]
-  const item = { level: 'warn' as const, kind: 'partitions_unread', sentence: 'Nobody reads.', next: 'Read.', commands: [], group: 'billing', topics }
+  const item = { level: 'warn' as const, kind: 'partitions_unread', sentence: 'Some partitions are unassigned.', next: 'Read.', commands: [], group: 'billing', topics }
   const disk = { level: 'bad' as const, kind: 'disk_fills', sentence: 'It is full.', next: 'Look.', commands: [], node: 2 }
   const page = <NeedsYou items={[item, disk]} kafka="a:1" />
-  shows(page, 'href="#/groups/billing"', 'href="#/topics/orders/readers"', '1,200 events behind; nobody reads partitions 3, 5 and 5 others')
+  shows(page, 'href="#/groups/billing"', 'href="#/topics/orders/readers"', '1,200 records behind; no member is assigned to partitions 3, 5 and 5 others')
   shows(page, 'href="#/topics?sort=-bytes_per_day"')
 })
 
@@ -84,5 +84,5 @@ test('the first screen is there before any day of history is', () => {
     ...{ at: 0, level: 'warn', sentence: 'A disk is nearly full.', trouble: [], notes: [], cluster_id: 'c', node: 1, nodes: [node] },
     ...{ groups: [], topics: 3, partitions: 3, events: 5, events_per_second: 0, p99_ms: null, log: [], kafka: 'a:1', may_change: true },
   }
-  shows(<Overview live={{ state, lost: '' }} />, 'A disk is nearly full.', '25 %', 'answers, leads 1 Raft group')
+  shows(<Overview live={{ state, lost: '' }} />, 'A disk is nearly full.', '25 %', 'up, leads 1 Raft group')
 })

@@ -28,7 +28,7 @@ constexpr std::size_t kKeyBytes = 32;
 constexpr std::size_t kCauseBytesMax = 500;
 
 std::unexpected<Trouble> log_in_again() {
-  return refuse(401, 40101, "the login is over, or the user has changed since: log in again");
+  return refuse(401, 40101, "the session has expired, or the user was modified: log in again");
 }
 
 }  // namespace
@@ -186,11 +186,10 @@ Task<Outcome<Gate::Known>> Gate::look_up(std::string user, bool is_local) {
     }
   }
   if (const auto last = cache.find(user); last != cache.end()) co_return last->second;
-  Trouble trouble{
-      .status = 503,
-      .code = 50302,
-      .message = "this node does not know the users of the cluster now: ask again, or another node",
-      .passes = true};
+  Trouble trouble{.status = 503,
+                  .code = 50302,
+                  .message = "this node cannot look up users at the moment: try again, or use another node",
+                  .passes = true};
   co_return std::unexpected(std::move(trouble));
 }
 
@@ -202,7 +201,7 @@ Task<Outcome<std::string>> Gate::check(const BasicLogin& login, const ops::HttpR
   // Whoever guesses takes turns with the others, and keeps nobody out.
   async::Turns::Place place(checks_);
   const bool has_come = co_await place.comes(kTurnWithin);
-  if (!has_come) co_return refuse(503, 50302, "too many log in at the same time");
+  if (!has_come) co_return refuse(503, 50302, "too many logins are in progress. Try again");
   const async_client::KafkaLogin asked{
       .user = login.user, .password = login.password, .acts_for = {}, .hash = known->hash};
   // The node authenticates first, so that the broker logs the attempt with the client's address.

@@ -74,25 +74,24 @@ std::optional<Trouble> objection(const Access& access, const ops::HttpRequest& r
   if (effect == Effect::watches) return std::nullopt;
   const std::string_view host = host_in(request.field("Host"));
   if (!host.empty() && !goes_by(access, host)) {
-    return forbidden(
-        fmt::format("this node does not go by the name {}: use its address, or add the name to "
-                    "http.host_names",
-                    host));
+    return forbidden(fmt::format(
+        "this node does not accept the host name {}: use its IP address, or add the name to http.host_names",
+        host));
   }
   if (!own_origin(access, request, tls)) {
     return forbidden(
-        "pages of other origins may not ask this node. Behind a proxy it has to pass on the Host that the "
-        "browser sent, or X-Forwarded-Host, and X-Forwarded-Proto; the name has to be in http.host_names");
+        "cross-origin requests are not allowed. A proxy must forward the browser's Host header (or set "
+        "X-Forwarded-Host) and set X-Forwarded-Proto, and the host name must be in http.host_names");
   }
   if (!access.read) {
     return forbidden(
-        "only /metrics, /livez and /readyz are open on this address: http.allow_read = true in "
-        "the node's configuration opens the rest to whoever reaches it");
+        "this address serves only /metrics, /livez and /readyz. To allow unauthenticated reads, set "
+        "http.allow_read = true in the node's configuration");
   }
   if (effect == Effect::changes && !access.changes) {
     return forbidden(
-        "nothing can be changed by this address: http.allow_changes = true in the node's "
-        "configuration allows it to whoever reaches it");
+        "this address is read-only. To allow unauthenticated changes, set http.allow_changes = true in the "
+        "node's configuration");
   }
   return std::nullopt;
 }
@@ -102,9 +101,11 @@ std::optional<Trouble> login_objection(const Access& access, const ops::HttpRequ
   if (effect == Effect::none) return std::nullopt;
   if (!access.takes_passwords) {
     return forbidden(fmt::format(
-        "this needs a login, and there is none here: passwords would pass for all to read. Set admin.tls = "
-        "true in the node's configuration, or let admin.listen be a loopback address{}",
-        effect == Effect::watches ? "; http.allow_metrics = true opens /metrics without a login" : ""));
+        "authentication is required, but is disabled on this address because passwords would be sent "
+        "unencrypted. Set admin.tls = true in the node's configuration, or set admin.listen to a loopback "
+        "address{}",
+        effect == Effect::watches ? "; http.allow_metrics = true serves /metrics without authentication"
+                                  : ""));
   }
   const bool enters = effect == Effect::enters;
   if (proof == Proof::none && !enters) {
@@ -117,8 +118,8 @@ std::optional<Trouble> login_objection(const Access& access, const ops::HttpRequ
   const bool needs_own_page = enters || (effect == Effect::changes && proof == Proof::cookie);
   if (needs_own_page && request.field(kConsoleField).empty()) {
     return forbidden(
-        fmt::format("only the console may do this by its cookie: it sends the field {}. Programs send a name "
-                    "and a password with each request, by HTTP Basic",
+        fmt::format("a change that uses a session cookie requires the header {}, which the console sends. "
+                    "Other clients must use HTTP Basic or a bearer token",
                     kConsoleField));
   }
   return std::nullopt;

@@ -40,7 +40,8 @@ Task<Outcome<void>> need_to_watch(Call& call) {
 
 std::unexpected<Trouble> no_right_to_watch() {
   return refuse(403, 40301,
-                "this needs the right to describe the cluster: esctl acl allow USER describe --cluster");
+                "this request requires the Describe permission on the cluster. Grant it with: esctl acl "
+                "allow USER describe --cluster");
 }
 
 }  // namespace esc::http

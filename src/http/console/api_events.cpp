@@ -37,7 +37,8 @@ struct PageWish {
                       std::min(query.number("limit", 1).value_or(kEventPage), kEventPageMax)),
                   .filter = wanted_filter(query),
                   .look = wanted_look(query)};
-    if (!wish.before.empty() && !wish.after.empty()) query.refuse_field("after", "excludes before");
+    if (!wish.before.empty() && !wish.after.empty())
+      query.refuse_field("after", "cannot be combined with before");
     if (const auto read = query.check(); !read) return std::unexpected(read.error());
     return wish;
   }
@@ -64,7 +65,7 @@ Task<Outcome<async_client::Offsets>> edge_of(Kafka& kafka, const std::string& to
   if (position.empty()) co_return co_await search::begins_of(kafka, topic, wish.at, ends);
   async_client::Offsets edge = wish.before.empty() ? firsts : ends;
   if (!search::go_to(position, topic, edge))
-    co_return refuse(400, "this is no position that an answer has named");
+    co_return refuse(400, "invalid position: use the value of before or after from an earlier response");
   for (auto& [spot, offset] : edge) {
     const std::int64_t first = std::min(firsts.at(spot), ends.at(spot));
     offset = std::clamp(offset, first, ends.at(spot));

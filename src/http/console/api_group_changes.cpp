@@ -33,7 +33,8 @@ Task<Answer> take_away(Call& call, const Request& request,
   if (code != ErrorCode::none) {
     const bool busy = code == ErrorCode::non_empty_group || code == ErrorCode::group_subscribed_to_topic;
     co_return std::unexpected(async_client::trouble_of(
-        code, "group " + group, busy ? "it has members: stop them, or wait until their sessions end" : ""));
+        code, "consumer group " + group,
+        busy ? "it has active members. Stop them, or wait until their sessions time out" : ""));
   }
   call.services.changes.note();
   co_return no_content();
@@ -116,7 +117,10 @@ Task<Answer> api_delete_offsets(Call& call) {
       partitions.push_back({spot.partition});
   }
   if (partitions.empty())
-    co_return refuse(404, 40403, fmt::format("group {} has no offsets of topic {} there", group, topic));
+    co_return refuse(
+        404, 40403,
+        fmt::format("consumer group {} has no committed offsets for the requested partitions of topic {}",
+                    group, topic));
   const wire::OffsetDeleteRequest::Topic wanted{.name = topic, .partitions = partitions};
   const wire::OffsetDeleteRequest request{.group_id = group, .topics = {&wanted, 1}};
   co_return co_await take_away<wire::OffsetDeleteResponse>(call, request, code_of_offsets_deletion);

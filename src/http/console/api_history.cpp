@@ -116,10 +116,10 @@ Json mark_json(const History::Mark& mark) {
   if (mark.kind == monitor::Survey::kElection) {
     text = fmt::format("Node {} leads Raft group {}", mark.node, mark.group);
     if (mark.before >= 0 && mark.before != mark.node)
-      text += fmt::format(", as node {} did before", mark.before);
+      text += fmt::format(" (previous leader: node {})", mark.before);
   } else {
     text = fmt::format("Node {} {}", mark.node,
-                       mark.kind == monitor::Survey::kBack ? "answers again" : "does not answer any more");
+                       mark.kind == monitor::Survey::kBack ? "is up again" : "became unreachable");
   }
   json["kind"] = mark.kind == monitor::Survey::kElection ? "election"
                  : mark.kind == monitor::Survey::kBack   ? "back"
@@ -187,7 +187,7 @@ Task<Answer> history_page(Call& call) {
   const std::int64_t points = query.number("points", 1, History::kMinutes).value_or(kPoints);
   const std::string group = query.text("group").value_or("");
   const std::string topic = query.text("topic").value_or("");
-  if (!group.empty() && !topic.empty()) query.refuse_field("topic", "excludes group");
+  if (!group.empty() && !topic.empty()) query.refuse_field("topic", "cannot be combined with group");
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   const monitor::Survey& survey = call.services.house.survey;
   if (survey.history() == nullptr) co_return refuse(404, 40403, "this node keeps no history");

@@ -9,7 +9,7 @@ Task<Answer> api_proxy(Call& call) {
   Fields query(call.query);
   PageView page{.address = query.needed_text("page")};
   page.has_websocket = query.truth("websocket").value_or(true);
-  if (!page.address.contains("://")) query.refuse_field("page", "is the address of a page: https://...");
+  if (!page.address.contains("://")) query.refuse_field("page", "must be a URL, such as https://HOST/PATH");
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   Json list = Json::array();
   for (const Omission& omission : left_out(call.services.options, call.request, page)) {

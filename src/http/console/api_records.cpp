@@ -46,7 +46,7 @@ struct RecordsWish {
                      .isolation = wanted_isolation(query, "isolation")};
     const auto until = query.text("until");
     wish.until_end = until == "end";
-    if (until && !wish.until_end) query.refuse_field("until", "can only be end");
+    if (until && !wish.until_end) query.refuse_field("until", "must be end");
     if (const auto read = query.check(); !read) return std::unexpected(read.error());
     return wish;
   }
@@ -196,7 +196,9 @@ Task<Outcome<void>> stream_records(Call& call, ops::HttpExchange& exchange) {
   if (!begins) co_return std::unexpected(std::move(begins.error()));
   const std::string_view after = last.empty() ? std::string_view(wish->after) : last;
   if (!after.empty() && !search::go_to(after, wish->topic, *begins))
-    co_return refuse(400, fmt::format("{} is not the id of an event", cut(after, 100)));
+    co_return refuse(400,
+                     fmt::format("{} is not a valid stream position: use the id of an earlier stream message",
+                                 cut(after, 100)));
   Stream stream(call, exchange);
   const bool opened = co_await stream.open();
   if (!opened) co_return Outcome<void>();

@@ -44,7 +44,7 @@ struct SearchWish {
     wish.limit = static_cast<std::size_t>(std::min(query.number("limit", 1).value_or(kHits), kHitsMax));
     const std::string order = query.text("order").value_or("newest");
     wish.newest_first = order == "newest";
-    if (!wish.newest_first && order != "oldest") query.refuse_field("order", "is newest or oldest");
+    if (!wish.newest_first && order != "oldest") query.refuse_field("order", "must be newest or oldest");
     if (const auto read = query.check(); !read) return std::unexpected(read.error());
     return wish;
   }
@@ -67,8 +67,8 @@ Task<Outcome<SearchRange>> range_of(Call& call, const SearchWish& wish) {
   async_client::Offsets& edge = wish.newest_first ? range.to : range.from;
   async_client::Offsets behind = edge;
   if (!search::go_to(wish.behind, wish.topic, behind))
-    co_return refuse(400,
-                     fmt::format("behind={} is no position that a search has named", cut(wish.behind, 100)));
+    co_return refuse(400, fmt::format("behind={} is not a valid position: use a value from an earlier search",
+                                      cut(wish.behind, 100)));
   for (auto& [spot, offset] : edge)
     offset = wish.newest_first ? std::min(offset, behind[spot]) : std::max(offset, behind[spot]);
   co_return std::move(range);

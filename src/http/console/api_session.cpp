@@ -62,13 +62,13 @@ Task<Answer> api_session(Call& call) {
 }
 
 Task<Answer> api_log_in(Call& call) {
-  if (!call.services.options.needs_login()) co_return refuse(400, "nobody has to log in at this node");
+  if (!call.services.options.needs_login()) co_return refuse(400, "this node does not require a login");
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
   const std::string user = fields.needed_text("user");
   const std::string password = fields.needed_text("password");
-  if (user.empty() || password.empty()) fields.refuse_field("password", "is missing, or the user is");
+  if (user.empty() || password.empty()) fields.refuse_field("password", "and user must not be empty");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   auto cookies = co_await call.services.house.gate.log_in(call.request, user, password);
   co_return session_response(std::move(cookies));

@@ -37,11 +37,10 @@ Task<Outcome<void>> delete_before(Kafka& kafka, const async_client::Spot& spot, 
   const ErrorCode code = code_of(reply->message);
   if (code == ErrorCode::none) co_return Outcome<void>();
   const bool compacted = code == ErrorCode::policy_violation;
-  co_return std::unexpected(
-      async_client::trouble_of(code, fmt::format("partition {} of topic {}", spot.partition, spot.topic),
-                               compacted ? "a compacted topic keeps the newest event of each key: "
-                                           "delete it, and make it anew"
-                                         : ""));
+  co_return std::unexpected(async_client::trouble_of(
+      code, fmt::format("partition {} of topic {}", spot.partition, spot.topic),
+      compacted ? "records cannot be deleted from a compacted topic. Delete the topic and create it again"
+                : ""));
 }
 
 Task<Outcome<std::vector<async_client::ConfigChange>>> settings_of(Kafka& kafka, const std::string& topic) {
@@ -102,7 +101,7 @@ Task<Answer> api_copy_topic(Call& call) {
   const auto wanted = fields.number("partitions", 1, INT32_MAX);
   std::vector<async_client::ConfigChange> others;
   if (const auto settings = fields.any("settings")) {
-    if (!settings->is_object()) fields.refuse_field("settings", "has to be an object");
+    if (!settings->is_object()) fields.refuse_field("settings", "must be an object");
     for (const auto& [key, value] : settings->members())
       others.push_back({key, plain_setting(key, value.string().value_or(std::string(value.text())))});
   }

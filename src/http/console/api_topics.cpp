@@ -134,9 +134,9 @@ Task<Json> retention_of(Kafka& kafka, const std::string& topic) {
   const bool deletes = policy.contains("delete");
   const bool compacted = policy.contains("compact");
   std::string words = deletes && ms >= 0 ? duration_text(ms) : "";
-  if (deletes && bytes >= 0) words += (words.empty() ? "" : " or ") + size_text(bytes) + " of each partition";
-  if (words.empty()) words = "for ever";
-  if (compacted) words = "the newest event of each key" + (deletes ? ", " + words : std::string());
+  if (deletes && bytes >= 0) words += (words.empty() ? "" : " or ") + size_text(bytes) + " per partition";
+  if (words.empty()) words = "unlimited";
+  if (compacted) words = "the latest record of each key" + (deletes ? ", " + words : std::string());
   Json json = Json::object();
   json["ms"] = deletes ? json::or_null(ms) : Json(nullptr);
   json["bytes"] = deletes ? json::or_null(bytes) : Json(nullptr);

@@ -85,7 +85,7 @@ Task<Answer> api_change_user(Call& call) {
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
   const auto locked = fields.truth("locked");
-  if (!locked) fields.refuse_field("locked", "has to be true or false");
+  if (!locked) fields.refuse_field("locked", "must be true or false");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   const wire::AlterUserRequest request{.action = wire::AlterUserRequest::kChange,
                                        .locked = static_cast<std::int8_t>(*locked ? 1 : 0)};

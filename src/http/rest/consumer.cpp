@@ -118,7 +118,7 @@ Task<void> Consumer::authorize_prefetched() {
 
 Task<Outcome<std::vector<async_client::ReadRecord>>> Consumer::next(Nanos at_most, std::size_t bytes_max) {
   if (membership_ == nullptr && assigned_.empty())
-    co_return refuse(409, 40903, "this consumer has no subscription and no partitions yet");
+    co_return refuse(409, 40903, "this consumer has no subscription and no assigned partitions");
   co_await settle();
   if (options_.auto_commit) (void)co_await commit();
   const auto end = std::chrono::steady_clock::now() + std::chrono::nanoseconds(at_most);
@@ -129,7 +129,7 @@ Task<Outcome<std::vector<async_client::ReadRecord>>> Consumer::next(Nanos at_mos
     const std::chrono::nanoseconds left = end - std::chrono::steady_clock::now();
     records = co_await feed_->next(std::max<Nanos>(left.count(), 0), bytes_max);
     if (records.empty() && feed_->refused())
-      co_return refuse(403, 40301, "there is no right to read one of the topics");
+      co_return refuse(403, 40301, "the ACLs deny Read on at least one of the topics");
   }
   not_delivered_ = records.size();
   co_return std::move(records);
@@ -180,10 +180,13 @@ Outcome<std::shared_ptr<Consumers::Place>> Consumers::add(const std::string& nam
                                                           std::shared_ptr<Kafka> kafka,
                                                           Consumer::Options options) {
   if (places_.size() >= kCountMax)
-    return refuse(429, 42901, fmt::format("this node has {} consumers, and takes no more", kCountMax));
+    return refuse(429, 42901,
+                  fmt::format("this node has reached its limit of {} REST consumers: delete unused "
+                              "consumers, or use another node",
+                              kCountMax));
   const std::pair key(options.group, name);
   if (places_.contains(key))
-    return refuse(409, 40902, "there is a consumer " + name + " in this group already");
+    return refuse(409, 40902, "consumer " + name + " already exists in this consumer group");
   auto place = std::shared_ptr<Place>(new Place{.consumer = Consumer(std::move(kafka), std::move(options)),
                                                 .asked = std::chrono::steady_clock::now()});
   places_[key] = place;

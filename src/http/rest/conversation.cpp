@@ -43,7 +43,7 @@ Task<Outcome<std::string>> Conversation::hear() {
   if (objects_.any()) co_return objects_.take();
   if (objects_.size() > kObjectBytesMax) {
     (void)objects_.take_rest();
-    co_return refuse(413, fmt::format("an event has at most {} bytes here", kObjectBytesMax));
+    co_return refuse(413, fmt::format("the JSON of a record must not exceed {} bytes", kObjectBytesMax));
   }
   co_return objects_.take_rest();
 }

@@ -133,7 +133,7 @@ Task<Outcome<RelayedAnswer>> OtherNodes::ask(const ops::HttpRequest& request, co
     }
     if (!response) {
       learnt_ = {};
-      co_return refuse(503, 50302, fmt::format("node {} did not answer", node.id));
+      co_return refuse(503, 50302, fmt::format("node {} did not respond", node.id));
     }
     if (!response->body.contains(Consumers::kNotHere))
       co_return RelayedAnswer(std::move(*response), std::move(client));
@@ -141,11 +141,12 @@ Task<Outcome<RelayedAnswer>> OtherNodes::ask(const ops::HttpRequest& request, co
   }
   learnt_ = {};
   co_return refuse(404, 40403,
-                   silent.empty() ? "no node has this consumer"
-                                  : fmt::format("this node does not have this consumer, and cannot ask node "
-                                                "{}: admin.listen has to be an address that the nodes reach, "
-                                                "with admin.tls = true where a login is needed",
-                                                silent));
+                   silent.empty()
+                       ? "no node has this consumer"
+                       : fmt::format("this node does not have this consumer and cannot forward the request "
+                                     "to node {}. Set admin.listen to an address that the other nodes can "
+                                     "reach, and set admin.tls = true if authentication is required",
+                                     silent));
 }
 
 bool lives_elsewhere(const Call& call, const Route& route) {

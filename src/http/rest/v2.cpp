@@ -29,8 +29,8 @@ Trouble misfit(const async_client::ReadRecord& record, std::string_view what) {
   return {
       .status = 406,
       .code = 40601,
-      .message = fmt::format("the {} of the event at offset {} of partition {} of topic {} is no JSON: "
-                             "read with the format binary or text, or go on at offset {}",
+      .message = fmt::format("the {} of the record at offset {} of partition {} of topic {} is not valid "
+                             "JSON: use the format binary or text, or continue at offset {}",
                              what, record.offset, record.partition, utf8(record.topic), record.offset + 1)};
 }
 

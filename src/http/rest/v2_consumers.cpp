@@ -56,7 +56,7 @@ Task<Outcome<std::shared_ptr<Consumers::Place>>> find_instance(Call& call) {
 Task<Outcome<Claim>> claim(Call& call) {
   auto place = co_await find_instance(call);
   if (!place) co_return std::unexpected(std::move(place.error()));
-  if ((*place)->busy) co_return refuse(409, 40904, "this consumer is answering another request");
+  if ((*place)->busy) co_return refuse(409, 40904, "this consumer is busy with another request");
   (*place)->consumer.use(call.services.shared_kafka);
   co_return Claim(std::move(*place));
 }
@@ -178,9 +178,9 @@ Task<Answer> v2_create_consumer(Call& call) {
   const auto given_id = fields.text("id");
   const std::string name = given_id.value_or(given_name.value_or(new_name()));
   const auto known = v2::format_named(format);
-  if (!known) fields.refuse_field("format", "is binary, json or text, not " + format, kWrongOption);
+  if (!known) fields.refuse_field("format", "must be binary, json or text, not " + format, kWrongOption);
   if (reset != "earliest" && reset != "latest")
-    fields.refuse_field("auto.offset.reset", "is earliest or latest, not " + reset, kWrongOption);
+    fields.refuse_field("auto.offset.reset", "must be earliest or latest, not " + reset, kWrongOption);
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   Consumer::Options options{.group = call.parts[0],
                             .format = *known,
@@ -191,7 +191,8 @@ Task<Answer> v2_create_consumer(Call& call) {
     options.wait = std::min(*given, kWaitMsMax) * kMillisecond;
   const bool elsewhere = (given_id || given_name) && co_await is_elsewhere(call, name);
   if (elsewhere)
-    co_return refuse(409, 40902, "there is a consumer " + name + " in this group already, on another node");
+    co_return refuse(409, 40902,
+                     "consumer " + name + " already exists in this consumer group, on another node");
   const auto place = call.services.consumers.add(name, call.services.shared_kafka, std::move(options));
   if (!place && call.services.consumers.count() >= Consumers::kCountMax)
     call.services.options.usage->reject(obs::HttpUsage::Limit::consumers, call.services.subject);
@@ -222,13 +223,14 @@ Task<Answer> v2_subscribe(Call& call) {
   async_client::Subscription subscription{.topics = {}, .pattern = fields.text("topic_pattern").value_or("")};
   for (const json::JsonView& topic : fields.list("topics")) {
     subscription.topics.push_back(topic.string().value_or(""));
-    if (subscription.topics.back().empty()) fields.refuse_field("topics", "has to be a list of names");
+    if (subscription.topics.back().empty()) fields.refuse_field("topics", "must be an array of topic names");
   }
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   if (subscription.topics.empty() == subscription.pattern.empty())
-    co_return refuse(422, "either topics or topic_pattern has to be there");
+    co_return refuse(422, "specify either topics or topic_pattern");
   if ((*consumer)->membership() == nullptr && !(*consumer)->partitions().empty())
-    co_return refuse(409, 40903, "this consumer has partitions of its own: it cannot subscribe as well");
+    co_return refuse(409, 40903,
+                     "this consumer cannot subscribe, because it has manually assigned partitions");
   const auto subscribed = co_await (*consumer)->subscribe(std::move(subscription));
   if (!subscribed) co_return std::unexpected(subscribed.error());
   co_return no_content();
@@ -259,7 +261,8 @@ Task<Answer> v2_assign(Call& call) {
   const auto spots = spots_of(call, "partitions");
   if (!spots) co_return std::unexpected(spots.error());
   if ((*consumer)->membership() != nullptr)
-    co_return refuse(409, 40903, "this consumer has a subscription: it cannot have partitions of its own");
+    co_return refuse(409, 40903,
+                     "partitions cannot be assigned manually, because this consumer has a subscription");
   std::set<async_client::Spot> partitions;
   for (const auto& [spot, offset] : *spots) partitions.insert(spot);
   co_await (*consumer)->assign(std::move(partitions));
@@ -281,7 +284,7 @@ Task<Answer> v2_seek(Call& call) {
   async_client::Offsets places = spots_in(fields, "offsets");
   const async_client::Offsets times = spots_in(fields, "timestamps");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
-  if (places.empty() && times.empty()) co_return refuse(422, "either offsets or timestamps has to be there");
+  if (places.empty() && times.empty()) co_return refuse(422, "specify offsets or timestamps");
   const client::Isolation isolation = (*consumer)->options().isolation;
   for (const auto& [spot, time] : times) {
     auto found = co_await async_client::find_offset(call.kafka, spot.topic, spot.partition, time, isolation);

@@ -26,10 +26,12 @@ async_client::Bytes bytes_of(Fields& record, std::string_view name, v2::Format f
   if (!given) return std::nullopt;
   if (format == v2::Format::json) return std::string(given->text());
   auto text = given->string();
-  if (!text) record.refuse_field(name, fmt::format("has to be text in the format {}", v2::name_of(format)));
+  if (!text) record.refuse_field(name, fmt::format("must be a string in the format {}", v2::name_of(format)));
   if (!text || format == v2::Format::text) return text;
   auto bytes = from_base64(*text);
-  if (!bytes) record.refuse_field(name, "is no base64: send it so, or as json or text (Content-Type)");
+  if (!bytes)
+    record.refuse_field(name,
+                        "is not valid base64: encode it, or select the format json or text in Content-Type");
   return bytes;
 }
 
@@ -69,7 +71,7 @@ Json offset_json(const async_client::Stored& stored) {
 Task<Answer> v2_produce(Call& call) {
   const std::string_view type = call.request.field("Content-Type");
   if (type.contains("avro") || type.contains("jsonschema") || type.contains("protobuf"))
-    co_return refuse(415, "there is no schema registry: the formats are binary, json and text");
+    co_return refuse(415, "formats that need a schema registry are not supported: use binary, json or text");
   const v2::Format format = v2::format_in(type).value_or(v2::Format::binary);
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
@@ -82,9 +84,9 @@ Task<Answer> v2_produce(Call& call) {
   Fields fields(*body, 422);
   fields.pass_over({"key_schema", "key_schema_id", "value_schema", "value_schema_id"});
   const std::vector<json::JsonView> given = fields.needed_list("records");
-  if (given.empty()) fields.refuse_field("records", "has none");
+  if (given.empty()) fields.refuse_field("records", "must not be empty");
   if (given.size() > kRecordsMax)
-    fields.refuse_field("records", fmt::format("has more than {}", kRecordsMax));
+    fields.refuse_field("records", fmt::format("must not have more than {} elements", kRecordsMax));
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   std::vector<async_client::NewRecord> records;
   for (const json::JsonView& json : given) {

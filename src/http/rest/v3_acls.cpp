@@ -50,7 +50,7 @@ struct RuleWords {
       said.all = false;
       const auto found = std::ranges::find(words.subspan(1), std::string_view(*word));
       if (found == words.end())
-        fields.refuse_field(name, fmt::format("is one of {}", fmt::join(words.subspan(1), ", ")));
+        fields.refuse_field(name, fmt::format("must be one of {}", fmt::join(words.subspan(1), ", ")));
       return found == words.end() ? kAny : static_cast<std::int8_t>(found - words.begin());
     };
     said.type = number("resource_type", kTypeWords);
@@ -80,8 +80,8 @@ struct RuleWords {
 
 Trouble trouble_with_rules(ErrorCode code, const wire::NullableString& message) {
   if (code == ErrorCode::security_disabled)
-    return {.status = 400, .code = 40002, .message = std::string(message.value_or("there are no rules"))};
-  return async_client::trouble_of(code, "rules", message.value_or(""));
+    return {.status = 400, .code = 40002, .message = std::string(message.value_or("ACLs are disabled"))};
+  return async_client::trouble_of(code, "ACLs", message.value_or(""));
 }
 
 // Both answers tell rules so; in one a rule is its own resource.
@@ -180,7 +180,7 @@ Task<Answer> v3_create_acls(Call& call) {
     rules.push_back(whole_rule(rule));
     if (const auto read = rule.check(); !read) co_return std::unexpected(read.error());
     if (rules.size() <= kRulesMax) continue;
-    fields.refuse_field("data", fmt::format("has {} rules at most", kRulesMax));
+    fields.refuse_field("data", fmt::format("must not have more than {} ACLs", kRulesMax));
     break;
   }
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
@@ -191,12 +191,14 @@ Task<Answer> v3_create_acls(Call& call) {
 Task<Answer> v3_delete_acls(Call& call) {
   for (const auto& [name, value] : call.query) {
     if (std::ranges::find(kRuleParameters, std::string_view(name)) == kRuleParameters.end())
-      co_return refuse(400, fmt::format("rules are chosen by {} only", fmt::join(kRuleParameters, ", ")));
+      co_return refuse(400, fmt::format("ACLs can be filtered only by {}", fmt::join(kRuleParameters, ", ")));
   }
   Fields query(call.query);
   const RuleWords wanted = RuleWords::in(query);
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
-  if (wanted.all) co_return refuse(400, "say which rules: resource_type=TOPIC&resource_name=orders");
+  if (wanted.all)
+    co_return refuse(400,
+                     "specify which ACLs to delete, for example resource_type=TOPIC&resource_name=orders");
   const wire::AclFilter filter = wanted.filter();
   const wire::DeleteAclsRequest request{.filters = {&filter, 1}};
   const auto code_of = [](const wire::DeleteAclsResponse& response) {

@@ -212,13 +212,13 @@ Task<Answer> v3_alter_configs(Call& call) {
     if (operation == "DELETE")
       value.reset();
     else if (operation != "SET")
-      one.refuse_field("operation", "is SET or DELETE");
+      one.refuse_field("operation", "must be SET or DELETE");
     else if (!value)
       one.refuse_field("value", "is missing");
     changes.push_back({std::move(name), std::move(value)});
     fields.take_trouble(one);
   }
-  if (changes.empty()) fields.refuse_field("data", "has no changes");
+  if (changes.empty()) fields.refuse_field("data", "must not be empty");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   co_return co_await change(call, changes, validate_only);
 }

@@ -96,7 +96,7 @@ Outcome<const async_client::GroupMember*> find_member(const Call& call,
                                                       const async_client::DescribedGroup& group) {
   const auto found = std::ranges::find(group.members, call.parts[2], &async_client::GroupMember::id);
   if (found == group.members.end())
-    return refuse(404, 40403, "group " + call.parts[1] + " has no consumer " + call.parts[2]);
+    return refuse(404, 40403, "consumer group " + call.parts[1] + " has no consumer " + call.parts[2]);
   return &*found;
 }
 
@@ -159,7 +159,7 @@ Task<Answer> v3_assignment(Call& call) {
   const auto member = find_member(call, *group);
   if (!member) co_return std::unexpected(member.error());
   if (group->owner(call.parts[3], *partition) != *member)
-    co_return refuse(404, 40403, "the consumer has no such partition");
+    co_return refuse(404, 40403, "this partition is not assigned to the consumer");
   co_return json_answer(assignment_json(call, call.parts[3], *partition));
 }
 
@@ -218,9 +218,9 @@ Task<Answer> v3_lag(Call& call) {
   const auto found = std::ranges::find_if(
       all, [&](const Lag& one) { return one.topic == call.parts[2] && one.partition_index == *partition; });
   if (found == all.end())
-    co_return refuse(
-        404, 40403,
-        "group " + call.parts[1] + " has no offset of this partition and no member that reads it");
+    co_return refuse(404, 40403,
+                     "consumer group " + call.parts[1] +
+                         " has neither a committed offset nor an assigned member for this partition");
   const auto group = co_await async_client::describe_group(call.kafka, call.parts[1]);
   if (!group) co_return std::unexpected(group.error());
   co_return json_answer(lag_json(call, *found, group->owner(found->topic, found->partition_index)));

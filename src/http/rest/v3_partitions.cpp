@@ -84,7 +84,7 @@ Task<Answer> v3_partition(Call& call) {
 Task<Answer> v3_partition_offsets(Call& call) {
   Fields query(call.query);
   if (query.text("offset_type").value_or(kBothOffsets) != kBothOffsets)
-    query.refuse_field("offset_type", fmt::format("is {}", kBothOffsets));
+    query.refuse_field("offset_type", fmt::format("must be {}", kBothOffsets));
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   const auto found = co_await find_partition(call);
   if (!found) co_return std::unexpected(found.error());
@@ -177,7 +177,7 @@ Task<Answer> v3_topic_reassignments(Call& call) {
 
 Task<Answer> v3_reassignment(Call& call) {
   co_return refuse(404, 40403,
-                   "partition " + call.parts[2] + " of topic " + call.parts[1] + " is not being moved");
+                   "partition " + call.parts[2] + " of topic " + call.parts[1] + " is not being reassigned");
 }
 
 }  // namespace esc::http

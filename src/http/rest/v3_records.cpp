@@ -33,19 +33,20 @@ Data data_of(Fields& record, std::string_view name) {
   if (!given) return {};
   Fields fields = record.inner(*given, std::string(name));
   for (const auto schema : {"subject", "subject_name_strategy", "schema_id", "schema_version", "schema"}) {
-    if (fields.any(schema)) fields.refuse_field(schema, "is for a schema registry, and there is none");
+    if (fields.any(schema)) fields.refuse_field(schema, "requires a schema registry, which is not supported");
   }
   const std::string type = fields.text("type").value_or("JSON");
   const auto data = fields.any("data");
   std::optional<std::string> text = data ? data->string() : std::nullopt;
   if (type != "JSON" && type != "STRING" && type != "BINARY")
-    fields.refuse_field("type", "is BINARY, JSON or STRING: there is no schema registry");
+    fields.refuse_field(
+        "type", "must be BINARY, JSON or STRING; types that need a schema registry are not supported");
   if (!fields.has("data")) fields.refuse_field("data", "is missing");
   if (data && type == "JSON") text = data->text();
-  if (data && !text) fields.refuse_field("data", "has to be text");
+  if (data && !text) fields.refuse_field("data", "must be a string");
   if (text && type == "BINARY") {
     text = from_base64(*text);
-    if (!text) fields.refuse_field("data", "is no base64");
+    if (!text) fields.refuse_field("data", "is not valid base64");
   }
   record.take_trouble(fields);
   return {type, std::move(text)};
@@ -200,8 +201,8 @@ std::string lines_of(const Outcome<std::vector<Outcome<Json>>>& answers, std::si
 Task<Answer> store_all(Call& call, EventReader& events) {
   const bool alone = events.count() == 1;
   if (events.count() > kBodyEventsMax)
-    co_return refuse(
-        413, fmt::format("a body has at most {} events, unless the request stays open", kBodyEventsMax));
+    co_return refuse(413, fmt::format("a body must not have more than {} records, except in streaming mode",
+                                      kBodyEventsMax));
   ops::HttpAnswer answer{.content_type = "application/json", .body = {}};
   while (true) {
     std::vector<Outcome<Wanted>> some = events.next();
@@ -267,7 +268,7 @@ Task<Answer> v3_produce_batch(Call& call) {
   Fields fields(*body, 400);
   const std::vector<json::JsonView> entries = fields.needed_list("entries");
   if (entries.empty() || entries.size() > kBatchEntriesMax)
-    fields.refuse_field("entries", fmt::format("are 1 to {} records", kBatchEntriesMax));
+    fields.refuse_field("entries", fmt::format("must have 1 to {} records", kBatchEntriesMax));
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   std::vector<Outcome<Wanted>> wanted;
   std::vector<std::string> ids;

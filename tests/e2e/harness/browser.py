@@ -45,10 +45,10 @@ def page(running: Any, address: str, issuers: tuple[str, ...] = (), **options: A
     opened.goto(address)
     yield opened
     foreign = [url for url in asked if not url.startswith((address, *issuers, "data:", "blob:"))]
-    check(not foreign, f"the page asks others: {foreign}")
+    check(not foreign, f"the page sent requests to other origins: {foreign}")
     check(not errors, f"errors in the page: {errors}")
     forbidden = [text for text in said if "Content Security Policy" in text]
-    check(not forbidden, f"the page does what its policy forbids: {forbidden}")
+    check(not forbidden, f"the page violates its Content Security Policy: {forbidden}")
     window.close()
 
 

@@ -42,26 +42,26 @@ def the_sentence_tells_of_a_killed_leader_and_of_its_return(context: Context) ->
     cluster, address = start(context, TUNING)
     cluster.create_topic("orders", 2)
     with browser() as running, page(running, address) as opened:
-        opened.get_by_text("All well. 3 nodes answer; one may fail.").wait_for()
+        opened.get_by_text("Healthy. 3 of 3 nodes are up; the cluster tolerates one failure.").wait_for()
         cluster[2].kill()
-        opened.get_by_text("Node 2 does not answer. Writes go on; one more loss stops them.").wait_for()
+        opened.get_by_text("Node 2 is unreachable. Writes continue; one more node failure would stop them.").wait_for()
         check("warn" in opened.get_by_role("status").get_attribute("class"), "the sentence is marked")
         picture(context, opened, "node-2-is-gone")
         cluster[2].start()
-        opened.get_by_text("All well. 3 nodes answer; one may fail.").wait_for()
-        opened.locator(".log").get_by_text("Node 2 answers again").wait_for()
+        opened.get_by_text("Healthy. 3 of 3 nodes are up; the cluster tolerates one failure.").wait_for()
+        opened.locator(".log").get_by_text("Node 2 is up again").wait_for()
         for number in (2, 3):
             cluster[number].kill()
-        opened.get_by_text("It is not known how many partitions they have.").wait_for()
+        opened.get_by_text("The partition count is unknown.").wait_for()
         opened.get_by_role("link", name="Topics").click()
-        opened.get_by_role("cell", name="not known").first.wait_for()
+        opened.get_by_role("cell", name="unknown").first.wait_for()
         opened.get_by_role("link", name="orders").click()
-        opened.get_by_text("it is not known how many events there are").wait_for()
+        opened.get_by_text("The record count is unknown").wait_for()
         opened.get_by_role("link", name="Overview").click()
         cluster[1].kill()
-        opened.get_by_text("This node does not answer.").wait_for()
+        opened.get_by_text("Connection lost.").wait_for()
         cluster[1].spawn("--admin", address.removeprefix("http://"))
-        opened.get_by_text("This node does not answer.").wait_for(state="detached")
+        opened.get_by_text("Connection lost.").wait_for(state="detached")
 
 
 @test(timeout=240)
@@ -75,14 +75,14 @@ def an_event_sent_from_the_page_arrives_in_it_and_in_the_topic(context: Context)
         dialog.get_by_label("Partitions").fill("2")
         check("topic create orders.v1 --partitions 2" in dialog.locator("code").inner_text(), "the command that does the same")
         dialog.get_by_role("button", name="Create a topic").click()
-        opened.get_by_text("Waiting for events.").wait_for()
+        opened.get_by_text("Waiting for records.").wait_for()
 
-        opened.get_by_role("button", name="Send an event").click()
-        dialog.get_by_label("Key").fill(ODD)
-        dialog.get_by_label("Value").fill(ODD)
-        dialog.get_by_role("button", name="Send an event").click()
+        opened.get_by_role("button", name="Produce a record").click()
+        dialog.get_by_label("Key", exact=True).fill(ODD)
+        dialog.get_by_label("Value", exact=True).fill(ODD)
+        dialog.get_by_role("button", name="Produce a record").click()
         opened.get_by_text("on a majority of the nodes").wait_for()
-        event = opened.get_by_role("list", name="Events").get_by_role("listitem").first
+        event = opened.get_by_role("list", name="Records").get_by_role("listitem").first
         event.wait_for()
         check_equal(event.locator(".value").inner_text(), ODD, "the event as it is")
         check(opened.title() != "1", "text of users is text")
@@ -95,12 +95,12 @@ def an_event_sent_from_the_page_arrives_in_it_and_in_the_topic(context: Context)
         event.locator("summary").click()   # the list goes on when nothing is read
         cluster.produce("orders.v1", 0, [b"blue", b"green"])
         opened.get_by_text("green").wait_for()
-        opened.get_by_label("With the text").fill("blu")
+        opened.get_by_label("Contains text").fill("blu")
         opened.get_by_label("From", exact=True).fill("start")
         opened.get_by_text("blue").wait_for()
-        fitting = opened.get_by_role("list", name="Events").get_by_role("listitem")
+        fitting = opened.get_by_role("list", name="Records").get_by_role("listitem")
         eventually(lambda: fitting.count() == 1, what="only the event with the text")
-        opened.get_by_role("button", name="Show all events").click()
+        opened.get_by_role("button", name="Clear filters").click()
         opened.get_by_text("green").wait_for()
 
 
@@ -114,19 +114,19 @@ def a_topic_opens_with_its_newest_events_and_one_that_is_not_there_says_so(conte
         time.sleep(0.1)   # their times differ
     with browser() as running, page(running, address) as opened:
         opened.goto(f"{address}/#/topics/orders")
-        values = opened.get_by_role("list", name="Events").locator(".value")
+        values = opened.get_by_role("list", name="Records").locator(".value")
         every = [f"{partition}-{number:02}" for partition in (0, 1) for number in range(29, -1, -1)]
         eventually(lambda: values.all_inner_texts() == every[:50], what="the newest events of both partitions, the newest first")
         cluster.produce("orders", 1, [b"live"])
         eventually(lambda: values.all_inner_texts() == ["live", *every[:50]], what="what comes is on top")
         opened.mouse.wheel(0, 10_000)
         eventually(lambda: values.all_inner_texts() == ["live", *every], what="the older ones come as one scrolls")
-        check_equal(opened.get_by_role("button", name="Older events").count(), 0, "that was all")
+        check_equal(opened.get_by_role("button", name="Older records").count(), 0, "that was all")
 
         values.first.click()
         cluster.produce("orders", 0, [b"burst %d" % number for number in range(120)])
-        opened.get_by_text("The list stands still while you read.").wait_for()
-        opened.get_by_text("New events wait").wait_for()
+        opened.get_by_text("Live updates are paused while you read.").wait_for()
+        opened.get_by_text("New records are available").wait_for()
         check_equal(values.all_inner_texts(), ["live", *every], "what is read stays where it is")
         picture(context, opened, "read")
         values.first.click()
@@ -147,7 +147,7 @@ def a_topic_opens_with_its_newest_events_and_one_that_is_not_there_says_so(conte
         opened.goto(f"{address}/#/groups/100%")
         opened.get_by_role("heading", name="100%").wait_for()
         opened.goto(f"{address}/#/groups/.")
-        opened.get_by_text("A browser cannot ask for a name that is only dots.").wait_for()
+        opened.get_by_text('Browsers do not support the names "." and ".." in a URL.').wait_for()
 
 
 @test(timeout=240)
@@ -158,7 +158,7 @@ def a_topic_with_a_thousand_partitions_shows_older_events_and_those_that_come(co
     every = [f"{number:03}" for number in range(119, -1, -1)]
     with browser() as running, page(running, address) as opened:
         opened.goto(f"{address}/#/topics/wide")
-        values = opened.get_by_role("list", name="Events").locator(".value")
+        values = opened.get_by_role("list", name="Records").locator(".value")
         eventually(lambda: values.all_inner_texts() == every[:50], what="the newest events")
         cluster.produce("wide", 999, [b"live"])
         eventually(lambda: values.all_inner_texts() == ["live", *every[:50]], what="what comes is on top")
@@ -183,14 +183,14 @@ def a_link_leads_to_an_event_and_to_a_search(context: Context) -> None:
     with browser() as running, page(running, address) as opened:
         opened.goto(f"{address}/#/groups/billing")
         opened.get_by_role("link", name="7", exact=True).click()   # where the group stands
-        event = opened.get_by_role("list", name="Events").get_by_role("listitem")
-        event.first.get_by_text("Link to this event").wait_for()
+        event = opened.get_by_role("list", name="Records").get_by_role("listitem")
+        event.first.get_by_text("Link to this record").wait_for()
         check_equal(event.first.locator(".place").inner_text(), "1:7", "the event at which the group stands is open")
         check(opened.url.endswith("#/topics/orders/1/7"), f"its link: {opened.url}")
 
         event.first.get_by_role("button", name='"PAID"').click()   # only such events
-        opened.get_by_label("Where").fill('status = "PAID" and total > 550')
-        opened.get_by_text("to the end: 3 events found").wait_for()
+        opened.get_by_label("Filter", exact=True).fill('status = "PAID" and total > 550')
+        opened.get_by_text(": 3 records found").wait_for()
         opened.get_by_text("Columns").click()
         opened.get_by_label("total", exact=True).check()
         totals = ["total 560", "total 580", "total 590"]
@@ -213,7 +213,7 @@ def bytes_are_shown_as_what_they_are(context: Context) -> None:
     cluster.produce("binary", 0, list(events))
     with browser() as running, page(running, address) as opened:
         opened.goto(f"{address}/#/topics/binary?from=start")
-        shown = opened.get_by_role("list", name="Events").locator(".value")
+        shown = opened.get_by_role("list", name="Records").locator(".value")
         eventually(lambda: shown.all_inner_texts() == list(events.values()), what="each in its own way")
         shown.last.click()
         eventually(lambda: "ff fe" in opened.get_by_label("Value").inner_text(), what="byte by byte")
@@ -245,16 +245,16 @@ def daily_actions_are_on_the_page_with_their_commands(context: Context) -> None:
         opened.goto(f"{address}/#/topics/orders")
         act("Add partitions", "topic alter orders --partitions 3", Partitions="3")
         opened.get_by_text("in 3 partitions").wait_for()
-        act("Empty", "topic empty orders --execute", Type="orders")
+        act("Delete records", "topic delete-records orders --execute", Type="orders")
         eventually(lambda: web.get("/api/topics/orders")["events"] == 0, what="its events are gone")
-        act("Make one like this", "topic create copies --like orders", Name="copies")
+        act("Clone topic", "topic create copies --like orders", Name="copies")
         opened.get_by_role("heading", name="copies").wait_for()
         check_equal(web.get("/api/topics/copies")["total"], 3, "its partitions")
 
         opened.goto(f"{address}/#/groups/billing")
-        act("Forget a topic", "group delete billing --topic archive")
+        act("Delete offsets for a topic", "group delete billing --topic archive")
         act("Delete", "group delete billing")
-        opened.get_by_text("No consumer group has committed anything yet.").wait_for()
+        opened.get_by_text("There are no consumer groups yet.").wait_for()
 
 
 @test(timeout=240)
@@ -268,11 +268,11 @@ def a_group_that_nobody_reads_for_is_named_first(context: Context) -> None:
     web.post("/consumers/billing/instances/one/offsets", {"offsets": [{"topic": "orders", "partition": 0, "offset": 1}]})
     web.ask("DELETE", "/consumers/billing/instances/one")
     with browser() as running, page(running, address) as opened:
-        needs = opened.get_by_role("region", name="What needs you")
+        needs = opened.get_by_role("region", name="Needs attention")
         needs.get_by_text("billing", exact=False).first.wait_for()
         picture(context, opened, "needs-you")
         check_equal(needs.get_by_role("link", name="orders", exact=True).get_attribute("href"), "#/topics/orders/readers", "the topic")
-        needs.get_by_role("link", name="Look at the group").click()
+        needs.get_by_role("link", name="View consumer group").click()
         opened.get_by_role("heading", name="billing").wait_for()
         told = opened.locator("main > p[role=status]")
         told.wait_for()
@@ -286,16 +286,16 @@ def a_search_says_what_it_has_searched_and_when_it_has_ended(context: Context) -
     cluster.produce("orders", 0, [b"needle"] + [b"hay %d" % number for number in range(300)])
     with browser() as running, page(running, address) as opened:
         opened.goto(f"{address}/#/topics/orders")
-        values = opened.get_by_role("list", name="Events").locator(".value")
+        values = opened.get_by_role("list", name="Records").locator(".value")
         eventually(lambda: values.count() == 50, what="the newest events")
-        opened.get_by_label("With the text").fill("needle")
-        opened.get_by_text("Searched all events. New ones that fit appear here.").wait_for()
+        opened.get_by_label("Contains text").fill("needle")
+        opened.get_by_text("Searched all records. New matches appear here.").wait_for()
         eventually(lambda: values.all_inner_texts() == ["needle"], what="an event that is far back")
-        opened.get_by_label("With the text").fill("pin")
+        opened.get_by_label("Contains text").fill("pin")
         opened.get_by_label("From", exact=True).fill("start")
-        opened.get_by_text("Searched all events, to the end: none fits.").wait_for()
-        opened.get_by_label("With the text").fill("hay")
-        opened.get_by_text("Searched all events: these are the first 200 that fit.").wait_for()
+        opened.get_by_text("Searched all records: no matches.").wait_for()
+        opened.get_by_label("Contains text").fill("hay")
+        opened.get_by_text("Searched all records. Showing the first 200 matches.").wait_for()
         opened.get_by_label("Partition").fill("7")
         opened.get_by_text("topic orders has no such partition").wait_for()
         check_accessible(opened)
@@ -308,18 +308,18 @@ def the_console_works_below_a_path_of_a_proxy_that_lets_no_websocket_through(con
     cluster.create_topic("orders", 1)
     cluster.produce("orders", 0, [b"0"])
     with Proxy(int(address.rpartition(":")[2]), "/events") as proxy, browser() as running, page(running, f"{proxy.address}/") as opened:
-        opened.get_by_text("All well. 3 nodes answer; one may fail.").wait_for()
+        opened.get_by_text("Healthy. 3 of 3 nodes are up; the cluster tolerates one failure.").wait_for()
         opened.get_by_text("proxy_set_header Upgrade $http_upgrade;").wait_for()   # what it has left out
         opened.get_by_text("proxy_set_header Host $http_host;").wait_for()
         opened.get_by_role("link", name="Topics").click()
         opened.get_by_role("link", name="orders").click()
-        values = opened.get_by_role("list", name="Events").locator(".value")
+        values = opened.get_by_role("list", name="Records").locator(".value")
         eventually(lambda: values.all_inner_texts() == ["0"], what="the events that are there")
-        opened.get_by_role("button", name="Send an event").click()
+        opened.get_by_role("button", name="Produce a record").click()
         dialog = opened.get_by_role("dialog")
-        check("topic send orders --value" in dialog.locator("code").inner_text(), "the command that does the same")
-        dialog.get_by_label("Value").fill("1")
-        dialog.get_by_role("button", name="Send an event").click()
+        check("topic produce orders --value" in dialog.locator("code").inner_text(), "the command that does the same")
+        dialog.get_by_label("Value", exact=True).fill("1")
+        dialog.get_by_role("button", name="Produce a record").click()
         eventually(lambda: values.all_inner_texts() == ["1", "0"], what="and those that come")
 
 
@@ -332,11 +332,11 @@ def many_tabs_show_a_topic_and_go_on_when_their_node_was_away(context: Context) 
         tabs = [opened.context.new_page() for _ in range(7)]   # a browser has six connections to a host
         for tab in tabs:
             tab.goto(f"{address}/#/topics/orders")
-            tab.get_by_role("list", name="Events").get_by_text("0").first.wait_for()
-        tabs[-1].get_by_role("button", name="Send an event").click()
-        tabs[-1].get_by_label("Value").fill("1")
-        tabs[-1].get_by_role("dialog").get_by_role("button", name="Send an event").click()
-        values = [tab.get_by_role("list", name="Events").locator(".value") for tab in tabs]
+            tab.get_by_role("list", name="Records").get_by_text("0").first.wait_for()
+        tabs[-1].get_by_role("button", name="Produce a record").click()
+        tabs[-1].get_by_label("Value", exact=True).fill("1")
+        tabs[-1].get_by_role("dialog").get_by_role("button", name="Produce a record").click()
+        values = [tab.get_by_role("list", name="Records").locator(".value") for tab in tabs]
         eventually(lambda: all(each.all_inner_texts() == ["1", "0"] for each in values), what="the event is in every tab")
 
         cluster[1].kill()
@@ -361,7 +361,7 @@ def events_are_saved_as_they_are_and_no_spreadsheet_runs_them(context: Context) 
     cluster.produce("orders", 0, [value.encode() for value in values] + [b"\xff\xfe", None])
     with browser() as running, page(running, address) as opened:
         opened.goto(f"{address}/#/topics/orders")
-        shown = opened.get_by_role("list", name="Events").get_by_role("listitem")
+        shown = opened.get_by_role("list", name="Records").get_by_role("listitem")
         eventually(lambda: shown.count() == 9, what="the events are there")
         texts = shown.locator(".value")
         check({"null", "\\x1b[31mred\u2028"} <= set(texts.all_inner_texts()), f"text is shown as text: {texts.all_inner_texts()}")
@@ -406,8 +406,8 @@ def a_group_is_reset_after_a_preview_and_a_topic_deleted_after_its_name(context:
         check_equal(dialog.get_by_role("cell").all_inner_texts(), ["0", "0", "0"], "where it is since the reset")
 
         opened.goto(f"{address}/#/topics/orders")
-        opened.get_by_role("button", name="Delete").click()
-        confirm = dialog.get_by_role("button", name="Delete")
+        opened.get_by_role("button", name="Delete topic").click()
+        confirm = dialog.get_by_role("button", name="Delete topic")
         check(confirm.is_disabled(), "nothing is deleted without its name")
         dialog.get_by_label(re.compile("Type the topic")).fill("orders")
         confirm.click()
@@ -435,7 +435,7 @@ def every_screen_is_accessible_in_both_themes_and_fits_a_phone(context: Context)
                 for name, place in screens.items():
                     opened.goto(f"{address}/#/{place}")
                     opened.get_by_role("heading", level=1).wait_for()
-                    opened.wait_for_function("() => !document.body.innerText.includes('Asking the cluster')")
+                    opened.wait_for_function("() => !document.body.innerText.includes('Loading...')")
                     opened.wait_for_timeout(300)
                     picture(context, opened, f"{name}-{theme}-{size['width']}")
                     fits(opened)
@@ -477,8 +477,8 @@ def a_long_list_is_shown_a_page_at_a_time_and_found_again(context: Context) -> N
 def the_keyboard_is_enough(context: Context) -> None:
     _, address = start(context)
     with browser() as running, page(running, address) as opened:
-        opened.get_by_text("All well.").wait_for()
-        for _ in range(3):   # past "Skip to the content" and Overview
+        opened.get_by_text("Healthy.").wait_for()
+        for _ in range(3):   # past "Skip to content" and Overview
             opened.keyboard.press("Tab")
         opened.keyboard.press("Enter")
         opened.get_by_role("heading", name="Topics", level=1).wait_for()

@@ -63,7 +63,7 @@ def events_are_searched_on_the_node_by_their_fields(context: Context) -> None:
     check_equal(search(webs[0], "orders", 'customer.city = "city 3" and order > 890')[0], [899, 892], "a field within a field")
     check_equal(search(webs[0], "orders", "status = PAID", to="0")[0], [], "a range without events")
     refused = webs[0].ask("GET", "/stream/search?topic=orders&where=total%20%3E")
-    check_equal((refused.status, "there is no value behind >" in refused.json["message"]), (400, True), "what cannot be read is told")
+    check_equal((refused.status, "expected a value after >" in refused.json["message"]), (400, True), "what cannot be read is told")
     live = [data for event, _, data in webs[0].events("/stream/records?topic=orders&from=earliest&until=end&where=order=7"
                                                     "&fields=status,customer.city")
             if event == "message"]
@@ -201,7 +201,7 @@ def what_needs_somebody_comes_first_with_its_next_step(context: Context) -> None
 
     items = eventually(needs, 60, what="a group that nobody reads for needs somebody")
     check_equal((items[0]["group"], items[0]["commands"][1]), ("billing", ["group", "delete", "billing"]), "its next step")
-    check("15 events behind on orders" in items[0]["sentence"], items[0]["sentence"])
+    check("Lag on orders: 15 records" in items[0]["sentence"], items[0]["sentence"])
     check_equal([(late["topic"], late["lag_events"], late["unread"]) for late in items[0]["topics"]], [("orders", 15, [])], "on which topic")
     row = webs[2].get("/api/groups?topic=orders&sort=-lag_events")["groups"][0]
     check_equal((row["group"], row["lag_events"], row["level"] in ("warn", "bad"), row["topics"]), ("billing", 15, True, ["orders"]),
@@ -224,8 +224,8 @@ def every_daily_action_has_its_line(context: Context) -> None:
     check_equal(webs[0].get("/api/topics/orders")["events"], 10, "nothing has gone yet")
     webs[1].post("/api/topics/orders/empty", {"before": "4", "execute": True})
     eventually(lambda: webs[0].get("/api/topics/orders")["events"] == 6, what="four events are gone")
-    check("Nothing was changed" in succeeds(context, "topic", "empty", "orders", **at), "a preview")
-    succeeds(context, "topic", "empty", "orders", "--execute", **at)
+    check("Nothing was changed" in succeeds(context, "topic", "delete-records", "orders", **at), "a preview")
+    succeeds(context, "topic", "delete-records", "orders", "--execute", **at)
     eventually(lambda: webs[0].get("/api/topics/orders")["events"] == 0, what="the topic is empty")
 
     made = webs[0].post("/api/topics/orders/copy", {"name": "copy", "settings": {"segment.bytes": "1MiB"}}, 201)
@@ -234,9 +234,9 @@ def every_daily_action_has_its_line(context: Context) -> None:
     described = json.loads(succeeds(context, "topic", "describe", "second", "--output", "json", **at))
     check_equal(len(described["partitions"]), 3, "what is given goes before")
 
-    succeeds(context, "topic", "send", "second", "--key", "7", "--value", "{}", "--header", "source=shell", "--header", "empty",
+    succeeds(context, "topic", "produce", "second", "--key", "7", "--value", "{}", "--header", "source=shell", "--header", "empty",
              "--partition", "1", **at)
-    succeeds(context, "topic", "send", "second", "--key", "AAE=", "--tombstone", "--base64", "--partition", "1", **at)
+    succeeds(context, "topic", "produce", "second", "--key", "AAE=", "--tombstone", "--base64", "--partition", "1", **at)
     records = cluster.read("second", 1)
     check_equal([(record.key, record.value) for record in records], [(b"7", b"{}"), (b"\0\1", None)], "what was sent")
 

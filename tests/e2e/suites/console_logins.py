@@ -26,7 +26,7 @@ def start(context: Context) -> LoginCluster:
     config = properties(context, "root", PASSWORDS["root"], authority=cluster.files["ca"])
     as_root = ["--bootstrap", cluster.secure_bootstrap, "--command-config", config]
     esctl(context, *as_root, "acl", "allow", "ann", "read", "--topic", "ann-*", "--group", "ann-*")
-    esctl(context, *as_root, "config", "set", "kafka.rights=on")
+    esctl(context, *as_root, "config", "set", "kafka.authorization=on")
     return cluster
 
 
@@ -53,7 +53,7 @@ def rest_gives_what_the_user_may_have(context: Context) -> None:
 
     eventually(lambda: names(ann) == ["ann-orders"], what="ann sees only what she may")
     check_equal(names(root), ["ann-orders", "secrets"], "what root sees")
-    check("no right to see the state" in ann.get("/api/state")["sentence"], "ann is told how the cluster is")
+    check("need the Describe permission" in ann.get("/api/state")["sentence"], "ann is told how the cluster is")
     pages = {"attention": 200, "history": 403, "history?topic=ann-orders": 200, "topics/ann-orders": 200, "groups": 200}
     check_equal({each: ann.ask("GET", f"/api/{each}").status for each in pages}, pages, "what the console asks for by itself")
     config = properties(context, *ANN, authority=cluster.files["ca"])
@@ -72,7 +72,7 @@ def rest_gives_what_the_user_may_have(context: Context) -> None:
     slip = root.ask("DELETE", topics.replace("/topics", "/acls?principal=User:ann&topic=ann-orders"))
     check_equal(slip.status, 400, "a parameter that is unknown would let all rules of ann go")
     config = properties(context, *ROOT, authority=cluster.files["ca"])
-    esctl(context, "--bootstrap", cluster.secure_bootstrap, "--command-config", config, "config", "set", "kafka.rights=observe")
+    esctl(context, "--bootstrap", cluster.secure_bootstrap, "--command-config", config, "config", "set", "kafka.authorization=observe")
     eventually(lambda: b"esc_consumer_group_members" in ann.ask("GET", "/metrics").body, what="ACLs that are not enforced hide no metrics")
 
 
@@ -123,7 +123,7 @@ def an_ordinary_user_sees_her_topics_and_groups_and_is_told_nothing_wrong(contex
         root.post(f"/consumers/{group}/instances/one/offsets", {"offsets": [place | {"offset": 0}]})
     with browser() as running, page(running, f"http://127.0.0.1:{port}", viewport=DESK) as opened:
         log_in(opened, *ANN)
-        opened.get_by_text("You have no right to see the state of the cluster").wait_for()
+        opened.get_by_text("You need the Describe permission on the cluster").wait_for()
         picture(context, opened, "overview")
         opened.get_by_role("link", name="consumer groups", exact=True).click()
         opened.get_by_role("heading", name="Consumer groups", level=1).wait_for()
@@ -134,8 +134,8 @@ def an_ordinary_user_sees_her_topics_and_groups_and_is_told_nothing_wrong(contex
         opened.get_by_role("link", name="ann-readers").wait_for()   # who reads it
         picture(context, opened, "topic")
         opened.get_by_role("link", name="Nodes").click()
-        opened.get_by_text("You have no right to see the state of the cluster").wait_for()
-        check_equal(opened.get_by_text("No node answers.").count(), 0, "what is not so")
+        opened.get_by_text("You need the Describe permission on the cluster").wait_for()
+        check_equal(opened.get_by_text("No node is reachable.").count(), 0, "what is not so")
     check_equal(root.get("/api/refusals")["refusals"], [], "refusals of one who has only looked")
 
 
@@ -152,30 +152,30 @@ def an_administrator_locks_a_user_out_and_gives_rights_on_the_page(context: Cont
             check_accessible(opened)
             picture(context, opened, "log-in")
             log_in(opened, "root", "guess")
-            opened.get_by_text("the log of the node has the cause under number").wait_for()
+            opened.get_by_text("the cause is in the server log under number").wait_for()
             log_in(opened, "root", PASSWORDS["root"])
-            opened.get_by_text("All well. 3 nodes answer; one may fail.").wait_for()
+            opened.get_by_text("Healthy. 3 of 3 nodes are up; the cluster tolerates one failure.").wait_for()
 
             opened.get_by_role("link", name="Access").click()
-            opened.get_by_text("Rules hold").wait_for()
+            opened.get_by_text("Enforced", exact=True).wait_for()
             opened.get_by_role("cell", name="topic ann-*").wait_for()
             check_accessible(opened)
             picture(context, opened, "access")
-            opened.get_by_role("button", name="Allow something").click()
+            opened.get_by_role("button", name="Add ACL").click()
             dialog = opened.get_by_role("dialog")
             dialog.get_by_label("User").fill("ann")
-            dialog.get_by_label("May").select_option("produce")
+            dialog.get_by_label("Operation").select_option("produce")
             dialog.get_by_label("Topic").fill("secrets")
             check("acl allow ann produce --topic secrets" in dialog.locator("code").inner_text(), "the command that does the same")
-            dialog.get_by_role("button", name="Allow something").click()
+            dialog.get_by_role("button", name="Add ACL").click()
             opened.get_by_role("cell", name="topic secrets").wait_for()
             eventually(lambda: names(Web(port, login=ANN)) == ["ann-orders", "secrets"], what="the right holds")
 
-            row = opened.get_by_role("row").filter(has_text="may log in").filter(has_text="ann")
+            row = opened.get_by_role("row").filter(has_text="active").filter(has_text="ann")
             row.get_by_role("button", name="Lock").click()
             check("user alter ann --lock" in dialog.locator("code").inner_text(), "the command that does the same")
             dialog.get_by_role("button", name="Lock").click()
-            opened.get_by_role("cell", name="locked out").wait_for()
+            opened.get_by_role("cell", name="locked", exact=True).wait_for()
             eventually(lambda: Web(port, login=ANN).ask("GET", "/topics").status == 401, what="ann is locked out")
             opened.get_by_role("button", name="Log out").click()
             opened.get_by_role("heading", name="Log in").wait_for()
@@ -183,7 +183,7 @@ def an_administrator_locks_a_user_out_and_gives_rights_on_the_page(context: Cont
             fits(opened)
             log_in(opened, "root", PASSWORDS["root"])
             opened.get_by_role("link", name="Access").click()
-            opened.get_by_role("cell", name="locked out").wait_for()
+            opened.get_by_role("cell", name="locked", exact=True).wait_for()
             fits(opened)
             picture(context, opened, "access-phone")
     told = json.loads(esctl(context, "--output", "json", "user", "--socket", cluster[2].own_socket, "list"))

@@ -17,7 +17,7 @@ function half(bits: number): number {
 function argument(cursor: Cursor, info: number): number | bigint {
   if (info < 24) return info
   const size = ([1, 2, 4, 8] as const)[info - 24]
-  if (size === undefined) throw new RangeError('no such length')
+  if (size === undefined) throw new RangeError('invalid length')
   return cursor.unsigned(size)
 }
 
@@ -28,7 +28,7 @@ function simple(cursor: Cursor, info: number): Value | typeof BREAK {
   if (info === 26) return cursor.float(4)
   if (info === 27) return cursor.float(8)
   if (info === ENDLESS) return BREAK
-  throw new RangeError('no such value')
+  throw new RangeError('invalid value')
 }
 
 // Until its end, where the length was not known to the writer.
@@ -38,7 +38,7 @@ function many(cursor: Cursor, info: number, each: () => Value | typeof BREAK): V
   while (all.length < length) {
     const value = each()
     if (value === BREAK && length === Infinity) break
-    if (value === BREAK) throw new RangeError('an end where none may be')
+    if (value === BREAK) throw new RangeError('unexpected break code')
     all.push(value)
   }
   return all
@@ -74,7 +74,7 @@ function next(cursor: Cursor, depth: number): Value | typeof BREAK {
   const info = first & 0x1f
   const one = (): Value => {
     const value = next(cursor, depth + 1)
-    if (value === BREAK) throw new RangeError('an end where none may be')
+    if (value === BREAK) throw new RangeError('unexpected break code')
     return value
   }
   switch (first >> 5) {
@@ -86,7 +86,7 @@ function next(cursor: Cursor, depth: number): Value | typeof BREAK {
       return stringOf(cursor, info, depth)
     case 3: {
       const text = textOf(stringOf(cursor, info, depth))
-      if (text === undefined) throw new RangeError('a text is none')
+      if (text === undefined) throw new RangeError('invalid text')
       return text
     }
     case 4:
@@ -111,6 +111,6 @@ function next(cursor: Cursor, depth: number): Value | typeof BREAK {
 export function cbor(bytes: Uint8Array): Value {
   const cursor = new Cursor(bytes)
   const value = next(cursor, 0)
-  if (value === BREAK || !cursor.done) throw new RangeError('something follows')
+  if (value === BREAK || !cursor.done) throw new RangeError('trailing bytes')
   return value
 }

@@ -9,7 +9,7 @@ export class Cursor {
   }
 
   take(size: number): Uint8Array {
-    if (size > this.bytes.length - this.at) throw new RangeError('more is wanted than there is')
+    if (size > this.bytes.length - this.at) throw new RangeError('unexpected end of data')
     this.at += size
     return this.bytes.subarray(this.at - size, this.at)
   }
@@ -39,7 +39,7 @@ export class Cursor {
   // So many items follow; each has a byte at least, so that a wrong number costs nothing.
   length(size: 1 | 2 | 4 | 8): number {
     const length = Number(this.unsigned(size))
-    if (length > this.bytes.length - this.at) throw new RangeError('more is wanted than there is')
+    if (length > this.bytes.length - this.at) throw new RangeError('unexpected end of data')
     return length
   }
 

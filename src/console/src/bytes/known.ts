@@ -34,7 +34,7 @@ function numberOf(bytes: Uint8Array): Known | undefined {
   const whole = new Cursor(bytes).signed(size)
   const float = size === 8 && typeof whole === 'bigint' ? new Cursor(bytes).float(8) : 0
   const moderate = Math.abs(float) > 1e-9 && Math.abs(float) < 1e15
-  return { kind: `number of ${size} bytes`, text: String(moderate ? float : whole) }
+  return { kind: `${size * 8}-bit number`, text: String(moderate ? float : whole) }
 }
 
 // Serializers of a schema registry say which schema it is; without it Avro has no names and no types. JSON and a single text can be read.

@@ -4,7 +4,7 @@ import { DEPTH_MAX, Pairs, textOf, type Value } from './value'
 
 function text(bytes: Uint8Array): string {
   const found = textOf(bytes)
-  if (found === undefined) throw new RangeError('a text is none')
+  if (found === undefined) throw new RangeError('invalid text')
   return found
 }
 
@@ -56,6 +56,6 @@ function next(cursor: Cursor, depth: number): Value {
 export function messagePack(bytes: Uint8Array): Value {
   const cursor = new Cursor(bytes)
   const value = next(cursor, 0)
-  if (!cursor.done) throw new RangeError('something follows')
+  if (!cursor.done) throw new RangeError('trailing bytes')
   return value
 }

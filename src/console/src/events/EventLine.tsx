@@ -54,18 +54,18 @@ function Opened({ record: cut, topic, cluster, filter, stored }: LineOptions & {
   const load = () => void whole(topic, cut).then(setRecord, (error: Error) => setTrouble(error.message))
   return (
     <>
-      {cut.transaction === 'aborted' && <p>Its transaction was aborted: consumers that read what is committed never get it.</p>}
+      {cut.transaction === 'aborted' && <p>The transaction of this record was aborted, so <code>read_committed</code> consumers skip it.</p>}
       {isUndecided(cut) && (
         <p>
-          Its transaction <a href={link('topics', topic, 'transactions')}>is open</a>, or an older one in this partition is.
+          The transaction of this record, or an older one in this partition, <a href={link('topics', topic, 'transactions')}>is still open</a>.
         </p>
       )}
-      {record.value ? <Full name="Value" bytes={record.value} filter={filter} /> : <p className="quiet">It has no value: a tombstone.</p>}
+      {record.value ? <Full name="Value" bytes={record.value} filter={filter} /> : <p className="quiet">This record is a tombstone (null value).</p>}
       <Headers record={record} />
       {trouble && <Trouble text={trouble} />}
       <div className="buttons">
-        <a href={link('topics', topic, record.partition, record.offset)}>Link to this event</a>
-        {!isWhole(record) && <button onClick={load}>Show all of it</button>}
+        <a href={link('topics', topic, record.partition, record.offset)}>Link to this record</a>
+        {!isWhole(record) && <button onClick={load}>Load the full record</button>}
         {cluster.may_change && isWhole(record) && <SendAgain topic={topic} cluster={cluster} record={record} stored={stored} />}
       </div>
     </>

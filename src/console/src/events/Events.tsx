@@ -29,7 +29,7 @@ function Save({ topic, records }: { topic: string; records: EventRecord[] }) {
       for (const record of records) all.push(await whole(topic, record))
       write(topic, all)
     } catch (error) {
-      setTrouble(`Nothing is saved. ${(error as Error).message}`)
+      setTrouble(`The records could not be saved. ${(error as Error).message}`)
     }
     setBusy(false)
   }
@@ -97,11 +97,11 @@ function Filters({ look, again }: { look: Look; again: () => void }) {
   const filtered = wish.from + wish.partition + wish.key + wish.text + wish.where !== ''
   return (
     <div className="fields">
-      <SearchField label="From" value={typed} set={setTyped} proposed={PLACES} holder="the newest, live" />
+      <SearchField label="From" value={typed} set={setTyped} proposed={PLACES} holder="newest, live" />
       <Field label="Partition" value={wish.partition} set={setters.partition} type="number" />
-      <SearchField label="With the key" value={wish.key} set={setters.key} />
-      <SearchField label="With the text" value={wish.text} set={setters.text} />
-      <SearchField label="Where" value={wish.where} set={setters.where} holder="status = PAID and total > 100" />
+      <SearchField label="Key equals" value={wish.key} set={setters.key} />
+      <SearchField label="Contains text" value={wish.text} set={setters.text} />
+      <SearchField label="Filter" value={wish.where} set={setters.where} holder="status = PAID and total > 100" />
       {filtered && (
         <button
           onClick={() => {
@@ -109,7 +109,7 @@ function Filters({ look, again }: { look: Look; again: () => void }) {
             again()
           }}
         >
-          Show all events
+          Clear filters
         </button>
       )}
     </div>
@@ -147,12 +147,12 @@ function Listed({ look, made, paused, options }: { look: Look; made: number; pau
           {reader.reads && wish.from === '' ? reading(shown) : told(wish, shown)}
         </p>
       )}
-      {shown.progress && <progress value={shown.progress.share} aria-label="Searched" />}
-      {event && shown.records.length > 0 && !shown.records.some((record) => placeIn(record) === event) && <p>The event {event} is gone. This is what follows it.</p>}
+      {shown.progress && <progress value={shown.progress.share} aria-label="Search progress" />}
+      {event && shown.records.length > 0 && !shown.records.some((record) => placeIn(record) === event) && <p>Record {event} no longer exists. The list starts at the next record.</p>}
       {shown.passed > 0 && <p className="quiet">{passed(shown)}</p>}
       {shown.earlier && (
         <button disabled={shown.busy} onClick={() => list?.earlier()}>
-          Earlier events
+          Older records
         </button>
       )}
       <div>
@@ -163,7 +163,7 @@ function Listed({ look, made, paused, options }: { look: Look; made: number; pau
             </button>
           )}
         </div>
-        <Still label="Events" still={wish.from !== ''} list={reader.setBox} moved={reader.moved}>
+        <Still label="Records" still={wish.from !== ''} list={reader.setBox} moved={reader.moved}>
           {shown.records.map((record) => (
             <EventLine
               key={placeIn(record)}
@@ -179,7 +179,7 @@ function Listed({ look, made, paused, options }: { look: Look; made: number; pau
       </div>
       {shown.more && shown.records.length > 0 && (
         <button disabled={shown.busy} onClick={() => list?.more()}>
-          {wish.from === '' ? 'Older events' : 'Later events'}
+          {wish.from === '' ? 'Older records' : 'Newer records'}
         </button>
       )}
     </>
@@ -187,7 +187,7 @@ function Listed({ look, made, paused, options }: { look: Look; made: number; pau
 }
 
 export function Events({ topic, made, cluster }: { topic: string; made: number; cluster: Cluster }) {
-  useTitle(`${topic}, events`)
+  useTitle(`${topic}, records`)
   const look = useLook(topic)
   const [paused, setPaused] = useState(false)
   const [sent, setSent] = useState<Stored>()
@@ -196,7 +196,7 @@ export function Events({ topic, made, cluster }: { topic: string; made: number; 
   const understood = wish.from === '' || placeOf(wish.from) !== undefined
   return (
     <Card
-      title="Events"
+      title="Records"
       aside={
         <div className="buttons">
           {cluster.may_change && <SendEvent {...options} />}
@@ -211,7 +211,7 @@ export function Events({ topic, made, cluster }: { topic: string; made: number; 
       {understood ? (
         <Listed key={JSON.stringify([wish, made])} look={look} made={made} paused={paused} options={options} />
       ) : (
-        <Trouble text={`"${look.typed}" is no place in a topic. These are: start, an offset, 14:30, 2026-03-01 14:30, 2h (ago).`} />
+        <Trouble text={`"${look.typed}" is not a valid position. Enter start, an offset, a time (14:30, 2026-03-01 14:30) or an age (2h).`} />
       )}
       <Command line={readingLine(cluster.kafka, wish)} />
     </Card>

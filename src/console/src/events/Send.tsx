@@ -14,7 +14,7 @@ export interface Stored {
 const KINDS: [string, string][] = [
   ['text', 'text'],
   ['base64', 'base64'],
-  ['hex', 'hexadecimal digits'],
+  ['hex', 'hexadecimal'],
 ]
 
 function Sending(props: { topic: string; cluster: Cluster; begin: Draft; title: string; stored: (place: Stored, draft: Draft) => void }) {
@@ -37,19 +37,19 @@ function Sending(props: { topic: string; cluster: Cluster; begin: Draft; title: 
         stored(await ask<Stored>(`/v3/clusters/${part(cluster.cluster_id)}/topics/${part(topic)}/records`, 'POST', bodyOf(draft)), draft)
       }}
     >
-      <Field label="Key" value={draft.key} set={set('key')} hint="Events of one key stay in order. May be empty." />
+      <Field label="Key" value={draft.key} set={set('key')} hint="Optional. Records with the same key stay in order." />
       {!draft.nothing && <Field label="Value" value={draft.value} set={set('value')} type="area" />}
       <label>
-        <input type="checkbox" checked={draft.nothing} onChange={(event) => setDraft({ ...draft, nothing: event.target.checked })} /> Tombstone: a compacted
-        topic forgets what it has
+        <input type="checkbox" checked={draft.nothing} onChange={(event) => setDraft({ ...draft, nothing: event.target.checked })} /> Tombstone (null value):
+        compaction deletes this key
       </label>
       <details>
-        <summary>Headers, partition, binary</summary>
+        <summary>Headers, partition and encoding</summary>
         <div className="fields">
-          <Field label="Headers" value={draft.headers} set={set('headers')} type="area" hint="A line each: name=value" />
-          <Field label="Event id" value={draft.id} set={set('id')} hint="With one, a topic that remembers ids stores it once." />
-          <Field label="Partition" value={draft.partition} set={set('partition')} type="number" hint="Chosen by the key when empty." />
-          <Field label="All of this is" value={draft.kind} set={set('kind')} choices={KINDS} />
+          <Field label="Headers" value={draft.headers} set={set('headers')} type="area" hint="One name=value pair per line" />
+          <Field label="Event id" value={draft.id} set={set('id')} hint="Optional. A topic with deduplication stores each event id once." />
+          <Field label="Partition" value={draft.partition} set={set('partition')} type="number" hint="Leave empty to partition by key." />
+          <Field label="Encoding" value={draft.kind} set={set('kind')} choices={KINDS} />
         </div>
       </details>
     </Form>
@@ -60,12 +60,12 @@ function Sending(props: { topic: string; cluster: Cluster; begin: Draft; title: 
 export function SendEvent({ topic, cluster, stored }: { topic: string; cluster: Cluster; stored: (place: Stored) => void }) {
   const [last, setLast] = useState(EMPTY)
   return (
-    <Opener name="Send an event">
+    <Opener name="Produce a record">
       <Sending
         topic={topic}
         cluster={cluster}
         begin={last}
-        title={`Send an event to ${topic}`}
+        title={`Produce a record to ${topic}`}
         stored={(place, draft) => {
           setLast(draft)
           stored(place)
@@ -77,8 +77,8 @@ export function SendEvent({ topic, cluster, stored }: { topic: string; cluster: 
 
 export function SendAgain({ topic, cluster, record, stored }: { topic: string; cluster: Cluster; record: EventRecord; stored: (place: Stored) => void }) {
   return (
-    <Opener name="Send again">
-      <Sending topic={topic} cluster={cluster} begin={draftOf(record)} title={`Send a copy of this event to ${topic}`} stored={stored} />
+    <Opener name="Produce a copy">
+      <Sending topic={topic} cluster={cluster} begin={draftOf(record)} title={`Produce a copy of this record to ${topic}`} stored={stored} />
     </Opener>
   )
 }

@@ -66,7 +66,7 @@ export function useMembers(bytes: Bytes | null): Piece[] {
 function Members({ all, filter }: { all: Piece[]; filter: ((condition: string) => void) | undefined }): ReactNode {
   return all.map((piece, index) =>
     filter && piece.path ? (
-      <button key={index} type="button" className="member" title={`Only events with ${condition(piece)}`} onClick={() => filter(condition(piece))}>
+      <button key={index} type="button" className="member" title={`Filter by ${condition(piece)}`} onClick={() => filter(condition(piece))}>
         {visible(piece.text)}
       </button>
     ) : (
@@ -89,10 +89,10 @@ export function Full({ name, bytes, filter }: { name: string; bytes: Bytes; filt
       </pre>
       <p className="quiet">
         {name}: {kind || (json ? 'JSON' : 'text')}, {size(bytes.size)}
-        {cut && '. This is its beginning'}
+        {cut && ' (truncated)'}
         {kind !== PLAIN && bytes.size > 0 && (
           <button type="button" className="plain" aria-pressed={plain} onClick={() => setPlain(!plain)}>
-            Byte by byte
+            Hex dump
           </button>
         )}
       </p>

@@ -23,10 +23,10 @@ function encoded({ kind }: Draft, text: string): Uint8Array {
     try {
       return bytesOf({ base64: bare, size: 0 })
     } catch {
-      throw new Error(`This is no base64: ${text}`)
+      throw new Error(`Invalid base64: ${text}`)
     }
   }
-  if (!/^(0x)?([\da-f]{2})*$/i.test(bare)) throw new Error(`These are no bytes of two hexadecimal digits each: ${text}`)
+  if (!/^(0x)?([\da-f]{2})*$/i.test(bare)) throw new Error(`Expected two hexadecimal digits per byte: ${text}`)
   return Uint8Array.from(bare.replace(/^0x/i, '').match(/../g) ?? [], (digits) => parseInt(digits, 16))
 }
 
@@ -60,7 +60,7 @@ export function wordsOf(topic: string, draft: Draft): string[] {
   for (const { name, value } of headersOf(draft)) words.push('--header', value ? `${name}=${written(value)}` : name)
   if (draft.partition) words.push('--partition', draft.partition)
   if (!plain) words.push('--base64')
-  return ['topic', 'send', ...named(topic, ...words)]
+  return ['topic', 'produce', ...named(topic, ...words)]
 }
 
 // A copy of an event. Its id is left out: with it a topic that remembers ids would not store the copy.

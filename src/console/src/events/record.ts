@@ -46,6 +46,6 @@ export async function whole(topic: string, record: EventRecord): Promise<EventRe
   const { partition, offset } = record
   const page = await ask<EventPage>(`/api/topics/${part(topic)}/events?${query({ partition, at: offset, limit: 1 })}`)
   const found = page.events[0]
-  if (found?.offset !== offset) throw new Error(`The event ${partition}:${offset} is gone, and only its beginning is here.`)
+  if (found?.offset !== offset) throw new Error(`Record ${partition}:${offset} cannot be loaded in full because it no longer exists.`)
   return readable(found)
 }

@@ -1,42 +1,42 @@
 // What a list of events shows, and what came of a search, in a sentence.
-import { compact, count, duration, moment, several, word } from '../text'
+import { compact, duration, moment, several, word } from '../text'
 import { lengthOf } from '../typed'
 import { searches, type Shown, type Wish } from './listing'
 
 function areaOf({ from, partition }: Wish): string {
-  const where = partition ? ` of partition ${partition}` : ''
-  if (from === '' || from === 'start') return `all events${where}`
+  const where = partition ? ` in partition ${partition}` : ''
+  if (from === '' || from === 'start') return `all records${where}`
   const length = lengthOf(from)
-  if (length !== undefined) return `the events${where} of the last ${duration(length)}`
-  return from.startsWith('ms:') ? `the events${where} since ${moment(Number(from.slice(3)))}` : `the events${where} from offset ${from} on`
+  if (length !== undefined) return `the records${where} of the last ${duration(length)}`
+  return from.startsWith('ms:') ? `the records${where} since ${moment(Number(from.slice(3)))}` : `the records${where} from offset ${from}`
 }
 
 function searching({ progress, records, searched }: Shown): string {
-  if (!progress) return 'Searching.'
+  if (!progress) return 'Searching...'
   const reached = progress.reached === null ? '' : `, at ${moment(progress.reached)}`
   const left = progress.left_ms === null ? '' : `, ${duration(progress.left_ms)} left`
-  return `Searched ${compact(searched)} events${reached}: ${records.length} fit. ${Math.floor(100 * progress.share)} %${left}.`
+  return `Searched ${compact(searched)} records${reached}: ${records.length} found. ${Math.floor(100 * progress.share)} %${left}.`
 }
 
 export function told(wish: Wish, shown: Shown): string {
   const { records, busy, more, searched } = shown
   const newest = wish.from === ''
   if (!searches(wish)) {
-    if (records.length > 0) return newest ? 'The newest first, and those that come.' : 'In their order. What comes appears at the end.'
-    return busy && newest ? 'Asking for the newest events.' : 'Waiting for events.'
+    if (records.length > 0) return newest ? 'Newest first, live' : 'Oldest first. New records are appended.'
+    return busy && newest ? 'Loading the newest records...' : 'Waiting for records.'
   }
   if (busy) return searching(shown)
-  if (newest) return `Searched ${more ? `the last ${several(searched, 'event')}` : areaOf(wish)}. New ones that fit appear here.`
-  if (more) return `Searched ${areaOf(wish)}: these are the first ${records.length} that fit.`
-  return `Searched ${areaOf(wish)}, to the end: ${records.length === 0 ? 'none fits' : `${several(records.length, 'event')} found`}.`
+  if (newest) return `Searched ${more ? `the last ${several(searched, 'record')}` : areaOf(wish)}. New matches appear here.`
+  if (more) return `Searched ${areaOf(wish)}. Showing the first ${records.length} matches.`
+  return `Searched ${areaOf(wish)}: ${records.length === 0 ? 'no matches' : `${several(records.length, 'record')} found`}.`
 }
 
 export function reading({ waiting }: Shown): string {
-  return `The list stands still while you read.${waiting > 0 ? ' New events wait.' : ''}`
+  return `Live updates are paused while you read.${waiting > 0 ? ' New records are available.' : ''}`
 }
 
 export function passed({ passed: events }: Shown): string {
-  return events === 0 ? '' : `${count(events)} more passed by: too many came at once.`
+  return events === 0 ? '' : `Skipped ${several(events, 'record')} because too many arrived at once.`
 }
 
 // kcat's words for the same place.
