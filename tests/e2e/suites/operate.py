@@ -1,4 +1,4 @@
-"""The commands of docs/OPERATE.md and docs/SECURITY.md, word for word and in their order, by an ordinary user of servers that run systemd."""
+"""Runs the commands of the install, operations and security pages word for word, as an ordinary user on servers with systemd."""
 
 import json
 import re
@@ -13,17 +13,19 @@ from harness.machines import USER, Servers, machine, needs, package_of_the_last_
 from harness.pages import Block, commands
 from suites.upgrade import LEVEL
 
-PAGE, SECURITY = "docs/OPERATE.md", "docs/SECURITY.md"
-ONE_SERVER, CLUSTER, BACKUP = "Install one server", "Install a cluster", "Back up and restore"
-CLOSING = "Close an open cluster"
-MAJORITY_LOST, ALL_LOST = "The majority has lost its disks", "All nodes have lost their data"
+PAGES = ("docs/install.md", "docs/reference/security.md", "docs/operations.md")  # followed in this order
+SECURITY = "docs/security.md"
+ONE_SERVER, CLUSTER, BACKUP = "Install a single node", "Install a cluster", "Back up and restore"
+DECOMMISSION = "Decommission a node"
+GUIDED = ("Add a secure listener", "Enforce TLS and authentication")  # their commands print further commands
+MAJORITY_LOST, ALL_LOST = "Recover from data loss on a majority of nodes", "Restore a cluster from a backup"
 PLACE = re.compile(r"# On (each node|each other node|one node|the server|node (\d))\b")
 EXIT_CODE = re.compile(r"^(\s*)(.*\S)\s+# exit code (\d+)\b.*$", re.MULTILINE)
 
 
 @dataclass
 class Operator:
-    """Does what the page says. His events are written with acks=all, and must be there whatever he does."""
+    """Follows the pages. Its records are written with acks=all, and must survive every procedure."""
     servers: Servers
     package: Path
     old_package: Path
@@ -40,7 +42,7 @@ class Operator:
             return others if "other" in place[1] else [first, *others]
         return [int(place[2] or first)]
 
-    def carry_out(self, block: Block) -> None:
+    def run_block(self, block: Block) -> None:
         script = EXIT_CODE.sub(r"\1{ code=0; \2 || code=$?; [ $code = \3 ]; }", block.text)
         for capitals, word in self.own_words.items():
             script = script.replace(capitals, word)
@@ -52,11 +54,13 @@ class Operator:
                 log = server.machine.shell("journalctl --no-pager --unit=escd --lines=20 || true")
                 raise AssertionError(f"{block.place} on events-{number}: {error}\n{log}") from None
 
-    def follow(self, section: str, steps: int | None = None, unknown: str = "nothing", page: str = PAGE) -> None:
-        """Leaves out the lines that begin with a command which his release does not know."""
-        for block in [block for block in commands(page) if block.section == section][:steps]:
+    def follow(self, section: str, steps: int | None = None, unknown: str = "nothing", pages: tuple[str, ...] = PAGES) -> None:
+        """Runs the commands of a section, except the lines that begin with `unknown`."""
+        blocks = [block for page in pages for block in commands(page) if block.section == section]
+        check(len({block.page for block in blocks}) == 1, f"exactly one of {pages} must have commands under {section!r}")
+        for block in blocks[:steps]:
             known = [line for line in block.text.splitlines() if not line.startswith(unknown)]
-            self.carry_out(replace(block, text="\n".join(known) + "\n"))
+            self.run_block(replace(block, text="\n".join(known) + "\n"))
 
     def kcat(self, *arguments: str, text: str | None = None) -> str:
         """At the first node, which need not lead anything."""
@@ -73,17 +77,17 @@ class Operator:
         found = self.kcat("-C", "-t", "events", "-o", "beginning", "-e", "-q").splitlines() if self.events else []
         check_equal(sorted(found), sorted(self.events), f"events after {section!r}")
 
-    # What has happened when he turns to a section.
+    # Preconditions of the sections.
 
-    def begin_anew(self, numbers: tuple[int, ...], package: Path | None = None, directory: str = ".") -> None:
-        """With servers that have never seen escd; the package is in a directory of his own."""
+    def start_fresh(self, numbers: tuple[int, ...], package: Path | None = None, directory: str = ".") -> None:
+        """Starts new servers without escd, and copies the package to them."""
         self.events = []
         self.servers.remove()
         for number in numbers:
             self.servers.start(number).put(package or self.package, directory)
 
     def has_the_last_release(self) -> None:
-        self.begin_anew((1, 2, 3), self.old_package)
+        self.start_fresh((1, 2, 3), self.old_package)
         self.follow(CLUSTER, unknown="sudo escd doctor")
         self.write()
         for server in self.servers.up.values():
@@ -95,8 +99,8 @@ class Operator:
         self.kcat("-G", "billing", "-X", "auto.offset.reset=earliest", "-X", "session.timeout.ms=15000", "-e", "-q", "events")
         eventually(lambda: not json.loads(self.ask("group describe billing"))["members"], 60, 0.5, "the consumers have left")
 
-    def does_what_he_is_told(self, command: str) -> None:
-        """By `esctl secure`, until it names no node any more: he copies what is to be copied, and types what is to be typed."""
+    def follow_instructions(self, command: str) -> None:
+        """Repeats an `esctl secure` command, and follows its instructions until no node remains."""
         done: set[int] = set()
 
         def goes_on() -> bool:
@@ -113,7 +117,7 @@ class Operator:
                 if f"scp -r escd-secure/node-{number} 10.0.0.{number}:" in said:
                     for file in (self.servers.up[1].root / "home" / USER / "escd-secure" / f"node-{number}").iterdir():
                         self.servers.up[number].put(file, f"node-{number}")
-                    self.servers.up[number].run(f"sudo chown -R $(id -un) node-{number}")  # his, as by scp
+                    self.servers.up[number].run(f"sudo chown -R $(id -un) node-{number}")  # as after scp
                 typed = [line.strip() for line in said[turn.end():].splitlines() if line.startswith("  ") and "scp" not in line]
                 self.servers.up[number].run("\n".join(typed))
             return turn is None and "still catching up" not in said
@@ -133,7 +137,7 @@ class Operator:
         self.own_words["YYYY-MM-DD"] = self.servers.up[1].machine.shell("ls /var/backups | sed -n 's/^escd-//p'").strip()
 
     def loses_the_data_of_one_server(self) -> None:
-        self.begin_anew((1,))
+        self.start_fresh((1,))
         self.follow(ONE_SERVER)
         self.write()
         self.follow(BACKUP)
@@ -141,14 +145,14 @@ class Operator:
         self.write()
         self.loses_all_data()
 
-    def outgrows_his_server(self) -> None:
+    def outgrows_one_server(self) -> None:
         for number in (2, 3):
             self.servers.start(number).put(self.package, ".")
         identity = self.servers.up[1].machine.run("cat", "/var/lib/escd/node.toml")
         self.own_words["CLUSTER-ID"] = identity.split('cluster_id = "')[1].split('"')[0]
         self.follow(CLUSTER, steps=3, unknown="sudo escd doctor")
 
-    # What he has reached.
+    # Results of the sections.
 
     def ask(self, question: str) -> str:
         return self.servers.up[1].run(f"esctl --bootstrap 10.0.0.1:9092 --output json {question}")
@@ -157,37 +161,38 @@ class Operator:
         return int(json.loads(self.ask("cluster upgrade"))["level"])
 
     def groups_that_serve(self) -> int:
-        return int(json.loads(self.ask("cluster groups"))["serving"])
+        return int(json.loads(self.ask("cluster raft-groups"))["serving"])
 
     def voters(self) -> list[int]:
-        """Who votes in every group."""
+        """The nodes that are voters in every Raft group."""
         votes = {node["id"]: node["votes_in"] for node in json.loads(self.ask("node list"))["nodes"]}
         return sorted(node for node in votes if votes[node] == max(votes.values()))
 
     def releases(self) -> set[str]:
-        """Of the programs that run, whatever is installed."""
+        """The versions of the running processes, which can differ from the installed ones."""
         program = "/proc/$(systemctl show --property=MainPID --value escd)/exe"
         return {server.machine.shell(f"{program} --version").split()[1] for server in self.servers.up.values()}
 
 
 BEFORE: dict[str, Callable[[Operator], None]] = {
-    ONE_SERVER: lambda operator: operator.begin_anew((1,)),
-    CLUSTER: lambda operator: operator.begin_anew((1, 2, 3)),
-    "Do consumers keep up?": Operator.has_consumers,
-    "Give a node another address": lambda operator: operator.servers.up[3].add_address("10.0.0.33"),
+    ONE_SERVER: lambda operator: operator.start_fresh((1,)),
+    CLUSTER: lambda operator: operator.start_fresh((1, 2, 3)),
+    "Find a lagging consumer": Operator.has_consumers,
+    "Change the address of a node": lambda operator: operator.servers.up[3].add_address("10.0.0.33"),
     "Upgrade": Operator.has_the_last_release,
-    "Finish the upgrade": lambda operator: operator.follow("Upgrade"),
-    "Replace a machine": Operator.loses_a_machine,
+    "Finalize the upgrade": lambda operator: operator.follow("Upgrade"),
+    "Replace a node": Operator.loses_a_machine,
     ALL_LOST: Operator.loses_all_data,
-    "A single server has lost its data": Operator.loses_the_data_of_one_server,
-    "Grow a single node": Operator.outgrows_his_server,
+    "Restore a single-node installation": Operator.loses_the_data_of_one_server,
+    "Grow a single node": Operator.outgrows_one_server,
 }
-# Beside that all events are there.
+# Checked in addition to the records.
 RESULTS: dict[str, tuple[Callable[[Operator], object], object]] = {
-    "The way back": (Operator.releases, {"0.1.0"}),
-    "Finish the upgrade": (Operator.level, LEVEL),
-    "Replace a machine": (Operator.voters, [1, 2, 4]),
-    "Let more nodes lead": (Operator.groups_that_serve, 5),
+    DECOMMISSION: (Operator.voters, [1, 2]),
+    "Roll back": (Operator.releases, {"0.1.0"}),
+    "Finalize the upgrade": (Operator.level, LEVEL),
+    "Replace a node": (Operator.voters, [1, 2, 4]),
+    "Add Raft groups": (Operator.groups_that_serve, 5),
     MAJORITY_LOST: (Operator.voters, [1, 2, 4]),
     ALL_LOST: (Operator.voters, [1, 2, 4]),
     "Grow a single node": (Operator.voters, [1, 2, 3]),
@@ -216,7 +221,7 @@ def sections_of(page: str) -> list[str]:
 
 def install_as_the_readme_says(operator: Operator) -> None:
     """What needs root there; everything else is followed by suites/manual.py."""
-    operator.begin_anew((1,), directory="build/package")
+    operator.start_fresh((1,), directory="build/package")
     for block in commands("README.md"):
         operator.servers.up[1].run("\n".join(line for line in block.text.splitlines() if line.startswith("sudo ")))
     operator.write()
@@ -236,8 +241,11 @@ def the_page_can_be_followed_word_for_word(context: Context) -> None:
     context.defer(servers.remove)
     operator = Operator(servers, package, old_package)
     install_as_the_readme_says(operator)
-    sections = sections_of(PAGE)
-    check_equal(sorted({*BEFORE, *RESULTS} - set(sections)), [], "sections that the page has no more")
+    sections = [section for page in PAGES for section in sections_of(page)]
+    # Decommissioning leaves two nodes, so it runs just before a section that installs a new cluster.
+    sections.remove(DECOMMISSION)
+    sections.insert(sections.index("Upgrade"), DECOMMISSION)
+    check_equal(sorted({*BEFORE, *RESULTS} - set(sections)), [], "sections that are missing from the pages")
     for section in sections:
         begin = time.monotonic()
         turn_to(section, operator)
@@ -251,21 +259,22 @@ def the_service_bypasses_the_kernel_with_the_drop_in(context: Context) -> None:
     servers = Servers(context, package)
     context.defer(servers.remove)
     operator = Operator(servers, package, package)
-    operator.begin_anew((1, 2, 3))
+    operator.start_fresh((1, 2, 3))
     operator.follow(CLUSTER)
 
     def says(number: int, pattern: str) -> None:
         log = "journalctl --no-pager --unit=escd"
         eventually(lambda: re.search(pattern, servers.up[number].machine.shell(log)), what=f"node {number} logs {pattern}")
 
-    for number, keys in enumerate(('lane = "udp"', 'lane = "xdp"', 'lane = "dpdk"\nlane_device = "eth0"\nlane_address = "10.0.0.103"'), 1):
+    dpdk = 'datagram_path = "dpdk"\ndatagram_device = "eth0"\ndatagram_address = "10.0.0.103"'
+    for number, keys in enumerate(('datagram_path = "udp"', 'datagram_path = "xdp"', dpdk), 1):
         servers.up[number].run("sudo tee -a /etc/escd/escd.toml; sudo systemctl restart escd", text=f"[tuning.net]\n{keys}\n")
         says(number, "lane_ready" if number == 1 else "no_lane .*drop-in")
-    operator.follow("The packaged service", page="docs/BYPASS.md")
+    operator.follow("The packaged service", pages=("docs/reference/kernel-bypass.md",))
     for number in (2, 3):
         says(number, "peer_lane_open .*peer=1 ")
     operator.write()
-    operator.check_events("with lanes")
+    operator.check_events("with the datagram path")
 
 
 @test(timeout=600)
@@ -275,16 +284,16 @@ def everybody_logs_in_after_the_page_about_security(context: Context) -> None:
     servers = Servers(context, package)
     context.defer(servers.remove)
     operator = Operator(servers, package, package)
-    operator.begin_anew((1, 2, 3))
+    operator.start_fresh((1, 2, 3))
     operator.follow(CLUSTER)
     sections = sections_of(SECURITY)
-    check(CLOSING in sections, f"{SECURITY} has no section {CLOSING!r}")
+    check(set(GUIDED) <= set(sections), f"{SECURITY} lacks one of the sections {GUIDED}")
     for section in sections:
-        if section != CLOSING:
-            operator.follow(section, page=SECURITY)
+        if section not in GUIDED:
+            operator.follow(section, pages=(SECURITY,))
             continue
-        for block in [block for block in commands(SECURITY) if block.section == CLOSING]:
-            operator.does_what_he_is_told(block.text.splitlines()[-1])
+        for block in [block for block in commands(SECURITY) if block.section == section]:
+            operator.follow_instructions(block.text.splitlines()[-1])
     for port in (9092, 9093):
         servers.up[2].run(f"! kcat -L -b 10.0.0.1:{port} -m 5")
     state = json.loads(servers.up[1].run("esctl --output json secure"))
