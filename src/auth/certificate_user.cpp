@@ -29,7 +29,7 @@ Result<std::vector<std::string>> names_to_map(PrincipalSource source, std::strin
                                               std::string_view alternatives) {
   if (source == PrincipalSource::subject) {
     auto text = subject_text(subject);
-    if (!text) return reject_certificate("the subject of its certificate is no text, or too long");
+    if (!text) return reject_certificate("the certificate's subject is not valid text or is too long");
     return std::vector{std::move(*text)};
   }
   const bool is_uri = source == PrincipalSource::uri;
@@ -73,8 +73,8 @@ Result<std::string> certificate_user(PrincipalSource source, const PrincipalRule
   const std::string& first = names->front();
   const std::string origin = first.empty()
                                  ? " (the certificate's subject is empty: set principal_from to uri or dns)"
-                                 : " (its certificate is of " + shown_name(first) + ")";
-  if (!user) return reject_certificate("principal_rules has no rule that fits" + origin);
+                                 : " (certificate name: " + shown_name(first) + ")";
+  if (!user) return reject_certificate("no rule in principal_rules matches" + origin);
   if (const std::string problem = user_name_problem(*user); !problem.empty())
     return reject_certificate(problem + origin);
   return std::move(*user);

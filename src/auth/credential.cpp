@@ -6,14 +6,14 @@
 
 namespace esc::auth {
 std::string user_name_problem(std::string_view name) {
-  if (name.empty()) return "a user needs a name";
-  if (name.size() > kNameBytesMax) return "the name of a user has 255 bytes at most";
-  if (!is_text(name)) return "the name of a user is UTF-8 without control characters";
+  if (name.empty()) return "the user name is empty";
+  if (name.size() > kNameBytesMax) return "a user name can have at most 255 bytes";
+  if (!is_text(name)) return "a user name must be UTF-8 without control characters";
   if (name.starts_with(kNodeUserPrefix))
-    return "names that begin with " + std::string(kNodeUserPrefix) + " are those of the nodes";
+    return "user names that begin with " + std::string(kNodeUserPrefix) + " are reserved for nodes";
   // His rules would count for all these.
   if (name == "*" || name == kNobody)
-    return "in rules * is everybody, and ANONYMOUS who has not logged in: choose another name";
+    return "the user names * and ANONYMOUS are reserved for ACLs; choose another name";
   return {};
 }
 

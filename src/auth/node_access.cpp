@@ -7,7 +7,7 @@
 namespace esc::auth {
 
 NodeAccess node_access(std::string_view secret) {
-  ESC_ASSERT_MSG(!secret.empty(), "everybody could log in as a node");
+  ESC_ASSERT_MSG(!secret.empty(), "an empty secret would let any client authenticate as a node");
   // The name is seen on the wire and in logs: it must not be a quick way to try secrets.
   const std::string key = salted_password(Hash::sha_256, secret, "escd node access", kIterationsMin);
   const std::string name = hmac(Hash::sha_256, key, "user");

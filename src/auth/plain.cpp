@@ -14,7 +14,7 @@ Result<Plain> parse_plain(std::string_view message) {
   const std::size_t first = message.find('\0');
   const std::size_t second = first == std::string_view::npos ? first : message.find('\0', first + 1);
   if (second == std::string_view::npos || message.find('\0', second + 1) != std::string_view::npos)
-    return fail(Errc::corruption, "the message is not of PLAIN");
+    return fail(Errc::corruption, "malformed PLAIN message");
   Plain plain{.acts_for = std::string(message.substr(0, first)),
               .user = std::string(message.substr(first + 1, second - first - 1)),
               .password = std::string(message.substr(second + 1))};

@@ -103,7 +103,7 @@ Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {
     if (take_word(text, "RULE:")) {
       const auto expression = take_to_slash(text);
       const auto replacement = expression ? take_to_slash(text) : std::nullopt;
-      if (!replacement) return wrong("a rule is RULE:EXPRESSION/NAME/, and not " + shown(here));
+      if (!replacement) return wrong("expected RULE:EXPRESSION/NAME/, but found " + shown(here));
       rule.expression = std::make_unique<const RE2>(as_piece(*expression), options);
       if (!rule.expression->ok()) return wrong(shown(*expression) + ": " + rule.expression->error());
       rule.replacement = *replacement;
@@ -113,11 +113,11 @@ Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {
         rule.letters = Letters::capital;
       }
     } else if (!take_word(text, "DEFAULT")) {
-      return wrong("rules begin with RULE: or are DEFAULT, and not " + shown(here));
+      return wrong("expected RULE: or DEFAULT, but found " + shown(here));
     }
     skip(kRuleBlanks);
     if (!text.empty() && text.front() != ',')
-      return wrong("a comma stands between two rules, and not " + shown(text));
+      return wrong("expected a comma between rules, but found " + shown(text));
     rules->push_back(std::move(rule));
   }
   if (rules->empty()) rules->emplace_back();

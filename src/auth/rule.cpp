@@ -30,33 +30,36 @@ Status check_resource(const Rule& rule) {
   if (rule.type < ResourceType::topic || rule.type > ResourceType::user)
     return refuse("an ACL needs a resource type, such as Topic, Group, Cluster or TransactionalId");
   if (rule.pattern != PatternType::literal && rule.pattern != PatternType::prefixed)
-    return refuse("the name in a rule is literal or prefixed");
-  if (rule.resource.empty()) return refuse("a rule needs the name of its resource, or *");
+    return refuse("the pattern type of an ACL must be literal or prefixed");
+  if (rule.resource.empty()) return refuse("an ACL needs a resource name or *");
   if (rule.resource.size() > kResourceBytesMax)
-    return refuse("the name in a rule has " + std::to_string(kResourceBytesMax) + " bytes at most");
+    return refuse("the resource name of an ACL can have at most " + std::to_string(kResourceBytesMax) +
+                  " bytes");
   if (rule.type == ResourceType::cluster && rule.resource != kClusterName)
-    return refuse("the cluster is named " + std::string(kClusterName) + " in rules, not " +
+    return refuse("the cluster resource must be named " + std::string(kClusterName) + " in ACLs, not " +
                   shortly(rule.resource));
   return {};
 }
 
 Status check_principal(std::string_view principal) {
   if (!principal.contains(':'))
-    return refuse("the principal of an ACL has the form User:NAME or Group:NAME, not " + shortly(principal));
+    return refuse("the principal of an ACL must have the form User:NAME or Group:NAME, not " +
+                  shortly(principal));
   const std::string_view prefix = principal.starts_with(kGroupPrefix) ? kGroupPrefix : kPrincipalPrefix;
   if (principal.size() > prefix.size() + kNameBytesMax)
-    return refuse("the name of a user or group has " + std::to_string(kNameBytesMax) + " bytes at most");
+    return refuse("the name of a user or user group can have at most " + std::to_string(kNameBytesMax) +
+                  " bytes");
   return {};
 }
 
 Status check_host(std::string_view host) {
   if (host.empty() || host.size() > kHostBytesMax)
-    return refuse("the host of an ACL has 1 to " + std::to_string(kHostBytesMax) +
+    return refuse("the host of an ACL must have 1 to " + std::to_string(kHostBytesMax) +
                   " bytes; * means all hosts");
   if (host.contains('/') && !IpRange::parse(host))
     return refuse(shortly(host) + " is not a CIDR range such as 10.0.0.0/8 or 2001:db8::/32");
   if (const auto canonical = canonical_host(host); canonical && *canonical != host)
-    return refuse("the host " + shortly(host) + " is written " + *canonical + " in rules");
+    return refuse("the host " + shortly(host) + " must be written as " + *canonical + " in ACLs");
   return {};
 }
 
@@ -79,7 +82,7 @@ Status check(const Rule& rule) {
   if (rule.operation < Operation::all || rule.operation > Operation::two_phase_commit)
     return refuse("an ACL needs an operation, such as Read, Write or All");
   if (rule.permission != Permission::allow && rule.permission != Permission::deny)
-    return refuse("a rule allows or denies");
+    return refuse("the permission type of an ACL must be Allow or Deny");
   return {};
 }
 
@@ -91,7 +94,7 @@ Status check_effective(const Rule& rule) {
     return refuse("an ACL applies to User:NAME, User:* or Group:NAME, not to " + shortly(rule.principal));
   }
   if (rule.host != kWildcard && !has_host_range(rule) && !canonical_host(rule.host))
-    return refuse("the host of an ACL is an IP address, a CIDR range or *, not " + shortly(rule.host));
+    return refuse("the host of an ACL must be an IP address, a CIDR range or *, not " + shortly(rule.host));
   if (is_cluster_delete(rule)) return {};
   const std::uint32_t known = operations_of(rule.type);
   if (known == 0 || ((known | bit(Operation::all)) & bit(rule.operation)) == 0) {

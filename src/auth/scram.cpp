@@ -21,7 +21,7 @@ constexpr std::string_view kTokenGroupsExtension = "tokengroups=";
 constexpr std::string_view kTokenFailureExtension = "tokenfailure=";
 
 std::unexpected<Error> no_scram(std::string_view what) {
-  return fail(Errc::corruption, "the message is not of SCRAM: " + std::string(what));
+  return fail(Errc::corruption, "malformed SCRAM message: " + std::string(what));
 }
 
 // What stands before the next comma, which goes, too.
@@ -96,21 +96,20 @@ Result<ScramServer::Asker> ScramServer::begin(std::string_view client_first) {
   std::string_view rest = client_first;
   const std::string_view binding = take_part(rest);
   if (binding.starts_with("p="))
-    return fail(Errc::unsupported,
-                "logins cannot be bound to a TLS connection: choose a mechanism without -PLUS");
+    return fail(Errc::unsupported, "TLS channel binding is not supported; choose a mechanism without -PLUS");
   // "y": the client would bind, and has seen that no such mechanism is offered.
   if (binding != "n" && binding != "y") return no_scram("it does not begin with n, or y,");
   Asker asker;
   if (std::string_view identity = take_part(rest); !identity.empty()) {
     const auto value = take_value(identity, 'a');
     auto name = value ? read_name(*value) : std::nullopt;
-    if (!name) return no_scram("the name to act for cannot be read");
+    if (!name) return no_scram("the authorization identity cannot be read");
     asker.acts_for = std::move(*name);
   }
   header_ = client_first.substr(0, client_first.size() - rest.size());
   client_first_bare_ = rest;
   if (rest.starts_with("m="))
-    return fail(Errc::unsupported, "the client insists on an extension of SCRAM that does not exist here");
+    return fail(Errc::unsupported, "the client requires an unsupported SCRAM extension");
   const auto user = take_value(rest, 'n');
   auto name = user ? read_name(*user) : std::nullopt;
   if (!name) return no_scram("the user's name cannot be read");
@@ -125,13 +124,14 @@ Result<ScramServer::Asker> ScramServer::begin(std::string_view client_first) {
     if (extension == kPlaintextExtension) asker.extensions.plaintext = true;
     if (extension.starts_with(kTokenGroupsExtension)) {
       asker.extensions.token_groups = decode_names(extension.substr(kTokenGroupsExtension.size()));
-      if (!asker.extensions.token_groups) return no_scram("the groups cannot be read");
+      if (!asker.extensions.token_groups) return no_scram("the user groups cannot be read");
     }
     if (extension.starts_with(kTokenFailureExtension))
       asker.extensions.token_failure =
           from_base64(extension.substr(kTokenFailureExtension.size())).value_or("");
     if (extension == "tokenauth=true")
-      return fail(Errc::unsupported, "delegation tokens do not exist here: log in with a user and password");
+      return fail(Errc::unsupported,
+                  "delegation tokens are not supported; authenticate with a user name and password");
   }
   return asker;
 }
@@ -159,25 +159,26 @@ Result<std::string> ScramServer::finish(std::string_view client_final) {
   std::string_view rest = unproven;
   const auto header = take_value(rest, 'c');
   const auto answered = take_value(rest, 'r');
-  if (!header || !answered || !proof) return no_scram("its parts cannot be read");
+  if (!header || !answered || !proof) return no_scram("its attributes cannot be read");
   if (*header != to_base64(header_) && *header != to_base64(kUsualHeader))
-    return no_scram("it does not repeat how the login began");
+    return no_scram("its channel binding does not match the first message");
   // librdkafka up to 2.6.0, and so Debian's, puts its own part before it once more. All of it still counts.
   const bool ends_alike = plant_ == Plant::nonce_by_suffix && !nonce.empty() &&
                           answered->ends_with(std::string_view(nonce).substr(client_nonce_.size()));
   if (nonce.empty() || (*answered != nonce && *answered != client_nonce_ + nonce && !ends_alike))
-    return fail(Errc::invalid_argument, "the client answers another challenge than it was sent");
+    return fail(Errc::invalid_argument, "the client's nonce does not match the challenge");
 
   const std::string text = signed_text(client_first_bare_, server_first_, unproven);
   for (const Credential* const each : {&credential_, former_ ? &*former_ : nullptr}) {
     if (each == nullptr) continue;
     const std::string signature = hmac(each->hash, each->stored_key, text);
-    if (proof->size() != signature.size()) return no_scram("the proof is of another mechanism");
+    if (proof->size() != signature.size())
+      return no_scram("the proof has the wrong length for this mechanism");
     if (!same_secret(digest(each->hash, either_or(*proof, signature)), each->stored_key)) continue;
     used_former_ = each != &credential_;
     return "v=" + to_base64(hmac(each->hash, each->server_key, text));
   }
-  return fail(Errc::invalid_argument, "there is no such user with this password");
+  return fail(Errc::invalid_argument, "the user name or password is wrong");
 }
 
 Credential unknown_user(Hash hash, std::string_view key, std::string_view name, std::int32_t iterations) {
@@ -220,13 +221,13 @@ Result<std::string> ScramClient::answer(std::string_view challenge) {
   const auto count = take_value(rest, 'i');
   if (!nonce || !salt || !count) return no_scram("the server's challenge cannot be read");
   if (!nonce->starts_with(nonce_) || nonce->size() == nonce_.size())
-    return no_scram("the server's challenge belongs to another login");
+    return no_scram("the server's nonce does not extend the client's nonce");
   std::int32_t iterations = 0;
   const char* const end = count->data() + count->size();
   const auto [read_to, problem] = std::from_chars(count->data(), end, iterations);
   // Few would help a false server to guess the password, many would keep this program busy.
   if (problem != std::errc() || read_to != end || iterations < kIterationsMin || iterations > kIterationsMax)
-    return fail(Errc::unsupported, "the server wants a number of iterations that is not from " +
+    return fail(Errc::unsupported, "the server requested a number of iterations outside the range " +
                                        std::to_string(kIterationsMin) + " to " +
                                        std::to_string(kIterationsMax));
 
@@ -242,7 +243,8 @@ Result<std::string> ScramClient::answer(std::string_view challenge) {
 Status ScramClient::verify(std::string_view server_final) const {
   const auto signature = take_value(server_final, 'v');
   if (server_signature_.empty() || !signature || !same_secret(*signature, to_base64(server_signature_)))
-    return fail(Errc::corruption, "the server has not proved that it knows the user: it may be a false one");
+    return fail(Errc::corruption,
+                "the server's SCRAM signature is invalid; check that the address belongs to the cluster");
   return {};
 }
 

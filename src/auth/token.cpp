@@ -95,14 +95,14 @@ Result<std::vector<std::string>> read_groups(const Json& claims, const TokenRule
 Result<Token> read_claims(const Json& claims, const TokenRules& rules, WallMs now) {
   const std::string issuer = text_member(claims, "iss");
   if (issuer.empty() || issuer != rules.issuer)
-    return no_token("the token is of another issuer than oauth.issuer: " + named(issuer));
+    return no_token("the token's issuer does not match oauth.issuer: " + named(issuer));
   if (rules.audience.empty() || !is_for(claims, rules.audience))
-    return no_token("the token is not for oauth.audience");
+    return no_token("the token's audience does not match oauth.audience");
   const std::optional<WallMs> ends = time_claim(claims, "exp");
-  if (!ends) return no_token("the token does not say when it ends");
+  if (!ends) return no_token("the token has no valid expiration time (exp)");
   if (*ends + kTokenSkewMs <= now) return no_token("the token has expired");
   if (is_early(claims, "nbf", now) || is_early(claims, "iat", now))
-    return no_token("the token does not hold yet: compare the clocks of its issuer and of this node");
+    return no_token("the token is not valid yet; compare the clocks of the issuer and this node");
   const Json* const subject = find_claim(claims, rules.claim);
   std::string user = subject != nullptr && subject->is_string() ? subject->get<std::string>() : "";
   if (user.empty()) return no_token("the token has no user in the claim that oauth.claim names");
@@ -128,8 +128,7 @@ Status check_signature(const Json& header, const TokenKeys& keys, std::string_vi
   const std::string name = text_member(header, "alg");
   const SignatureAlgorithm* const algorithm = find_signature_algorithm(name);
   if (algorithm == nullptr)
-    return no_token("tokens are signed by RS, PS, ES256, ES384, ES512 or EdDSA, and this one by " +
-                    named(name));
+    return no_token("the token must be signed with RS, PS, ES256, ES384, ES512 or EdDSA, not " + named(name));
   const std::string id = text_member(header, "kid");
   bool known = false;
   for (const TokenKey& key : keys) {
@@ -139,7 +138,7 @@ Status check_signature(const Json& header, const TokenKeys& keys, std::string_vi
     if (is_signed_by(key, *algorithm, text, signature)) return {};
     known = !id.empty();
   }
-  if (known) return no_token("the signature of the token is not its issuer's");
+  if (known) return no_token("the token's signature does not match the issuer's key");
   return fail(Errc::not_found,
               "the issuer has no " + name + " key that verifies the token; kid: " + named(id));
 }
@@ -158,18 +157,18 @@ Result<Jwt> parse_jwt(std::string_view text) {
   if (text.size() > kTokenBytesMax) return no_token("the token is longer than 16 KiB");
   const std::size_t first = text.find('.');
   const std::size_t last = text.rfind('.');
-  if (first == last || text.find('.', first + 1) != last) return no_token("the token is no signed JWT");
+  if (first == last || text.find('.', first + 1) != last) return no_token("the token is not a signed JWT");
   const auto part = [&](std::size_t begin, std::size_t end) {
     return from_base64url(text.substr(begin, end - begin));
   };
   const std::optional<std::string> header_text = part(0, first);
   const std::optional<std::string> claims_text = part(first + 1, last);
   const std::optional<std::string> signature = part(last + 1, text.size());
-  if (!header_text || !claims_text || !signature) return no_token("the token is no signed JWT");
+  if (!header_text || !claims_text || !signature) return no_token("the token is not a signed JWT");
   std::optional<Json> header = parse_object(*header_text);
   std::optional<Json> claims = parse_object(*claims_text);
-  if (!header || !claims) return no_token("the token is no signed JWT");
-  if (header->contains("crit")) return no_token("the token wants something that is not known here");
+  if (!header || !claims) return no_token("the token is not a signed JWT");
+  if (header->contains("crit")) return no_token("the token requires an unsupported extension (crit)");
   return Jwt{.header = std::move(*header),
              .claims = std::move(*claims),
              .signed_text = text.substr(0, last),
@@ -240,7 +239,7 @@ Result<Token> check_id_token(const IdToken& token, const TokenKeys& keys, const 
 Result<Bearer> parse_bearer(std::string_view message) {
   constexpr std::string_view kAuth = "auth=";
   constexpr std::string_view kScheme = "bearer ";
-  const auto nonsense = [] { return fail(Errc::corruption, "the message is not of OAUTHBEARER"); };
+  const auto nonsense = [] { return fail(Errc::corruption, "malformed OAUTHBEARER message"); };
   if (message.size() > kBearerBytesMax) return fail(Errc::corruption, "the message is too long");
   const std::size_t comma = message.find(',', 2);
   if (!message.starts_with("n,") || comma == std::string_view::npos) return nonsense();

@@ -138,10 +138,10 @@ std::expected<TokenKey, std::string_view> token_key(const Json& jwk) {
 
 Result<TokenKeys> parse_token_keys(std::string_view jwks, std::vector<SkippedKey>* skipped) {
   if (jwks.size() > kTokenKeysBytesMax)
-    return fail(Errc::invalid_argument, "the set of keys is longer than 256 KiB");
+    return fail(Errc::invalid_argument, "the key set is larger than 256 KiB");
   const std::optional<Json> set = parse_object(jwks);
   const auto nonsense = [] {
-    return fail(Errc::invalid_argument, R"(this is no set of keys (JWKS), {"keys": [...]})");
+    return fail(Errc::invalid_argument, R"(the text is not a key set (JWKS) of the form {"keys": [...]})");
   };
   if (!set) return nonsense();
   const auto all = set->find("keys");
@@ -158,13 +158,13 @@ Result<TokenKeys> parse_token_keys(std::string_view jwks, std::vector<SkippedKey
     }
     if (keys.size() == kTokenKeysMax)
       return fail(Errc::invalid_argument,
-                  "the set has more than " + std::to_string(kTokenKeysMax) + " keys for signatures");
+                  "the key set has more than " + std::to_string(kTokenKeysMax) + " signing keys");
     keys.push_back(std::move(*key));
   }
   if (keys.empty()) {
     return fail(Errc::invalid_argument,
-                "the set has no key that proves tokens: RSA with 2,048 to 8,192 bits, P-256, P-384, P-521 or "
-                "Ed25519");
+                "the key set has no supported signing key (RSA with 2,048 to 8,192 bits, P-256, P-384, P-521 "
+                "or Ed25519)");
   }
   return keys;
 }

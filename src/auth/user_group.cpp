@@ -11,8 +11,9 @@ namespace esc::auth {
 Status check_group_name(std::string_view name) {
   if (name.empty() || name.size() > kNameBytesMax || !is_text(name))
     return fail(Errc::invalid_argument,
-                "the name of a group must be 1 to 255 bytes of UTF-8 without control characters");
-  if (name == "*") return fail(Errc::invalid_argument, "a group cannot be named *; User:* means all users");
+                "the name of a user group must be 1 to 255 bytes of UTF-8 without control characters");
+  if (name == "*")
+    return fail(Errc::invalid_argument, "a user group cannot be named *; User:* means all users");
   return {};
 }
 

@@ -22,7 +22,7 @@ constexpr std::uint32_t kWithTransactions = 3;  // only where there have been an
 
 Status judge(bool known, GroupId group, Index index) {
   if (known) return {};
-  return fail(Errc::unsupported, "entry " + std::to_string(index.value()) + " of group " +
+  return fail(Errc::unsupported, "entry " + std::to_string(index.value()) + " of Raft group " +
                                      std::to_string(group.value()) +
                                      " is a command that this release (" ESC_VERSION
                                      ") does not know: start the newer release that wrote it");
@@ -82,13 +82,14 @@ Status Broker::load_metadata(GroupId group, ByteView state) {
   const auto version = reader.number<std::uint32_t>();
   if (version < kMetadataVersion && group == GroupId(0)) return controller_->load(state);
   if (version != kMetadataVersion && version != kWithTransactions) {
-    return fail(Errc::unsupported, "the metadata in the checkpoint has version " + std::to_string(version) +
-                                       ", this build reads versions 2 and 3: use the build that wrote it");
+    return fail(Errc::unsupported,
+                "the metadata in the checkpoint has version " + std::to_string(version) +
+                    ", but this build reads only versions 2 and 3; use the build that wrote it");
   }
   const ByteView catalog = reader.blob();
   const ByteView groups = reader.blob();
   const ByteView ids = version == kWithTransactions ? reader.blob() : ByteView();
-  if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint does not decode");
+  if (!reader.at_end()) return fail(Errc::corruption, "cannot decode the metadata in the checkpoint");
   if (group == GroupId(0)) {
     if (Status status = controller_->load(catalog); !status) return status;
   }

@@ -180,8 +180,9 @@ std::expected<ConsumerGroup*, Refusal> Coordinator::upgrade(Live& classic, Nanos
                             : std::nullopt;
     if (!subscription) {
       settle(classic);
-      return std::unexpected(Refusal{ErrorCode::inconsistent_group_protocol,
-                                     "the members of the group are no ordinary consumers"});
+      return std::unexpected(
+          Refusal{ErrorCode::inconsistent_group_protocol,
+                  "the group has classic members that do not use the standard consumer protocol"});
     }
     ConsumerMember& taken = stored.consumers[id];
     static_cast<Member&>(taken) = member;

@@ -60,7 +60,7 @@ Refusal check_identity(const ConsumerGroup& group, const HeartbeatRequest& reque
     return {};
   return {ErrorCode::fenced_member_epoch, "the member is in epoch " + std::to_string(member.epoch) +
                                               ", not " + std::to_string(request.member_epoch) +
-                                              ": it has to give up its partitions and join again"};
+                                              "; it must give up its partitions and rejoin"};
 }
 
 // What the request says about the member itself. False: nothing new.
@@ -104,22 +104,21 @@ Refusal Coordinator::check_heartbeat(const HeartbeatRequest& request, std::int16
   if (request.instance_id && request.instance_id->empty()) return invalid("the instance id is empty");
   if (request.member_id.empty() && (version >= 1 || request.member_epoch != kEpochJoin))
     return invalid("the member id is empty");
-  if (request.member_epoch < kEpochAway) return invalid("there is no such member epoch");
+  if (request.member_epoch < kEpochAway) return invalid("the member epoch is invalid");
   if (request.member_epoch == kEpochAway && !request.instance_id)
-    return invalid("only a member with an instance id can come back");
+    return invalid("only a static member (one with an instance id) can leave temporarily");
   if (request.member_epoch == kEpochJoin) {
-    if (request.rebalance_timeout_ms < 0)
-      return invalid("a member that joins has to say its rebalance timeout");
+    if (request.rebalance_timeout_ms < 0) return invalid("a joining member must set its rebalance timeout");
     if (!request.topic_partitions || !request.topic_partitions->empty())
-      return invalid("a member that joins has to say that it owns no partitions");
+      return invalid("a joining member must send an empty list of owned partitions");
     if (!request.subscribed_topic_names && !request.subscribed_topic_regex)
-      return invalid("a member that joins has to say what it reads");
+      return invalid("a joining member must subscribe to topic names or a regular expression");
   }
   if (subscription_bytes(request) > options_.command_bytes_max / 4)
-    return invalid("the names of the topics are too long together: subscribe with a regular expression");
+    return invalid("the list of subscribed topics is too long; subscribe with a regular expression");
   if (request.server_assignor && !request.server_assignor->empty() &&
       !knows_assignor(*request.server_assignor))
-    return {ErrorCode::unsupported_assignor, "the assignors are " + assignor_names()};
+    return {ErrorCode::unsupported_assignor, "the supported assignors are " + assignor_names()};
   if (request.subscribed_topic_regex && !request.subscribed_topic_regex->empty()) {
     if (std::string error = TopicPattern(*request.subscribed_topic_regex).error(); !error.empty())
       return {ErrorCode::invalid_regular_expression, std::move(error)};
@@ -231,7 +230,7 @@ std::expected<ConsumerGroup*, Refusal> Coordinator::open_consumers(std::string_v
   ConsumerGroup* const known = find_consumers(id);
   if (known != nullptr && joins && !known->may_assign(*topics_)) {
     return std::unexpected(
-        Refusal{ErrorCode::coordinator_load_in_progress, "the coordinator does not know all topics yet"});
+        Refusal{ErrorCode::coordinator_load_in_progress, "the coordinator is still loading topic metadata"});
   }
   if (known != nullptr) return known;
   Live* const classic = find(id, now);
@@ -241,7 +240,9 @@ std::expected<ConsumerGroup*, Refusal> Coordinator::open_consumers(std::string_v
   }
   if (classic != nullptr && classic->phase != Phase::empty) return upgrade(*classic, now);
   if (classic == nullptr && rejects_new_group(id))
-    return std::unexpected(Refusal{ErrorCode::group_max_size_reached, "there is no room for another group"});
+    return std::unexpected(
+        Refusal{ErrorCode::group_max_size_reached,
+                "the coordinator has reached its limit for consumer groups; delete unused consumer groups"});
   auto group = std::make_unique<ConsumerGroup>(id, classic == nullptr ? 0 : classic->generation);
   if (classic != nullptr) {
     group->in_flight = classic->in_flight;
@@ -303,7 +304,8 @@ std::expected<LiveConsumer*, Refusal> Coordinator::admit(ConsumerGroup& group, s
     member = &known->second;
   } else if (group.members.size() >= options_.group_members_max) {
     rejections_.members.add(group.id);
-    return refuse(ErrorCode::group_max_size_reached, "the group has as many members as it may have");
+    return refuse(ErrorCode::group_max_size_reached,
+                  "the consumer group has reached tuning.consumer_groups.members_max");
   } else {
     ConsumerMember fresh;
     fresh.id = id;

@@ -335,7 +335,8 @@ Status State::load(ByteView state) {
   const auto version = reader.number<std::uint32_t>();
   if (version < kStateVersion || version > kStateVersionMax) {
     return fail(Errc::unsupported, "the consumer groups in the checkpoint have version " +
-                                       std::to_string(version) + ", this build reads up to version " +
+                                       std::to_string(version) +
+                                       ", but this build reads only up to version " +
                                        std::to_string(kStateVersionMax) + ": use the build that wrote it");
   }
   State loaded;
@@ -348,10 +349,10 @@ Status State::load(ByteView state) {
     StoredGroup group = get_group(reader, version);
     loaded.bytes_ += group_bytes(name, group);
     if (!loaded.groups_.try_emplace(std::move(name), std::move(group)).second)
-      return fail(Errc::corruption, "the consumer groups in the checkpoint name a group twice");
+      return fail(Errc::corruption, "the checkpoint contains a consumer group twice");
   }
   if (version == 3) loaded.load_staged(reader);
-  if (!reader.at_end()) return fail(Errc::corruption, "the consumer groups in the checkpoint do not decode");
+  if (!reader.at_end()) return fail(Errc::corruption, "cannot decode the consumer groups in the checkpoint");
   *this = std::move(loaded);
   return {};
 }

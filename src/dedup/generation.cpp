@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::int64_t kDeltaMax = std::numeric_limits<std::uint32_t>::max();
 
-static_assert(std::endian::native == std::endian::little, "entries are written as they lie in memory");
+static_assert(std::endian::native == std::endian::little, "entries are written in native byte order");
 
 }  // namespace
 

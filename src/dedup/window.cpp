@@ -137,7 +137,7 @@ Status Window::load(ByteView state) {
   ESC_ASSERT(generations_.empty());
   ByteReader reader(state);
   if (reader.number<std::uint8_t>() != kStateVersion)
-    return fail(Errc::unsupported, "the remembered event ids have an unknown version");
+    return fail(Errc::unsupported, "the deduplication state has an unknown version");
   time_ = reader.number<WallMs>();
   limits_.window_ms = reader.number<std::int64_t>();
   limits_.bytes_max = reader.number<std::uint64_t>();
@@ -151,11 +151,11 @@ Status Window::load(ByteView state) {
     const auto crc = reader.number<std::uint32_t>();
     const bool ordered = generations_.empty() || serial > generations_.back()->serial();
     if (!ordered || serial >= next_serial_ || entries == 0 || entries > kGenerationEntriesMax)
-      return fail(Errc::corruption, "the list of slices of event ids makes no sense");
+      return fail(Errc::corruption, "the deduplication state has an invalid list of slices");
     generations_.push_back(std::make_unique<Generation>(serial, base_offset, base_time));
     files_.push_back({serial, entries, crc});
   }
-  if (!reader.at_end()) return fail(Errc::corruption, "the state of the event ids has a wrong length");
+  if (!reader.at_end()) return fail(Errc::corruption, "the deduplication state has the wrong length");
   return {};
 }
 

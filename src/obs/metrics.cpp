@@ -236,7 +236,7 @@ void Registry::write_prometheus(std::string& out) const {
       write_series(out, *family, *series);
     }
     if (!histogram) continue;
-    append_header(out, family->name, "_max", "The largest since the start: " + family->help, "gauge");
+    append_header(out, family->name, "_max", "Maximum since the process started: " + family->help, "gauge");
     for (const Series* series = first; series != nullptr; series = GrowingList<Series>::next_of(*series)) {
       append_series(out, family->name, "_max", series->labels);
       append_scaled(out, std::get<Histogram*>(series->cell)->max(), family->unit);

@@ -66,8 +66,9 @@ Shard::Shard(const ShardOptions& options, io::Loop& loop, io::Files& files, Mesh
               .previous_secret = options.previous_cluster_secret},
              [this](tls::Step& step) { give_away(control_.link_thread, step); }),
       env_{loop, files_, loop, links_, loop, prng_},
-      put_aside_(metrics.gauge("esc_put_aside_directories",
-                               "Directories of damaged groups beside those in use, when the node started.")),
+      put_aside_(
+          metrics.gauge("esc_put_aside_directories",
+                        "Quarantined directories of damaged Raft groups, counted when the node started.")),
       lane_metrics_(metrics),
       broker_(env_of_clients(), log, metrics, options.broker, *this) {
   outbox_.reserve(1024);
@@ -228,8 +229,8 @@ void Shard::on_damaged(GroupId group, const std::string& what) {
   log_.error("group_damaged", {{"group", group},
                                {"what", what},
                                {"next",
-                                "the process starts anew, puts the group's data aside and learns it "
-                                "from the other nodes"}});
+                                "the process restarts, quarantines the Raft group's data and resynchronizes "
+                                "it from the other nodes"}});
   control_.starts_anew.store(true, std::memory_order_relaxed);  // published by fail()
   control_.fail(what);
 }
@@ -238,8 +239,8 @@ bool Shard::on_other_group_count(std::uint16_t groups) {
   if (!options_.takes_group_count) return false;
   control_.groups_wanted.store(groups, std::memory_order_relaxed);  // published by fail()
   control_.starts_anew.store(true, std::memory_order_relaxed);
-  control_.fail("this node is new, and the cluster began with " + std::to_string(groups) +
-                " groups: it begins again with as many");
+  control_.fail("the cluster was bootstrapped with " + std::to_string(groups) +
+                " Raft groups, so this new node restarts with the same number");
   return true;
 }
 
@@ -252,8 +253,9 @@ bool Shard::follow_group_count() {
   control_.later_groups_wanted.store(count.later, std::memory_order_relaxed);
   if (!other->at_once) return true;
   control_.starts_anew.store(true, std::memory_order_relaxed);
-  control_.fail("the cluster has " + std::to_string(count.groups) + " groups, and this node has opened " +
-                std::to_string(options_.groups) + ": it begins again with all of them");
+  control_.fail("the cluster has " + std::to_string(count.groups) +
+                " Raft groups, but this node has opened " + std::to_string(options_.groups) +
+                "; the node restarts to open all of them");
   return false;
 }
 
@@ -469,11 +471,10 @@ void Shard::open_own_socket() {
   const auto listener = static_cast<std::uint32_t>(options_.more_listeners.size() + 1);
   const auto opened = loop_.listen(options_.own_socket, 0, ListenerId(listener), *this);
   if (opened) return;
-  log_.warn("no_own_socket",
-            {{"cause", opened.error().message},
-             {"fix",
-              "put data_dir on a file system that has sockets; until then only users who have logged in "
-              "as administrators can change users"}});
+  log_.warn("no_own_socket", {{"cause", opened.error().message},
+                              {"fix",
+                               "put data_dir on a file system that supports Unix sockets; until then, only "
+                               "authenticated administrators can change users"}});
 }
 
 // Once, as soon as the node knows the cluster's users: without any, nobody gets in where a login is needed.
@@ -489,11 +490,11 @@ void Shard::look_for_users() {
   const bool too_early = broker_.context().cluster().level() < Level(3);
   const std::string fix =
       too_early
-          ? "first esctl cluster upgrade --finalize, which has to reach every node without a login: set "
-            "kafka.login = false and kafka.rights = off until then"
-          : "on this machine, as the user that runs escd or as root: esctl user --socket " +
+          ? "first run esctl cluster upgrade --finalize, which must reach every node without authentication; "
+            "until then, set kafka.require_authentication = false and kafka.authorization = off"
+          : "run this command on this machine, as root or as the user that runs escd: esctl user --socket " +
                 options_.own_socket + " create NAME --administrator";
-  log_.warn("no_users", {{"cause", "clients have to log in, and there is no user yet"}, {"fix", fix}});
+  log_.warn("no_users", {{"cause", "authentication is required, but no user exists yet"}, {"fix", fix}});
 }
 
 void Shard::tell_whether_serving(Nanos now) {
@@ -524,11 +525,13 @@ void Shard::watch_disk(Nanos now) {
     disk_hangs_since_ = 0;
   } else if (stall > 0 && waits >= stall && disk_hangs_since_ == 0) {
     disk_hangs_since_ = now - waits;
-    log_.warn("disk_hangs", {{"cause", "the disk of this node has not answered a write of the log for " +
-                                           std::to_string(waits / kMillisecond) + " ms"},
-                             {"node", options_.group.node},
-                             {"directory", options_.wal_directory},
-                             {"fix", "look at the device (dmesg, SMART); another node leads meanwhile"}});
+    log_.warn(
+        "disk_hangs",
+        {{"cause", "the disk of this node has not completed a WAL write for " +
+                       std::to_string(waits / kMillisecond) + " ms"},
+         {"node", options_.group.node},
+         {"directory", options_.wal_directory},
+         {"fix", "check the device (dmesg, SMART); another node takes over leadership in the meantime"}});
   }
 }
 

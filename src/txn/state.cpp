@@ -99,14 +99,14 @@ Status State::load(ByteView state) {
   if (!state.empty()) {
     if (reader.number<std::uint8_t>() != kVersion)
       return fail(Errc::unsupported,
-                  "a newer release wrote the transactional ids in the checkpoint: use that");
+                  "a newer release wrote the transactional ids in the checkpoint; use that release");
     loaded.applied_ = Index(reader.number<std::uint64_t>());
     loaded.ends_ = reader.number<std::uint64_t>();
   }
   while (!reader.at_end()) {
     auto stored = read_fields<Stored>(reader);
     if (reader.failed() || loaded.by_use_.contains(stored.index) || loaded.by_id_.contains(stored.record.id))
-      return fail(Errc::corruption, "the transactional ids in the checkpoint do not decode");
+      return fail(Errc::corruption, "cannot decode the transactional ids in the checkpoint");
     loaded.add(std::move(stored));
   }
   *this = std::move(loaded);

@@ -84,8 +84,8 @@ TEST(Rule, has_the_names_of_kafka) {
 
 TEST(Rule, says_how_its_host_is_written) {
   const auto refused = [](const char* host) { return refusal([host](Rule& rule) { rule.host = host; }); };
-  EXPECT_TRUE(refused("::ffff:10.0.0.1").contains("written 10.0.0.1")) << refused("::ffff:10.0.0.1");
-  EXPECT_TRUE(refused("0:0:0:0:0:0:0:1").contains("written ::1")) << refused("0:0:0:0:0:0:0:1");
+  EXPECT_TRUE(refused("::ffff:10.0.0.1").contains("written as 10.0.0.1")) << refused("::ffff:10.0.0.1");
+  EXPECT_TRUE(refused("0:0:0:0:0:0:0:1").contains("written as ::1")) << refused("0:0:0:0:0:0:0:1");
 }
 
 TEST(Rule, any_and_match_are_for_filters) {

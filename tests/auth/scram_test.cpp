@@ -144,7 +144,7 @@ TEST(Scram, an_answer_counts_once_and_for_its_own_challenge) {
   for (ScramServer other : {challenging("n,,n=user,r=another"), challenging(kFirst, "another")}) {
     const auto refused = other.finish(said.client_final);
     ASSERT_FALSE(refused.has_value());
-    EXPECT_NE(refused.error().message.find("another challenge"), std::string::npos)
+    EXPECT_NE(refused.error().message.find("does not match the challenge"), std::string::npos)
         << refused.error().message;
   }
   ScramServer early;

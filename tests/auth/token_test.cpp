@@ -287,7 +287,7 @@ TEST(IdToken, needs_its_nonce_its_client_and_a_verified_email_address) {
                                                         {R"(,"nonce":null)", "nonce"},
                                                         {R"(,"aud":"x")", "client_id"},
                                                         {R"(,"azp":"x")", "client_id"},
-                                                        {R"(,"iss":"x")", "another issuer"},
+                                                        {R"(,"iss":"x")", "oauth.issuer"},
                                                         {R"(,"exp":1)", "expired"},
                                                         {R"(,"email_verified":false)", "not verified"}})
     EXPECT_TRUE(id_token_result(email + more).contains(cause)) << more;
@@ -301,7 +301,7 @@ TEST(IdToken, takes_only_missing_claims_from_the_user_info_of_its_subject) {
   EXPECT_EQ(id_token_result("", info + "}"), "c@d dev");
   EXPECT_EQ(id_token_result(R"(,"email":"a@b","access":{})", info + "}"), "a@b dev");
   EXPECT_TRUE(id_token_result("", info + R"(,"email_verified":false})").contains("not verified"));
-  EXPECT_TRUE(id_token_result(R"(,"exp":null)", info + R"(,"exp":1800000600})").contains("when it ends"));
+  EXPECT_TRUE(id_token_result(R"(,"exp":null)", info + R"(,"exp":1800000600})").contains("expiration time"));
   for (const std::string& other : {info + R"(,"sub":"8"})", std::string()})
     EXPECT_TRUE(id_token_result(R"(,"email":"a@b")", other).contains("UserInfo"));
   std::string many = R"({"sub":"7","email":"c@d","access":{"groups":["a")";

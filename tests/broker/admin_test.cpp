@@ -81,7 +81,7 @@ TEST(AlterConfigs, what_is_not_supported_is_refused_by_name_and_changes_nothing)
   world.lead_with_topic("orders", 1);
   const AlterResult unknown = alter(world, kSet, "retention.sm", "1");
   EXPECT_EQ(unknown.code, ErrorCode::invalid_config);
-  EXPECT_EQ(unknown.message, "retention.sm: unknown; did you mean retention.ms?");
+  EXPECT_EQ(unknown.message, "retention.sm: unknown setting; did you mean retention.ms?");
   EXPECT_EQ(alter(world, kDelete, "retention.sm", std::nullopt).code, ErrorCode::invalid_config);
   EXPECT_EQ(alter(world, 4, "cleanup.policy", "delete").code, ErrorCode::invalid_request);
   EXPECT_EQ(alter(world, kSet, "segment.jitter.ms", "often").code, ErrorCode::invalid_config);

@@ -62,24 +62,24 @@ TEST_F(Nodes, the_same_addition_again_is_no_error_and_another_one_is) {
   EXPECT_EQ(listed(), list);
   EXPECT_GT(world.groups[0]->commit_index(), before) << "a deposed leader would say so, too";
   EXPECT_EQ(alter(adding(4, "10.0.0.8")), ErrorCode::invalid_request);
-  EXPECT_NE(said.find("node 4 is there already"), std::string::npos) << said;
+  EXPECT_NE(said.find("node 4 already exists"), std::string::npos) << said;
 }
 
 TEST_F(Nodes, addresses_that_cannot_work_are_refused) {
-  for (const auto& [request, why] :
-       std::vector<std::pair<AlterNodesRequest, std::string>>{{adding(4, "node4.example.org"), "numeric"},
-                                                              {adding(4, "0.0.0.0"), "can connect to"},
-                                                              {adding(4, "10.0.0.9", 0), "can connect to"},
-                                                              {adding(4, ""), "can connect to"},
-                                                              {adding(4, "10.0.0.9", 70000), "no port"},
-                                                              {adding(0), "no node number"}}) {
+  for (const auto& [request, why] : std::vector<std::pair<AlterNodesRequest, std::string>>{
+           {adding(4, "node4.example.org"), "an IP address"},
+           {adding(4, "0.0.0.0"), "reachable host"},
+           {adding(4, "10.0.0.9", 0), "reachable host"},
+           {adding(4, ""), "reachable host"},
+           {adding(4, "10.0.0.9", 70000), "id or port"},
+           {adding(0), "node id"}}) {
     EXPECT_EQ(alter(request), ErrorCode::invalid_request) << why;
     EXPECT_NE(said.find(why), std::string::npos) << said;
   }
   auto taken = adding(4);
   taken.host = "host2";
   EXPECT_EQ(alter(taken), ErrorCode::invalid_request);
-  EXPECT_NE(said.find("is an address of node 2"), std::string::npos) << said;
+  EXPECT_NE(said.find("is already used by node 2"), std::string::npos) << said;
   EXPECT_EQ(listed(), "configured 1 2 3");
 }
 
@@ -132,7 +132,7 @@ TEST_F(Nodes, one_that_is_leaving_stays_when_it_is_added_again) {
   world.turn_for(200 * kMillisecond);
   ASSERT_EQ(listed(), "recorded 1! 2 3");
   EXPECT_EQ(alter(removing(2)), ErrorCode::policy_violation);
-  EXPECT_NE(said.find("node 1 is being removed"), std::string::npos) << said;
+  EXPECT_NE(said.find("node 1 is being decommissioned"), std::string::npos) << said;
   auto again = adding(1, "10.0.0.1");
   again.host = "host1";
   again.rack = "";
@@ -142,7 +142,7 @@ TEST_F(Nodes, one_that_is_leaving_stays_when_it_is_added_again) {
 
 TEST_F(Nodes, who_votes_is_not_taken_away_when_nobody_would_be_left) {
   EXPECT_EQ(alter(removing(1)), ErrorCode::policy_violation);
-  EXPECT_NE(said.find("only node that votes"), std::string::npos) << said;
+  EXPECT_NE(said.find("only voter"), std::string::npos) << said;
   EXPECT_EQ(alter(removing(9)), ErrorCode::resource_not_found);
   EXPECT_EQ(listed(), "configured 1 2 3");
 }

@@ -62,7 +62,9 @@ TEST_F(Homes, of_those_who_are_away_count_as_remembered) {
 TEST_F(Homes, an_address_of_another_node_is_refused) {
   tell(living(2, 3));
   EXPECT_EQ(settled(), "1 2 3 ");
-  EXPECT_NE(refused.find("2: its file gives it 10.0.0.3:9092, where node 3 lives"), std::string::npos)
+  EXPECT_NE(refused.find(
+                "2: the node's configuration file has the address 10.0.0.3:9092, which node 3 already uses"),
+            std::string::npos)
       << refused;
   here.erase(NodeId(3));
   EXPECT_EQ(settled(), "1 3 3 ") << "it may have moved, and tells when it is back";

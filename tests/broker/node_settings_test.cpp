@@ -176,20 +176,21 @@ TEST_F(NodeSettings, of_another_node_leave_this_one_alone) {
 
 TEST_F(NodeSettings, what_cannot_be_changed_is_refused_with_a_sentence) {
   const std::map<std::pair<std::string, std::string>, std::string> sentences = {
-      {{"log.retention.sm", "1"}, "log.retention.sm: unknown; did you mean log.retention.ms?"},
-      {{"num.partitions", "many"}, "num.partitions = many: a whole number from 1 to 10000 is accepted"},
-      {{"log.level", "loud"}, "log.level = loud: debug, info, warn or error is accepted"},
+      {{"log.retention.sm", "1"}, "log.retention.sm: unknown setting; did you mean log.retention.ms?"},
+      {{"num.partitions", "many"}, "num.partitions = many: the value must be a whole number from 1 to 10000"},
+      {{"log.level", "loud"}, "log.level = loud: the value must be debug, info, warn or error"},
       {{"log.retention.ms", "soon"},
-       "log.retention.ms = soon: a whole number from -1 to 9223372036854775807 is accepted"},
+       "log.retention.ms = soon: the value must be a whole number from -1 to 9223372036854775807"},
       {{"listeners", "PLAINTEXT://:9"},
-       "listeners is fixed while a node runs: set kafka.listen in its configuration file and start it again"},
+       "listeners cannot be changed dynamically; set kafka.listen in the configuration file and restart the "
+       "node"},
       {{"kafka.listen", "0.0.0.0:9"},
-       "kafka.listen is fixed while a node runs: set kafka.listen in its configuration file and start it "
-       "again"},
-      {{"topics.retention_ms", "1"}, "topics.retention_ms: while a node runs it is called log.retention.ms"},
-      {{"retention.ms", "1"}, "retention.ms: while a node runs it is called log.retention.ms"},
+       "kafka.listen cannot be changed dynamically; set kafka.listen in the configuration file and restart "
+       "the node"},
+      {{"topics.retention_ms", "1"}, "topics.retention_ms: the dynamic setting is named log.retention.ms"},
+      {{"retention.ms", "1"}, "retention.ms: the dynamic setting is named log.retention.ms"},
       {{"connections.max.idle.ms", "5"},
-       "connections.max.idle.ms = 5: -1, or a whole number from 1000 to 31536000000 is accepted"},
+       "connections.max.idle.ms = 5: the value must be -1, or a whole number from 1000 to 31536000000"},
   };
   for (const auto& [setting, sentence] : sentences) {
     const Answer answer = alter(kNodeResource, "", setting.first, std::string_view(setting.second));

@@ -36,10 +36,10 @@ TEST_F(RaiseGroups, never_lowers_the_number_nor_takes_an_absurd_one) {
   ASSERT_EQ(raise(4), ErrorCode::none) << said;
   for (const std::int32_t lower : {3, 2, 0, -1}) {
     EXPECT_EQ(raise(lower), ErrorCode::invalid_request);
-    EXPECT_NE(said.find("has 4 groups, and never fewer"), std::string::npos) << said;
+    EXPECT_NE(said.find("cannot be reduced (now 4)"), std::string::npos) << said;
   }
   EXPECT_EQ(raise(65), ErrorCode::invalid_request);
-  EXPECT_NE(said.find("64 groups at most"), std::string::npos) << said;
+  EXPECT_NE(said.find("64 Raft groups at most"), std::string::npos) << said;
   EXPECT_EQ(world.broker->context().cluster().catalog().groups(),
             (replica::GroupCount{.groups = 4, .later = 2}));
   ASSERT_EQ(raise(7), ErrorCode::none) << said;

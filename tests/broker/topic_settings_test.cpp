@@ -17,8 +17,8 @@ TEST(TopicSettings, an_unknown_key_is_refused_by_name) {
   TopicSettings settings;
   const Status status = apply_override(settings, "flash.messages", "1");
   ASSERT_FALSE(status.has_value());
-  EXPECT_EQ(status.error().message, "flash.messages: unknown; did you mean flush.messages?");
-  EXPECT_EQ(apply_override(settings, "x\xff", "1").error().message, "x\\xff: unknown");
+  EXPECT_EQ(status.error().message, "flash.messages: unknown setting; did you mean flush.messages?");
+  EXPECT_EQ(apply_override(settings, "x\xff", "1").error().message, "x\\xff: unknown setting");
 }
 
 TEST(TopicSettings, a_typo_gets_the_name_that_was_meant) {

@@ -52,7 +52,7 @@ TEST(Registry, prints_a_histogram_in_seconds_with_its_maximum) {
       "escd_ack_seconds_bucket{core=\"0\",le=\"+Inf\"} 1002\n"
       "escd_ack_seconds_sum{core=\"0\"} 100.0032\n"
       "escd_ack_seconds_count{core=\"0\"} 1002\n"
-      "# HELP escd_ack_seconds_max The largest since the start: Time to acknowledge.\n"
+      "# HELP escd_ack_seconds_max Maximum since the process started: Time to acknowledge.\n"
       "# TYPE escd_ack_seconds_max gauge\n"
       "escd_ack_seconds_max{core=\"0\"} 100\n";
   EXPECT_TRUE(text.starts_with(begin)) << text;

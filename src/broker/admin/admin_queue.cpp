@@ -92,10 +92,9 @@ std::uint32_t AdminQueue::reply_to_revocations(Index known) {
       if (!context_.shutting_down()) return false;
       for (CatalogOrder& order : call.orders) {
         if (!revokes(context_.options(), order)) continue;
-        order.refuse(
-            wire::ErrorCode::request_timed_out,
-            "the change was made, but this node is being stopped: for up to 6 seconds a node that is "
-            "cut off may still go by what was before");
+        order.refuse(wire::ErrorCode::request_timed_out,
+                     "the change was applied, but this node is shutting down; an isolated node may use the "
+                     "previous state for up to 6 seconds");
       }
     }
     context_.router().reply(call);
@@ -136,7 +135,7 @@ bool AdminQueue::propose(AdminCall& call) {
         call.expected = call.cursor + 1;
       } else {
         order.refuse(wire::ErrorCode::not_controller,
-                     "group 0 does not accept changes: " + std::string(to_string(index.error())));
+                     "Raft group 0 cannot accept changes: " + std::string(to_string(index.error())));
       }
     }
     ++call.cursor;
@@ -185,8 +184,9 @@ bool AdminQueue::settle_last(AdminCall& call, Nanos now) {
     if (!group.caught_up() && patient) return false;
     const bool forgets = context_.options().plant == Plant::last_change_forgotten;
     if (!group.caught_up()) {
-      last.refuse(wire::ErrorCode::request_timed_out,
-                  "this node lost its office before the change was made: look whether it was");
+      last.refuse(
+          wire::ErrorCode::request_timed_out,
+          "this node lost leadership before the change was confirmed; check whether the change was applied");
       last.settled = true;
     } else if (has_come_true(master_, last) && !forgets) {
       call.committed = call.expected;
@@ -218,7 +218,7 @@ void AdminQueue::refuse_rest(AdminCall& call) {
     CatalogOrder& order = call.orders[i];
     if (!order.settled)
       order.refuse(wire::ErrorCode::not_controller,
-                   "another node leads group 0: see controller_id in the metadata");
+                   "this node is not the controller; see controller_id in the metadata");
   }
   call.last_index = call.committed == 0 ? Index(0) : master_.applied();
 }

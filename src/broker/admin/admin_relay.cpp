@@ -55,9 +55,9 @@ std::vector<std::byte> encode_orders(AdminCall& call) {
     ByteWriter of_one(one);
     encode(order.asked, of_one);
     if (one.size() > kPayloadBytesMax / 2) {
-      settle(order, wire::ErrorCode::not_controller,
-             "too large to be passed on: ask the node that is the controller, see controller_id in the "
-             "metadata");
+      settle(
+          order, wire::ErrorCode::not_controller,
+          "the request is too large to forward; send it to the controller (controller_id in the metadata)");
       continue;
     }
     if (payload.size() + one.size() > kPayloadBytesMax || call.asked_orders == AdminRelay::kOrdersMax) break;
@@ -100,7 +100,8 @@ std::uint32_t AdminRelay::do_work(const View& view) {
 bool AdminRelay::advance(AdminCall& call, const View& view) {
   // A node that stops does not wait for the leader's response, so the leader may have applied the request.
   if (call.asked != NodeId(0) && (view.shutting_down || asked_in_vain(call, view))) lost(call, view.now);
-  if (view.shutting_down) settle_all(call, wire::ErrorCode::not_controller, "this node is being stopped");
+  if (view.shutting_down)
+    settle_all(call, wire::ErrorCode::not_controller, "this node is shutting down; retry on another node");
   if (std::ranges::none_of(call.orders, open)) {
     const bool patient = view.now < call.deadline && !view.shutting_down;
     if (call.last_index > view.known && patient) return false;
@@ -110,7 +111,7 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
   if (call.asked != NodeId(0)) {
     if (view.now >= call.deadline)
       settle_all(call, wire::ErrorCode::request_timed_out,
-                 "the node that leads group 0 has not answered: look whether the change was made");
+                 "the controller did not respond in time; check whether the change was applied");
     return false;
   }
   if (!hooks_.allowed(call)) {
@@ -122,7 +123,8 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
     return true;
   }
   if (view.now >= call.find_until) {
-    settle_all(call, wire::ErrorCode::not_controller, "no node that leads group 0 has taken the change");
+    settle_all(call, wire::ErrorCode::not_controller,
+               "no controller accepted the change in time; run esctl cluster status, then retry");
   } else if (view.leader != NodeId(0) && view.now >= call.ask_at) {
     ask(call, view);
   }
@@ -165,7 +167,7 @@ void AdminRelay::lost(AdminCall& call, Nanos now) {
     --left;
     if (order.repeatable()) continue;
     settle(order, wire::ErrorCode::request_timed_out,
-           "the node that led group 0 was lost before it answered: look whether the change was made");
+           "the controller became unavailable before it responded; check whether the change was applied");
   }
 }
 

@@ -214,7 +214,8 @@ void Canaries::made(const OrderOutcome& outcome) {
   const TopicView* const topic = context_.cluster().find(wire::kCanaryTopic);
   for (std::uint32_t id = 0; id < canaries_.size(); ++id) {
     if (context_.group(GroupId(id)) == nullptr || canary_partition(topic, GroupId(id)) != nullptr) continue;
-    settle(GroupId(id), {.code = outcome.code, .trouble = "its topic cannot be made: " + outcome.message});
+    settle(GroupId(id),
+           {.code = outcome.code, .trouble = "cannot create the canary topic: " + outcome.message});
   }
 }
 

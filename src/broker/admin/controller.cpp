@@ -46,8 +46,9 @@ bool still_allowed(const CoreContext& context, const AdminCall& call) {
 void refuse_outdated(AdminCall& call) {
   for (CatalogOrder& order : call.orders) {
     if (order.settled) continue;
-    order.refuse(wire::ErrorCode::not_controller,
-                 "what the client may do has changed before the change was made, or may have: ask again");
+    order.refuse(
+        wire::ErrorCode::not_controller,
+        "the client's permissions may have changed while the request was waiting; retry the request");
     order.settled = true;
   }
 }
@@ -256,11 +257,12 @@ void Controller::compare_nodes() {
   const std::string configured = list(context_.options().nodes);
   const std::string in_force = list(master_.nodes().nodes);
   if (configured == in_force) return;
-  context_.log().warn("nodes_differ",
-                      {{"configured", std::string_view(configured)},
-                       {"in_force", std::string_view(in_force)},
-                       {"cause", "esctl node has changed the nodes; what the cluster remembers counts"},
-                       {"fix", "nothing; write cluster.nodes anew when the file is changed next"}});
+  context_.log().warn(
+      "nodes_differ",
+      {{"configured", std::string_view(configured)},
+       {"in_force", std::string_view(in_force)},
+       {"cause", "the membership was changed with esctl node, and the stored membership overrides the file"},
+       {"fix", "no action is required; update cluster.nodes when you next edit the configuration file"}});
 }
 
 }  // namespace esc::broker

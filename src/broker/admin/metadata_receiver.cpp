@@ -23,7 +23,7 @@ void MetadataReceiver::receive(MetadataCall& call) {
   const MetadataChange& change = *call.change;
   if (change.whole) {
     const Status status = context_.cluster().load(change.bytes);
-    ESC_ASSERT_MSG(status.has_value(), "the catalog that this process encoded decodes");
+    ESC_ASSERT_MSG(status.has_value(), "cannot decode the catalog that this process encoded");
     adopt_settings();
     clients_.users_changed();
     tell_all_partitions();
@@ -102,13 +102,13 @@ void MetadataReceiver::warn_if_leaving() {
   // A node that joins reads lists from before it was added.
   const bool removed = std::ranges::find(nodes.removed, context_.options().node) != nodes.removed.end();
   if (own != nullptr ? !own->leaving : !removed) return;
-  context_.log().warn(own != nullptr ? "node_leaves" : "node_removed",
-                      {{"node", context_.options().node},
-                       {"cause", own != nullptr ? "this node is being removed from the cluster"
-                                                : "this node was removed from the cluster"},
-                       {"fix",
-                        "stop it when esctl node list names it no more; to take it in again: esctl node "
-                        "add"}});
+  context_.log().warn(
+      own != nullptr ? "node_leaves" : "node_removed",
+      {{"node", context_.options().node},
+       {"cause",
+        own != nullptr ? "this node is being decommissioned" : "this node was removed from the cluster"},
+       {"fix",
+        "stop this node when esctl node list no longer shows it; to add it again, run esctl node add"}});
 }
 
 void MetadataReceiver::raise_levels() {

@@ -52,7 +52,7 @@ std::uint32_t NodeAdmin::do_work(Nanos now, const replica::Catalog& master, Inde
     if (!orders_.empty() && orders_.front().index > master.applied()) {
       orders_.front().index = Index(0);
       orders_.front().code = wire::ErrorCode::not_controller;
-      orders_.front().message = "group 0 has another leader: look whether the change was made";
+      orders_.front().message = "the controller has changed; check whether the change was applied";
     }
   }
   const std::uint32_t work = answer(master, known);
@@ -80,16 +80,18 @@ std::uint32_t NodeAdmin::answer(const replica::Catalog& master, Index known) {
 bool NodeAdmin::carry_out(NodeOrder& order, const replica::Catalog& master) {
   if (!context_.group(GroupId(0))->leading()) {
     order.code = wire::ErrorCode::not_controller;
-    order.message = "another node leads group 0: see controller_id in the metadata";
+    order.message = "this node is not the controller; see controller_id in the metadata";
     return true;
   }
   if (context_.options().nodes.size() < 2) {
     order.code = wire::ErrorCode::invalid_request;
-    order.message = "this node runs without others: write [cluster] with cluster.id = \"" +
-                    context_.options().cluster_id +
-                    "\" and all nodes, the new ones with cluster.join = true and groups = " +
-                    std::to_string(context_.options().first_groups()) +
-                    ", and restart it; they are taken in then (docs/OPERATE.md, \"Grow a single node\")";
+    order.message =
+        "this node is configured as a single node. To add nodes, write a [cluster] section with cluster.id = "
+        "\"" +
+        context_.options().cluster_id +
+        "\" that lists all nodes, configure the new nodes with cluster.join = true and raft_groups = " +
+        std::to_string(context_.options().first_groups()) +
+        ", and restart this node (see \"Grow a single node\" in docs/operations.md)";
     return true;
   }
   replica::NodeList nodes = current(master, context_.options());
@@ -106,23 +108,22 @@ bool NodeAdmin::carry_out(NodeOrder& order, const replica::Catalog& master) {
 std::string NodeAdmin::refuse_add(const replica::NodeList& nodes, const replica::NodeRecord& added) {
   if (nodes.find(added.node) != nullptr)
     return name_of(added.node) +
-           " is there already, with other addresses or another rack. To move it, change cluster.nodes in its "
-           "own file "
-           "and restart it; for another node give another id";
+           " already exists with different addresses or a different rack. To move it, change cluster.nodes "
+           "in its configuration file and restart it. To add a new node, use another id";
   if (nodes.nodes.size() >= raft::kVotersMax)
-    return "there are " + std::to_string(nodes.nodes.size()) + " nodes, which is the most a cluster can have";
+    return "the cluster already has " + std::to_string(nodes.nodes.size()) + " nodes, which is the maximum";
   if (!usable_address(added.host, added.port) || !usable_address(added.peer_host, added.peer_port))
-    return "an address that others can connect to is needed, host and port, for clients and for nodes";
+    return "the client address and the peer address must each have a reachable host and a port";
   const auto same = [](const std::string& a, std::uint16_t p, const std::string& b, std::uint16_t q) {
     return a == b && p == q;
   };
   if (same(added.host, added.port, added.peer_host, added.peer_port))
-    return "the addresses for clients and for nodes are the same: give each a port of its own";
+    return "the client address and the peer address are the same; use different ports";
   for (const replica::NodeRecord& other : nodes.nodes) {
     for (const auto& [host, port] :
          {std::pair(other.host, other.port), std::pair(other.peer_host, other.peer_port)}) {
       if (same(added.host, added.port, host, port) || same(added.peer_host, added.peer_port, host, port))
-        return host + ":" + std::to_string(port) + " is an address of " + name_of(other.node);
+        return host + ":" + std::to_string(port) + " is already used by " + name_of(other.node);
     }
   }
   return {};
@@ -141,9 +142,8 @@ void NodeAdmin::order_add(NodeOrder& order, replica::NodeList& nodes) {
   if (problem.empty() && context_.cluster().level() < kLevelWithNames &&
       !numeric_address(order.record.peer_host)) {
     problem =
-        "the peer address must be numeric until esctl cluster upgrade --finalize: nodes of the last release "
-        "do not "
-        "ask a name server";
+        "the peer address must be an IP address until you run esctl cluster upgrade --finalize, because "
+        "earlier releases do not resolve host names";
   }
   if (!problem.empty()) {
     order.code = wire::ErrorCode::invalid_request;
@@ -157,9 +157,9 @@ void NodeAdmin::order_add(NodeOrder& order, replica::NodeList& nodes) {
 
 std::string NodeAdmin::refuse_remove(const replica::NodeList& nodes, NodeId node) const {
   for (const replica::NodeRecord& other : nodes.nodes) {
-    if (other.leaving) return name_of(other.node) + " is being removed: wait until it is gone";
+    if (other.leaving) return name_of(other.node) + " is being decommissioned; wait until that has finished";
   }
-  if (nodes.nodes.size() == 1) return "it is the only node";
+  if (nodes.nodes.size() == 1) return "the only node of a cluster cannot be removed";
   // As its leader sees group 0, and all groups have the same members.
   const replica::Group& group = *context_.group(GroupId(0));
   const raft::Core& core = group.core();
@@ -175,10 +175,10 @@ std::string NodeAdmin::refuse_remove(const replica::NodeList& nodes, NodeId node
                                              peer->last_contact > 0 && now - peer->last_contact < kHeardOf);
     alive += heard ? 1 : 0;
   }
-  if (remaining == 0) return "it is the only node that votes";
+  if (remaining == 0) return "the only voter of a cluster cannot be removed";
   if (alive >= remaining / 2 + 1) return {};
-  return "without it " + std::to_string(alive) + " of the " + std::to_string(remaining) +
-         " nodes that vote would be up, which is no majority: start the others, or add one, first";
+  return "after the removal, only " + std::to_string(alive) + " of the " + std::to_string(remaining) +
+         " voters would be up, which is not a majority; first start the other nodes or add a node";
 }
 
 void NodeAdmin::order_remove(NodeOrder& order, replica::NodeList& nodes) {
@@ -241,8 +241,8 @@ void NodeAdmin::follow_homes(Nanos now, const replica::Catalog& master) {
         refusal_limiter_, obs::Level::error, "address_refused",
         {{"node", each.node},
          {"cause", std::string_view(each.why)},
-         {"next", "the cluster goes on telling clients and nodes the address of before"},
-         {"fix", "correct cluster.nodes in the file of that node, and restart it"}});
+         {"next", "the cluster continues to advertise the previous address to clients and nodes"},
+         {"fix", "correct cluster.nodes in the configuration file of that node, and restart it"}});
   if (nodes == before || !has_all_members(nodes)) return;
   Index index;
   if (!propose(nodes, index)) return;
@@ -251,7 +251,7 @@ void NodeAdmin::follow_homes(Nanos now, const replica::Catalog& master) {
     context_.log().info("node_moved", {{"node", node.node},
                                        {"clients", node.host + ":" + std::to_string(node.port)},
                                        {"peers", node.peer_host + ":" + std::to_string(node.peer_port)},
-                                       {"cause", "its own file says so"}});
+                                       {"cause", "the node's configuration file has changed"}});
   }
 }
 

@@ -33,18 +33,18 @@ void move(replica::NodeRecord& record, const replica::NodeRecord& home) {
 std::string refuse_home(const replica::NodeRecord& moved, const std::vector<replica::NodeRecord>& nodes,
                         Level level, const std::function<bool(NodeId)>& here) {
   if (!usable_address(moved.host, moved.port) || !usable_address(moved.peer_host, moved.peer_port))
-    return "nobody can connect to the address that its file gives";
+    return "the node's configuration file has an address that cannot be connected to";
   if (level < kLevelWithNames && !numeric_address(moved.peer_host))
-    return "its peer address must be numeric until esctl cluster upgrade --finalize";
+    return "the peer address must be an IP address until you run esctl cluster upgrade --finalize";
   for (const replica::NodeRecord& other : nodes) {
     // Who is away may have moved, too.
     if (other.node == moved.node || !here(other.node)) continue;
     const bool of_clients = lives_at(other, moved.host, moved.port);
     if (!of_clients && !lives_at(other, moved.peer_host, moved.peer_port)) continue;
-    return "its file gives it " +
+    return "the node's configuration file has the address " +
            (of_clients ? moved.host + ":" + std::to_string(moved.port)
                        : moved.peer_host + ":" + std::to_string(moved.peer_port)) +
-           ", where node " + std::to_string(other.node.value()) + " lives";
+           ", which node " + std::to_string(other.node.value()) + " already uses";
   }
   return {};
 }

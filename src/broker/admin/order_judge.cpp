@@ -10,6 +10,7 @@
 #include "../settings/node_settings.h"
 #include "../settings/quota_keys.h"
 #include "../settings/topic_keys.h"
+#include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 #include "user_change.h"
 
@@ -55,14 +56,14 @@ std::string over_limits(const CoreContext& context, const replica::Catalog& mast
   const std::size_t partitions_max = context.options().partitions_max + (internal ? kInternalPartitions : 0);
   if (master.topics().size() + topics > topics_max) {
     reject(Limit::topics, "topic " + name);
-    return "this would be more topics than tuning.limits.topics_max, " +
-           std::to_string(context.options().topics_max) + ": delete some, or raise it";
+    return "the number of topics would exceed tuning.limits.topics_max (" +
+           std::to_string(context.options().topics_max) + "); delete topics or raise the limit";
   }
   if (master.partition_count() + partitions > partitions_max) {
     reject(Limit::partitions, "topic " + name);
-    return "this would be more partitions than tuning.limits.partitions_max, " +
-           std::to_string(context.options().partitions_max) + "; there are " +
-           std::to_string(master.partition_count()) + ": delete some, or raise it";
+    return "the number of partitions would exceed tuning.limits.partitions_max (" +
+           std::to_string(context.options().partitions_max) + ", with " +
+           std::to_string(master.partition_count()) + " in use); delete topics or raise the limit";
   }
   return {};
 }
@@ -98,8 +99,8 @@ TopicSettings defaults_now(const CoreContext& context) {
 Status check_level(const CoreContext& context, const TopicOverrides& overrides) {
   if (context.cluster().level() >= Level(2) || !resolve({}, overrides).codec) return {};
   return fail(Errc::unsupported,
-              "compression.type other than producer waits until every node runs this release and "
-              "esctl cluster upgrade --finalize has been run");
+              "a compression.type other than producer needs feature level 2: upgrade all nodes, then run "
+              "esctl cluster upgrade --finalize");
 }
 
 struct Objection {
@@ -152,7 +153,7 @@ Judged Judge::operator()(const CreateTopic& order) const {
   if (const char* problem = topic_name_problem(order.topic))
     return refused(wire::ErrorCode::invalid_topic, problem);
   if (master.find(std::string_view(order.topic)) != nullptr)
-    return refused(wire::ErrorCode::topic_already_exists, "topic " + order.topic + " exists");
+    return refused(wire::ErrorCode::topic_already_exists, "topic " + order.topic + " already exists");
   // Kafka's sentence: tools look for it.
   if (const std::string* other = colliding_topic(master, order.topic)) {
     return refused(wire::ErrorCode::invalid_topic,
@@ -166,7 +167,7 @@ Judged Judge::operator()(const CreateTopic& order) const {
   if (order.replication_factor != -1 && (order.replication_factor < 1 || order.replication_factor > nodes)) {
     return refused(wire::ErrorCode::invalid_replication_factor,
                    "this cluster has " + std::to_string(nodes) + (nodes == 1 ? " node" : " nodes") +
-                       ": the replication factor is " + std::to_string(nodes));
+                       ", so use a replication factor of " + std::to_string(nodes));
   }
   if (std::string over =
           over_limits(context, master, reject, order.topic, 1, static_cast<std::size_t>(count));
@@ -206,7 +207,7 @@ Judged Judge::operator()(const AddPartitions& order) const {
   if (order.total <= existing) {
     return refused(wire::ErrorCode::invalid_partitions,
                    "topic " + order.topic + " has " + std::to_string(existing) +
-                       " partitions; the new total must be larger (partitions cannot be taken away)");
+                       " partitions; the new total must be larger (partitions cannot be removed)");
   }
   const std::int32_t added = order.total - existing;
   if (std::string over =
@@ -231,11 +232,10 @@ Judged Judge::operator()(const ConfigureTopic& order) const {
 std::string access_problem(const CoreContext& context, const replica::Catalog& master,
                            const replica::SettingsOwner& owner, std::string_view key,
                            const std::string* wanted) {
-  const std::string name(key);
-  if (!owner.name.empty()) return name + " is the same on all nodes: change it without naming one";
+  const std::string name(standard_setting_name(key));
+  if (!owner.name.empty()) return name + " is a cluster-wide setting; change it without specifying a node";
   if (context.cluster().level() < Level(3)) {
-    return name +
-           " waits until every node runs this release and esctl cluster upgrade --finalize has been run";
+    return name + " needs feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize";
   }
   const BrokerOptions& options = context.options();
   const auto may_log_in = [&options](const auto& named) {
@@ -244,7 +244,7 @@ std::string access_problem(const CoreContext& context, const replica::Catalog& m
   };
   if (key == kRightsKey && wanted != nullptr && *wanted == "on" && !options.token_may_administer() &&
       std::ranges::none_of(master.users(), may_log_in)) {
-    return "nobody could change rules: create an administrator first, by esctl user create NAME "
+    return "no user would be able to manage ACLs; create an administrator first with esctl user create NAME "
            "--administrator";
   }
   return {};
@@ -261,9 +261,9 @@ Judged Judge::operator()(const ConfigureOwner& order) const {
   if (!known) return refused(wire::ErrorCode::invalid_request, "there is no node " + shown(owner.name));
   if (before.empty() && master.settings().size() >= kSettingsOwnersMax) {
     reject(Limit::settings, (of_group ? "consumer group " : "node ") + owner.name);
-    return refused(
-        wire::ErrorCode::policy_violation,
-        "settings are kept of " + std::to_string(kSettingsOwnersMax) + " groups and nodes at most");
+    return refused(wire::ErrorCode::policy_violation,
+                   "at most " + std::to_string(kSettingsOwnersMax) +
+                       " consumer groups and nodes can have dynamic settings; remove unused settings");
   }
   auto changed =
       of_group ? change_group_settings(context.options(), before, wanted.changes, wanted.replaces_all)
@@ -288,9 +288,9 @@ Judged Judge::operator()(const ChooseLeader& order) const {
                               .nodes = order.nodes};
   if (wanted.nodes == context.cluster().leader_order(wanted.group)) return {};
   if (context.cluster().level() < Level(2)) {
-    return refused(
-        wire::ErrorCode::policy_violation,
-        "leaders can be chosen once every node has this release: esctl cluster upgrade --finalize");
+    return refused(wire::ErrorCode::policy_violation,
+                   "setting a preferred leader needs feature level 2: upgrade all nodes, then run esctl "
+                   "cluster upgrade --finalize");
   }
   return replica::SetLeaderOrder{std::move(wanted)};
 }
@@ -304,17 +304,17 @@ Judged Judge::operator()(const RaiseGroupCount& order) const {
     return refused(wire::ErrorCode::invalid_request, std::move(message));
   };
   if (wanted < now.groups) {
-    return refuse("the cluster has " + std::to_string(now.groups) +
-                  " groups, and never fewer: partitions and consumer groups stay in theirs");
+    return refuse("the number of Raft groups cannot be reduced (now " + std::to_string(now.groups) +
+                  "), because partitions and consumer groups cannot move between Raft groups");
   }
   if (context.cluster().level() < Level(2)) {
     return refuse(
-        "the number of groups can be raised once every node has this release: esctl cluster upgrade "
+        "adding Raft groups needs feature level 2: upgrade all nodes, then run esctl cluster upgrade "
         "--finalize");
   }
   if (wanted > kGroupsMax) {
     return refuse("a cluster can have " + std::to_string(kGroupsMax) +
-                  " groups at most: one or two for each data core of the smallest node are enough");
+                  " Raft groups at most; one or two per data core of the smallest node are enough");
   }
   return replica::SetGroupCount{{.groups = wanted, .later = now.later + wanted - now.groups}};
 }
@@ -332,11 +332,12 @@ Judged Judge::operator()(const ChangeUser& order) const {
       return refused(wire::ErrorCode::unacceptable_credential, std::move(problem));
     if (master.users().size() >= kUsersMax) {
       reject(Limit::users, "user " + order.name);
-      return refused(wire::ErrorCode::policy_violation,
-                     "there are " + std::to_string(kUsersMax) + " users, and never more: delete some");
+      return refused(wire::ErrorCode::policy_violation, "the cluster has reached the limit of " +
+                                                            std::to_string(kUsersMax) +
+                                                            " users; delete unused users");
     }
   } else if (order.existing == Existing::refused) {
-    return refused(wire::ErrorCode::duplicate_resource, "user " + shown(order.name) + " exists");
+    return refused(wire::ErrorCode::duplicate_resource, "user " + shown(order.name) + " already exists");
   }
   const replica::User before = found != nullptr ? *found : replica::User{.name = order.name};
   for (const auth::Hash hash : order.removed) {
@@ -351,8 +352,9 @@ Judged Judge::operator()(const ChangeUser& order) const {
     const bool differs =
         old != before.credentials.end() && (old->salt != fresh.salt || old->iterations != fresh.iterations);
     if (order.former_until != 0 && differs)
-      return refused(wire::ErrorCode::unacceptable_credential,
-                     "two passwords count at a time only with the same salt and iterations");
+      return refused(
+          wire::ErrorCode::unacceptable_credential,
+          "the old password can stay valid only if the new one uses the same salt and iteration count");
   }
   replica::User user = changed_user(before, order);
   if (user.groups.size() > auth::kGroupsOfUserMax)
@@ -404,8 +406,8 @@ Judged Judge::operator()(const ChangeRules& order) const {
       master.rule_count() - command.removed.size() + command.added.size() > kRulesMax) {
     reject(Limit::acls, "principal " + command.added.front().principal);
     return refused(wire::ErrorCode::policy_violation,
-                   "there are " + std::to_string(kRulesMax) +
-                       " rules at most: delete some, or let one with a prefix do for many");
+                   "a cluster can have at most " + std::to_string(kRulesMax) +
+                       " ACLs; delete unused ACLs or combine them into prefixed ACLs");
   }
   return command;
 }
@@ -432,8 +434,8 @@ Judged Judge::operator()(const ChangeQuota& order) const {
   if (before.empty() && master.quotas().size() >= kQuotasMax) {
     reject(Limit::quotas, "a new quota");
     return refused(wire::ErrorCode::policy_violation,
-                   "there are quotas for " + std::to_string(kQuotasMax) +
-                       " entities at most: remove some, or let the default do for many");
+                   "at most " + std::to_string(kQuotasMax) +
+                       " entities can have quotas; remove unused quotas or use a default quota");
   }
   return replica::SetQuota{order.entity, std::move(wanted)};
 }

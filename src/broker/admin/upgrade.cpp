@@ -107,9 +107,9 @@ std::string Upgrade::who_cannot(Level level) const {
   for (const NodeLevel& node : nodes_) {
     if (node.level_max >= level) continue;
     who += (who.empty() ? "node " : "; node ") + std::to_string(node.node.value());
-    who += node.level_max == Level(0)
-               ? " is down, and it is not known what it can do"
-               : " runs a release that can do level " + std::to_string(node.level_max.value()) + " only";
+    who += node.level_max == Level(0) ? " is down, so its highest supported feature level is unknown"
+                                      : " runs a release that supports feature level " +
+                                            std::to_string(node.level_max.value()) + " at most";
   }
   return who;
 }
@@ -133,13 +133,14 @@ bool Upgrade::carry_out(UpgradeOrder& order) {
   const Level wanted = first.level_max(context_.options().node);
   if (!first.leading()) {
     order.code = wire::ErrorCode::not_controller;
-    order.message = "another node leads group 0: see controller_id in the metadata";
+    order.message = "this node is not the controller; see controller_id in the metadata";
     return true;
   }
   if (known_level_ >= wanted) return true;
   if (const std::string who = who_cannot(wanted); !who.empty()) {
     order.code = wire::ErrorCode::policy_violation;
-    order.message = who + ". Start this release on every node, or remove who is gone: esctl node remove";
+    order.message =
+        who + ". Start this release on every node, or decommission lost nodes with esctl node remove";
     return true;
   }
   first.raise_level(wanted);

@@ -14,7 +14,8 @@ inline constexpr std::size_t kLogoutsMax = 256;  // per user, of sessions that h
 inline constexpr std::size_t kUsersWithLogoutsMax = 20'000;
 // A logout is kept this much longer than its session, for nodes whose clocks are behind.
 inline constexpr WallMs kLogoutMarginMs = 3'600'000;
-inline constexpr std::string_view kTooManyGroups = "a user can be in 100 groups at most: use fewer groups";
+inline constexpr std::string_view kTooManyGroups =
+    "a user can belong to at most 100 user groups; use fewer groups";
 
 // True if the user has the role itself, or through a group in kafka.administrators.
 [[nodiscard]] bool is_administrator(const BrokerOptions& options, const replica::User& user);

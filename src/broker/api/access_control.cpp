@@ -27,17 +27,17 @@ struct Obstacle {
   std::string_view message{};
 };
 
-constexpr Obstacle kTooEarly{ErrorCode::security_disabled,
-                             "this cluster has no access control until every node runs this release and "
-                             "esctl cluster upgrade --finalize has been run"};
-constexpr Obstacle kOff{
+constexpr Obstacle kTooEarly{
     ErrorCode::security_disabled,
-    "this cluster has no access control: kafka.rights is off, and only administrators, who "
-    "log in or use the node's own socket, prepare rules"};
+    "ACLs need feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize"};
+constexpr Obstacle kOff{ErrorCode::security_disabled,
+                        "ACLs are disabled (kafka.authorization is off); to manage them now, authenticate as "
+                        "an administrator or use the admin socket (esctl --socket)"};
 constexpr Obstacle kOnlyObserved{ErrorCode::cluster_authorization_failed,
-                                 "only administrators change rules until kafka.rights is on"};
-constexpr Obstacle kUnknownFilter{ErrorCode::invalid_request,
-                                  "the filter has numbers that Kafka does not know"};
+                                 "only administrators can change ACLs until kafka.authorization is on"};
+constexpr Obstacle kUnknownFilter{
+    ErrorCode::invalid_request,
+    "the filter has an unknown resource type, pattern type, operation or permission type"};
 constexpr std::string_view kAclTooEarly =
     "an ACL with a CIDR range, for a user group or for Delete on the cluster needs feature level 4: upgrade "
     "all nodes, then run esctl cluster upgrade --finalize";
@@ -281,7 +281,8 @@ void handle_delete_acls(Broker& broker, Request& request) {
     const auto filter = filter_of(asked->filters[i]);
     if (refusal.code == ErrorCode::none && !filter) deletions[i].refusal = kUnknownFilter;
     if (refusal.code == ErrorCode::none && compared > kComparisonsMax)
-      deletions[i].refusal = {ErrorCode::policy_violation, "too many filters at once: send fewer"};
+      deletions[i].refusal = {ErrorCode::policy_violation,
+                              "the request has too many filters; split it into smaller requests"};
     if (deletions[i].refusal.code == ErrorCode::none) {
       const auto rules = find_rules(broker.context().cluster().catalog(), *filter, compared);
       deletions[i].found_nothing = rules.empty();

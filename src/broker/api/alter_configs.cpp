@@ -12,6 +12,7 @@
 #include "../requests/respond.h"
 #include "../settings/node_settings.h"
 #include "esc/auth/node_access.h"
+#include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 #include "esc/wire/api/incremental_alter_configs.h"
 
@@ -54,7 +55,7 @@ struct Draft {
   bool may_change_access = false;
   std::set<std::string_view> keys{};
 
-  void add(Operation operation, std::string_view key, wire::NullableString value);
+  void add(Operation operation, std::string_view name, wire::NullableString value);
 };
 
 Draft add_order(CoreContext& context, AdminCall& call, Named& named, std::int8_t type, std::string_view name);
@@ -89,7 +90,7 @@ void handle_incremental_alter_configs(Broker& broker, Request& request) {
       const std::int8_t operation = config.config_operation;
       if (operation < 0 || operation > static_cast<std::int8_t>(Operation::subtract)) {
         draft.order.refuse(wire::ErrorCode::invalid_request,
-                           shown(config.name) + ": there is no operation " + std::to_string(operation));
+                           shown(config.name) + ": unknown operation " + std::to_string(operation));
       } else {
         draft.add(static_cast<Operation>(operation), config.name, config.value);
       }
@@ -100,15 +101,20 @@ void handle_incremental_alter_configs(Broker& broker, Request& request) {
 
 namespace {
 
-void Draft::add(Operation operation, std::string_view key, wire::NullableString value) {
+void Draft::add(Operation operation, std::string_view name, wire::NullableString value) {
+  // The checks below, the catalog and nodes of earlier releases know only the released name of a setting.
+  const auto* const configure = std::get_if<ConfigureOwner>(&order.asked);
+  const bool is_node_setting = configure != nullptr && configure->owner.type == kResourceBroker;
+  const std::string_view key = is_node_setting ? released_setting_name(name) : name;
   if (!keys.insert(key).second)
-    order.refuse(wire::ErrorCode::invalid_request, shown(key) + " is named more than once");
+    order.refuse(wire::ErrorCode::invalid_request, shown(name) + " is specified more than once");
   if (!value && operation != Operation::remove)
-    order.refuse(wire::ErrorCode::invalid_config, shown(key) + " has no value");
+    order.refuse(wire::ErrorCode::invalid_config, shown(name) + " has no value");
   if (is_about_access(key) && !may_change_access) {
     order.refuse(wire::ErrorCode::cluster_authorization_failed,
-                 "only an administrator may change " + std::string(key) +
-                     ": log in as one, or run esctl config set with --socket DATA_DIR/admin.sock on a node");
+                 "only an administrator may change " + std::string(standard_setting_name(key)) +
+                     "; authenticate as an administrator, or run esctl config set with --socket "
+                     "DATA_DIR/admin.sock on a node");
   }
   const bool with_value = value && operation != Operation::remove;
   // The controller checks its own file, which may differ from this node's.
@@ -134,7 +140,7 @@ Draft add_order(CoreContext& context, AdminCall& call, Named& named, std::int8_t
   const auto [before, added] = named.try_emplace({type, name}, call.orders.size());
   if (!added) {
     call.orders[before->second].refuse(wire::ErrorCode::invalid_request,
-                                       "the request names it more than once");
+                                       "the request names this resource more than once");
   }
   if (type == kResourceTopic) {
     CatalogOrder& order = call.orders.emplace_back(ConfigureTopic{.topic = std::string(name)});
@@ -147,12 +153,11 @@ Draft add_order(CoreContext& context, AdminCall& call, Named& named, std::int8_t
     order.refuse(refusal, std::string(kNoRight));
   } else if (type != kResourceBroker && (type != kResourceGroup || name.empty())) {
     order.refuse(wire::ErrorCode::invalid_request,
-                 "topics (2), brokers (4) and named consumer groups (32) can be configured here");
+                 "only topics (2), brokers (4) and named consumer groups (32) can be configured");
   } else if (context.cluster().level() < Level(2)) {
-    order.refuse(
-        wire::ErrorCode::invalid_request,
-        "settings of nodes and groups wait until every node runs this release and esctl cluster upgrade "
-        "--finalize has been run; until then those of a node are in its configuration file");
+    order.refuse(wire::ErrorCode::invalid_request,
+                 "dynamic settings of nodes and consumer groups need feature level 2: upgrade all nodes, "
+                 "then run esctl cluster upgrade --finalize. Until then, use the configuration file");
   }
   return {order, std::get<ConfigureOwner>(order.asked).wanted, context.file_options(),
           request.client().administrator && is_person(request.client())};

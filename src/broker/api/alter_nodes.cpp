@@ -23,7 +23,7 @@ void handle_alter_nodes(Broker& broker, Request& request) {
   if (!known || asked->node_id < 1 || !is_port(asked->port) || !is_port(asked->peer_port)) {
     wire::AlterNodesResponse response;
     response.error_code = wire::ErrorCode::invalid_request;
-    response.error_message = "no such action, no node number, or no port";
+    response.error_message = "the request has an invalid action, node id or port";
     return broker.desk().respond(request, response);
   }
   auto order = std::make_unique<NodeOrder>();

@@ -49,8 +49,7 @@ OrderOutcome obstacle_to_quotas(CoreContext& context, const Request& request) {
   if (context.cluster().level() < kLevelOfQuotas) {
     return {.code = ErrorCode::unsupported_version,
             .message =
-                "quotas wait until every node runs this release and esctl cluster upgrade --finalize has "
-                "been run"};
+                "quotas need feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize"};
   }
   const ErrorCode refusal = Access(context, request).check_cluster(auth::Operation::alter_configs);
   if (refusal == ErrorCode::none) return {};
@@ -63,11 +62,11 @@ CatalogOrder quota_order(const wire::AlterClientQuotasRequest::Entry& asked, con
   for (const auto& [type, name] : asked.entity) {
     const EntityPart* const part = find_part(type);
     if (part == nullptr)
-      problem = "quotas are for a user, a client-id or an ip, not for " + shown(type);
+      problem = "the entity type must be user, client-id or ip, not " + shown(type);
     else if ((wanted.entity.named & part->bit) != 0)
-      problem = "the entity has its " + std::string(type) + " twice";
+      problem = "the entity specifies " + std::string(type) + " twice";
     else if (name && name->empty())
-      problem = "the " + std::string(type) + " has an empty name; null is the default";
+      problem = "the " + std::string(type) + " has an empty name; use null for the default entity";
     if (!problem.empty()) break;
     wanted.entity.named = static_cast<std::uint8_t>(wanted.entity.named | part->bit);
     if (name) wanted.entity.*part->name = name_in_quota(*part, *name);
@@ -128,15 +127,16 @@ FilterProblem filter_problem(const QuotaFilter& filter) {
     const EntityPart* const part = find_part(type);
     if (type.empty()) return {ErrorCode::invalid_request, "the filter has an entity without a type"};
     if (part == nullptr)
-      return {ErrorCode::unsupported_version, "quotas are for a user, a client-id or an ip"};
+      return {ErrorCode::unsupported_version, "the entity type must be user, client-id or ip"};
     if ((named & part->bit) != 0) return {ErrorCode::invalid_request, "the filter has an entity type twice"};
     named |= part->bit;
-    if (match < 0 || match > 2) return {ErrorCode::invalid_request, "match types are 0, 1 and 2"};
+    if (match < 0 || match > 2) return {ErrorCode::invalid_request, "the match type must be 0, 1 or 2"};
     if (name.has_value() != (static_cast<Match>(match) == Match::name))
-      return {ErrorCode::invalid_request, "match type 0 has a name, and the others have none"};
+      return {ErrorCode::invalid_request,
+              "match type 0 requires a name, and the other match types do not allow one"};
   }
   if ((named & Entity::kAddress) != 0 && named != Entity::kAddress)
-    return {ErrorCode::invalid_request, "no quota is for an ip and a user or client-id"};
+    return {ErrorCode::invalid_request, "a filter cannot combine ip with user or client-id"};
   return {};
 }
 

@@ -17,7 +17,7 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::string_view kNoMemory = "no memory for the answer about groups";
+constexpr std::string_view kNoMemory = "no memory for the consumer group response";
 
 // Without the right to it the group is not asked for: the call is finished with how that is refused.
 void submit(Broker& broker, wire::ErrorCode refusal, std::string_view group,
@@ -61,7 +61,7 @@ void answer_describe(Broker& broker, Request& request, const DescribeState& stat
     if (state.operations && state.groups[i].code == wire::ErrorCode::none)
       groups[i].authorized_operations = state.groups[i].operations;
     if (state.groups[i].code == wire::ErrorCode::group_id_not_found)
-      groups[i].error_message = "there is no classic group of this name";
+      groups[i].error_message = "there is no classic consumer group with this name";
     groups[i].group_state = state.groups[i].code == wire::ErrorCode::none ? to_string(view.phase) : "";
     groups[i].protocol_type = view.protocol_type;
     groups[i].protocol_data = or_empty(view, view.protocol_name);
@@ -201,8 +201,10 @@ struct DeleteCall final : CoordinatorCall {
   void finish(Broker& broker) override {
     auto& result = state->results[slot];
     result.error_code = answer.code;
-    if (answer.code == wire::ErrorCode::non_empty_group) result.error_message = "the group has members";
-    if (answer.code == wire::ErrorCode::group_id_not_found) result.error_message = "there is no such group";
+    if (answer.code == wire::ErrorCode::non_empty_group)
+      result.error_message = "the consumer group has active members";
+    if (answer.code == wire::ErrorCode::group_id_not_found)
+      result.error_message = "the consumer group does not exist";
     if (--state->outstanding > 0) return;
     wire::DeleteGroupsResponse response;
     response.results = state->results;

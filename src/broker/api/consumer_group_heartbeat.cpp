@@ -17,7 +17,7 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::string_view kNoHeartbeatMemory = "no memory for the answer about the group";
+constexpr std::string_view kNoHeartbeatMemory = "no memory for the consumer group response";
 
 wire::NullableString text_or_null(const std::string& text) {
   return text.empty() ? wire::NullableString() : wire::NullableString(text);
@@ -66,7 +66,9 @@ struct ConsumerHeartbeatCall final : CoordinatorCall {
   void begin(coord::Coordinator& coordinator, Broker& owner) override {
     if (owner.context().group(group)->level() < kConsumerGroupsSince) {
       answer.code = wire::ErrorCode::unsupported_version;
-      answer.message = "the cluster waits for esctl cluster upgrade --finalize";
+      answer.message =
+          "group.protocol=consumer needs feature level 2: upgrade all nodes, then run esctl cluster upgrade "
+          "--finalize";
       return owner.coordinators().finish(*this);
     }
     const coord::JoinContext context{version, names.client_id, names.client_host, names.unique, viewer};
@@ -165,7 +167,7 @@ void answer_describe(Broker& broker, Request& request, const ConsumerDescribeSta
     if (!state.operations.empty() && state.codes[i] == wire::ErrorCode::none)
       groups[i].authorized_operations = state.operations[i];
     if (state.codes[i] == wire::ErrorCode::group_id_not_found)
-      groups[i].error_message = "there is no consumer group of this name, or it is a classic one";
+      groups[i].error_message = "the consumer group does not exist or uses the classic protocol";
     if (state.codes[i] == wire::ErrorCode::none) room = describer.describe(state.groups[i], groups[i]);
   }
   if (!room) return broker.desk().protocol_error(request, kNoHeartbeatMemory);

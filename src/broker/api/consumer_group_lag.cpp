@@ -34,7 +34,7 @@ void LagAnswer::done() {
   using Response = wire::GroupLagResponse;
   const auto partitions = request->memory.allocate<Response::Partition>(items.size());
   if (partitions.size() != items.size())
-    return broker.desk().protocol_error(*request, "no memory for the lag of the group");
+    return broker.desk().protocol_error(*request, "no memory for the consumer lag response");
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     const LagItem& item = items[i];
     partitions[i].error_code = item.code;

@@ -51,7 +51,7 @@ struct JoinCall final : WaitingCall {
     if (!judge_again(broker, asked->group_id)) return;
     const auto members = request->memory.allocate<wire::JoinGroupResponse::Member>(answer.members.size());
     if (members.data() == nullptr && !answer.members.empty())
-      return broker.desk().protocol_error(*request, "no memory for the members of the group");
+      return broker.desk().protocol_error(*request, "no memory for the JoinGroup response");
     for (std::size_t i = 0; i < members.size(); ++i) {
       members[i].member_id = answer.members[i].id;
       members[i].group_instance_id = view(answer.members[i].instance);
@@ -128,7 +128,7 @@ struct LeaveCall final : CoordinatorCall {
   void finish(Broker& broker) override {
     const auto members = request->memory.allocate<wire::LeaveGroupResponse::Member>(codes.size());
     if (members.data() == nullptr && !codes.empty())
-      return broker.desk().protocol_error(*request, "no memory for the members that leave");
+      return broker.desk().protocol_error(*request, "no memory for the LeaveGroup response");
     for (std::size_t i = 0; i < members.size(); ++i) {
       members[i].member_id = asked->members[i].member_id;
       members[i].group_instance_id = asked->members[i].group_instance_id;

@@ -12,6 +12,7 @@
 #include "../requests/respond.h"
 #include "../settings/node_settings.h"
 #include "../settings/topic_keys.h"
+#include "esc/base/setting_aliases.h"
 #include "esc/wire/api/list_config_resources.h"
 #include "shown_settings.h"
 
@@ -54,6 +55,7 @@ struct Alike {
 };
 
 bool is_this_node(const CoreContext& context, std::string_view name);
+void add_standard_names(std::vector<Setting>& settings);
 void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
             DescribedResource& described);
 std::vector<Setting> settings_of_group(const BrokerOptions& options, const replica::Settings& own);
@@ -70,11 +72,13 @@ void handle_describe_configs(Broker& broker, Request& request) {
     return broker.desk().protocol_error(request, "no memory for the response");
   const Access access(broker.context(), request);
   std::map<Alike, DescribedResource> described;
-  const std::string other_node = "this is node " + std::to_string(broker.context().options().node.value());
+  const std::string other_node = "send the request to the node that it names; this is node " +
+                                 std::to_string(broker.context().options().node.value());
   const auto describe_as = [&](const Resource& resource, const replica::Settings* own, auto&& settings_of) {
     const auto [found, added] = described.try_emplace(Alike(resource, own));
     if (added) {
       found->second.settings = settings_of();
+      if (names_keys(resource)) add_standard_names(found->second.settings);
       encode(*asked, resource, found->second);
     }
     return std::span<const Answer::Config>(found->second.answers);
@@ -108,7 +112,7 @@ void handle_describe_configs(Broker& broker, Request& request) {
           describe_as(resource, &own, [&] { return settings_of_group(broker.context().options(), own); });
     } else if (resource.resource_type != kResourceBroker) {
       refuse(wire::ErrorCode::invalid_request,
-             "topics (2), brokers (4) and consumer groups (32) have configurations here");
+             "only topics (2), brokers (4) and consumer groups (32) have configurations");
     } else if (!is_this_node(broker.context(), name)) {
       refuse(wire::ErrorCode::invalid_request, other_node);
     } else {
@@ -163,6 +167,18 @@ bool is_this_node(const CoreContext& context, std::string_view name) {
   std::uint32_t node = 0;
   std::from_chars(name.data(), name.data() + name.size(), node);
   return name.empty() || NodeId(node) == context.options().node;
+}
+
+// Adds a copy of each renamed setting under its standard name, so that a client that requests specific keys
+// finds each one under the name that it sent.
+void add_standard_names(std::vector<Setting>& settings) {
+  for (const SettingAlias& alias : kSettingAliases) {
+    const auto found = std::ranges::find(settings, alias.released, &Setting::key);
+    if (found == settings.end()) continue;
+    Setting copy = *found;
+    copy.key = alias.standard;
+    settings.push_back(std::move(copy));
+  }
 }
 
 void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
@@ -237,7 +253,7 @@ std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
                                     [](const auto& each) { return each.source == Source::file; });
   }
   for (const std::string_view throttle : throttle_keys()) {
-    Setting setting{.key = throttle, .type = ConfigType::int64, .documentation = "Without effect"};
+    Setting setting{.key = throttle, .type = ConfigType::int64, .documentation = "No effect"};
     add_log(context, throttle, own, setting);
     if (!setting.layers.empty()) all.push_back(std::move(setting));
   }
@@ -246,12 +262,12 @@ std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
                   .value = replicas,
                   .unless_set = replicas,
                   .type = ConfigType::int32,
-                  .meaning = "Replicas of a new topic"});
+                  .meaning = "Replication factor of new topics"});
   add_fixed(all, {.key = "node.id",
                   .value = std::to_string(context.options().node.value()),
                   .unless_set = {},
                   .type = ConfigType::int32,
-                  .meaning = "Number of this node"});
+                  .meaning = "Id of this node"});
   for (const FileSetting& of_file : context.options().file_settings) {
     if (!is_shown_by_kafkas_name(of_file.key) && of_file.key != "node.id") add_fixed(all, of_file);
   }

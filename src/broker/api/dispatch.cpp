@@ -138,7 +138,7 @@ constexpr std::optional<Need> need_of(wire::ApiKey key) {
 
 static_assert(std::ranges::all_of(wire::kApis,
                                   [](const wire::ApiInfo& api) { return need_of(api.key).has_value(); }),
-              "say in need_of() who may use the new API");
+              "add the permission that the new API requires to need_of()");
 
 // In the order of wire::kApis.
 #define ESC_NEED(name, ...) *need_of(wire::ApiKey::name),

@@ -22,10 +22,10 @@ constexpr Nanos kLookAgainAfter = 10 * kMillisecond;
 constexpr wire::ErrorCode kWaits = wire::ErrorCode::preferred_leader_not_available;
 
 constexpr std::string_view kNotMoved =
-    "the node that shall lead is gone, or does not follow closely: it takes over when it does";
+    "the preferred leader is down or not in sync; it becomes the leader when it has caught up";
 
 constexpr std::string_view kNoMajority =
-    "only a majority of the nodes can elect a leader, and it does so by itself";
+    "unclean election is not supported; a leader is elected automatically when a majority of the nodes is up";
 
 struct ElectState {
   wire::ElectLeadersResponse response;

@@ -7,7 +7,7 @@ namespace esc::broker {
 namespace {
 
 constexpr std::string_view kNoFeatures =
-    "this cluster has no features of that kind: esctl cluster upgrade tells and raises its level";
+    "Kafka features cannot be updated; use esctl cluster upgrade to show or raise the feature level";
 
 }  // namespace
 

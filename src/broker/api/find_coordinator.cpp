@@ -54,10 +54,9 @@ Coordinator locate(CoreContext& context, const Request& request, std::int8_t key
   // Clients begin a transactional producer with this. Final for all of them, and the one code with which Java
   // and librdkafka show the sentence.
   if (key_type == kKeyTypeTransaction && context.cluster().level() < txn::kSince) {
-    return refuse(
-        wire::ErrorCode::cluster_authorization_failed,
-        "transactions are not supported before the upgrade of this cluster is finished: run esctl cluster "
-        "upgrade, or leave transactional.id unset");
+    return refuse(wire::ErrorCode::cluster_authorization_failed,
+                  "transactions are not supported until the cluster upgrade is finalized; run esctl cluster "
+                  "upgrade --finalize, or leave transactional.id unset");
   }
   const bool of_group = key_type == kKeyTypeGroup;
   if (!of_group && key_type != kKeyTypeTransaction)
@@ -67,10 +66,11 @@ Coordinator locate(CoreContext& context, const Request& request, std::int8_t key
   const auto type = of_group ? auth::ResourceType::group : auth::ResourceType::transactional_id;
   if (const auto refusal = Access(context, request).check(auth::Operation::describe, type, key);
       refusal != wire::ErrorCode::none) {
-    return refuse(refusal,
-                  of_group
-                      ? "Group authorization failed: no rule gives the client the right to describe it"
-                      : "Transactional id authorization failed: no rule gives the client the right to it");
+    return refuse(
+        refusal,
+        of_group
+            ? "Group authorization failed: the ACLs do not allow the client to describe this consumer group"
+            : "Transactional id authorization failed: the ACLs do not allow the client to describe this id");
   }
   const GroupId home = Coordinators::home(key, context.options().first_groups());
   const NodeView* leader = context.cluster().find_node(context.cluster().leader(home));
@@ -79,9 +79,9 @@ Coordinator locate(CoreContext& context, const Request& request, std::int8_t key
   }
   const auto address = address_for(request, leader->record);
   if (!address) {
-    return refuse(
-        wire::ErrorCode::coordinator_not_available,
-        "this listener has no address of the coordinator's node: add it to advertise in kafka.listeners");
+    return refuse(wire::ErrorCode::coordinator_not_available,
+                  "this listener has no advertised address for the coordinator's node; add it to advertise "
+                  "in kafka.listeners");
   }
   Coordinator answer;
   answer.node_id = to_wire(leader->record.node);

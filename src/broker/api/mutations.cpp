@@ -36,7 +36,7 @@ void count_mutations(Broker& broker, AdminCall& call, bool strict) {
     if (order.outcome.code != wire::ErrorCode::none) continue;
     if (strict && quotas.debt(client, QuotaKind::mutations) > 0) {
       order.refuse(wire::ErrorCode::throttling_quota_exceeded,
-                   "the client has made and deleted as many partitions as its quota allows: try again later");
+                   "the client has exceeded its controller_mutation_rate quota; try again later");
       continue;
     }
     const std::int64_t count = std::max<std::int64_t>(mutations_of(broker.context(), order), 0);

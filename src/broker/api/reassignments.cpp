@@ -15,12 +15,13 @@ namespace esc::broker {
 namespace {
 
 constexpr std::string_view kEveryNode =
-    "every partition is on all nodes: name each once, the one that shall lead first";
+    "every partition is replicated on all nodes; list each node once, with the preferred leader first";
 
 constexpr std::string_view kOneLeader =
-    "the request names another order for a partition that has its leader in common with this one";
+    "the request has a different replica order for another partition in the same Raft group; these "
+    "partitions have the same leader";
 
-constexpr std::string_view kNothingMoves = "no partition is being moved";
+constexpr std::string_view kNothingMoves = "no reassignment is in progress";
 
 constexpr std::int32_t kNoOrder = -1;
 

@@ -100,7 +100,7 @@ void handle_sasl_authenticate(Broker& broker, Request& request) {
   if (request.is_bare_token) return broker.desk().protocol_error(request, "no SASL token is expected now");
   wire::SaslAuthenticateResponse response;
   response.error_code = wire::ErrorCode::illegal_sasl_state;
-  response.error_message = "a login begins with SaslHandshake, version 1";
+  response.error_message = "authentication must begin with SaslHandshake version 1";
   broker.desk().respond(request, response);
 }
 
@@ -120,7 +120,7 @@ std::string fix_for_mechanism(const BrokerOptions& options, ListenerId listener,
     return fix + ", or add the mechanism to the listener's mechanisms";
   return wanted == Mechanism::plain
              ? fix + ", or connect it to a listener with TLS"
-             : "connect the client to a listener with TLS, and set oauth.issuer and what belongs to it";
+             : "connect the client to a listener with TLS, and set oauth.issuer and the related oauth keys";
 }
 
 // Nothing: this listener does not offer it. may_use_scram() limits the exception for the nodes' client id.
@@ -222,11 +222,11 @@ void end_check(SideCall& call, Broker& broker) {
 
 void authenticate_plain(Broker& broker, Request& request, std::string_view message) {
   const auto told = auth::parse_plain(message);
-  if (!told) return refuse(broker, request, "", "the client's message is not one of PLAIN");
+  if (!told) return refuse(broker, request, "", "the client sent a malformed PLAIN message");
   auto claim = broker.logins().examine(Mechanism::plain, told->user, told->acts_for);
   if (!claim) return broker.late_catalog().hold(request);
   if (broker.logins().checks == kChecksMax)
-    return leave_unanswered(broker, request, "too many clients log in at the same time");
+    return leave_unanswered(broker, request, "too many clients are authenticating at the same time");
   auto check = std::make_unique<PasswordCheck>();
   check->request = &request;
   check->claim = std::move(*claim);
@@ -277,7 +277,7 @@ void wait_for_key(Broker& broker, std::unique_ptr<TokenCheck> check) {
     Request& asked = *waiting->request;
     if (asked.connection == nullptr) return asked.broker->desk().complete(asked);
     if (asked.broker->logins().checks >= kChecksMax)
-      return leave_unanswered(*asked.broker, asked, "too many clients log in at the same time");
+      return leave_unanswered(*asked.broker, asked, "too many clients are authenticating at the same time");
     look_at_token(*asked.broker, std::move(waiting));
   };
   context.env().clock.arm(request.timer, now + kKeyPause);
@@ -292,10 +292,10 @@ void end_token_check(SideCall& call, Broker& broker) {
   if (!found && found.error().code == Errc::not_found) return wait_for_key(broker, std::move(check));
   if (!found) return refuse_token(broker, request, "", found.error().message);
   if (!broker.logins().knows_users())
-    return leave_unanswered(broker, request, "the users may have changed meanwhile");
+    return leave_unanswered(broker, request, "the users may have changed during authentication");
   Claim claim = broker.logins().examine_bearer(*found);
   if (!check->told.acts_for.empty() && check->told.acts_for != claim.name)
-    claim.objection = "the user wants to act for another one";
+    claim.objection = "the user may not impersonate another user";
   if (!claim.objection.empty()) return refuse_token(broker, request, claim.name, claim.objection);
   const WallMs lifetime_ms = std::min(found->ends - check->time, kSessionMsMax);
   claim.ends_at = broker.context().env().clock.now() + lifetime_ms * kMillisecond;
@@ -307,7 +307,7 @@ void authenticate_bearer(Broker& broker, Request& request, std::string_view mess
   if (!told) return refuse_token(broker, request, "", told.error().message);
   if (!broker.logins().knows_users()) return broker.late_catalog().hold(request);
   if (broker.logins().checks == kChecksMax)
-    return leave_unanswered(broker, request, "too many clients log in at the same time");
+    return leave_unanswered(broker, request, "too many clients are authenticating at the same time");
   auto check = std::make_unique<TokenCheck>();
   check->request = &request;
   check->judge = broker.context().options().tokens;
@@ -331,10 +331,10 @@ void admit(Broker& broker, Request& request, Claim claim, std::string_view last_
   const Claim* const before = connection.login().done.get();
   const bool is_node = claim.known_by == KnownBy::node;
   if (!broker.logins().holds(claim) || (!is_node && !broker.context().knows_rights()))
-    return leave_unanswered(broker, request, "the user has changed meanwhile, or may have");
+    return leave_unanswered(broker, request, "the user may have changed during authentication");
   if (before != nullptr && !before->is_provisional() &&
       (before->name != claim.name || before->user.name != claim.user.name))
-    return refuse(broker, request, claim.name, "another user has logged in on this connection");
+    return refuse(broker, request, claim.name, "this connection is already authenticated as another user");
   CoreContext& context = broker.context();
   const Nanos lifetime = claim.ends_at == 0 ? 0 : claim.ends_at - context.env().clock.now();
   connection.admit(std::move(claim));
@@ -376,7 +376,8 @@ void refuse(Broker& broker, Request& request, std::string_view user, std::string
 
 void answer_refusal(Broker& broker, Request& request, std::uint32_t number) {
   const std::string message =
-      "the login failed, and the log of the node has the cause under number " + std::to_string(number);
+      "SASL authentication failed. Check the credentials; the cause is in the server log under number " +
+      std::to_string(number);
   request.connection->end();
   if (request.is_bare_token) {  // that framing has no error code
     request.respond = false;

@@ -65,12 +65,15 @@ void handle_create_topics(Broker& broker, Request& request) {
     const bool for_canaries = makes_canaries(broker.context().cluster(), access, wanted);
     CatalogOrder& order = call->orders.emplace_back(std::move(wanted));
     if (!topic.assignments.empty() && (topic.num_partitions != -1 || topic.replication_factor != -1))
-      order.refuse(wire::ErrorCode::invalid_request, "give either counts or an assignment, not both");
+      order.refuse(
+          wire::ErrorCode::invalid_request,
+          "specify either a partition count and replication factor or a replica assignment, not both");
     for (const auto& assignment : topic.assignments) {
       if (names_every_node(broker.context().cluster(), assignment.broker_ids)) continue;
       order.refuse(wire::ErrorCode::invalid_replica_assignment,
-                   "every partition is on all " + std::to_string(broker.context().replication_factor()) +
-                       " nodes: name each once, in any order");
+                   "every partition is replicated on all " +
+                       std::to_string(broker.context().replication_factor()) +
+                       " nodes; list each node once, in any order");
     }
     if (!for_canaries) refuse(order, access.check_creation(topic.name));
   }
@@ -108,7 +111,7 @@ void handle_create_partitions(Broker& broker, Request& request) {
     for (const auto& assignment : topic.assignments.value_or(wire::Array<AskedAssignment>())) {
       if (names_nodes(broker.context(), assignment.broker_ids)) continue;
       order.refuse(wire::ErrorCode::invalid_replica_assignment,
-                   "it names a node that the cluster does not have");
+                   "the replica assignment names a node that is not in the cluster");
     }
     refuse(order, access.check_topic(auth::Operation::alter, topic.name));
   }

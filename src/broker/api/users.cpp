@@ -32,22 +32,21 @@ OrderOutcome obstacle_to_users(const CoreContext& context, const Request& reques
   if (!request.client().administrator) {
     return {.code = ErrorCode::cluster_authorization_failed,
             .message =
-                "only an administrator may change users: log in as one, or use the node's own socket on "
-                "its machine, admin.sock in data_dir"};
+                "only an administrator may change users; authenticate as an administrator, or use the admin "
+                "socket on a node (admin.sock in data_dir)"};
   }
   const bool is_private =
       request.connection != nullptr && context.options().rules_of(request.connection->listener()).is_private;
   if (has_passwords && !is_private) {
     return {.code = ErrorCode::cluster_authorization_failed,
             .message =
-                "passwords would pass here for all to read: use a listener with TLS, or on "
-                "the node's machine one that only it reaches, such as admin.sock in data_dir"};
+                "passwords cannot be set over an unencrypted network connection; use a listener with TLS, a "
+                "loopback listener or the admin socket (admin.sock in data_dir)"};
   }
   if (context.cluster().level() < kLevelOfUsers) {
     return {.code = ErrorCode::unsupported_version,
             .message =
-                "users wait until every node runs this release and esctl cluster upgrade --finalize "
-                "has been run"};
+                "users need feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize"};
   }
   return {};
 }
@@ -68,22 +67,22 @@ void submit_users(Broker& broker, std::unique_ptr<AdminCall> call) {
 std::optional<auth::Hash> hash_of(CatalogOrder& order, std::int8_t mechanism) {
   for (const auth::Hash hash : {auth::Hash::sha_256, auth::Hash::sha_512})
     if (std::to_underlying(hash) == mechanism) return hash;
-  order.refuse(ErrorCode::unsupported_sasl_mechanism, "there is no mechanism " + std::to_string(mechanism) +
-                                                          ": 1 is SCRAM-SHA-256, 2 is SCRAM-SHA-512");
+  order.refuse(ErrorCode::unsupported_sasl_mechanism, "unknown SCRAM mechanism " + std::to_string(mechanism) +
+                                                          "; use 1 for SCRAM-SHA-256 or 2 for SCRAM-SHA-512");
   return std::nullopt;
 }
 
 // Empty: nothing is wrong with it.
 std::string credential_problem(auth::Hash hash, const auto& upsertion) {
   if (upsertion.iterations < auth::kIterationsMin || upsertion.iterations > auth::kIterationsMax) {
-    return "a password takes " + std::to_string(auth::kIterationsMin) + " to " +
+    return "a SCRAM credential must have " + std::to_string(auth::kIterationsMin) + " to " +
            std::to_string(auth::kIterationsMax) + " iterations";
   }
   if (upsertion.salt.empty() || upsertion.salt.size() > kSaltBytesMax)
-    return "the salt has 1 to " + std::to_string(kSaltBytesMax) + " bytes";
+    return "the salt must have 1 to " + std::to_string(kSaltBytesMax) + " bytes";
   const std::size_t bytes = hash == auth::Hash::sha_256 ? 32 : 64;
   if (upsertion.salted_password.size() != bytes) {
-    return "the salted password of " + std::string(auth::mechanism_name(hash)) + " has " +
+    return "the salted password for " + std::string(auth::mechanism_name(hash)) + " must have " +
            std::to_string(bytes) + " bytes";
   }
   return {};
@@ -199,9 +198,10 @@ void handle_alter_user(Broker& broker, Request& request) {
     const auto is_wish = [](std::int8_t value) { return value >= -1 && value <= 1; };
     const bool known = creates || action == Asked::kChange;
     if (!is_refused(order) && (!known || !is_wish(asked->administrator) || !is_wish(asked->locked)))
-      order.refuse(ErrorCode::invalid_request, "action is 1 to 4, administrator and locked are -1 to 1");
+      order.refuse(ErrorCode::invalid_request,
+                   "action must be 1 to 4, and administrator and locked must be -1 to 1");
     if (!is_refused(order) && (asked->former_ms < 0 || asked->former_ms > kFormerMsMax))
-      order.refuse(ErrorCode::invalid_request, "a password that was replaced counts for 30 days at most");
+      order.refuse(ErrorCode::invalid_request, "an old password can stay valid for at most 30 days");
     if (!is_refused(order) && asked->former_ms > 0)
       std::get<ChangeUser>(order.asked).former_until = broker.context().router().time() + asked->former_ms;
     for (const auto& upsertion : asked->upsertions) set_credential(order, upsertion);

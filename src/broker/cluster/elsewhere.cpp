@@ -50,7 +50,7 @@ void note_search_for_leaders(CoreContext& context, Request& request) {
   if (since == 0) since = now;
   if (now - since < kLeaderPatience) return;
   request.close_after = true;
-  tell(context, request, "this node knows no leader of any group");
+  tell(context, request, "this node knows no leader of any Raft group");
 }
 
 bool is_judged(const CoreContext& context, const Request& request) {
@@ -95,11 +95,10 @@ bool asks_where(wire::ApiKey api) {
 
 void send_elsewhere(CoreContext& context, RequestDesk& desk, Request& request) {
   if (request.connection != nullptr && !request.connection->login().over) {
-    tell(
-        context, request,
-        knows_client(context, request)
-            ? "this node's list of topics is not known to be as new as the cluster's"
-            : "this node has heard of no leader of group 0 for 5 seconds: users and rights may have changed");
+    tell(context, request,
+         knows_client(context, request) ? "this node's topic metadata may be out of date"
+                                        : "this node has had no contact with the controller for 5 seconds, "
+                                          "so its users and ACLs may be out of date");
   }
   end_unanswered(desk, request);
 }
@@ -121,7 +120,8 @@ void note_software(Request& request, std::string_view name, std::string_view ver
 
 bool send_to_coordinator(CoreContext& context, RequestDesk& desk, Request& request) {
   if (request.connection == nullptr || !request.connection->is_librdkafka) return false;
-  tell(context, request, "it asks for the offsets of a group that another node coordinates");
+  tell(context, request,
+       "the client requested the offsets of a consumer group that another node coordinates");
   end_unanswered(desk, request);
   return true;
 }

@@ -122,7 +122,7 @@ void LateCatalog::take_answer(Question& question) {
   }
   std::ranges::copy(question.answer, room.begin());
   if (!request.answer.add_piece(room.first(question.answer.size())))
-    return desk_.protocol_error(request, "no memory for the answer");
+    return desk_.protocol_error(request, "no memory for the response");
   desk_.release_frame(request);
   request.memory.release();
   desk_.complete(request);

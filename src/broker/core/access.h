@@ -23,7 +23,7 @@
 namespace esc::broker {
 
 // For people, beside the code.
-inline constexpr std::string_view kNoRight = "no rule gives the client the right to this";
+inline constexpr std::string_view kNoRight = "the ACLs do not allow this operation";
 
 // An older node would ignore a DENY for a CIDR range or a user group, and it rejects ACLs that have no
 // effect.

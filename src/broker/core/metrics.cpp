@@ -5,50 +5,53 @@
 namespace esc::broker {
 
 BrokerMetrics::BrokerMetrics(obs::Scope& scope)
-    : requests(scope.counter("esc_requests_total", "Requests of Kafka clients received.")),
+    : requests(scope.counter("esc_requests_total", "Requests received from Kafka clients.")),
       produced_batches(
-          scope.counter("esc_produced_batches_total", "Record batches appended by leaders here.")),
-      produced_records(scope.counter("esc_produced_records_total", "Records appended by leaders here.")),
+          scope.counter("esc_produced_batches_total", "Record batches that this node appended as leader.")),
+      produced_records(
+          scope.counter("esc_produced_records_total", "Records that this node appended as leader.")),
       produced_bytes(
-          scope.counter("esc_produced_bytes_total", "Bytes of appended record batches, as they arrived.")),
+          scope.counter("esc_produced_bytes_total", "Bytes of appended record batches, as received.")),
       produce_errors(scope.counter("esc_produce_errors_total",
-                                   "Produce requests answered with an error, by partition.")),
+                                   "Errors in produce responses, counted once per partition.")),
       produce_duplicates(scope.counter(
           "esc_produce_duplicates_total",
-          "Batches that idempotent producers sent again, answered with where the first ones are.")),
+          "Duplicate batches from idempotent producers, acknowledged with the original offsets.")),
       dedup_hits(
           scope.counter("esc_dedup_hits_total", "Records dropped because their event id was seen before.")),
       dedup_misses(scope.counter("esc_dedup_misses_total",
                                  "Records appended with an event id that was not seen before.")),
       fetched_bytes(scope.counter("esc_fetched_bytes_total", "Bytes of record batches sent to consumers.")),
-      protocol_errors(scope.counter("esc_protocol_errors_total", "Requests that could not be understood.")),
-      evictions(
-          scope.counter("esc_evictions_total",
-                        "Clients closed because they held memory without progress while others waited.")),
-      connections_idle(scope.counter("esc_connections_idle_total",
-                                     "Clients closed after tuning.limits.connection_idle_ms of silence.")),
-      logins(scope.counter("esc_logins_total", "Logins of Kafka clients that succeeded.")),
-      login_failures(scope.counter("esc_login_failures_total", "Logins of Kafka clients that were refused.")),
-      refusals(scope.counter("esc_refusals_total",
-                             "Times that a Kafka client lacked a right; refused unless kafka.rights only "
-                             "observes.")),
-      audit_dropped(scope.counter("esc_audit_dropped_total",
-                                  "Lines of the audit that were left out, as there were too many.")),
+      protocol_errors(scope.counter("esc_protocol_errors_total",
+                                    "Malformed or unsupported requests that closed their connection.")),
+      evictions(scope.counter(
+          "esc_evictions_total",
+          "Stalled connections closed because they held memory that other clients were waiting for.")),
+      connections_idle(
+          scope.counter("esc_connections_idle_total",
+                        "Connections closed after being idle for tuning.limits.connection_idle_ms.")),
+      logins(scope.counter("esc_logins_total", "Successful authentications of Kafka clients.")),
+      login_failures(scope.counter("esc_login_failures_total", "Failed authentications of Kafka clients.")),
+      refusals(scope.counter(
+          "esc_refusals_total",
+          "Operations that ACLs denied, or would have denied while kafka.authorization is observe.")),
+      audit_dropped(scope.counter("esc_audit_dropped_total", "Audit records dropped by the rate limit.")),
       audit_missing(scope.counter("esc_audit_missing_total",
-                                  "Lines of the audit that are in the log only, as the topic took none.")),
+                                  "Audit records written only to the server log because the audit topic did "
+                                  "not accept them in time.")),
       memory_stalls(scope.counter("esc_memory_stalls_total",
                                   "Times that a client waited for request or response memory.")),
-      connections_refused(scope.counter("esc_connections_refused_total",
-                                        "Connections closed at once, over tuning.limits.connections_max.")),
+      connections_refused(
+          scope.counter("esc_connections_refused_total",
+                        "Connections rejected because tuning.limits.connections_max was reached.")),
       connections_throttled(scope.counter("esc_connections_throttled_total",
-                                          "Connections refused by the quota of their address.")),
+                                          "Connections rejected by the quota of their IP address.")),
       lane_open_links(peer::LaneMetrics(scope).open),
       connections(scope.gauge("esc_connections", "Open client connections.")),
       produce_latency(scope.histogram("esc_produce_latency_seconds",
-                                      "Produce request, from its last byte to its answer.",
+                                      "Produce latency, from the last byte of the request to the response.",
                                       obs::Unit::nanoseconds_as_seconds)),
-      throttle(scope.histogram("esc_throttle_seconds",
-                               "How long Kafka clients had to wait after an answer, by their quotas.",
+      throttle(scope.histogram("esc_throttle_seconds", "Time for which quotas throttled Kafka clients.",
                                obs::Unit::nanoseconds_as_seconds)) {}
 
 }  // namespace esc::broker

@@ -184,9 +184,9 @@ std::size_t FetchSession::count_news(std::span<const FetchItem> items) const {
 
 FetchSessions::FetchSessions(CoreContext& context, obs::Scope& metrics)
     : context_(context),
-      sessions_(metrics.gauge("esc_fetch_sessions", "Consumers whose fetches name only what changes.")),
+      sessions_(metrics.gauge("esc_fetch_sessions", "Incremental fetch sessions.")),
       evictions_(metrics.counter("esc_fetch_session_evictions_total",
-                                 "Fetch sessions of silent consumers ended to make room for others.")) {}
+                                 "Idle fetch sessions evicted to free memory for other sessions.")) {}
 
 // Nobody fetches any more.
 FetchSessions::~FetchSessions() {

@@ -37,7 +37,7 @@ obs::Labels label(GroupId id) {
 }  // namespace
 
 GroupMetrics::Compaction::Compaction(obs::Scope& scope)
-    : passes{scope.counter("esc_compactions_total", "Compactions of partitions that were finished.")},
+    : passes{scope.counter("esc_compactions_total", "Completed partition compactions.")},
       segments{scope.counter("esc_compaction_segments_total", "Segments that compactions have replaced.")},
       bytes_before{
           scope.counter("esc_compaction_read_bytes_total", "Bytes of segments before their compaction.")},
@@ -58,12 +58,12 @@ void GroupMetrics::Compaction::follow(const replica::CompactionStats& stats) {
 }
 
 GroupMetrics::EventIds::EventIds(obs::Scope& scope)
-    : ids(scope.gauge("esc_dedup_window_ids", "Event ids that the windows of all replicas here hold.")),
-      memory_bytes(scope.gauge("esc_dedup_memory_bytes", "Memory of the event ids in the windows.")),
-      expired{scope.counter("esc_dedup_expired_ids_total",
-                            "Event ids forgotten at the end of their window (dedup.window.ms).")},
+    : ids(scope.gauge("esc_dedup_window_ids",
+                      "Event ids in the deduplication windows of all replicas on this node.")),
+      memory_bytes(scope.gauge("esc_dedup_memory_bytes", "Memory used by deduplication windows.")),
+      expired{scope.counter("esc_dedup_expired_ids_total", "Event ids that expired after dedup.window.ms.")},
       evicted{scope.counter("esc_dedup_evicted_ids_total",
-                            "Event ids forgotten before the end of their window (dedup.window.bytes).")},
+                            "Event ids evicted early because the window reached dedup.window.bytes.")},
       file_reads{scope.counter("esc_dedup_file_reads_total", "Blocks of event ids read from files.")} {}
 
 void GroupMetrics::EventIds::follow(const replica::EventIdStats& stats) {
@@ -76,26 +76,24 @@ void GroupMetrics::EventIds::follow(const replica::EventIdStats& stats) {
 
 GroupMetrics::RaftGroup::RaftGroup(obs::Scope& scope, GroupId id)
     : leader(scope.gauge("esc_raft_leader", "1 while this node leads the Raft group, else 0.", label(id))),
-      term(scope.gauge("esc_raft_term", "Term of the Raft group: it grows with each election.", label(id))),
+      term(scope.gauge("esc_raft_term", "Current Raft term, which increases with each election.", label(id))),
       commit_index(scope.gauge("esc_raft_commit_index",
-                               "Last entry of the Raft group's log known to be committed.", label(id))),
+                               "Highest Raft log index that this node knows to be committed.", label(id))),
       wal_bytes(scope.gauge("esc_wal_bytes", "Bytes in the Raft group's write-ahead log.", label(id))),
       disk_full(scope.gauge("esc_disk_full",
-                            "1 while this node can store nothing more of the Raft group for want of space, "
-                            "else 0.",
+                            "1 while the disk is too full to store data for the Raft group, else 0.",
                             label(id))),
-      disk_hangs(scope.gauge("esc_disk_hangs",
-                             "1 while the disk takes nothing of the Raft group's log, else 0.", label(id))),
-      damage_found{scope.counter("esc_damage_found_total", "Reads that met bytes which fail their checksum.",
-                                 label(id))},
+      disk_hangs(scope.gauge("esc_disk_hangs", "1 while WAL writes of the Raft group are stalled, else 0.",
+                             label(id))),
+      damage_found{
+          scope.counter("esc_damage_found_total", "Reads that failed checksum verification.", label(id))},
       appends_dropped{scope.counter("esc_appends_dropped_total",
-                                    "Messages of the leader that this follower had no memory for.",
+                                    "Append messages that this follower dropped for lack of memory.",
                                     label(id))},
-      clock_differences{
-          scope.counter("esc_clock_differences_total",
-                        "Times that this node's clock was put aside: a majority of the nodes' clocks "
-                        "was elsewhere, or it had jumped.",
-                        label(id))} {}
+      clock_differences{scope.counter("esc_clock_differences_total",
+                                      "Times that this node's clock was ignored because it jumped or "
+                                      "differed from the majority of the nodes.",
+                                      label(id))} {}
 
 void GroupMetrics::RaftGroup::show(const replica::Group& group) {
   leader.set(group.leading() ? 1 : 0);
@@ -117,8 +115,9 @@ void GroupMetrics::RaftGroup::show_lags(CoreContext& context, const ReplicaWatch
     if (!behind.contains(member) && replicas.behind(group.id(), member, now)) {
       obs::Labels labels = label(group.id());
       labels.emplace_back("member", std::to_string(member.value()));
-      behind[member] = &scope.gauge("esc_raft_behind_seconds",
-                                    "How long ago this member had all that the Raft group had then.", labels);
+      behind[member] =
+          &scope.gauge("esc_raft_behind_seconds",
+                       "Replication lag, as the time since the member was last caught up.", labels);
     }
   }
   for (const auto& [member, gauge] : behind) {
@@ -133,21 +132,22 @@ GroupMetrics::GroupMetrics(CoreContext& context, Coordinators& coordinators, con
       coordinators_(coordinators),
       replicas_(replicas),
       scope_(scope),
-      members_(scope.gauge("esc_consumer_group_members", "Members of the consumer groups coordinated here.")),
+      members_(scope.gauge("esc_consumer_group_members",
+                           "Members of the consumer groups that this node coordinates.")),
       rebalances_(scope.counter("esc_consumer_group_rebalances_total",
-                                "Generations begun by consumer groups coordinated here.")),
+                                "Rebalances of the consumer groups that this node coordinates.")),
       members_expired_(scope.counter("esc_consumer_group_members_expired_total",
                                      "Members of consumer groups whose session timed out.")),
-      commits_(scope.counter("esc_offset_commits_total", "Offset commits of consumer groups in the log.")),
+      commits_(scope.counter("esc_offset_commits_total", "Offset commits written to the Raft log.")),
       offsets_committed_(
-          scope.counter("esc_offsets_committed_total", "Offsets in the commits of consumer groups.")),
+          scope.counter("esc_offsets_committed_total", "Partition offsets in offset commits.")),
       compaction_(scope),
       event_ids_(scope),
       lag_(context, coordinators, room, scope) {
   using enum coord::Phase;
   for (const coord::Phase phase : {empty, preparing, completing, stable, assigning, reconciling}) {
     groups_[static_cast<std::size_t>(phase)] =
-        &scope.gauge("esc_consumer_groups", "Consumer groups coordinated here, by state.",
+        &scope.gauge("esc_consumer_groups", "Consumer groups that this node coordinates, by state.",
                      {{"state", std::string(to_string(phase))}});
   }
 }

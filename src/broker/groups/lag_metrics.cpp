@@ -17,8 +17,9 @@ LagMetrics::LagMetrics(CoreContext& context, Coordinators& coordinators, BufferP
       coordinators_(coordinators),
       room_(room),
       scope_(scope),
-      left_out_(scope.gauge("esc_consumer_group_lag_left_out",
-                            "Partitions of consumer groups whose lag has no series, over 1,000 per core.")) {}
+      left_out_(scope.gauge(
+          "esc_consumer_group_lag_left_out",
+          "Consumer group partitions that have no lag series because of the limit of 1,000 per core.")) {}
 
 void LagMetrics::do_work(Nanos now) {
   if (under_way_ || now < next_) return;
@@ -62,10 +63,12 @@ LagMetrics::Series* LagMetrics::series_of(const std::string& group, const std::s
   if (series_.size() == kLagSeriesMax) return nullptr;
   const obs::Labels labels = {{"group", group}, {"topic", topic}, {"partition", std::to_string(index)}};
   Series& series = series_[Key(group, topic, index)];
-  series.events = &scope_.gauge("esc_consumer_group_lag_events",
-                                "Records between a consumer group's committed offset and the end.", labels);
-  series.seconds = &scope_.gauge("esc_consumer_group_lag_seconds",
-                                 "Age of the first record that a consumer group has not consumed.", labels);
+  series.events = &scope_.gauge(
+      "esc_consumer_group_lag_events",
+      "Consumer lag in records, from the committed offset to the end of the partition.", labels);
+  series.seconds =
+      &scope_.gauge("esc_consumer_group_lag_seconds",
+                    "Consumer lag in seconds, as the age of the first unconsumed record.", labels);
   series.show(-1, -1);
   return &series;
 }

@@ -101,8 +101,8 @@ void refuse_held(ProduceItem& item, Errc why) {
   const bool for_ids = why == Errc::already_exists;
   const bool aborts = for_ids && item.transaction != nullptr && item.transaction->knows_abortable;
   item.code = aborts ? wire::ErrorCode::transaction_abortable : wire::ErrorCode::not_enough_replicas;
-  item.reason = for_ids ? "an open transaction has written an event with the same id"
-                        : "the producer's last transaction has not ended here yet";
+  item.reason = for_ids ? "an open transaction has written a record with the same event id"
+                        : "the producer's previous transaction has not yet completed on this partition";
 }
 
 // Whether the transaction's coordinator has had its say on the batch, or will not in time.
@@ -200,7 +200,7 @@ bool append_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
   ExpectedBatches& expected = call.owner->produce_queue().expected();
   item.code = expected.comes_too_early(item.partition, batch, now);
   if (item.code != wire::ErrorCode::none && !knows_producer(context, item, batch.producer_id())) {
-    item.reason = "an earlier batch of this producer was refused and has to come first";
+    item.reason = "an earlier batch from this producer was rejected and must be resent first";
     return true;
   }
   if (rights_changed(context, call, item))

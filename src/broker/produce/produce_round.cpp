@@ -97,8 +97,8 @@ void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& ter
   item.record_count = batch.record_count();
   if (batch.transactional()) {
     if (!has_coordinator(broker.context().options(), batch.producer_id()))
-      return item.judge(
-          {wire::ErrorCode::invalid_producer_id_mapping, "no coordinator has given this producer id"});
+      return item.judge({wire::ErrorCode::invalid_producer_id_mapping,
+                         "this producer id was not assigned by a transaction coordinator"});
     const auto kept = memory.allocate<TransactionalItem>(1);
     if (kept.empty()) return item.judge({wire::ErrorCode::request_timed_out, "no memory for the batch"});
     kept[0].writer = {{batch.producer_id(), batch.producer_epoch()},

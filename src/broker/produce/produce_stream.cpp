@@ -60,12 +60,12 @@ void ProduceStream::read_fields(ByteView& bytes) {
       if (last || frame_left_ == 0) fail("message ends inside a field");
       return;
     case wire::ProduceCutter::Step::request:
-      if (!begin_request(fields)) return fail("the topics of the request need more memory than there is");
+      if (!begin_request(fields)) return fail("no memory for the topics of the request");
       if (!broker_.quotas().admit_produce(request_.connection, frame_bytes_, fields.acks != 0))
         fail(Quotas::kProduceRejected);
       return;
     case wire::ProduceCutter::Step::topic:
-      if (!begin_topic(fields)) fail("the partitions of the request need more memory than there is");
+      if (!begin_topic(fields)) fail("no memory for the partitions of the request");
       return;
     case wire::ProduceCutter::Step::partition:
       partitions_[partitions_begun_].index = fields.index;
@@ -216,7 +216,7 @@ void ProduceStream::fail(std::string_view reason) {
 }
 
 void ProduceStream::abandon() {
-  fail("the connection has ended");
+  fail("the connection was closed");
   frame_left_ = 0;
   if (filled_ != nullptr) drop_round(*std::exchange(filled_, nullptr));
   end();

@@ -21,13 +21,14 @@ constexpr std::size_t kRepackedBytesMax = 64 * kMiB;
 // Their ids travel with the batch, 16 bytes each, in one log frame.
 constexpr std::size_t kDedupRecordsMax = 65'536;
 
-constexpr wire::BatchVerdict kNoMemoryVerdict{wire::ErrorCode::request_timed_out, "no memory: try again"};
+constexpr wire::BatchVerdict kNoMemoryVerdict{wire::ErrorCode::request_timed_out,
+                                              "not enough memory; try again"};
 
 wire::BatchVerdict judge_unread(Errc why) {
   if (why == Errc::too_large)
     return {wire::ErrorCode::message_too_large,
-            "the topic's settings do not take a batch with so many bytes of records"};
-  return {wire::ErrorCode::corrupt_message, "compressed records are damaged"};
+            "the decompressed batch is too large for the topic's settings; send smaller batches"};
+  return {wire::ErrorCode::corrupt_message, "compressed records are corrupt"};
 }
 
 // Each is named in the answer.
@@ -171,7 +172,7 @@ wire::BatchVerdict RecordReader::read_ids(RequestMemory& memory, const TopicView
   const auto count = static_cast<std::size_t>(batch.record_count());
   if (count > kDedupRecordsMax)
     return {wire::ErrorCode::message_too_large,
-            "a batch of a topic with dedup.window.ms holds at most 65536 records"};
+            "a batch can have at most 65536 records in a topic with dedup.window.ms"};
   const std::span<dedup::Id> ids = memory.allocate<dedup::Id>(count);
   if (ids.empty()) return kNoMemoryVerdict;
   const dedup::IdKey key = dedup::make_key(view.topic->id, as_bytes(context_.options().cluster_id));

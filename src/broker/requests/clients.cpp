@@ -99,10 +99,11 @@ void Clients::end_outdated_logins() {
   connections_.for_each([this](Connection& connection) {
     const Claim* const login = connection.login().done.get();
     if (login == nullptr || broker_.logins().holds(*login)) return;
-    context_.log().log_limited(context_.client_limiter(), obs::Level::info, "client_closed",
-                               {{"reason", "its user was changed or deleted: it has to log in again"},
-                                {"client", connection.client().address},
-                                {"user", cut(login->user.name, 100)}});
+    context_.log().log_limited(
+        context_.client_limiter(), obs::Level::info, "client_closed",
+        {{"reason", "the user was changed or deleted, so the client must authenticate again"},
+         {"client", connection.client().address},
+         {"user", cut(login->user.name, 100)}});
     connection.end();
   });
 }
@@ -119,13 +120,13 @@ void Clients::evict_stalled(Nanos now) {
     const Nanos stalled = now - connection.last_progress(now);
     if (stalled < patience) return;
     context_.metrics().evictions.add();
-    context_.log().log_limited(
-        context_.client_limiter(), obs::Level::warn, "client_evicted",
-        {{"client", connection.client().address},
-         {"reason", connection.sending() ? "does not read its answers" : "does not finish its request"},
-         {"holds_bytes", held},
-         {"stalled_ms", stalled / kMillisecond},
-         {"evictions_total", context_.metrics().evictions.value()}});
+    context_.log().log_limited(context_.client_limiter(), obs::Level::warn, "client_evicted",
+                               {{"client", connection.client().address},
+                                {"reason", connection.sending() ? "the client does not read its responses"
+                                                                : "the client does not finish its request"},
+                                {"holds_bytes", held},
+                                {"stalled_ms", stalled / kMillisecond},
+                                {"evictions_total", context_.metrics().evictions.value()}});
     connection.close();
   });
 }

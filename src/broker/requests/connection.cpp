@@ -30,13 +30,13 @@ struct Foreign {
 };
 
 const Foreign* foreign_protocol(std::uint32_t first_bytes) {
-  static constexpr Foreign kTls{.reason = "the client speaks TLS, and this port does not",
-                                .fix =
-                                    "set security.protocol=PLAINTEXT in the client, SASL_PLAINTEXT where it "
-                                    "has to log in, or connect it to a "
-                                    "listener with tls = true, see kafka.listeners"};
-  static constexpr Foreign kHttp{.reason = "the client speaks HTTP, and this is the port of Kafka clients",
-                                 .fix = "metrics and health pages are at admin.listen"};
+  static constexpr Foreign kTls{
+      .reason = "the client uses TLS, but this listener is plaintext",
+      .fix =
+          "set security.protocol=PLAINTEXT in the client (SASL_PLAINTEXT with authentication), or connect it "
+          "to a listener with tls = true (see kafka.listeners)"};
+  static constexpr Foreign kHttp{.reason = "the client sent an HTTP request to a Kafka listener",
+                                 .fix = "use the admin.listen address for metrics and health checks"};
   constexpr std::uint32_t kTlsHandshake = 0x1603;  // RFC 8446, 5.1: type, legacy version 3.x
   if (first_bytes >> 16 == kTlsHandshake) return &kTls;
   for (const std::string_view method : {"GET ", "HEAD", "POST", "PUT ", "DELE", "OPTI"}) {
@@ -168,7 +168,7 @@ void Connection::log_in_by_certificate() {
   if (!broker_.logins().knows_users()) {
     context_.log().log_limited(
         broker_.logins().limiter(), obs::Level::info, "login_put_off",
-        {{"reason", "this node does not know the cluster's users now"}, {"client", client_.address}});
+        {{"reason", "this node's list of users may be out of date"}, {"client", client_.address}});
     return close();  // it dials again
   }
   auto claim = broker_.logins().examine_certificate(listener_, subject,
@@ -306,7 +306,7 @@ void Connection::refuse_frame(const wire::DecodeError& error) {
                               {"client", client_.address},
                               {"announced_bytes", announced},
                               {"request_bytes_max", context_.options().request_bytes_max},
-                              {"fix", "raise tuning.limits.request_bytes_max, or send less at once"},
+                              {"fix", "raise tuning.limits.request_bytes_max, or send smaller requests"},
                               {"protocol_errors_total", context_.metrics().protocol_errors.value()}});
   close_after_responses();
 }

@@ -100,13 +100,13 @@ std::optional<Claim> Logins::examine(Mechanism mechanism, std::string_view name,
   } else if (credential == nullptr) {
     claim.objection = "the user has no password for this mechanism";
   } else if (acts && node == nullptr) {
-    claim.objection = "the user wants to act for another one";
+    claim.objection = "the user may not impersonate another user";
   } else if (acts && extensions.token_groups) {
     claim = examine_bearer({.user = std::string(acts_for), .groups = *extensions.token_groups});
     claim.name = name;
     claim.mechanism = mechanism;
   } else if (user == nullptr) {
-    claim.objection = "the user for whom a node acts does not exist";
+    claim.objection = "the user that the node impersonates does not exist";
   } else if (asker->locked || user->locked) {
     claim.objection = "the user is locked";
   } else if (for_nobody) {
@@ -132,9 +132,9 @@ Claim Logins::examine_bearer(const auth::Token& token) const {
   claim.user.name = token.user;
   claim.user.groups = token.groups;
   if (!auth::user_name_problem(token.user).empty())
-    claim.objection = "no user may have the name that the token gives";
+    claim.objection = "the token has an invalid or reserved user name";
   else if (!holds(claim))
-    claim.objection = "the cluster has a user of this name, who logs in by his password";
+    claim.objection = "the token's user name belongs to a local user of the cluster";
   return claim;
 }
 
@@ -145,7 +145,7 @@ Result<Claim> Logins::examine_certificate(ListenerId listener, std::string_view 
   if (!name) return std::unexpected(name.error());
   const replica::User* const user = context_.cluster().catalog().find_user(*name);
   if (user != nullptr && user->locked)
-    return fail(Errc::invalid_argument, "the user is locked (its certificate is of " + shown(*name) + ")");
+    return fail(Errc::invalid_argument, "the user is locked (certificate name: " + shown(*name) + ")");
   Claim claim{.name = *name, .user = {.name = *name}, .known_by = KnownBy::certificate};
   if (user != nullptr) {
     claim.user.administrator = user->administrator;

@@ -76,8 +76,8 @@ struct Login {
 // What a client has to hold to before its login: it is a stranger, and costs little.
 inline constexpr std::uint32_t kStrangerBytesMax = 64 * 1024;
 inline constexpr std::string_view kLogInFirst =
-    "this listener needs a login, and the client has not logged in: set its security.protocol to SASL_SSL "
-    "(SASL_PLAINTEXT without TLS), and its user and password";
+    "this listener requires authentication; set security.protocol=SASL_SSL (SASL_PLAINTEXT without TLS), a "
+    "user name and a password in the client";
 inline constexpr std::string_view kLogInAgain =
     "the client's token or old password has expired, and the client has not authenticated again";
 // Of who came by the node's own socket. No user has this name: see auth::kNodeUserPrefix.

@@ -183,7 +183,7 @@ bool RequestDesk::detach_frame(Request& request) {
   request.assembled = copy;
   request.frame = ByteView(copy).first(request.frame.size());
   const auto header = parse_header_of(request);
-  ESC_ASSERT_MSG(header.has_value(), "it was parsed before");
+  ESC_ASSERT_MSG(header.has_value(), "the header was parsed before");
   request.header = *header;
   return true;
 }

@@ -39,7 +39,7 @@ void RequestDesk::write_answer(Request& request, const Message& message) {
   wire::Writer writer(request.answer);
   wire::encode_response(writer, message, request.header.version, request.header.correlation_id);
   if (writer.overflowed())
-    return protocol_error(request, "the answer needs more memory than tuning.memory.fetch_bytes");
+    return protocol_error(request, "the response needs more memory than tuning.memory.fetch_bytes");
   release_frame(request);
   request.memory.release();
   complete(request);

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "esc/base/quantity.h"
+#include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 #include "esc/broker/setting_names.h"
 #include "topic_keys.h"
@@ -41,7 +42,7 @@ constexpr std::array kNodeKeys = {
            .file_key = "topics.auto_create",
            .type = ConfigType::boolean,
            .words = kTruth,
-           .documentation = "Unknown topics are created when a client asks for them"},
+           .documentation = "Whether a topic is created automatically when a client first requests it"},
           [](BrokerOptions& options) -> auto& { return options.auto_create_topics; }),
     NodeKey{.name = "connections.max.idle.ms",
             .file_key = "tuning.limits.connection_idle_ms",
@@ -51,45 +52,45 @@ constexpr std::array kNodeKeys = {
             .get = [](const BrokerOptions& options) { return options.connection_idle / kMillisecond; },
             .set = [](BrokerOptions& options,
                       std::int64_t value) { options.connection_idle = value * kMillisecond; },
-            .documentation = "A client that sends nothing for this long is disconnected; -1: never"},
+            .documentation = "Idle connections are closed after this time; -1 disables the timeout"},
     field({.name = kCutOffKey,
            .file_key = {},
            .type = ConfigType::string,
            .words = kCutOffWords,
            .documentation =
-               "What a node does with clients that need a login or rights when it has heard of no leader of "
-               "group 0 for 5 seconds; serve: also by users and rules that no longer hold"},
+               "How a node treats clients that need authentication or authorization after 5 seconds without "
+               "contact with the controller. With serve, it uses users and ACLs that may be out of date"},
           [](BrokerOptions& options) -> auto& { return options.serves_cut_off; }),
     field({.name = kRightsKey,
            .file_key = kRightsKey,
            .type = ConfigType::string,
            .words = kRightsModes,
            .documentation =
-               "Whether clients may do only what rules allow; observe: the log says what they lack"},
+               "Whether ACLs are enforced. With observe, the node logs denials but allows the operations"},
           [](BrokerOptions& options) -> auto& { return options.rights; }),
     field({.name = "log.level",
            .file_key = "log.level",
            .type = ConfigType::string,
            .words = kLevels,
-           .documentation = "Least important message that the node writes to its log"},
+           .documentation = "Lowest severity that the node writes to the server log"},
           [](BrokerOptions& options) -> auto& { return options.log_level; }),
     field({.name = "num.partitions",
            .file_key = "topics.default_partitions",
            .min = 1,
            .max = 10'000,
-           .documentation = "Partitions of a topic created without a count"},
+           .documentation = "Default number of partitions of a new topic"},
           [](BrokerOptions& options) -> auto& { return options.default_partitions; }),
     field({.name = "tuning.limits.partitions_max",
            .file_key = "tuning.limits.partitions_max",
            .min = 1,
            .max = kCountMax,
-           .documentation = "Partitions over all topics"},
+           .documentation = "Maximum number of partitions in the cluster"},
           [](BrokerOptions& options) -> auto& { return options.partitions_max; }),
     field({.name = "tuning.limits.topics_max",
            .file_key = "tuning.limits.topics_max",
            .min = 1,
            .max = kCountMax,
-           .documentation = "Topics of the cluster"},
+           .documentation = "Maximum number of topics in the cluster"},
           [](BrokerOptions& options) -> auto& { return options.topics_max; }),
 };
 static_assert(std::ranges::is_sorted(kNodeKeys, {}, &NodeKey::name));
@@ -136,9 +137,9 @@ constexpr std::array kTopicFileKeys = {
 
 constexpr std::array kGroupKeys = {
     GroupKey{"consumer.heartbeat.interval.ms", &coord::ConsumerTimes::heartbeat_interval_ms, 100, 60'000,
-             "How often a member says that it is there, where the coordinator assigns the partitions"},
+             "Heartbeat interval of members that use group.protocol=consumer"},
     GroupKey{"consumer.session.timeout.ms", &coord::ConsumerTimes::session_timeout_ms, 1'000, 1'800'000,
-             "A member that is silent for this long is taken out of such a group"},
+             "A member that uses group.protocol=consumer is removed after this time without a heartbeat"},
 };
 
 template <class Keys>
@@ -159,8 +160,8 @@ std::optional<std::int64_t> parse(const NodeKey& key, std::string_view value) {
 }
 
 Status refuse_value(std::string_view name, std::string_view value, const std::string& accepted) {
-  return fail(Errc::invalid_argument,
-              std::string(name) + " = " + shown(cut(value, kShownMax)) + ": " + accepted + " is accepted");
+  return fail(Errc::invalid_argument, std::string(standard_setting_name(name)) + " = " +
+                                          shown(cut(value, kShownMax)) + ": the value must be " + accepted);
 }
 
 std::string whole_number(std::int64_t min, std::int64_t max) {
@@ -193,9 +194,9 @@ Status set_default(const TopicKey& key, BrokerOptions& options, std::string_view
 std::unexpected<Error> refuse_key(const BrokerOptions& options, std::string_view name) {
   const auto elsewhere = std::ranges::find(kElsewhere, name, &Elsewhere::kafka);
   const std::string_view file_key = elsewhere == kElsewhere.end() ? name : elsewhere->here;
-  const std::string said = shown(cut(name, kShownMax));
+  const std::string said = shown(cut(standard_setting_name(name), kShownMax));
   const auto called = [&](std::string_view here) {
-    return fail(Errc::unsupported, said + ": while a node runs it is called " + std::string(here));
+    return fail(Errc::unsupported, said + ": the dynamic setting is named " + std::string(here));
   };
   if (const auto own = std::ranges::find(kNodeKeys, file_key, &NodeKey::file_key);
       own != kNodeKeys.end() && !file_key.empty())
@@ -205,18 +206,19 @@ std::unexpected<Error> refuse_key(const BrokerOptions& options, std::string_view
     return called(topic->kafka);
   if (elsewhere != kElsewhere.end() ||
       std::ranges::find(options.file_settings, file_key, &FileSetting::key) != options.file_settings.end()) {
-    return fail(Errc::unsupported, said + " is fixed while a node runs: set " + std::string(file_key) +
-                                       " in its configuration file and start it again");
+    return fail(Errc::unsupported, said + " cannot be changed dynamically; set " +
+                                       std::string(standard_setting_name(file_key)) +
+                                       " in the configuration file and restart the node");
   }
   std::vector<std::string_view> names;
-  for (const NodeKey& key : kNodeKeys) names.push_back(key.name);
+  for (const NodeKey& key : kNodeKeys) names.push_back(standard_setting_name(key.name));
   for (const TopicKey& key : topic_keys()) {
     if (key.name == name && !key.node_name.empty()) return called(key.node_name);
     if (!key.node_name.empty()) names.push_back(key.node_name);
   }
   const std::string_view nearest = nearest_name(name, names);
-  return fail(Errc::unsupported,
-              said + ": unknown" + (nearest.empty() ? "" : "; did you mean " + std::string(nearest) + "?"));
+  return fail(Errc::unsupported, said + ": unknown setting" +
+                                     (nearest.empty() ? "" : "; did you mean " + std::string(nearest) + "?"));
 }
 
 void put_setting(replica::Settings& settings, const std::string& name, std::optional<std::string> value) {
@@ -225,7 +227,8 @@ void put_setting(replica::Settings& settings, const std::string& name, std::opti
 }
 
 Status no_list(const ConfigChange& change) {
-  return fail(Errc::unsupported, change.key + " is no list: set the whole value");
+  return fail(Errc::unsupported,
+              std::string(standard_setting_name(change.key)) + " is not a list; set the whole value");
 }
 
 bool is_throttle(std::string_view name) {
@@ -247,7 +250,7 @@ Result<std::string> changed_node_value(const BrokerOptions& of_file, BrokerOptio
     if (change.operation != Operation::set) return std::unexpected(no_list(change).error());
     std::string value(trimmed(change.value));
     if (parse_integer(value).value_or(-1) >= 0) return value;
-    return std::unexpected(refuse_value(change.key, value, "a whole number from 0").error());
+    return std::unexpected(refuse_value(change.key, value, "a whole number of at least 0").error());
   }
   const TopicKey* const key = find_topic_default(change.key);
   if (key == nullptr) return refuse_key(of_file, change.key);
@@ -276,7 +279,7 @@ Status check_against_file(const BrokerOptions& of_file, std::string_view name, s
   if (!wanted || *wanted >= key.get(of_file)) return {};
   return fail(Errc::invalid_argument,
               "the configuration file of node " + std::to_string(of_file.node.value()) +
-                  " has kafka.rights = \"" + value_of(key, of_file) +
+                  " has kafka.authorization = \"" + value_of(key, of_file) +
                   "\", and a dynamic setting can only be stricter: change the file and restart the node");
 }
 
@@ -342,7 +345,8 @@ void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const repli
              {{"name", std::string_view(name)},
               {"value", std::string_view(value)},
               {"in_file", of_file.of_file(file_key_of(name))},
-              {"cause", "it was changed while the nodes ran: esctl config shows and removes it"}});
+              {"cause",
+               "a dynamic setting overrides the configuration file; use esctl config to show or remove it"}});
   }
   told = std::move(now);
 }
@@ -387,7 +391,7 @@ Result<replica::Settings> change_group_settings(const BrokerOptions& options, co
       std::string known;
       for (const GroupKey& each : kGroupKeys) known += (known.empty() ? "" : ", ") + std::string(each.name);
       return fail(Errc::unsupported,
-                  shown(cut(change.key, kShownMax)) + ": unknown; a consumer group has " + known);
+                  shown(cut(change.key, kShownMax)) + ": unknown setting; consumer groups support " + known);
     }
     std::optional<std::string> value;
     if (change.operation == Operation::append || change.operation == Operation::subtract)
@@ -404,8 +408,8 @@ Result<replica::Settings> change_group_settings(const BrokerOptions& options, co
   if (settings.heartbeat_interval_ms < settings.session_timeout_ms) return after;
   return fail(Errc::invalid_argument,
               "consumer.heartbeat.interval.ms = " + std::to_string(settings.heartbeat_interval_ms) +
-                  " is not less than consumer.session.timeout.ms = " +
-                  std::to_string(settings.session_timeout_ms) + ": change them in one request");
+                  " must be less than consumer.session.timeout.ms = " +
+                  std::to_string(settings.session_timeout_ms) + "; you can change both in one request");
 }
 
 }  // namespace esc::broker

@@ -21,18 +21,18 @@ bool is_whole(std::string_view key) {
 
 std::string entity_problem(const replica::QuotaEntity& entity) {
   using Entity = replica::QuotaEntity;
-  if (entity.named == 0) return "a quota is for a user, a client-id, both, or an ip";
+  if (entity.named == 0) return "a quota must apply to a user, a client-id, both, or an ip";
   if ((entity.named & Entity::kAddress) != 0 && entity.named != Entity::kAddress)
-    return "a quota for an ip is for nobody else: name neither a user nor a client-id";
+    return "a quota cannot combine ip with user or client-id";
   if (!entity.address.empty() && auth::canonical_host(entity.address) != entity.address)
-    return shown(entity.address) + " is no IP address";
+    return shown(entity.address) + " is not an IP address";
   if (entity.user.size() > kEntityBytesMax || entity.client.size() > kEntityBytesMax)
-    return "names in quotas have " + std::to_string(kEntityBytesMax) + " bytes at most";
+    return "the name of a quota entity can have at most " + std::to_string(kEntityBytesMax) + " bytes";
   return {};
 }
 
 std::string quota_problem(const replica::QuotaEntity& entity, std::string_view key, double value) {
-  if (std::ranges::find(kQuotaKeys, key) == kQuotaKeys.end()) return "there is no quota " + shown(key);
+  if (std::ranges::find(kQuotaKeys, key) == kQuotaKeys.end()) return "unknown quota " + shown(key);
   const bool of_address = entity.named == replica::QuotaEntity::kAddress;
   if (of_address != (key == kOfAddresses)) {
     return std::string(key) + (of_address ? " is for users and client-ids, not for an ip"

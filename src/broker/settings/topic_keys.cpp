@@ -26,7 +26,7 @@ constexpr std::string_view kCompressionOfProducer = "producer";
 Status refuse(std::string_view value, std::string_view accepted) {
   constexpr std::size_t kShownMax = 200;
   return fail(Errc::invalid_argument,
-              shown(cut(value, kShownMax)) + ": " + std::string(accepted) + " is accepted");
+              shown(cut(value, kShownMax)) + ": the value must be " + std::string(accepted));
 }
 
 Status check_number(std::string_view value, std::int64_t min, std::int64_t max, std::int64_t* out = nullptr) {
@@ -43,7 +43,7 @@ Status set_max_message_bytes(TopicSettings& settings, std::string_view value) {
   Status status =
       check_number(value, kMessageBytesMin, settings.message_bytes_limit, &settings.max_message_bytes);
   if (!status && parse_integer(value).value_or(0) > settings.message_bytes_limit)
-    status.error().message += "; topics.max_message_bytes of the nodes raises that";
+    status.error().message += "; to allow more, raise topics.max_message_bytes on all nodes";
   return status;
 }
 std::string max_message_bytes(const TopicSettings& settings) {
@@ -133,107 +133,112 @@ constexpr auto kList = ConfigType::list;
 
 constexpr std::array kTopicKeys = {
     TopicKey{"cleanup.policy", "log.cleanup.policy", kList, OwnRule{set_cleanup_policy, cleanup_policy},
-             "Old segments are deleted, or the newest record of each key is kept, or both"},
+             "Whether old segments are deleted (delete), the latest record of each key is kept (compact), or "
+             "both"},
     TopicKey{"compression.gzip.level", "compression.gzip.level", kInt32,
-             NumberRule{&TopicSettings::gzip_level, -1, 9}, "Of compression.type=gzip"},
+             NumberRule{&TopicSettings::gzip_level, -1, 9}, "Compression level for compression.type=gzip"},
     TopicKey{"compression.lz4.level", "compression.lz4.level", kInt32,
-             NumberRule{&TopicSettings::lz4_level, 1, 17}, "Of compression.type=lz4"},
+             NumberRule{&TopicSettings::lz4_level, 1, 17}, "Compression level for compression.type=lz4"},
     TopicKey{"compression.type", "compression.type", kText, OwnRule{set_compression, compression},
-             "Batches that come in another codec are packed anew; producer: they are stored as they come"},
+             "Batches that use another codec are recompressed; producer keeps the producer's codec"},
     TopicKey{"compression.zstd.level", "compression.zstd.level", kInt32,
-             NumberRule{&TopicSettings::zstd_level, -131072, 22}, "Of compression.type=zstd"},
+             NumberRule{&TopicSettings::zstd_level, -131072, 22},
+             "Compression level for compression.type=zstd"},
     TopicKey{"dedup.id", "", kText, OwnRule{set_dedup_id, dedup_id},
-             "Where a record's event id is: header:NAME, or key"},
+             "Source of a record's event id, either header:NAME or key"},
     TopicKey{"dedup.window.bytes", "", kInt64,
              NumberRule{&TopicSettings::dedup_window_bytes, static_cast<std::int64_t>(dedup::kBytesMin),
                         16 * static_cast<std::int64_t>(kGiB)},
-             "Memory and disk for the event ids of a partition, 40 bytes each; the oldest are forgotten "
-             "beyond it"},
+             "Memory and disk limit for the event ids of a partition (40 bytes each); at the limit, the "
+             "oldest ids are evicted"},
     TopicKey{"dedup.window.ms", "", kInt64,
              NumberRule{&TopicSettings::dedup_window_ms, -1, kDedupWindowMsMax},
-             "A record whose event id was committed in this time in the same partition is dropped, and "
-             "acknowledged with the offset of the original; -1 or 0 keeps all"},
-    TopicKey{"delete.retention.ms", "log.cleaner.delete.retention.ms", kInt64,
-             NumberRule{&TopicSettings::delete_retention_ms, 0, kMax / 2},
-             "Compaction keeps a tombstone for so long after it has removed what it deletes"},
+             "A record is dropped if its event id was committed to the same partition within this time, and "
+             "is acknowledged with the original offset; -1 or 0 disables deduplication"},
+    TopicKey{
+        "delete.retention.ms", "log.cleaner.delete.retention.ms", kInt64,
+        NumberRule{&TopicSettings::delete_retention_ms, 0, kMax / 2},
+        "Time for which compaction keeps a tombstone after it has removed the earlier records of the key"},
     TopicKey{"errors.deadletterqueue.group.enable", "", kBoolean, KeptRule{"false"},
-             "Without effect: there are no share groups"},
+             "No effect: there are no share groups"},
     TopicKey{"file.delete.delay.ms", "log.segment.delete.delay.ms", kInt64, KeptRule{"60000", 0, kMax},
-             "Without effect: a file goes when nobody reads it any more"},
+             "No effect: a file is deleted when its last read has finished"},
     TopicKey{"flush.messages", "log.flush.interval.messages", kInt64,
              KeptRule{"9223372036854775807", 1, kMax},
-             "Without effect: every record is on stable storage before it is acknowledged"},
+             "No effect: every record is on stable storage before it is acknowledged"},
     TopicKey{"flush.ms", "log.flush.interval.ms", kInt64, KeptRule{"9223372036854775807", 0, kMax},
-             "Without effect: every record is on stable storage before it is acknowledged"},
+             "No effect: every record is on stable storage before it is acknowledged"},
     TopicKey{"follower.replication.throttled.replicas", "", kList, KeptRule{""},
-             "Without effect: who follows from far behind is slowed down so that clients do not notice"},
+             "No effect: lagging followers are throttled automatically"},
     TopicKey{"index.interval.bytes", "log.index.interval.bytes", kInt32, KeptRule{"4096", 0, kInt32Max},
-             "Without effect: indexes choose their own distance"},
+             "No effect: the index interval is chosen automatically"},
     TopicKey{"leader.replication.throttled.replicas", "", kList, KeptRule{""},
-             "Without effect: who follows from far behind is slowed down so that clients do not notice"},
+             "No effect: lagging followers are throttled automatically"},
     TopicKey{"local.retention.bytes", "log.local.retention.bytes", kInt64, KeptRule{"-2", -2, kMax},
-             "Without effect: there is no remote storage"},
+             "No effect: there is no remote storage"},
     TopicKey{"local.retention.ms", "log.local.retention.ms", kInt64, KeptRule{"-2", -2, kMax},
-             "Without effect: there is no remote storage"},
+             "No effect: there is no remote storage"},
     TopicKey{"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", kInt64,
              NumberRule{&TopicSettings::max_compaction_lag_ms, kRollMsMin, kMax},
-             "A segment that began longer ago is compacted, however little that is worth; on a compacted "
-             "topic segments are rolled after this time, too"},
+             "A segment older than this is compacted regardless of the dirty ratio; a compacted topic also "
+             "rolls segments after this time"},
     TopicKey{"max.decompressed.message.bytes", "max.decompressed.message.bytes", kInt32,
              NumberRule{&TopicSettings::unpacked_record_bytes_max, 1, kJavaArrayMax},
-             "Largest record of a compressed batch, once it is unpacked"},
+             "Maximum size of a record in a compressed batch, after decompression"},
     TopicKey{"max.message.bytes", "message.max.bytes", kInt32,
              OwnRule{set_max_message_bytes, max_message_bytes},
-             "Largest record batch, as it arrives (compressed)"},
+             "Maximum size of a record batch as received (after compression)"},
     TopicKey{"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms", kInt64,
              NumberRule{&TopicSettings::timestamp_after_max_ms, 0, kMax},
-             "Records whose timestamp is further ahead of the server's clock are refused"},
+             "A record is rejected if its timestamp is more than this far ahead of the server's clock"},
     TopicKey{"message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms", kInt64,
              NumberRule{&TopicSettings::timestamp_before_max_ms, 0, kMax},
-             "Records whose timestamp is further behind the server's clock are refused"},
+             "A record is rejected if its timestamp is more than this far behind the server's clock"},
     TopicKey{"message.timestamp.type", "log.message.timestamp.type", kText,
              WordRule{&TopicSettings::log_append_time, "CreateTime", "LogAppendTime"},
              "Whether records keep the producer's timestamp or get the time of their append"},
     TopicKey{"min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio", ConfigType::real,
              OwnRule{set_dirty_ratio, dirty_ratio},
-             "Sealed segments are compacted when so much of them has not been yet"},
+             "Sealed segments are compacted when at least this fraction of them is uncompacted"},
     TopicKey{"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms", kInt64,
              NumberRule{&TopicSettings::min_compaction_lag_ms, 0, kMax / 2},
              "A segment with a record younger than this is not compacted"},
     TopicKey{"min.insync.replicas", "min.insync.replicas", kInt32,
              NumberRule{&TopicSettings::min_insync_replicas, 1, 32},
-             "With acks=all, so many replicas have what is acknowledged; a majority has it anyway"},
+             "Minimum number of replicas that store a record before it is acknowledged with acks=all; a "
+             "majority is always required"},
     TopicKey{"preallocate", "log.preallocate", kBoolean, KeptRule{"false"},
-             "Without effect: files get their room in advance as it suits the disk"},
+             "No effect: files are preallocated automatically"},
     TopicKey{"remote.copy.lag.bytes", "log.remote.copy.lag.bytes", kInt64, KeptRule{"-1", -1, kMax},
-             "Without effect: there is no remote storage"},
+             "No effect: there is no remote storage"},
     TopicKey{"remote.copy.lag.ms", "log.remote.copy.lag.ms", kInt64, KeptRule{"0", -1, kMax},
-             "Without effect: there is no remote storage"},
+             "No effect: there is no remote storage"},
     TopicKey{"remote.log.copy.disable", "", kBoolean, KeptRule{"false"},
-             "Without effect: there is no remote storage"},
+             "No effect: there is no remote storage"},
     TopicKey{"remote.log.delete.on.disable", "", kBoolean, KeptRule{"false"},
-             "Without effect: there is no remote storage"},
+             "No effect: there is no remote storage"},
     TopicKey{"remote.storage.enable", "", kBoolean, FixedRule{"false", "there is no remote storage"},
              "Segments stay on the nodes"},
     TopicKey{"retention.bytes", "log.retention.bytes", kInt64,
              NumberRule{&TopicSettings::retention_bytes, -1, kMax},
-             "Sealed segments beyond this size of a partition are deleted, oldest first; -1 is no limit"},
+             "The oldest sealed segments are deleted when a partition exceeds this size; -1 means no limit"},
     TopicKey{"retention.ms", "log.retention.ms", kInt64, NumberRule{&TopicSettings::retention_ms, -1, kMax},
-             "Segments whose newest record is older are deleted; -1 keeps them for ever"},
+             "A segment is deleted when its newest record is older than this; -1 means no limit"},
     // Segments below 16 KiB cannot hold a useful index; above 1 GiB positions would not fit their fields.
     TopicKey{"segment.bytes", "log.segment.bytes", kInt32,
              NumberRule{&TopicSettings::segment_bytes, 16 * static_cast<std::int64_t>(kKiB),
                         static_cast<std::int64_t>(kGiB)},
-             "A segment file is rolled before it would exceed this"},
+             "Maximum size of a segment file"},
     TopicKey{"segment.index.bytes", "log.index.size.max.bytes", kInt32, KeptRule{"10485760", 4, kInt32Max},
-             "Without effect: an index is as large as its segment needs"},
+             "No effect: an index is as large as its segment needs"},
     TopicKey{"segment.jitter.ms", "log.roll.jitter.ms", kInt64, KeptRule{"0", 0, kMax},
-             "Without effect: segments end by their records, which differ from partition to partition"},
+             "No effect: segments roll according to their records, which already differ between partitions"},
     TopicKey{"segment.ms", "log.roll.ms", kInt64, NumberRule{&TopicSettings::segment_ms, kRollMsMin, kMax},
-             "A segment file is rolled before a record that is newer by more than this than its first ones"},
+             "A segment is rolled when a new record is more than this much newer than the segment's first "
+             "records"},
     TopicKey{"unclean.leader.election.enable", "unclean.leader.election.enable", kBoolean,
-             FixedRule{"false", "a replica that lacks acknowledged records never leads"},
-             "A replica without the log never leads"},
+             FixedRule{"false", "a replica that lacks acknowledged records never becomes the leader"},
+             "A replica that lacks acknowledged records never becomes the leader"},
 };
 static_assert(std::ranges::is_sorted(kTopicKeys, {}, &TopicKey::name));
 
@@ -336,8 +341,8 @@ Status set(const TopicKey& key, TopicSettings& settings, std::string_view value)
     Status operator()(const KeptRule& rule) const { return check_kept(key, rule, value); }
     Status operator()(const FixedRule& rule) const {
       if (value == rule.value) return {};
-      Status status = refuse(value, "only " + std::string(rule.value));
-      status.error().message += ": " + std::string(rule.why);
+      Status status = refuse(value, rule.value);
+      status.error().message += ", because " + std::string(rule.why);
       return status;
     }
   };

@@ -18,7 +18,7 @@ constexpr std::size_t kOverridesBytesMax = 256 * kKiB;
 
 std::unexpected<Error> unknown_key(std::string_view key) {
   constexpr std::size_t kShownMax = 200;
-  std::string message = shown(cut(key, kShownMax)) + ": unknown";
+  std::string message = shown(cut(key, kShownMax)) + ": unknown setting";
   const std::string_view nearest = nearest_topic_key(key);
   if (!nearest.empty()) message += "; did you mean " + std::string(nearest) + "?";
   return fail(Errc::unsupported, std::move(message));
@@ -51,17 +51,16 @@ std::string changed_list(std::string_view before, const ConfigChange& change) {
 // What no single key says.
 Status check_together(const TopicSettings& settings, const TopicOverrides& overrides) {
   if (settings.min_compaction_lag_ms > settings.max_compaction_lag_ms) {
-    return fail(
-        Errc::invalid_argument,
-        "min.compaction.lag.ms = " + std::to_string(settings.min_compaction_lag_ms) +
-            " is more than max.compaction.lag.ms = " + std::to_string(settings.max_compaction_lag_ms) +
-            ": raise the one or lower the other, in one request");
+    return fail(Errc::invalid_argument,
+                "min.compaction.lag.ms = " + std::to_string(settings.min_compaction_lag_ms) +
+                    " must not exceed max.compaction.lag.ms = " +
+                    std::to_string(settings.max_compaction_lag_ms) + "; you can change both in one request");
   }
   std::size_t bytes = 0;
   for (const auto& [key, value] : overrides) bytes += key.size() + value.size();
   if (bytes <= kOverridesBytesMax) return {};
   return fail(Errc::too_large,
-              "the settings of a topic have " + std::to_string(bytes) + " bytes, of 256 KiB at most");
+              "the topic's settings total " + std::to_string(bytes) + " bytes, but the limit is 256 KiB");
 }
 
 }  // namespace

@@ -14,10 +14,10 @@ class TransactionMetrics {
   explicit TransactionMetrics(obs::Scope& scope)
       : scope_(scope),
         committed_(scope.counter("esc_transactions_committed_total", "Transactions that were committed.")),
-        aborted_(
-            scope.counter("esc_transactions_aborted_total", "Transactions that were aborted, by whomever.")),
+        aborted_(scope.counter("esc_transactions_aborted_total",
+                               "Transactions that were aborted for any reason.")),
         timed_out_(scope.counter("esc_transactions_timed_out_total",
-                                 "Transactions that were aborted since their time was over.")) {}
+                                 "Transactions that were aborted because they timed out.")) {}
 
   // Once a second.
   void show(GroupId group, const txn::Coordinator& coordinator, bool leading, Nanos now) {
@@ -37,11 +37,11 @@ class TransactionMetrics {
   struct Shown {
     Shown(obs::Scope& scope, GroupId group) : Shown(scope, {{"raft_group", std::to_string(group.value())}}) {}
     Shown(obs::Scope& scope, const obs::Labels& labels)
-        : open(scope.gauge("esc_transactions_open", "Open transactions that are coordinated here.", labels)),
+        : open(scope.gauge("esc_transactions_open", "Open transactions that this node coordinates.", labels)),
           oldest(scope.gauge("esc_transaction_oldest_open_seconds",
-                             "For how long the oldest transaction that is coordinated here has been open.",
-                             labels)),
-          ids(scope.gauge("esc_transactional_ids", "Transactional ids that are coordinated here.", labels)) {}
+                             "Age of the oldest open transaction that this node coordinates.", labels)),
+          ids(scope.gauge("esc_transactional_ids", "Transactional ids that this node coordinates.", labels)) {
+    }
     obs::Gauge& open;
     obs::Gauge& oldest;
     obs::Gauge& ids;
