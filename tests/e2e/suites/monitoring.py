@@ -1,4 +1,4 @@
-"""The dashboard and the alarms of the package name metrics that exist. suites/ops.py compares docs/METRICS.md with what a node serves."""
+"""The dashboard and the alerts use only documented metrics. suites/ops.py compares docs/reference/metrics.md with a running cluster."""
 
 import json
 import re
@@ -8,12 +8,13 @@ from harness.cases import Context, check, check_equal, test
 
 ROOT = Path(__file__).resolve().parents[3]
 MONITORING = ROOT / "tools" / "package" / "monitoring"
+PAGE = ROOT / "docs" / "reference" / "metrics.md"
 
 
 def documented() -> dict[str, tuple[str, set[str]]]:
     """Name -> (type, labels)."""
     row = re.compile(r"\| `([a-z_]+)` \| (counter|gauge|histogram) \| ([a-z_, ]*)\|")
-    rows = [row.match(line) for line in (ROOT / "docs" / "METRICS.md").read_text(encoding="utf-8").splitlines()]
+    rows = [row.match(line) for line in PAGE.read_text(encoding="utf-8").splitlines()]
     return {m[1]: (m[2], {label.strip() for label in m[3].split(",")} - {""}) for m in rows if m}
 
 
@@ -43,9 +44,12 @@ def every_panel_and_alarm_asks_for_metrics_that_exist(context: Context) -> None:
 
 @test()
 def every_alarm_is_in_the_table_of_the_manual(context: Context) -> None:
-    """The table says what to do; its expressions leave limits to the reader."""
-    page = (ROOT / "docs" / "METRICS.md").read_text(encoding="utf-8")
-    alarms = re.findall(r"^ +expr: (.*)$", (MONITORING / "alerts.yml").read_text(encoding="utf-8"), re.MULTILINE)
-    for alarm in alarms:
-        for name in re.findall(r"\b(?:esc|process)_[a-z_]+\b", alarm):
-            check(name in page.split("## At 3 a.m.")[1].split("## Clients")[0], f"{name} of an alarm is not in the table")
+    """Each alert has a row in the section "Alerts", and that row names the metrics of its expression."""
+    section = PAGE.read_text(encoding="utf-8").split("\n## Alerts\n")[1].split("\n## ")[0]
+    rows = dict(re.findall(r"^\| `(Escd\w+)` (.*)$", section, re.MULTILINE))
+    alerts = dict(re.findall(r"- alert: (\w+)\n +expr: (.*)", (MONITORING / "alerts.yml").read_text(encoding="utf-8")))
+    check(len(alerts) > 10, "alerts.yml has alerts")
+    check_equal(set(rows), set(alerts), "the alerts in the table")
+    for alert, expression in alerts.items():
+        for name in re.findall(r"\b(?:esc|process)_[a-z_]+\b", expression):
+            check(name in rows[alert], f"the row of {alert} does not name {name}")

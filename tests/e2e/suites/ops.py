@@ -21,7 +21,7 @@ RECORDS = 3000
 PARTITIONS = 6
 # Each partition holds 400 or 500 records: in whatever order a consumer reads so many, it ends within one of them.
 CONSUMED = 1050
-METRICS_PAGE = Path(__file__).resolve().parents[3] / "docs" / "METRICS.md"
+METRICS_PAGE = Path(__file__).resolve().parents[3] / "docs" / "reference" / "metrics.md"
 
 
 def admin_port(server):
@@ -49,7 +49,7 @@ def scrape(port):
 
 
 def documented():
-    """Name -> (type, labels) of every row of docs/METRICS.md."""
+    """Name -> (type, labels) of every row of docs/reference/metrics.md."""
     row = re.compile(r"\| `([a-z_]+)` \| (counter|gauge|histogram) \| ([a-z_, ]*)\|")
     rows = [row.match(line) for line in METRICS_PAGE.read_text(encoding="utf-8").splitlines()]
     return {m[1]: (m[2], {label.strip() for label in m[3].split(",")} - {""}) for m in rows if m}
@@ -122,10 +122,10 @@ def every_metric_is_documented_and_every_documented_one_is_served(context):
 
 
 def check_pages(cluster, pages, began):
-    """Every metric has its row in docs/METRICS.md and every row its metric; what they say of the processes is so."""
+    """Every metric has its row in docs/reference/metrics.md and every row its metric; what they say of the processes is so."""
     wanted = documented()
     for node, page in zip(cluster.nodes, pages):
-        check_equal(set(page.families), set(wanted) & set(page.families), "served, but not in docs/METRICS.md")
+        check_equal(set(page.families), set(wanted) & set(page.families), "served, but not in docs/reference/metrics.md")
         for name, family in page.families.items():
             check_equal(family.type, wanted[name][0], f"type of {name}")
             if family.samples:
@@ -137,7 +137,7 @@ def check_pages(cluster, pages, began):
         check(0 < page.total("process_cpu_seconds_total") < 60, "process_cpu_seconds_total")
         check_equal(page.total("esc_build_info"), 1, "esc_build_info")
     served = {name for page in pages for name, family in page.families.items() if family.samples}
-    check_equal(set(wanted) - served, set(), "in docs/METRICS.md, but not served")
+    check_equal(set(wanted) - served, set(), "in docs/reference/metrics.md, but not served")
 
 
 @test()
