@@ -177,7 +177,7 @@ void CertificateFiles::warn_of_end(Nanos now, WallMs time) {
   if (days >= kCertificateWarnDays && valid) return;
   next_warning_ = now + kWarnEvery;
   const std::string_view file = config_.certificate_file;
-  const std::string_view fix = "put a new certificate and its key there; no restart is needed";
+  const std::string_view fix = "replace the certificate and its key; no restart is needed";
   if (days < kCertificateWarnDays)
     log_.warn("certificate_ends", {{"file", file}, {"days_left", days}, {"fix", fix}});
   if (!valid)

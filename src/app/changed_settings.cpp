@@ -17,12 +17,12 @@ constexpr auto kPatience = std::chrono::seconds(1);
 constexpr std::int8_t kNodes = 4;       // Kafka's number for brokers,
 constexpr std::int8_t kChangedMax = 3;  // and for what was changed: of this node 2, of all nodes 3
 
-constexpr const char* kNotForAll = "only who may open the node's admin.sock learns it here";
+constexpr const char* kNotForAll = "this user cannot open the node's admin socket (admin.sock)";
 
 std::string explain_silence(const client::Trouble& trouble) {
   using Kind = client::Trouble::Kind;
   const bool wants_login = trouble.kind == Kind::closed || trouble.kind == Kind::wants_tls;
-  return wants_login ? kNotForAll : "the node does not run";
+  return wants_login ? kNotForAll : "the node is not running";
 }
 
 // Where this configuration's node takes clients; port 0 is any, which the node has written down.
@@ -55,7 +55,7 @@ Result<std::vector<ChangedSetting>> ask_at(const std::string& address, const Con
   if (results.size() == 1 && results[0].error_code == wire::ErrorCode::cluster_authorization_failed)
     return fail(Errc::unsupported, kNotForAll);
   if (results.size() != 1 || !is_of(config, results[0]))
-    return fail(Errc::not_found, "another node has its address");
+    return fail(Errc::not_found, "a different node is listening on the configured address");
   std::vector<ChangedSetting> changed;
   for (const auto& setting : results[0].configs) {
     const std::string_view key = broker::file_key_of(setting.name);

@@ -3,6 +3,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "config_key.h"
 #include "esc/app/build_info.h"
 #include "esc/app/config.h"
 
@@ -18,31 +19,34 @@ constexpr const char* kFooter = R"(Examples:
   escd --data /var/lib/escd --profile latency --print-plan
   escd doctor --config /etc/escd/escd.toml
 
-Exit status: 0 clean end, 1 failure, 2 usage or configuration error.
-Settings: defaults < profile < file < command line. See escd(8) and escd.toml(5).)";
+Exit status: 0 success, 1 failure, 2 usage or configuration error.
+Precedence: defaults < profile < file < command line. See escd(8) and escd.toml(5).)";
 
 // An option that is short for one configuration key.
 struct Shorthand {
   const char* option;
   const char* key;
   const char* placeholder;
-  const char* help;
+  const char* help;  // empty for an alias, which the help omits
 };
 
 constexpr Shorthand kShorthands[] = {
-    {"--data", "data_dir", "DIR", "Directory of everything this node stores"},
-    {"--wal", "wal_dir", "DIR", "Directory of the write-ahead logs, if on another disk"},
-    {"--kafka", "kafka.listen", "HOST:PORT", "Address for clients [127.0.0.1:9092]; port 0 takes a free one"},
-    {"--advertise", "kafka.advertise", "HOST:PORT", "Address clients are told to use"},
+    {"--data", "data_dir", "DIR", "Data directory of this node"},
+    {"--wal", "wal_dir", "DIR", "Directory of the write-ahead logs (WAL) [the data directory]"},
+    {"--kafka", "kafka.listen", "HOST:PORT",
+     "Kafka listen address [127.0.0.1:9092]; port 0 selects a free port"},
+    {"--advertise", "kafka.advertise", "HOST:PORT", "Kafka address to advertise to clients"},
     {"--admin", "admin.listen", "HOST:PORT",
-     "Address of the console, REST, metrics [127.0.0.1:9644]; port 0 takes a free one"},
-    {"--node-id", "node.id", "N", "Number of this node in its cluster [1]"},
-    {"--cores", "tuning.cores", "N", "Data cores [0: let the planner decide]"},
-    {"--groups", "groups", "N", "Raft groups of a new cluster [0: 3; alone: one per data core]"},
+     "HTTP address for the console, REST API and metrics [127.0.0.1:9644]"},
+    {"--node-id", "node.id", "N", "Id of this node in its cluster [1]"},
+    {"--cores", "tuning.cores", "N", "Number of data cores [0: automatic]"},
+    {"--raft-groups", "raft_groups", "N",
+     "Initial number of Raft groups [3; on a single node, one per data core]"},
+    {"--groups", "raft_groups", "N", ""},
     {"--pin", "tuning.pin", "MODE", "Pin data cores to CPUs: off, prefer, require"},
-    {"--idle", "tuning.idle", "STRATEGY", "Cores without work: park, adaptive, spin"},
-    {"--log-level", "log.level", "LEVEL", "error, warn, info, debug"},
-    {"--log-format", "log.format", "FORMAT", "text, json"},
+    {"--idle", "tuning.idle", "STRATEGY", "Idle strategy of the data cores: park, adaptive, spin"},
+    {"--log-level", "log.level", "LEVEL", "Server log level: error, warn, info, debug"},
+    {"--log-format", "log.format", "FORMAT", "Server log format: text, json"},
 };
 
 struct Parsed {
@@ -63,7 +67,9 @@ void declare(CLI::App& app, Parsed& parsed) {
   app.footer(kFooter);
   for (std::size_t i = 0; i < std::size(kShorthands); ++i) {
     const Shorthand& shorthand = kShorthands[i];
-    app.add_option(shorthand.option, parsed.values[i], shorthand.help)->type_name(shorthand.placeholder);
+    auto* option = app.add_option(shorthand.option, parsed.values[i], shorthand.help);
+    option->type_name(shorthand.placeholder);
+    if (*shorthand.help == '\0') option->group("");
   }
   app.add_option("-c,--config", parsed.config_file, "Configuration file (TOML)")->type_name("FILE");
   app.add_option("--profile", parsed.profile, "Tuning profile: laptop, ci, throughput, latency, or a file")
@@ -72,25 +78,27 @@ void declare(CLI::App& app, Parsed& parsed) {
       ->type_name("KEY=VALUE")
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  auto* plan = app.add_flag("--print-plan", parsed.print_plan, "Show which CPU would run what, and exit");
-  auto* check = app.add_flag("--check-config", parsed.check_config, "Make the checks of a start and exit");
+  auto* plan =
+      app.add_flag("--print-plan", parsed.print_plan, "Print the CPU placement and network plan, and exit");
+  auto* check = app.add_flag("--check-config", parsed.check_config, "Run the startup checks and exit");
   auto* print =
-      app.add_flag("--print-config", parsed.print_config, "Print the configuration in effect and exit");
+      app.add_flag("--print-config", parsed.print_config, "Print the effective configuration and exit");
   plan->excludes(check)->excludes(print);
   check->excludes(print);
   app.add_option("--force-sole-voter", parsed.force_cluster,
-                 "Majority of disks lost: make this stopped node's data all there is, and exit; see escd(8)")
+                 "Make this stopped node the only voter and exit; can lose data, see escd(8)")
       ->type_name("CLUSTER-ID")
       ->excludes(plan)
       ->excludes(check)
       ->excludes(print);
-  app.add_subcommand("doctor", "Say whether this machine can run escd, and what to mend; exit 0, 1 or 10")
+  app.add_subcommand("doctor", "Check whether this machine can run escd, and suggest fixes")
       ->fallthrough()
       ->footer(
-          "\nExit status: 0 all is well, 1 escd cannot run, 10 it runs at a risk. The options are those of "
+          "\n"
+          "Exit status: 0 ready, 1 escd cannot run, 10 a risk was found. The options are the same as for "
           "escd.");
-  app.add_option("--output", parsed.output, "Form of --print-plan and doctor: table, json")
-      ->type_name("FORM")
+  app.add_option("--output", parsed.output, "Output format of --print-plan and doctor: table, json")
+      ->type_name("FORMAT")
       ->check(CLI::IsMember({"table", "json"}));
 }
 
@@ -101,7 +109,7 @@ CommandLineExit usage_error(std::string_view message) {
 }  // namespace
 
 std::expected<CommandLine, CommandLineExit> parse_command_line(int argc, const char* const* argv) {
-  CLI::App app("EventStreamCore: a durable event log for any Kafka client.", "escd");
+  CLI::App app("EventStreamCore: a durable, Kafka-compatible log.", "escd");
   Parsed parsed;
   declare(app, parsed);
   try {
@@ -113,6 +121,9 @@ std::expected<CommandLine, CommandLineExit> parse_command_line(int argc, const c
   } catch (const CLI::ParseError& error) {
     return std::unexpected(usage_error(error.what()));
   }
+  if (app.count("--raft-groups") > 0 && app.count("--groups") > 0 &&
+      app["--raft-groups"]->results() != app["--groups"]->results())
+    return std::unexpected(usage_error(alias_conflict_message("--raft-groups", "--groups")));
   CommandLine command;
   if (parsed.print_plan) command.action = Action::print_plan;
   if (parsed.check_config) command.action = Action::check_config;

@@ -29,7 +29,7 @@ Result<ClusterNode> parse_node(std::string_view text) {
   if (id == 0) return fail(Errc::invalid_argument, fmt::format("id = 0: {}", kWhyNoNodeZero));
   if (!id || *id < 1 || *id > std::numeric_limits<std::int32_t>::max()) {
     return fail(Errc::invalid_argument,
-                fmt::format("id = {} is no node number (1 to 2147483647)", text.substr(0, equals)));
+                fmt::format("id = {} is not a valid node id (1 to 2147483647)", text.substr(0, equals)));
   }
   ClusterNode node{.id = NodeId(static_cast<std::uint32_t>(*id)), .peer = {}, .kafka = {}};
   const std::array parts = {std::pair{"peer", text.substr(equals + 1, slash - equals - 1)},
@@ -62,24 +62,22 @@ void check_addresses(const ClusterConfig& cluster, Problems& problems) {
     const auto& [node, kind, address] = all[i];
     if (address->port == 0) {
       problems.push_back(
-          fmt::format("cluster.nodes: node {}: {} = \"{}\": the others have to know the port, it cannot be "
-                      "chosen at start",
+          fmt::format("cluster.nodes: node {}: {} = \"{}\": port 0 cannot be advertised; set a fixed port",
                       node.value(), kind, to_string(*address)));
       continue;
     }
     if (is_any_address(address->host)) {
       problems.push_back(
-          fmt::format("cluster.nodes: node {}: {} = \"{}\": nobody can connect to that; write the address "
-                      "that others use",
+          fmt::format("cluster.nodes: node {}: {} = \"{}\": a wildcard address cannot be advertised; set an "
+                      "address that other machines can reach",
                       node.value(), kind, to_string(*address)));
       continue;
     }
     for (std::size_t k = 0; k < i; ++k) {
       if (*all[k].address != *address) continue;
-      problems.push_back(
-          fmt::format("cluster.nodes: {} of node {} and {} of node {} are both \"{}\": give each a "
-                      "port of its own",
-                      all[k].kind, all[k].node.value(), kind, node.value(), to_string(*address)));
+      problems.push_back(fmt::format(
+          "cluster.nodes: {} of node {} and {} of node {} are both \"{}\": give each its own port",
+          all[k].kind, all[k].node.value(), kind, node.value(), to_string(*address)));
     }
   }
 }
@@ -89,13 +87,13 @@ void check_nodes(const Config& config, Problems& problems) {
   if (cluster.nodes.empty()) {
     problems.push_back(
         "cluster.nodes is not set: list every node of the cluster, such as { id = 1, peer = "
-        "\"10.0.0.1:9192\", "
-        "kafka = \"10.0.0.1:9092\" }; for a single node leave [cluster] out");
+        "\"10.0.0.1:9192\", kafka = \"10.0.0.1:9092\" }; for a single node, omit [cluster]");
     return;
   }
   if (cluster.nodes.size() > kNodesMax) {
-    problems.push_back(fmt::format("cluster.nodes lists {} nodes: at most {}, and 3 or 5 are usual",
-                                   cluster.nodes.size(), kNodesMax));
+    problems.push_back(
+        fmt::format("cluster.nodes lists {} nodes: at most {} are supported, and 3 or 5 are typical",
+                    cluster.nodes.size(), kNodesMax));
   }
   std::string ids;
   for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
@@ -103,7 +101,7 @@ void check_nodes(const Config& config, Problems& problems) {
     ids += fmt::format("{}{}", ids.empty() ? "" : ", ", id.value());
     if (i > 0 && cluster.nodes[i - 1].id == id) {
       problems.push_back(
-          fmt::format("cluster.nodes: id = {} appears twice: every node has its own", id.value()));
+          fmt::format("cluster.nodes: id = {} appears twice: give each node a unique id", id.value()));
     }
   }
   if (cluster.find(config.node.id) == nullptr) {
@@ -114,8 +112,7 @@ void check_nodes(const Config& config, Problems& problems) {
   }
   if (cluster.join && cluster.nodes.size() == 1) {
     problems.push_back(
-        "cluster.join = true, but cluster.nodes lists this node only: list the nodes of the cluster to join, "
-        "too");
+        "cluster.join = true, but cluster.nodes lists this node only: add the nodes of the existing cluster");
   }
   check_addresses(cluster, problems);
 }
@@ -127,25 +124,22 @@ void check_client_address(const Config& config, Problems& problems) {
   const auto& advertise = config.kafka.advertise;
   if (advertise && *advertise != own->kafka) {
     problems.push_back(
-        fmt::format("kafka.advertise = \"{}\": the other nodes tell clients \"{}\" (cluster.nodes, node {}); "
-                    "remove it or make "
-                    "them equal",
+        fmt::format("kafka.advertise = \"{}\": the other nodes advertise \"{}\" (cluster.nodes, node {}); "
+                    "remove kafka.advertise, or use the same address in both places",
                     to_string(*advertise), to_string(own->kafka), own->id.value()));
   }
   const HostPort& listen = config.kafka.listen;
   const bool comparable = !is_any_address(listen.host) && !is_name(listen.host) && !is_name(own->kafka.host);
   const bool differs = listen.port != own->kafka.port || (comparable && listen.host != own->kafka.host);
   if (differs && !advertise) {
-    problems.push_back(
-        fmt::format("kafka.listen = \"{}\" is not where clients are sent, \"{}\" (cluster.nodes, node {}): "
-                    "remove kafka.listen, "
-                    "or, when a proxy forwards the one to the other, say so with kafka.advertise = \"{}\"",
-                    to_string(listen), to_string(own->kafka), own->id.value(), to_string(own->kafka)));
+    problems.push_back(fmt::format(
+        "kafka.listen = \"{}\" differs from the advertised address \"{}\" (cluster.nodes, node {}): remove "
+        "kafka.listen; if a proxy forwards the advertised address to it, set kafka.advertise = \"{}\"",
+        to_string(listen), to_string(own->kafka), own->id.value(), to_string(own->kafka)));
   }
   if (listen == peer_listen_address(config)) {
     problems.push_back(
-        fmt::format("kafka.listen = \"{}\" is the peer address of this node in {}: give each "
-                    "a port of its own",
+        fmt::format("kafka.listen = \"{}\" is the peer address of this node in {}: give each its own port",
                     to_string(listen), config.peer.listen ? "peer.listen" : "cluster.nodes"));
   }
 }
@@ -153,12 +147,12 @@ void check_client_address(const Config& config, Problems& problems) {
 void check_secret(const ClusterConfig& cluster, Problems& problems) {
   if (cluster.secret.empty()) {
     problems.push_back(
-        "cluster.secret is not set: give all nodes the same secret of at least 16 characters, or name a file "
-        "with "
+        "cluster.secret is not set: give all nodes the same secret of at least 16 characters, or set "
         "cluster.secret_file (for example: openssl rand -hex 32 > /etc/escd/secret)");
   } else if (cluster.secret.size() < kSecretBytesMin) {
     problems.push_back(
-        fmt::format("cluster.secret has {} characters: at least {}; for example: openssl rand -hex 32",
+        fmt::format("cluster.secret has {} characters: at least {} are required; generate a secret with "
+                    "openssl rand -hex 32",
                     cluster.secret.size(), kSecretBytesMin));
   }
 }
@@ -178,12 +172,12 @@ void warn_of_hidden_bytes(std::string_view key, const std::string& secret,
 void check_id(const Config& config, Problems& problems) {
   const std::string& id = config.cluster.id;
   if (id.empty()) {
-    problems.push_back("cluster.id is not set: name the cluster, with the same name on every node");
+    problems.push_back("cluster.id is not set: choose a name for the cluster and set it on every node");
     return;
   }
   constexpr std::string_view kAllowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
   if (id.size() > kClusterIdMax || id.find_first_not_of(kAllowed) != std::string::npos) {
-    problems.push_back(fmt::format("cluster.id = {}: at most {} letters, digits, '.', '_' and '-'",
+    problems.push_back(fmt::format("cluster.id = {}: use at most {} letters, digits, '.', '_' and '-'",
                                    toml_quoted(id), kClusterIdMax));
   }
   if (!config.node.cluster_id.empty() && config.node.cluster_id != id) {
@@ -234,11 +228,11 @@ std::vector<std::string> config_warnings(const Config& config) {
   warn_of_hidden_bytes("cluster.previous_secret_file", cluster.previous_secret, warnings);
   const std::size_t nodes = cluster.nodes.size();
   if (nodes == 1) {
-    warnings.push_back("cluster.nodes lists one node: it survives no failure");
+    warnings.push_back("cluster.nodes lists one node: the cluster cannot tolerate a node failure");
   } else if (nodes % 2 == 0) {
     warnings.push_back(
-        fmt::format("cluster.nodes lists {} nodes: a majority is {}, so as many may fail as of {}; an odd "
-                    "number is better",
+        fmt::format("cluster.nodes lists {} nodes: a majority is {}, so the cluster tolerates no more "
+                    "failures than a cluster of {}; use an odd number of nodes",
                     nodes, nodes / 2 + 1, nodes - 1));
   }
   return warnings;

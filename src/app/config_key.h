@@ -28,7 +28,7 @@ enum class KeyKind : std::uint8_t {
 
 // Plain function pointers, so that the table is constant data.
 struct ConfigKey {
-  std::string_view path;  // "tuning.wal.segment_bytes", also the C++ field
+  std::string_view path;  // the standard name, such as "tuning.wal.segment_bytes"
   KeyKind kind = KeyKind::text;
   std::int64_t low = 0;  // numbers: inclusive range, in the key's unit
   std::int64_t high = 0;
@@ -47,6 +47,9 @@ struct ConfigKey {
 
 [[nodiscard]] std::span<const ConfigKey> config_keys();
 
+// Returns the key that has this standard or released name, or null.
+[[nodiscard]] const ConfigKey* find_config_key(std::string_view path);
+
 // What the key takes, as a phrase: "an integer from 1 to 64".
 [[nodiscard]] std::string accepted_values(const ConfigKey& key);
 
@@ -62,5 +65,8 @@ struct ConfigKey {
 
 // "unknown key", with the nearest known ones.
 [[nodiscard]] std::string unknown_key_message(std::string_view path);
+
+// The error for a key or option whose two names are set to different values.
+[[nodiscard]] std::string alias_conflict_message(std::string_view standard, std::string_view released);
 
 }  // namespace esc::app

@@ -106,8 +106,8 @@ ConfigKey listen_key() {
   ConfigKey key{.path = "kafka.listen",
                 .kind = KeyKind::address,
                 .meaning =
-                    "Address clients connect to; port 0 takes any free port. In a cluster, unless set: "
-                    "this node's own in cluster.nodes."};
+                    "Address of the main Kafka listener. Port 0 selects a free port. In a cluster, the "
+                    "default is this node's kafka address in cluster.nodes."};
   key.get_text = [](const Config& config) { return to_string(config.kafka.listen); };
   key.set_text = [](Config& config, std::string_view value) -> Status {
     auto address = parse_host_port(value);
@@ -122,7 +122,9 @@ ConfigKey listen_key() {
 ConfigKey advertise_key() {
   ConfigKey key{.path = "kafka.advertise",
                 .kind = KeyKind::address,
-                .meaning = "Address clients are told to use; empty: the one in kafka.listen."};
+                .meaning =
+                    "Address that the node advertises to clients of kafka.listen. If empty, the node "
+                    "advertises the listen address."};
   key.get_text = [](const Config& config) {
     return config.kafka.advertise ? to_string(*config.kafka.advertise) : std::string();
   };
@@ -142,8 +144,9 @@ ConfigKey peer_listen_key() {
   ConfigKey key{.path = "peer.listen",
                 .kind = KeyKind::address,
                 .meaning =
-                    "Address on which this node accepts the other nodes, if NAT or a proxy forwards its peer "
-                    "address in cluster.nodes to it; empty: that peer address."};
+                    "Address on which this node accepts connections from other nodes. Set it if NAT or a "
+                    "proxy forwards the peer address in cluster.nodes to a different address. If empty, the "
+                    "node listens on that peer address."};
   key.get_text = [](const Config& config) {
     return config.peer.listen ? to_string(*config.peer.listen) : std::string();
   };
@@ -160,13 +163,14 @@ ConfigKey peer_listen_key() {
 }
 
 ConfigKey admin_key() {
-  ConfigKey key{.path = "admin.listen",
-                .kind = KeyKind::address,
-                .meaning =
-                    "Address of the console, the REST API and the pages /metrics, /livez and /readyz; port 0 "
-                    "takes any free port, and so does the default when its port is taken; empty: no HTTP. On "
-                    "another address than loopback only these pages are open, to whoever reaches it, "
-                    "until http.allow_read says otherwise."};
+  ConfigKey key{
+      .path = "admin.listen",
+      .kind = KeyKind::address,
+      .meaning =
+          "HTTP address of the console, the REST API, /metrics, /livez and /readyz. An empty value disables "
+          "HTTP. The node selects a free port if the port is 0, or if this key is unset and the default port "
+          "is in use. On a non-loopback address, unauthenticated clients can use only /metrics, /livez and "
+          "/readyz, unless http.allow_read or http.allow_changes is set."};
   key.get_text = [](const Config& config) {
     return config.admin.listen ? to_string(*config.admin.listen) : std::string();
   };
@@ -187,8 +191,8 @@ ConfigKey nodes_key() {
       .path = "cluster.nodes",
       .kind = KeyKind::node_list,
       .meaning =
-          "All nodes of the cluster, this one too; the same list on every node. Once esctl node has changed "
-          "the nodes, what the cluster remembers counts instead."};
+          "All nodes of the cluster, including this one. Use the same list on every node. After a membership "
+          "change with esctl node, the membership that the cluster stores takes precedence."};
   key.get_text = [](const Config& config) {
     std::string text;
     for (const ClusterNode& node : config.cluster.nodes) {
@@ -211,15 +215,13 @@ ConfigKey listeners_key() {
       .path = "kafka.listeners",
       .kind = KeyKind::listener_list,
       .meaning =
-          "More addresses for clients, such as one with TLS. Who comes by one of them is told where the "
-          "nodes are by its advertise: the address of this node, or in a cluster a table with that of each, "
-          "{ 1 = \"HOST:PORT\", 2 = ... }. With login = true they have to log in. certificates = \"accept\" "
-          "takes a certificate of the client as its login, \"require\" nobody without one. An entry can also "
-          "have "
-          "mechanisms, certificate_file, key_file, key_password_file, client_ca_file, "
-          "client_ca_password_file, "
-          "principal_from and principal_rules, which mean the same as those keys of [kafka]. On the command "
-          "line, each of them is /KEY=\"VALUE\"."};
+          "Additional Kafka listeners, such as one with TLS. Clients of a listener receive its advertised "
+          "addresses in metadata. On a single node, advertise is one address; in a cluster, it is a table "
+          "with the address of each node, { 1 = \"HOST:PORT\", 2 = ... }. An entry can also set tls, "
+          "require_authentication, certificates, mechanisms, certificate_file, key_file, key_password_file, "
+          "client_ca_file, client_ca_password_file, principal_from and principal_rules, which have the same "
+          "meaning as in [kafka]. On the command line, write /tls, /require_authentication, and "
+          "/KEY=\"VALUE\" for the other keys."};
   key.get_text = [](const Config& config) { return print_listeners(config.kafka.listeners); };
   key.set_text = [](Config& config, std::string_view value) -> Status {
     auto listeners = parse_listeners(value);
@@ -235,22 +237,22 @@ ConfigKey secret(ConfigKey key) {
   return key;
 }
 
-// Name and field of a key are the same words, so neither can drift.
-#define ESC_KEY(field) #field, [](Config& c) -> auto& { return c.field; }
+#define ESC_FIELD(field) [](Config& c) -> auto& { return c.field; }
+// The name and the accessor of a key that is named after its field.
+#define ESC_KEY(field) #field, ESC_FIELD(field)
 
 void add_login_keys(std::vector<ConfigKey>& keys) {
   add_issuer_keys(keys);
   keys.push_back(duration(ESC_KEY(oauth.session_ms), kMillisecond, 1000, 12 * 3'600'000,
                           "Lifetime of a console session after single sign-on. Changes to the user at the "
                           "issuer apply at the next login."));
-  keys.push_back(
-      number(ESC_KEY(audit.log), KeyKind::boolean, 0, 1,
-             "The log says who did what, from where: logins, refusals, changes of users, rules, settings "
-             "and topics; whatever log.level is."));
-  keys.push_back(
-      number(ESC_KEY(audit.topic), KeyKind::boolean, 0, 1,
-             "The same goes into the topic __audit, which clients may read and only nodes write. It turns "
-             "audit.log on. Set it on each node."));
+  keys.push_back(number(ESC_KEY(audit.log), KeyKind::boolean, 0, 1,
+                        "Write audit records to the server log, regardless of log.level. They cover "
+                        "authentication, denied requests, and changes to users, ACLs, settings and topics, "
+                        "with the principal and the client address."));
+  keys.push_back(number(ESC_KEY(audit.topic), KeyKind::boolean, 0, 1,
+                        "Also write audit records to the topic __audit, which is read-only for clients. This "
+                        "key implies audit.log. Set it on every node."));
 }
 
 void add_tls_keys(std::vector<ConfigKey>& keys) {
@@ -272,37 +274,37 @@ void add_tls_keys(std::vector<ConfigKey>& keys) {
       text(ESC_KEY(tls.principal_from),
            "Part of a client certificate to which the principal rules apply: subject, uri (such as a "
            "SPIFFE ID) or dns. The last two are subject alternative names. Empty: subject."));
-  keys.push_back(text(
-      ESC_KEY(tls.principal_rules),
-      "Which user the certificate of a client stands for, as Kafka's ssl.principal.mapping.rules say it: "
-      "RULE:^CN=([^,]+),.*$/$1/L, DEFAULT. The first rule counts whose expression fits the whole subject; "
-      "DEFAULT is the subject as it is, and so is an empty text. Who fits none is refused."));
+  keys.push_back(text(ESC_KEY(tls.principal_rules),
+                      "Rules that map a client certificate to a user name, in the syntax of Kafka's "
+                      "ssl.principal.mapping.rules, such as RULE:^CN=([^,]+),.*$/$1/L, DEFAULT. The first "
+                      "rule that matches the whole subject applies. DEFAULT, like an empty value, uses the "
+                      "subject unchanged. The node rejects a certificate that matches no rule."));
   keys.push_back(choice(ESC_KEY(tls.min_version), kTlsVersionChoices,
                         "Oldest TLS version that the Kafka listeners and HTTP accept."));
 }
 
 void add_first_listener_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(number(ESC_KEY(kafka.tls), KeyKind::boolean, 0, 1,
-                        "Clients of kafka.listen use TLS. The nodes authenticate each other there by the "
-                        "cluster's secret."));
-  keys.push_back(number(ESC_KEY(kafka.login), KeyKind::boolean, 0, 1,
-                        "Clients of kafka.listen have to log in, as users that esctl user creates."));
+                        "Enable TLS on kafka.listen. The nodes use the cluster secret to authenticate each "
+                        "other on this listener."));
+  keys.push_back(number("kafka.require_authentication", ESC_FIELD(kafka.login), KeyKind::boolean, 0, 1,
+                        "Require clients of kafka.listen to authenticate. Create users with esctl user."));
   keys.push_back(
       text(ESC_KEY(kafka.mechanisms),
            "SASL mechanisms that kafka.listen offers, as an array or separated by commas: "
            "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER; or none. Empty: both SCRAM mechanisms, "
            "and with TLS or on loopback also PLAIN and, if [oauth] is set, OAUTHBEARER."));
-  keys.push_back(
-      choice(ESC_KEY(kafka.certificates), kCertificatePolicies,
-             "Client certificates on kafka.listen. accept: a certificate authenticates the client; "
-             "require: the node also rejects clients without one, and HTTP needs a login."));
+  keys.push_back(choice(ESC_KEY(kafka.certificates), kCertificatePolicies,
+                        "Client certificate authentication (mTLS) on kafka.listen. With accept, a "
+                        "certificate authenticates the client. With require, the node also rejects clients "
+                        "without a certificate, and HTTP clients must authenticate."));
   keys.push_back(text(ESC_KEY(kafka.certificate_file),
                       "Certificate of kafka.listen, in the formats of tls.certificate_file. Empty: the "
                       "certificate and key of [tls]."));
   keys.push_back(
       text(ESC_KEY(kafka.key_file), "Private key of kafka.certificate_file. Empty: that file has the key."));
-  keys.push_back(
-      text(ESC_KEY(kafka.key_password_file), "File whose first line is the password of that key."));
+  keys.push_back(text(ESC_KEY(kafka.key_password_file),
+                      "File whose first line is the password of the private key of kafka.listen."));
   keys.push_back(text(ESC_KEY(kafka.client_ca_file),
                       "Client CAs that kafka.listen trusts instead of those in tls.client_ca_file."));
   keys.push_back(
@@ -316,267 +318,305 @@ void add_first_listener_keys(std::vector<ConfigKey>& keys) {
 
 void add_admin_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(admin_key());
-  keys.push_back(number(ESC_KEY(admin.tls), KeyKind::boolean, 0, 1,
-                        "What admin.listen serves is encrypted: its addresses begin with https."));
+  keys.push_back(
+      number(ESC_KEY(admin.tls), KeyKind::boolean, 0, 1, "Serve HTTPS instead of HTTP on admin.listen."));
   keys.push_back(text(ESC_KEY(admin.certificate_file),
                       "Certificate of admin.listen, in the formats of tls.certificate_file. Empty: the "
                       "certificate and key of [tls]."));
   keys.push_back(
       text(ESC_KEY(admin.key_file), "Private key of admin.certificate_file. Empty: that file has the key."));
-  keys.push_back(
-      text(ESC_KEY(admin.key_password_file), "File whose first line is the password of that key."));
+  keys.push_back(text(ESC_KEY(admin.key_password_file),
+                      "File whose first line is the password of the private key of admin.listen."));
 }
 
 void add_node_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(
       text(ESC_KEY(profile), "Tuning profile: laptop, ci, throughput, latency, or a path to a file."));
-  keys.push_back(text(ESC_KEY(data_dir), "Directory of everything this node stores."));
+  keys.push_back(text(ESC_KEY(data_dir), "Data directory of this node."));
+  keys.push_back(text(ESC_KEY(wal_dir),
+                      "Directory of the write-ahead logs (WAL). Set it to keep them on a separate disk. If "
+                      "empty, the node uses data_dir."));
   keys.push_back(
-      text(ESC_KEY(wal_dir), "Directory of the write-ahead logs, if on another disk; empty: data_dir."));
-  keys.push_back(number(
-      ESC_KEY(groups), KeyKind::count, 0, 256,
-      "Raft groups of a new cluster, equal on all nodes; 0: 3, and of a single node one per "
-      "data core. A node that comes later takes the cluster's number, which esctl cluster groups raises."));
+      number("raft_groups", ESC_FIELD(groups), KeyKind::count, 0, 256,
+             "Number of Raft groups in a new cluster. Use the same value on all nodes. The value 0 selects 3 "
+             "in a cluster, and one per data core on a single node. A node that joins later adopts the "
+             "cluster's number. To increase the number, run esctl cluster raft-groups."));
+  keys.push_back(number(ESC_KEY(node.id), KeyKind::count, 1, kInt32Max,
+                        "Id of this node. It must be unique in the cluster."));
   keys.push_back(
-      number(ESC_KEY(node.id), KeyKind::count, 1, kInt32Max, "Number of this node, unique in the cluster."));
-  keys.push_back(text(ESC_KEY(node.name), "Name of this node in the log line ready; empty: the host name."));
+      text(ESC_KEY(node.name),
+           "Name of this node in the server log's ready message. If empty, the node uses the host name."));
   keys.push_back(text(ESC_KEY(node.cluster_id),
-                      "Refuse data directories of other clusters; empty: take what is there."));
-  keys.push_back(
-      text(ESC_KEY(cluster.id),
-           "Name of the cluster, equal on all nodes; empty, like all of [cluster]: a single node."));
+                      "Expected cluster id. The node rejects a data directory that has a different id. If "
+                      "empty, the node accepts the stored id."));
+  keys.push_back(text(ESC_KEY(cluster.id),
+                      "Name of the cluster. Use the same value on all nodes. For a single node, leave all "
+                      "keys of [cluster] empty."));
   keys.push_back(secret(text(ESC_KEY(cluster.secret),
-                             "At least 16 characters by which nodes know each other. Never printed.")));
-  keys.push_back(
-      text(ESC_KEY(cluster.secret_file), "File that holds the secret, instead of cluster.secret."));
+                             "Shared secret with which the nodes authenticate each other. It must have at "
+                             "least 16 characters, and it is never printed.")));
+  keys.push_back(text(ESC_KEY(cluster.secret_file),
+                      "File that contains the cluster secret. Use it instead of cluster.secret."));
   keys.push_back(
       text(ESC_KEY(cluster.previous_secret_file),
-           "File that holds the secret of before, which is accepted, too: so the secret is changed "
-           "node by node. Remove the key when all nodes have the new one."));
+           "File that contains the previous cluster secret. The node accepts both secrets, so that you can "
+           "rotate the secret one node at a time. Remove this key when all nodes have the new secret."));
   keys.push_back(nodes_key());
-  keys.push_back(
-      number(ESC_KEY(cluster.join), KeyKind::boolean, 0, 1,
-             "This node joins a cluster that exists (esctl node add) and never founds one. Without effect "
-             "once it has."));
+  keys.push_back(number(ESC_KEY(cluster.join), KeyKind::boolean, 0, 1,
+                        "Join an existing cluster (see esctl node add) and never bootstrap a new one. The "
+                        "key has no effect after the node has joined."));
   keys.push_back(listen_key());
   keys.push_back(advertise_key());
   add_first_listener_keys(keys);
   keys.push_back(listeners_key());
-  keys.push_back(choice(ESC_KEY(kafka.rights), kAuthorizationChoices,
-                        "Authorization by ACLs on this node. observe only logs what would be denied. The "
-                        "stricter of this value and the dynamic setting kafka.rights applies."));
+  keys.push_back(
+      choice("kafka.authorization", ESC_FIELD(kafka.rights), kAuthorizationChoices,
+             "ACL authorization on this node. With observe, the node only logs the requests that ACLs would "
+             "deny. The stricter of this value and the dynamic setting kafka.authorization applies."));
   keys.push_back(text(ESC_KEY(kafka.administrators),
                       "User groups whose members are administrators, separated by semicolons: "
                       "Group:ops;Group:sre. Use the same value on all nodes."));
   add_tls_keys(keys);
   add_login_keys(keys);
   keys.push_back(peer_listen_key());
-  keys.push_back(
-      choice(ESC_KEY(peer.tls), kPolicyChoices,
-             "Encryption between the nodes of a cluster, by its secret. prefer: where the other node can; "
-             "require: no link without. Set prefer on all nodes first, then require."));
+  keys.push_back(choice(ESC_KEY(peer.tls), kPolicyChoices,
+                        "TLS between the nodes, based on the cluster secret. With prefer, the node uses TLS "
+                        "if the other node supports it. With require, it rejects unencrypted connections. "
+                        "Set prefer on all nodes first, then require."));
   add_admin_keys(keys);
-  keys.push_back(
-      number(ESC_KEY(http.allow_read), KeyKind::boolean, 0, 1,
-             "Everybody who reaches admin.listen may read: topics, events, groups, the console. Without "
-             "effect on a loopback address, where that is so."));
+}
+
+void add_http_keys(std::vector<ConfigKey>& keys) {
+  keys.push_back(number(ESC_KEY(http.allow_read), KeyKind::boolean, 0, 1,
+                        "Allow unauthenticated clients of admin.listen to open the console and to read "
+                        "topics, records and consumer groups. A loopback address implies this key."));
   keys.push_back(
       number(ESC_KEY(http.allow_changes), KeyKind::boolean, 0, 1,
-             "Everybody who reaches admin.listen may also send events, create and delete topics, reset "
-             "groups. Without effect on a loopback address, where that is so."));
-  keys.push_back(
-      number(ESC_KEY(http.allow_metrics), KeyKind::boolean, 0, 1,
-             "Everybody who reaches admin.listen may read /metrics where HTTP needs a login otherwise: with "
-             "kafka.login = true, and while kafka.rights is on."));
-  keys.push_back(
-      text(ESC_KEY(http.host_names),
-           "More names by which browsers may call this node, comma-separated, such as that of a proxy. "
-           "Addresses, the host's name and those in cluster.nodes need no mention."));
+             "Also allow unauthenticated clients of admin.listen to produce records, create and delete "
+             "topics, and reset consumer group offsets. A loopback address implies this key."));
+  keys.push_back(number(ESC_KEY(http.allow_metrics), KeyKind::boolean, 0, 1,
+                        "Allow unauthenticated access to /metrics even when HTTP requires authentication, as "
+                        "it does if kafka.require_authentication is true or kafka.authorization is on."));
+  keys.push_back(text(ESC_KEY(http.host_names),
+                      "Additional host names that browsers may use for this node, such as the name of a "
+                      "proxy, separated by commas. IP addresses, the machine's host name and this node's "
+                      "names in cluster.nodes are always accepted."));
   keys.push_back(duration(ESC_KEY(http.consumer_idle_ms), kMillisecond, 1'000, 86'400'000,
-                          "A consumer of the REST API that nobody asks for so long is given up. What it got "
-                          "last counts as not done."));
+                          "Idle timeout of a REST API consumer. When it expires, the node closes the "
+                          "consumer without committing the records that the consumer received last."));
 }
 
 void add_topic_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(number(ESC_KEY(topics.auto_create), KeyKind::boolean, 0, 1,
-                        "Create a topic when a client first names it."));
+                        "Create a topic automatically when a client first uses it."));
   keys.push_back(number(ESC_KEY(topics.default_partitions), KeyKind::count, 1, 10'000,
-                        "Partitions of a topic created without a count."));
-  keys.push_back(unlimited(duration(ESC_KEY(topics.retention_ms), kMillisecond, 1'000,
-                                    std::numeric_limits<std::int64_t>::max() / kMillisecond,
-                                    "Records older than this are dropped, segment by segment.")));
+                        "Default number of partitions of a new topic."));
+  keys.push_back(
+      unlimited(duration(ESC_KEY(topics.retention_ms), kMillisecond, 1'000,
+                         std::numeric_limits<std::int64_t>::max() / kMillisecond,
+                         "Default retention time. The node deletes older records in whole segments.")));
   keys.push_back(unlimited(number(ESC_KEY(topics.retention_bytes), KeyKind::size, 1 * kMi, 1024 * kTi,
-                                  "Oldest segments are dropped while a partition is larger than this.")));
+                                  "Default retention size of a partition. The node deletes the oldest "
+                                  "segments while the partition is larger.")));
   keys.push_back(
       number(ESC_KEY(topics.segment_bytes), KeyKind::size, 1 * kMi, 1 * kGi,
-             "A partition's segment file is closed at this size; retention works on whole segments."));
+             "Size at which a partition log rolls to a new segment. Retention deletes only whole segments."));
   keys.push_back(number(ESC_KEY(topics.max_message_bytes), KeyKind::size, 1 * kKi, 64 * kMi,
-                        "Largest record batch as it arrives, that is, compressed."));
+                        "Maximum size of a record batch, after any compression by the producer."));
 }
 
 void add_core_keys(std::vector<ConfigKey>& keys) {
-  keys.push_back(
-      number(ESC_KEY(tuning.cores), KeyKind::count, 0, topo::kCoresMax,
-             "Data cores, one pinned thread each; 0: let the planner decide (escd --print-plan)."));
+  keys.push_back(number(ESC_KEY(tuning.cores), KeyKind::count, 0, topo::kCoresMax,
+                        "Number of data cores. Each data core is one thread. With 0, the node chooses the "
+                        "number; escd --print-plan shows the result."));
   keys.push_back(choice(ESC_KEY(tuning.pin), kPolicyChoices,
-                        "One CPU per data core: never, when there are enough, or refuse to start."));
+                        "Pin each data core to its own CPU. With prefer, the node pins the cores if there "
+                        "are enough CPUs. With require, it fails to start if there are too few."));
   keys.push_back(choice(ESC_KEY(tuning.idle), kIdleChoices,
-                        "A core without work sleeps at once, polls for a while first, or polls for ever."));
-  keys.push_back(duration(ESC_KEY(tuning.idle_spin_us), kMicrosecond, 0, 100'000,
-                          "How long an adaptive core polls before it sleeps."));
+                        "Behavior of an idle data core. It sleeps immediately (park), polls for idle_spin_us "
+                        "and then sleeps (adaptive), or polls continuously (spin)."));
   keys.push_back(
-      cpu_list(ESC_KEY(tuning.cpu_list), "CPUs of the data cores, such as \"2-5\"; empty: chosen."));
-  keys.push_back(cpu_list(ESC_KEY(tuning.housekeeping_cpu_list), "CPUs of everything else; empty: chosen."));
-  keys.push_back(duration(ESC_KEY(tuning.retention_check_interval_ms), kMillisecond, 100, 3'600'000,
-                          "How often retention and compaction look for segments to drop or to rewrite."));
+      duration(ESC_KEY(tuning.idle_spin_us), kMicrosecond, 0, 100'000,
+               "Time for which an idle data core polls before it sleeps, if tuning.idle is adaptive."));
+  keys.push_back(cpu_list(ESC_KEY(tuning.cpu_list),
+                          "CPUs of the data cores, such as \"2-5\". If empty, the node chooses them."));
+  keys.push_back(cpu_list(ESC_KEY(tuning.housekeeping_cpu_list),
+                          "CPUs of all threads other than the data cores. If empty, the node chooses them."));
+  keys.push_back(
+      duration(ESC_KEY(tuning.retention_check_interval_ms), kMillisecond, 100, 3'600'000,
+               "Interval at which retention and compaction check for segments to delete or rewrite."));
 }
 
 void add_memory_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(number(ESC_KEY(tuning.memory.budget_bytes), KeyKind::size, 8 * kMi, 1 * kTi,
-                        "Memory of one data core, reserved at start; the four parts below must fit."));
-  keys.push_back(number(ESC_KEY(tuning.memory.frame_arena_bytes), KeyKind::size, 2 * kMi, 512 * kGi,
-                        "Log frames being written, sent to followers, or read at the tail."));
+                        "Memory budget of one data core, reserved at startup. The sum of frame_arena_bytes, "
+                        "the receive buffers, request_bytes and fetch_bytes must not exceed it."));
+  keys.push_back(number(
+      ESC_KEY(tuning.memory.frame_arena_bytes), KeyKind::size, 2 * kMi, 512 * kGi,
+      "Memory per data core for WAL frames that are being written, replicated, or kept in the tail cache."));
   keys.push_back(number(ESC_KEY(tuning.memory.receive_buffer_bytes), KeyKind::size, 4 * kKi, 1 * kMi,
-                        "One receive buffer; small ones cost CPU per byte."));
-  keys.push_back(number(ESC_KEY(tuning.memory.receive_buffer_count), KeyKind::count, 8, 32'768,
-                        "Receive buffers, shared by all connections of a core; a power of two."));
-  keys.push_back(number(ESC_KEY(tuning.memory.request_bytes), KeyKind::size, 1 * kMi, 512 * kGi,
-                        "Requests that span buffers or wait for their commit."));
-  keys.push_back(number(ESC_KEY(tuning.memory.fetch_bytes), KeyKind::size, 1 * kMi, 512 * kGi,
-                        "Responses being built or sent. One has up to a quarter of what is free: more of it "
-                        "lets consumers that have fallen behind read more at once."));
+                        "Size of one receive buffer. Smaller buffers use more CPU time per byte."));
+  keys.push_back(number(
+      ESC_KEY(tuning.memory.receive_buffer_count), KeyKind::count, 8, 32'768,
+      "Number of receive buffers that the connections of a data core share. It must be a power of two."));
+  keys.push_back(
+      number(ESC_KEY(tuning.memory.request_bytes), KeyKind::size, 1 * kMi, 512 * kGi,
+             "Memory per data core for requests that span receive buffers or wait for their commit."));
+  keys.push_back(
+      number(ESC_KEY(tuning.memory.fetch_bytes), KeyKind::size, 1 * kMi, 512 * kGi,
+             "Memory per data core for responses that are being built or sent. One response uses at most a "
+             "quarter of the free part, so a larger value lets lagging consumers read more per fetch."));
 }
 
 void add_log_keys(std::vector<ConfigKey>& keys) {
-  keys.push_back(number(ESC_KEY(tuning.batch.events_max), KeyKind::count, 1, 1'000'000,
-                        "This many events end the wait for more before a write."));
+  keys.push_back(
+      number("tuning.batch.records_max", ESC_FIELD(tuning.batch.events_max), KeyKind::count, 1, 1'000'000,
+             "Number of pending records at which a Raft group stops batching and writes a WAL frame."));
   keys.push_back(duration(ESC_KEY(tuning.batch.delay_us), kMicrosecond, 0, 1'000'000,
-                          "Longest wait for more events while the disk is busy; an idle disk never waits."));
+                          "Maximum time for which a Raft group batches records while the disk is busy. If "
+                          "the disk is idle, it writes immediately."));
   keys.push_back(number(ESC_KEY(tuning.batch.frame_bytes_max), KeyKind::size, 64 * kKi, 128 * kMi,
-                        "Largest log frame with its headers; a multiple of 4KiB."));
+                        "Maximum size of a WAL frame, including headers. It must be a multiple of 4KiB."));
   keys.push_back(number(ESC_KEY(tuning.wal.segment_bytes), KeyKind::size, 1 * kMi, wal::kSegmentBytesMax,
-                        "A write-ahead log file, zero-written in advance; a multiple of 4KiB."));
-  keys.push_back(number(ESC_KEY(tuning.wal.spare_segments), KeyKind::count, 1, wal::kSpareSegmentsMax,
-                        "Log files kept ready beyond the one in use, per group."));
-  keys.push_back(number(ESC_KEY(tuning.wal.bytes_max), KeyKind::size, 4 * kMi, 1 * kTi,
-                        "Above this, producers of a group wait for its checkpoint."));
-  keys.push_back(number(ESC_KEY(tuning.wal.depth), KeyKind::count, 1, 8, "Log writes in flight, per group."));
+                        "Size of a WAL segment file, which the node fills with zeros in advance. It must be "
+                        "a multiple of 4KiB."));
+  keys.push_back(
+      number(ESC_KEY(tuning.wal.spare_segments), KeyKind::count, 1, wal::kSpareSegmentsMax,
+             "Number of preallocated WAL segments per Raft group, in addition to the active segment."));
+  keys.push_back(
+      number(ESC_KEY(tuning.wal.bytes_max), KeyKind::size, 4 * kMi, 1 * kTi,
+             "Maximum WAL size per Raft group. Above this size, producers wait for a checkpoint."));
+  keys.push_back(number(ESC_KEY(tuning.wal.depth), KeyKind::count, 1, 8,
+                        "Maximum number of concurrent WAL writes per Raft group."));
   keys.push_back(duration(ESC_KEY(tuning.checkpoint.interval_ms), kMillisecond, 100, 3'600'000,
-                          "Longest time between checkpoints of a group that has changed."));
+                          "Maximum time between checkpoints of a Raft group whose state has changed."));
   keys.push_back(number(ESC_KEY(tuning.checkpoint.bytes), KeyKind::size, 1 * kMi, 1 * kTi,
-                        "A checkpoint starts when this much was applied since the last."));
-  keys.push_back(
-      number(ESC_KEY(tuning.compaction.bytes_per_second), KeyKind::size, 64 * kKi, 1 * kTi,
-             "What compaction of a group reads, writes and unpacks, so that clients do not notice."));
-  keys.push_back(
-      number(ESC_KEY(tuning.compaction.memory_bytes), KeyKind::size, 64 * kKi, 16 * kGi,
-             "Keys that compaction holds, 32 bytes each, while it runs; more take several passes."));
+                        "Amount of data that a Raft group applies before it starts the next checkpoint."));
+  keys.push_back(number(ESC_KEY(tuning.compaction.bytes_per_second), KeyKind::size, 64 * kKi, 1 * kTi,
+                        "Compaction rate limit per Raft group, which protects client latency. It counts "
+                        "bytes read, written and decompressed."));
+  keys.push_back(number(ESC_KEY(tuning.compaction.memory_bytes), KeyKind::size, 64 * kKi, 16 * kGi,
+                        "Memory per data core for record keys during compaction, at 32 bytes per key. If the "
+                        "keys do not fit, compaction makes several passes."));
 }
 
 void add_net_keys(std::vector<ConfigKey>& keys) {
+  keys.push_back(choice(ESC_KEY(tuning.net.zero_copy_send), kOffOrAuto,
+                        "With auto, the node uses zero-copy for large sends to nearby nodes. A connection "
+                        "returns to ordinary sends if the kernel reports that it copied the data."));
+  keys.push_back(choice(ESC_KEY(tuning.net.busy_poll), kOffOrAuto,
+                        "With auto, data cores that spin (see tuning.idle) also busy-poll the network card. "
+                        "This requires Linux 6.11 or newer."));
+  keys.push_back(choice("tuning.net.datagram_path", ESC_FIELD(tuning.net.lane), kLanePorts,
+                        "Send small replication messages as datagrams, with TCP as the fallback. The value "
+                        "udp uses kernel sockets; xdp (AF_XDP) and dpdk bypass the kernel's network stack. "
+                        "If the datagram path is unavailable, the node logs the cause and uses only TCP."));
+  keys.push_back(text("tuning.net.datagram_device", ESC_FIELD(tuning.net.lane_device),
+                      "Network interface of the datagram path. With dpdk, it can also be a PCI address. If "
+                      "empty, the node uses the interface that has the address of the datagram path."));
   keys.push_back(
-      choice(ESC_KEY(tuning.net.zero_copy_send), kOffOrAuto,
-             "auto: large sends to near nodes straight from memory, until the kernel says that it copies."));
-  keys.push_back(
-      choice(ESC_KEY(tuning.net.busy_poll), kOffOrAuto,
-             "auto: data cores that spin (tuning.idle) poll the network card, too, from Linux 6.11 on."));
-  keys.push_back(
-      choice(ESC_KEY(tuning.net.lane), kLanePorts,
-             "Small messages to other nodes overtake TCP as datagrams: by the kernel's UDP, or past "
-             "it by AF_XDP or DPDK. A node that cannot have it stays on TCP, and says why."));
-  keys.push_back(
-      text(ESC_KEY(tuning.net.lane_device),
-           "Network interface of the lane; for dpdk also a PCI address. Empty: the one that has the "
-           "lane's address."));
-  keys.push_back(
-      text(ESC_KEY(tuning.net.lane_address),
-           "IPv4 address of the lane. Empty: that of lane_device, or else this node's peer address. "
-           "dpdk needs one that the kernel does not have."));
-  keys.push_back(number(ESC_KEY(tuning.net.lane_port), KeyKind::count, 0, 65'536 - topo::kCoresMax,
-                        "UDP port of the first data core's lane; each further core has the next. 0, for udp: "
-                        "any that are free."));
-  keys.push_back(
-      number(ESC_KEY(tuning.net.lane_zero_copy), KeyKind::boolean, 0, 1,
-             "For xdp: the card reads and writes the lane's memory itself. Try it with your driver "
-             "before you rely on it."));
+      text("tuning.net.datagram_address", ESC_FIELD(tuning.net.lane_address),
+           "IPv4 address of the datagram path. If empty, the node uses the address of datagram_device, or "
+           "else its peer address. With dpdk, the address must not be assigned to a kernel interface."));
+  keys.push_back(number("tuning.net.datagram_port", ESC_FIELD(tuning.net.lane_port), KeyKind::count, 0,
+                        65'536 - topo::kCoresMax,
+                        "UDP port of the first data core. The other data cores use the following ports. With "
+                        "udp, the value 0 selects free ports."));
+  keys.push_back(number("tuning.net.datagram_zero_copy", ESC_FIELD(tuning.net.lane_zero_copy),
+                        KeyKind::boolean, 0, 1,
+                        "Use the zero-copy mode of AF_XDP if datagram_path is xdp. Test it with your network "
+                        "driver before you use it in production."));
 }
 
 void add_raft_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(duration(ESC_KEY(tuning.raft.heartbeat_ms), kMillisecond, 5, 10'000,
-                          "How often a leader that has nothing to send says that it is there."));
+                          "Interval at which an idle Raft leader sends heartbeats."));
   keys.push_back(duration(ESC_KEY(tuning.raft.election_min_ms), kMillisecond, 20, 60'000,
-                          "A follower that hears nothing for this long, at least, starts an election."));
-  keys.push_back(duration(ESC_KEY(tuning.raft.election_max_ms), kMillisecond, 30, 120'000,
-                          "...and at most this long; each wait is drawn at random between the two."));
+                          "Minimum election timeout. A follower starts an election if it receives nothing "
+                          "from the leader within the timeout."));
+  keys.push_back(duration(
+      ESC_KEY(tuning.raft.election_max_ms), kMillisecond, 30, 120'000,
+      "Maximum election timeout. Each timeout is chosen at random between election_min_ms and this value."));
   keys.push_back(duration(ESC_KEY(tuning.raft.disk_stall_ms), kMillisecond, 0, 600'000,
-                          "A leader whose disk makes no progress for this long hands over; 0: never."));
+                          "Time without disk progress after which a leader transfers leadership. The value 0 "
+                          "disables the transfer."));
 }
 
 void add_consumer_group_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(duration(ESC_KEY(tuning.consumer_groups.initial_rebalance_delay_ms), kMillisecond, 0,
-                          300'000, "How long the first member of an empty group waits for others."));
+                          300'000,
+                          "Time for which the coordinator waits for more members before the first rebalance "
+                          "of an empty consumer group."));
   keys.push_back(duration(ESC_KEY(tuning.consumer_groups.session_timeout_min_ms), kMillisecond, 1, 1'800'000,
-                          "Shortest session timeout that a member may ask for."));
+                          "Minimum session timeout that a consumer may request."));
   keys.push_back(duration(ESC_KEY(tuning.consumer_groups.session_timeout_max_ms), kMillisecond, 1'000,
-                          86'400'000, "Longest session timeout that a member may ask for."));
+                          86'400'000, "Maximum session timeout that a consumer may request."));
   keys.push_back(duration(ESC_KEY(tuning.consumer_groups.heartbeat_interval_ms), kMillisecond, 10, 60'000,
-                          "How often consumers with group.protocol=consumer say that they are there."));
+                          "Heartbeat interval of consumers that use group.protocol=consumer."));
   keys.push_back(duration(ESC_KEY(tuning.consumer_groups.session_timeout_ms), kMillisecond, 1'000, 86'400'000,
-                          "Such a consumer is given up when nothing is heard of it for this long."));
+                          "Session timeout of consumers that use group.protocol=consumer. The coordinator "
+                          "removes a member that sends no heartbeat for this long."));
   keys.push_back(number(ESC_KEY(tuning.consumer_groups.members_max), KeyKind::count, 1, 100'000,
-                        "Members of one consumer group."));
+                        "Maximum number of members in a consumer group."));
   keys.push_back(number(ESC_KEY(tuning.consumer_groups.groups_max), KeyKind::count, 1, 1'000'000,
-                        "Consumer groups that one Raft group coordinates."));
+                        "Maximum number of consumer groups that one Raft group coordinates."));
   keys.push_back(number(ESC_KEY(tuning.consumer_groups.state_bytes_max), KeyKind::size, 1 * kMi, 128 * kMi,
-                        "Memory for members and offsets, per Raft group; above it commits are refused."));
-  keys.push_back(duration(ESC_KEY(tuning.consumer_groups.offsets_retention_ms), kMillisecond, 1'000,
-                          std::numeric_limits<std::int64_t>::max() / kMillisecond,
-                          "Offsets are kept for this long after their group's last member has gone."));
+                        "Memory limit per Raft group for consumer group members and offsets. Above it, the "
+                        "coordinator rejects offset commits."));
+  keys.push_back(
+      duration(ESC_KEY(tuning.consumer_groups.offsets_retention_ms), kMillisecond, 1'000,
+               std::numeric_limits<std::int64_t>::max() / kMillisecond,
+               "Time for which committed offsets are retained after a consumer group becomes empty."));
 }
 
 void add_transaction_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(duration(ESC_KEY(tuning.transactions.timeout_max_ms), kMillisecond, 1'000,
                           std::numeric_limits<std::int32_t>::max(),
-                          "Longest transaction.timeout.ms that a producer may ask for."));
+                          "Maximum transaction.timeout.ms that a producer may request."));
   keys.push_back(duration(ESC_KEY(tuning.transactions.id_expiration_ms), kMillisecond, 1'000,
                           std::numeric_limits<std::int64_t>::max() / kMillisecond,
-                          "A transactional id is forgotten when it has not been used for this long."));
-  keys.push_back(
-      number(ESC_KEY(tuning.transactions.state_bytes_max), KeyKind::size, 64 * kKi, 64 * kMi,
-             "Memory for transactional ids, per Raft group; above it the idle ones go, oldest first."));
+                          "Time after which an unused transactional id expires."));
+  keys.push_back(number(ESC_KEY(tuning.transactions.state_bytes_max), KeyKind::size, 64 * kKi, 64 * kMi,
+                        "Memory limit per Raft group for transactional ids. Above it, the coordinator evicts "
+                        "idle ids, oldest first."));
 }
 
 void add_limit_keys(std::vector<ConfigKey>& keys) {
-  keys.push_back(
-      number(ESC_KEY(tuning.limits.connections_max), KeyKind::count, 1, 1'000'000,
-             "Connections of each data core, those to other nodes included; more are closed at once."));
+  keys.push_back(number(ESC_KEY(tuning.limits.connections_max), KeyKind::count, 1, 1'000'000,
+                        "Maximum number of connections per data core, including connections to other nodes. "
+                        "The node closes further connections immediately."));
   keys.push_back(number(ESC_KEY(tuning.limits.request_bytes_max), KeyKind::size, 16 * kKi, 128 * kMi,
-                        "Longest request, except those of producers; a longer one closes its connection."));
+                        "Maximum size of a request other than Produce. The node closes a connection that "
+                        "sends a larger request."));
   keys.push_back(number(ESC_KEY(tuning.limits.connection_requests_max), KeyKind::count, 1, 65'536,
-                        "Unanswered requests of one connection before it is no longer read."));
+                        "Maximum number of in-flight requests per connection. At this limit, the node pauses "
+                        "reading from the connection."));
   keys.push_back(number(ESC_KEY(tuning.limits.connection_bytes_max), KeyKind::size, 16 * kKi, 1 * kGi,
-                        "Bytes of unanswered requests of one connection before it is no longer read."));
+                        "Maximum total size of the in-flight requests of a connection. At this limit, the "
+                        "node pauses reading from the connection."));
   keys.push_back(
       unlimited(duration(ESC_KEY(tuning.limits.connection_idle_ms), kMillisecond, 1'000, 31'536'000'000,
-                         "A client that sends nothing for this long is disconnected, unless it "
-                         "waits for an answer.")));
-  keys.push_back(
-      number(ESC_KEY(tuning.limits.fetch_session_bytes), KeyKind::size, 0, 1 * kTi,
-             "Memory of a data core for the partitions that consumers read, 56 bytes each, so that "
-             "a fetch names only what changes; consumers beyond it name all of them."));
-  keys.push_back(
-      number(ESC_KEY(tuning.limits.topics_max), KeyKind::count, 1, 1'000'000, "Topics of the cluster."));
+                         "Time after which the node closes an idle client connection. A connection that "
+                         "waits for a response is not idle.")));
+  keys.push_back(number(ESC_KEY(tuning.limits.fetch_session_bytes), KeyKind::size, 0, 1 * kTi,
+                        "Memory per data core for incremental fetch sessions, at 56 bytes per partition. "
+                        "Consumers whose sessions do not fit send full fetch requests."));
+  keys.push_back(number(ESC_KEY(tuning.limits.topics_max), KeyKind::count, 1, 1'000'000,
+                        "Maximum number of topics in the cluster."));
   keys.push_back(number(ESC_KEY(tuning.limits.partitions_max), KeyKind::count, 1, 1'000'000,
-                        "Partitions over all topics."));
-  keys.push_back(choice(ESC_KEY(log.level), kLevelChoices, "Least important message to write."));
-  keys.push_back(choice(ESC_KEY(log.format), kFormatChoices, "Log lines for people or for programs."));
+                        "Maximum number of partitions across all topics."));
+  keys.push_back(
+      choice(ESC_KEY(log.level), kLevelChoices, "Minimum severity of the messages in the server log."));
+  keys.push_back(choice(ESC_KEY(log.format), kFormatChoices, "Format of the server log."));
 }
 
 #undef ESC_KEY
+#undef ESC_FIELD
 
 std::vector<ConfigKey> make_keys() {
   std::vector<ConfigKey> keys;
   add_node_keys(keys);
+  add_http_keys(keys);
   add_topic_keys(keys);
   add_core_keys(keys);
   add_memory_keys(keys);
@@ -638,21 +678,21 @@ std::string accepted_values(const ConfigKey& key) {
     case KeyKind::boolean: return "true, false";
     case KeyKind::count: return fmt::format("an integer from {} to {}", key.low, key.high);
     case KeyKind::size:
-      return fmt::format("a size from {} to {} such as \"64MiB\" (units {}) or an integer of bytes{}",
+      return fmt::format("a size from {} to {} such as \"64MiB\" (units {}) or an integer number of bytes{}",
                          format_size(key.low), format_size(key.high), kSizeUnits, or_unlimited);
     case KeyKind::duration:
-      return fmt::format("a duration from {} to {} such as \"10ms\" (units {}) or an integer of {}{}",
+      return fmt::format("a duration from {} to {} such as \"10ms\" (units {}) or an integer number of {}{}",
                          format_duration(key.low, key.unit_ns), format_duration(key.high, key.unit_ns),
                          kDurationUnits, key.unit_ns == kMillisecond ? "milliseconds" : "microseconds",
                          or_unlimited);
-    case KeyKind::text: return fmt::format("text of at most {} characters", key.high);
+    case KeyKind::text: return fmt::format("a string of at most {} characters", key.high);
     case KeyKind::choice: return join(key.choices);
     case KeyKind::address: return "\"HOST:PORT\" such as \"127.0.0.1:9092\" or \"[::1]:9092\"";
     case KeyKind::cpu_list: return "a list of CPU numbers such as \"2-5,8\", or \"\"";
     case KeyKind::listener_list:
       return "tables such as { name = \"secure\", listen = \"0.0.0.0:9093\", advertise = \"10.0.0.1:9093\", "
-             "tls = true, login = true }, or on the command line "
-             "\"secure=0.0.0.0:9093/10.0.0.1:9093/tls/login\"";
+             "tls = true, require_authentication = true }, or on the command line "
+             "\"secure=0.0.0.0:9093/10.0.0.1:9093/tls/require_authentication\"";
     case KeyKind::issuer_list:
       return R"(tables such as [{ name = "partner", issuer = "https://id.example", audience = "events" }])";
     case KeyKind::node_list:
@@ -668,7 +708,7 @@ Status set_key(Config& config, const ConfigKey& key, const RawValue& value) {
     case KeyKind::size:
     case KeyKind::duration: {
       const auto number = number_of(key, value);
-      if (!number) return not_accepted(key, "not understood");
+      if (!number) return not_accepted(key, "invalid value");
       if (key.path == "node.id" && *number == 0) return not_accepted(key, kWhyNoNodeZero);
       const bool unlimited = key.may_be_unlimited && *number == -1;
       if (!unlimited && (*number < key.low || *number > key.high)) return not_accepted(key, "out of range");
@@ -678,7 +718,7 @@ Status set_key(Config& config, const ConfigKey& key, const RawValue& value) {
     case KeyKind::boolean:
     case KeyKind::choice: {
       const auto index = index_of(key, value);
-      if (!index) return not_accepted(key, "not understood");
+      if (!index) return not_accepted(key, "invalid value");
       key.set_number(config, *index);
       return {};
     }
@@ -688,11 +728,11 @@ Status set_key(Config& config, const ConfigKey& key, const RawValue& value) {
     case KeyKind::listener_list:
     case KeyKind::issuer_list:
     case KeyKind::node_list: {
-      if (value.type != RawValue::Type::text) return not_accepted(key, "not a text in quotes");
+      if (value.type != RawValue::Type::text) return not_accepted(key, "not a quoted string");
       if (key.kind == KeyKind::text && value.text.size() > static_cast<std::size_t>(key.high)) {
         return not_accepted(key, "too long");
       }
-      if (value.text.find('\0') != std::string::npos) return not_accepted(key, "holds a zero byte");
+      if (value.text.find('\0') != std::string::npos) return not_accepted(key, "contains a zero byte");
       auto status = key.set_text(config, key.kind == KeyKind::text ? value.text : strip_blanks(value.text));
       if (!status) return not_accepted(key, status.error().message);
       return {};
@@ -730,18 +770,6 @@ std::string print_key(const Config& config, const ConfigKey& key) {
 
 std::string_view shown(const ConfigKey& key, std::string_view printed) {
   return key.secret ? "(not shown)" : printed;
-}
-
-std::string unknown_key_message(std::string_view path) {
-  std::vector<std::string_view> names;
-  for (const ConfigKey& key : config_keys()) names.push_back(key.path);
-  if (path == "kafka.cut_off")
-    return "unknown key; the cluster stores this setting: esctl config set kafka.cut_off=serve";
-  const std::string near = did_you_mean(lower_case(path), names);
-  if (path != lower_case(path))
-    return fmt::format("unknown key; keys and sections are in lower case: {}", lower_case(path));
-  if (!near.empty()) return fmt::format("unknown key; did you mean {}?", near);
-  return "unknown key; escd --print-config lists every key";
 }
 
 }  // namespace esc::app

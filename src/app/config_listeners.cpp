@@ -63,7 +63,7 @@ constexpr std::array kListenerTextKeys = {
 Status take_policy(ListenerConfig& listener, std::string_view name) {
   const auto found = std::ranges::find(kCertificatePolicies, lower_case(name));
   if (found == kCertificatePolicies.end())
-    return fail(Errc::invalid_argument, fmt::format("{}: certificates = {}: off, accept or require",
+    return fail(Errc::invalid_argument, fmt::format("{}: certificates = {}: use off, accept or require",
                                                     listener.name, toml_quoted(name)));
   listener.certificates = static_cast<tls::CertificatePolicy>(found - kCertificatePolicies.begin());
   return {};
@@ -91,7 +91,8 @@ Result<ListenerConfig::Told> parse_told(std::string_view text) {
   if (const std::size_t at = text.find('@'); at != std::string_view::npos) {
     const auto id = parse_integer(text.substr(0, at));
     if (!id || *id < 1 || *id > std::numeric_limits<std::int32_t>::max())
-      return fail(Errc::invalid_argument, fmt::format("advertise: {} is no node number", text.substr(0, at)));
+      return fail(Errc::invalid_argument,
+                  fmt::format("advertise: {} is not a valid node id", text.substr(0, at)));
     told.node = NodeId(static_cast<std::uint32_t>(*id));
     text.remove_prefix(at + 1);
   }
@@ -106,14 +107,14 @@ Result<ListenerConfig> parse_listener(std::string_view text) {
   listener.name = next_part(text, '=');
   if (listener.name.empty() || listener.name.find_first_not_of(kNameCharacters) != std::string::npos)
     return fail(Errc::invalid_argument,
-                fmt::format("name = {}: letters, digits, '_' and '-'", toml_quoted(listener.name)));
+                fmt::format("name = {}: use only letters, digits, '_' and '-'", toml_quoted(listener.name)));
   auto listen = parse_host_port(next_part(text, '/'));
   if (!listen)
     return fail(Errc::invalid_argument, fmt::format("{}: listen: {}", listener.name, listen.error().message));
   listener.listen = std::move(*listen);
   while (!text.empty()) {
     const std::string_view part = next_part(text, '/');
-    if (part == "tls" || part == "login") {
+    if (is_listener_flag(part)) {
       (part == "tls" ? listener.tls : listener.login) = true;
       continue;
     }
@@ -135,28 +136,32 @@ void check_advertised(const Config& config, const ListenerConfig& listener, Prob
   for (const ListenerConfig::Told& told : listener.advertise) {
     if (is_any_address(told.address.host) || told.address.port == 0)
       problems.push_back(
-          fmt::format("{}: advertise = \"{}\": clients cannot connect to that; write the address that "
-                      "they use",
+          fmt::format("{}: advertise = \"{}\": clients cannot connect to a wildcard address or port 0; set "
+                      "an address that they can reach",
                       name, to_string(told.address)));
   }
   if (!config.cluster.configured()) {
     const bool usable = listener.advertise.size() == 1 ||
                         (listener.advertise.empty() && !is_any_address(listener.listen.host));
     if (!usable)
-      problems.push_back(
-          fmt::format("{}: advertise has to be the one address that its clients use for this node", name));
+      problems.push_back(fmt::format(
+          "{}: advertise must be exactly one address at which clients can reach this node", name));
     return;
   }
   for (const ClusterNode& node : config.cluster.nodes) {
     if (std::ranges::count(listener.advertise, node.id, &ListenerConfig::Told::node) == 1) continue;
     problems.push_back(
-        fmt::format("{}: advertise has to name each node of the cluster once, and does not so with node "
-                    "{}: {{ {} = \"HOST:PORT\", ... }}, the same on all nodes",
+        fmt::format("{}: advertise must list each node of the cluster once, but node {} is missing or "
+                    "repeated; set the same table {{ {} = \"HOST:PORT\", ... }} on all nodes",
                     name, node.id.value(), node.id.value()));
   }
 }
 
 }  // namespace
+
+bool is_listener_flag(std::string_view name) {
+  return name == "tls" || name == kRequireAuthentication || name == kRequireAuthenticationAlias;
+}
 
 bool is_listener_text_key(std::string_view name) {
   return name == "certificates" ||
@@ -207,21 +212,21 @@ std::string print_listeners(const std::vector<ListenerConfig>& listeners) {
 void check_listeners(const Config& config, Problems& problems) {
   const std::vector<ListenerConfig>& listeners = config.kafka.listeners;
   if (listeners.size() > kListenersMax)
-    problems.push_back(
-        fmt::format("kafka.listeners has {} entries: at most {}", listeners.size(), kListenersMax));
+    problems.push_back(fmt::format("kafka.listeners has {} entries: at most {} are supported",
+                                   listeners.size(), kListenersMax));
   for (std::size_t i = 0; i < listeners.size(); ++i) {
     const ListenerConfig& listener = listeners[i];
     const auto before = std::span(listeners).first(i);
     if (std::ranges::find(before, listener.name, &ListenerConfig::name) != before.end())
       problems.push_back(
-          fmt::format("kafka.listeners: {} is there twice: give each a name of its own", listener.name));
+          fmt::format("kafka.listeners: {} appears twice: give each listener a unique name", listener.name));
     const bool taken = listener.listen == config.kafka.listen ||
                        std::ranges::find(before, listener.listen, &ListenerConfig::listen) != before.end();
     if (taken || listener.listen.port == 0)
       problems.push_back(fmt::format("kafka.listeners: {}: listen = \"{}\": {}", listener.name,
                                      to_string(listener.listen),
-                                     taken ? "others listen there: give each a port of its own"
-                                           : "its clients have to be told a port: choose one"));
+                                     taken ? "another listener uses this address; give each its own port"
+                                           : "port 0 cannot be advertised; set a fixed port"));
     check_advertised(config, listener, problems);
   }
   check_listener_security(config, problems);

@@ -14,6 +14,13 @@ namespace esc::app {
 // In the order of tls::CertificatePolicy.
 inline constexpr std::array<std::string_view, 3> kCertificatePolicies = {"off", "accept", "require"};
 
+// The standard name and the released name of one key of a listener. print_listeners() writes the released
+// name.
+inline constexpr std::string_view kRequireAuthentication = "require_authentication";
+inline constexpr std::string_view kRequireAuthenticationAlias = "login";
+
+// Returns true for a boolean key of an entry, which parse_listeners() takes as "/NAME".
+[[nodiscard]] bool is_listener_flag(std::string_view name);
 // Returns true if parse_listeners() takes "/NAME=VALUE" for this key of an entry.
 [[nodiscard]] bool is_listener_text_key(std::string_view name);
 // Returns that part of the one-line form, with the value quoted.

@@ -12,6 +12,7 @@
 #include "esc/app/config.h"
 #include "esc/base/assert.h"
 #include "esc/base/saved_text.h"
+#include "esc/base/setting_aliases.h"
 
 namespace esc::app {
 namespace {
@@ -22,8 +23,8 @@ constexpr std::size_t kFileBytesMax = 16 * kMiB;
 Result<std::string> read_file(const std::string& path, std::string_view what) {
   const auto refuse = [&](int error) {
     std::string_view fix;
-    if (error == EISDIR) fix = "; name the file in it";
-    if (error == EACCES) fix = "; it has to be readable for the user that runs escd";
+    if (error == EISDIR) fix = "; specify a file, not a directory";
+    if (error == EACCES) fix = "; make it readable by the user that runs escd";
     return fail(errc_from_errno(error),
                 fmt::format("{} {} cannot be read: {}{}", what, path, std::strerror(error), fix));
   };
@@ -69,7 +70,7 @@ Status apply_profile(Config& config, const std::string& name) {
   const Config before = config;
   if (auto status = apply_config_text(config, text, origin); !status) return status;
   for (const ConfigKey& key : config_keys()) {
-    const bool tunes = key.path.starts_with("tuning.") || key.path == "groups";
+    const bool tunes = key.path.starts_with("tuning.") || key.path == "raft_groups";
     if (!tunes && print_key(before, key) != print_key(config, key)) {
       return fail(Errc::invalid_argument,
                   fmt::format("{}: {} cannot be set by a profile; put it into the configuration file", origin,
@@ -88,9 +89,8 @@ Result<std::string> profile_named_in(const std::string& text, const std::string&
 }
 
 Status apply_override(Config& config, const Override& setting) {
-  const auto keys = config_keys();
-  const auto key = std::ranges::find(keys, std::string_view(setting.key), &ConfigKey::path);
-  if (key == keys.end()) {
+  const ConfigKey* const key = find_config_key(setting.key);
+  if (key == nullptr) {
     return fail(Errc::invalid_argument,
                 fmt::format("{}: {}: {}", setting.origin, setting.key, unknown_key_message(setting.key)));
   }
@@ -109,8 +109,9 @@ Status read_secret(const std::string& file, const std::string& key, std::string&
   if (!text) return std::unexpected(text.error());
   while (!text->empty() && (text->back() == '\n' || text->back() == '\r')) text->pop_back();
   if (text->empty())
-    return fail(Errc::invalid_argument,
-                fmt::format("{} = {}: the file holds no secret", key, toml_quoted(file)));
+    return fail(
+        Errc::invalid_argument,
+        fmt::format("{} = {}: the file is empty; write the cluster secret to it", key, toml_quoted(file)));
   secret = std::move(*text);
   return {};
 }
@@ -124,7 +125,7 @@ Status complete_cluster(Config& config) {
   }
   if (!cluster.secret_file.empty() && !cluster.secret.empty()) {
     return fail(Errc::invalid_argument,
-                "cluster.secret and cluster.secret_file are both set: keep the one that is meant");
+                "cluster.secret and cluster.secret_file are both set: remove one of them");
   }
   if (Status status = read_secret(cluster.secret_file, "cluster.secret_file", cluster.secret); !status)
     return status;
@@ -184,13 +185,18 @@ std::string format_config(const Config& config, const std::vector<ChangedSetting
       section = parent;
       text += fmt::format("\n[{}]\n", section);
     }
-    const std::string_view name = dot == std::string_view::npos ? key.path : key.path.substr(dot + 1);
+    // Programs and earlier releases read this output, so it uses the released names. Both names of a key are
+    // in the same section.
+    const std::string_view released = released_setting_name(key.path);
+    const std::string_view name = dot == std::string_view::npos ? released : released.substr(dot + 1);
     text += fmt::format("# {}\n# Accepts {}.\n", key.meaning, accepted_values(key));
-    const auto setting = std::ranges::find(changed, key.path, &ChangedSetting::key);
+    if (released != key.path) text += fmt::format("# The standard name of this key is {}.\n", key.path);
+    const auto setting = std::ranges::find(
+        changed, key.path, [](const ChangedSetting& each) { return standard_setting_name(each.key); });
     if (setting != changed.end())
-      text +=
-          fmt::format("# Changed while the nodes ran, see esctl config show {}; the configuration says {}.\n",
-                      setting->name, print_key(config, key));
+      text += fmt::format(
+          "# Overridden by a dynamic setting (see esctl config show {}); the static value is {}.\n",
+          standard_setting_name(setting->name), print_key(config, key));
     text += fmt::format("{} = {}\n", name, print_key(held, key));
   }
   return text;

@@ -127,8 +127,10 @@ void check_issuer(const IssuerConfig& issuer, Problems& problems) {
   if (!issuer.jwks_file.empty() && !issuer.jwks_url.empty())
     add("jwks_file", "and jwks_url are both set: remove one of them");
   if (!issuer.jwks_url.empty() && !ops::is_https_url(issuer.jwks_url))
-    add("jwks_url", "= " + toml_quoted(issuer.jwks_url) + ": keys come by https://HOST[:PORT]/PATH only");
-  if (issuer.claim.empty()) add("claim", "is empty: name the claim that has the user, or leave it out");
+    add("jwks_url",
+        "= " + toml_quoted(issuer.jwks_url) + ": the URL must have the form https://HOST[:PORT]/PATH");
+  if (issuer.claim.empty())
+    add("claim", "is empty: set it to the claim that contains the user name, or remove the key");
   if (issuer.prefix.size() > kIssuerNameBytesMax || !is_text(issuer.prefix))
     add("prefix", "must be at most 40 bytes of UTF-8 without control characters");
   if (!issuer.proxy.empty() && !is_proxy_url(issuer.proxy))

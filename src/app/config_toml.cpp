@@ -4,6 +4,7 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <sstream>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "config_listeners.h"
 #include "config_oauth.h"
 #include "esc/base/saved_text.h"
+#include "esc/base/setting_aliases.h"
 
 namespace esc::app {
 namespace {
@@ -84,9 +86,9 @@ std::optional<std::string> nodes_in_one_line(const toml::array& nodes, std::stri
     if (const auto* quoted = entry->get_as<std::string>("id")) id = parse_integer(quoted->get());
     if (!id) return refuse("id is missing or not an integer");
     const auto* peer = entry->get_as<std::string>("peer");
-    if (peer == nullptr) return refuse("peer is missing or not a text in quotes");
+    if (peer == nullptr) return refuse("peer is missing or not a quoted string");
     const auto* kafka = entry->get_as<std::string>("kafka");
-    if (kafka == nullptr) return refuse("kafka is missing or not a text in quotes");
+    if (kafka == nullptr) return refuse("kafka is missing or not a quoted string");
     text += fmt::format("{}{}={}/{}", text.empty() ? "" : ",", *id, peer->get(), kafka->get());
   }
   return text;
@@ -103,13 +105,17 @@ std::optional<std::string> listeners_in_one_line(const toml::array& listeners, s
     };
     if (entry == nullptr) return refuse("not a table");
     const auto* name = entry->get_as<std::string>("name");
-    if (name == nullptr) return refuse("name is missing or not a text in quotes");
+    if (name == nullptr) return refuse("name is missing or not a quoted string");
     const auto* listen = entry->get_as<std::string>("listen");
-    if (listen == nullptr) return refuse("listen is missing or not a text in quotes");
+    if (listen == nullptr) return refuse("listen is missing or not a quoted string");
+    const auto standard = (*entry)[kRequireAuthentication].value_exact<bool>();
+    const auto released = (*entry)[kRequireAuthenticationAlias].value_exact<bool>();
+    if (standard && released && standard != released)
+      return refuse(alias_conflict_message(kRequireAuthentication, kRequireAuthenticationAlias));
     text += fmt::format("{}{}={}", text.empty() ? "" : ",", name->get(), listen->get());
     for (const auto& [key, node] : *entry) {
       if (key.str() == "name" || key.str() == "listen") continue;
-      const bool is_word = key.str() == "tls" || key.str() == "login";
+      const bool is_word = is_listener_flag(key.str());
       if (is_word && node.is_boolean()) {
         if (node.as_boolean()->get()) text += "/" + std::string(key.str());
       } else if (is_listener_text_key(key.str()) && node.is_string()) {
@@ -121,12 +127,12 @@ std::optional<std::string> listeners_in_one_line(const toml::array& listeners, s
       } else if (key.str() == "advertise" && node.is_table()) {
         for (const auto& [id, address] : *node.as_table()) {
           if (!address.is_string())
-            return refuse(fmt::format("advertise: {} is not a text in quotes", id.str()));
+            return refuse(fmt::format("advertise: {} is not a quoted string", id.str()));
           text += fmt::format("/{}@{}", id.str(), address.as_string()->get());
         }
       } else {
         const bool known = is_word || key.str() == "advertise" || is_listener_text_key(key.str());
-        return refuse((known ? "not understood: " : "unknown key ") + std::string(key.str()));
+        return refuse((known ? "invalid value for " : "unknown key ") + std::string(key.str()));
       }
     }
   }
@@ -168,14 +174,14 @@ std::string hint(std::string_view line) {
   const std::size_t end = line.find(']');
   const std::size_t rest = end == std::string_view::npos ? end : line.find_first_not_of(" \t\r", end + 1);
   if (line.starts_with('[') && rest != std::string_view::npos && line[rest] != '#')
-    return fmt::format("; {} stands on a line of its own, its keys on the next lines",
+    return fmt::format("; put {} on its own line, and its keys on the following lines",
                        line.substr(0, end + 1));
   const std::size_t value = line.find('=');
   const std::size_t first =
       value == std::string_view::npos ? value : line.find_first_not_of(" \t", value + 1);
   constexpr std::string_view kPlain = "\"'[{";
   if (first != std::string_view::npos && kPlain.find(line[first]) == std::string_view::npos)
-    return "; texts stand in quotes: key = \"text\"";
+    return "; strings must be quoted: key = \"text\"";
   return {};
 }
 
@@ -217,9 +223,8 @@ class Reader {
 
  private:
   void read_key(const std::string& path, const toml::node& node) {
-    const auto keys = config_keys();
-    const auto key = std::ranges::find(keys, std::string_view(path), &ConfigKey::path);
-    if (key == keys.end()) {
+    const ConfigKey* const key = find_config_key(path);
+    if (key == nullptr) {
       problem(node, fmt::format("{}: {}", path, unknown_key_message(path)));
       return;
     }
@@ -248,7 +253,18 @@ class Reader {
     }
     if (auto status = set_key(config_, *key, value); !status) {
       problem(node, fmt::format("{} = {}: {}", path, shown(*key, value.printed), status.error().message));
+      return;
     }
+    check_alias(*key, node);
+  }
+
+  // Reports a problem if the text has already set `key` to a different value under its other name.
+  void check_alias(const ConfigKey& key, const toml::node& node) {
+    const std::string_view released = released_setting_name(key.path);
+    if (released == key.path) return;
+    const std::string value = print_key(config_, key);
+    const std::string& first = aliased_values_.try_emplace(key.path, value).first->second;
+    if (first != value) problem(node, alias_conflict_message(key.path, released));
   }
 
   void problem(const toml::node& node, std::string_view what) {
@@ -258,6 +274,7 @@ class Reader {
 
   Config& config_;
   std::string_view origin_;
+  std::map<std::string_view, std::string> aliased_values_;  // by standard name
   std::vector<std::pair<std::uint32_t, std::string>> problems_;
 };
 

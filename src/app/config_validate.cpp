@@ -24,21 +24,20 @@ std::string size(std::uint64_t bytes) {
 
 void check_node(const Config& config, Problems& problems) {
   if (config.data_dir.empty()) {
-    problems.push_back(
-        "data_dir is not set: say where to store data with --data DIR or data_dir in the file");
+    problems.push_back("data_dir is not set: pass --data DIR, or set data_dir in the configuration file");
   }
   if (is_any_address(config.kafka.listen.host) && !config.kafka.advertise) {
     problems.push_back(
-        fmt::format("kafka.listen = \"{}\" listens on every address, and clients cannot connect to that: "
-                    "set kafka.advertise (--advertise HOST:PORT) to the address they should use",
+        fmt::format("kafka.listen = \"{}\" is a wildcard address, which cannot be advertised: set "
+                    "kafka.advertise (--advertise HOST:PORT) to the address that clients should use",
                     to_string(config.kafka.listen)));
   }
   const auto& advertise = config.kafka.advertise;
   if (advertise && is_any_address(advertise->host) && io::is_loopback(config.kafka.listen.host)) {
     problems.push_back(
-        fmt::format("kafka.advertise = \"{}\" is no address to connect to, and kafka.listen = \"{}\" takes "
-                    "clients of this machine only: for others set kafka.listen (--kafka) to 0.0.0.0:{} and "
-                    "kafka.advertise to the address they should use",
+        fmt::format("kafka.advertise = \"{}\" is a wildcard address, and kafka.listen = \"{}\" accepts only "
+                    "local clients: for remote clients, set kafka.listen (--kafka) to 0.0.0.0:{} and "
+                    "kafka.advertise to the address that they should use",
                     to_string(*advertise), to_string(config.kafka.listen), advertise->port));
   }
   const auto& admin = config.admin.listen;
@@ -70,16 +69,15 @@ void check_memory(const TuningConfig& tuning, Problems& problems) {
   if (sum > memory.budget_bytes) {
     problems.push_back(fmt::format(
         "tuning.memory: frame_arena_bytes {} + receive buffers {} x {} + request_bytes {} + fetch_bytes {} = "
-        "{}, more "
-        "than budget_bytes {}; raise budget_bytes or lower a part",
+        "{}, more than budget_bytes {}; raise budget_bytes or lower one of the other values",
         size(memory.frame_arena_bytes), memory.receive_buffer_count, size(memory.receive_buffer_bytes),
         size(memory.request_bytes), size(memory.fetch_bytes), size(sum), size(memory.budget_bytes)));
   }
   if (!std::has_single_bit(memory.receive_buffer_count)) {
-    problems.push_back(
-        fmt::format("tuning.memory.receive_buffer_count = {}: the kernel takes powers of two; use {} or {}",
-                    memory.receive_buffer_count, std::bit_floor(memory.receive_buffer_count),
-                    std::bit_ceil(memory.receive_buffer_count)));
+    problems.push_back(fmt::format(
+        "tuning.memory.receive_buffer_count = {}: the kernel requires a power of two; use {} or {}",
+        memory.receive_buffer_count, std::bit_floor(memory.receive_buffer_count),
+        std::bit_ceil(memory.receive_buffer_count)));
   }
 }
 
@@ -109,10 +107,10 @@ void check_log(const TuningConfig& tuning, Problems& problems) {
         size(wal_least)));
   }
   if (tuning.checkpoint.bytes * 2 > tuning.wal.bytes_max) {
-    problems.push_back(fmt::format(
-        "tuning.checkpoint.bytes = {}: at most half of wal.bytes_max {}, or producers stall while "
-        "a checkpoint runs",
-        size(tuning.checkpoint.bytes), size(tuning.wal.bytes_max)));
+    problems.push_back(
+        fmt::format("tuning.checkpoint.bytes = {}: must be at most half of wal.bytes_max {}, or producers "
+                    "stall while a checkpoint runs",
+                    size(tuning.checkpoint.bytes), size(tuning.wal.bytes_max)));
   }
 }
 
@@ -130,7 +128,7 @@ void check_messages(const Config& config, Problems& problems) {
   }
   if (config.topics.default_partitions > tuning.limits.partitions_max) {
     problems.push_back(
-        fmt::format("topics.default_partitions = {}: more than tuning.limits.partitions_max {}",
+        fmt::format("topics.default_partitions = {}: must not exceed tuning.limits.partitions_max {}",
                     config.topics.default_partitions, tuning.limits.partitions_max));
   }
 }
@@ -139,29 +137,28 @@ void check_raft(const RaftTuning& raft, Problems& problems) {
   constexpr std::uint32_t kHeartbeatsPerElection = 3;
   if (raft.election_min_ms < kHeartbeatsPerElection * raft.heartbeat_ms) {
     problems.push_back(
-        fmt::format("tuning.raft.election_min_ms = {}: at least {} heartbeats of heartbeat_ms {} ({}), or "
-                    "one that is late "
-                    "starts an election",
+        fmt::format("tuning.raft.election_min_ms = {}: must be at least {} x heartbeat_ms {} = {}, or one "
+                    "late heartbeat starts an election",
                     raft.election_min_ms, kHeartbeatsPerElection, raft.heartbeat_ms,
                     kHeartbeatsPerElection * raft.heartbeat_ms));
   }
   if (raft.election_max_ms < raft.election_min_ms + raft.heartbeat_ms) {
-    problems.push_back(fmt::format(
-        "tuning.raft.election_max_ms = {}: at least election_min_ms {} + heartbeat_ms {} = {}, or nodes keep "
-        "standing against each other",
-        raft.election_max_ms, raft.election_min_ms, raft.heartbeat_ms,
-        raft.election_min_ms + raft.heartbeat_ms));
+    problems.push_back(
+        fmt::format("tuning.raft.election_max_ms = {}: must be at least election_min_ms {} + heartbeat_ms {} "
+                    "= {}, or elections repeatedly end in split votes",
+                    raft.election_max_ms, raft.election_min_ms, raft.heartbeat_ms,
+                    raft.election_min_ms + raft.heartbeat_ms));
   }
 }
 
 void check_consumer_groups(const ConsumerGroupTuning& groups, Problems& problems) {
   constexpr std::uint32_t kHeartbeatsPerSession = 3;
   if (groups.session_timeout_ms < kHeartbeatsPerSession * groups.heartbeat_interval_ms) {
-    problems.push_back(
-        fmt::format("tuning.consumer_groups.session_timeout_ms = {}: at least {} heartbeats of "
-                    "heartbeat_interval_ms {} ({}), or one that is late costs a member its partitions",
-                    groups.session_timeout_ms, kHeartbeatsPerSession, groups.heartbeat_interval_ms,
-                    kHeartbeatsPerSession * groups.heartbeat_interval_ms));
+    problems.push_back(fmt::format(
+        "tuning.consumer_groups.session_timeout_ms = {}: must be at least {} x heartbeat_interval_ms {} = "
+        "{}, or a member loses its partitions after one late heartbeat",
+        groups.session_timeout_ms, kHeartbeatsPerSession, groups.heartbeat_interval_ms,
+        kHeartbeatsPerSession * groups.heartbeat_interval_ms));
   }
 }
 
@@ -169,17 +166,17 @@ void check_lane(const NetTuning& net, Problems& problems) {
   if (in_addr ip{}; !net.lane_address.empty() &&
                     (::inet_pton(AF_INET, net.lane_address.c_str(), &ip) != 1 || ip.s_addr == 0)) {
     problems.push_back(fmt::format(
-        "tuning.net.lane_address = \"{}\": write an IPv4 address of this node, such as \"10.0.1.1\"",
+        "tuning.net.datagram_address = \"{}\": must be an IPv4 address of this node, such as \"10.0.1.1\"",
         net.lane_address));
   }
   if (net.lane == LanePort::dpdk && (net.lane_device.empty() || net.lane_address.empty())) {
     problems.emplace_back(
-        "tuning.net.lane = \"dpdk\" needs tuning.net.lane_device, the card, and tuning.net.lane_address, a "
-        "free "
-        "address of its network");
+        "tuning.net.datagram_path = \"dpdk\" requires tuning.net.datagram_device (the network card) and "
+        "tuning.net.datagram_address (an unused address in its network)");
   }
   if (net.lane_port == 0 && (net.lane == LanePort::xdp || net.lane == LanePort::dpdk))
-    problems.emplace_back("tuning.net.lane_port = 0 is for lane = \"udp\": name a port, such as 9400");
+    problems.emplace_back(
+        "tuning.net.datagram_port = 0 requires datagram_path = \"udp\": set a fixed port, such as 9400");
 }
 
 void check_cores(const TuningConfig& tuning, Problems& problems) {
@@ -195,9 +192,8 @@ void check_cores(const TuningConfig& tuning, Problems& problems) {
   }
   if (tuning.idle == topo::IdleStrategy::spin && tuning.pin == topo::PinMode::off) {
     problems.push_back(
-        "tuning.idle = \"spin\" with tuning.pin = \"off\": a core that polls for ever needs a CPU of its "
-        "own; "
-        "set pin = \"require\" or idle = \"adaptive\"");
+        "tuning.idle = \"spin\" with tuning.pin = \"off\": a spinning core needs a dedicated CPU; set pin = "
+        "\"require\" or idle = \"adaptive\"");
   }
 }
 

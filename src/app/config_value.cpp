@@ -43,7 +43,7 @@ Result<HostPort> parse_host_port(std::string_view text) {
   for (const char c : host) {
     const bool fine = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
                       std::string_view(".-_:%").find(c) != std::string_view::npos;
-    if (!fine) return bad("the host has a character that no host name has");
+    if (!fine) return bad("the host contains an invalid character");
   }
   std::uint16_t port = 0;
   const std::string_view digits = text.substr(colon + 1);

@@ -63,16 +63,16 @@ Status check_growth(const Config& config, const std::string& directory, const No
   const std::string owner = directory + " belongs to a single node (cluster id " + identity.cluster_id + ")";
   if (config.cluster.id != identity.cluster_id) {
     return fail(Errc::invalid_argument, owner + " and cannot join cluster " + config.cluster.id +
-                                            ": choose an empty directory; to make it the first node of a "
-                                            "cluster write cluster.id = \"" +
+                                            ": choose an empty directory; to make this node the first node "
+                                            "of a cluster, set cluster.id = \"" +
                                             identity.cluster_id +
-                                            "\" on all nodes (docs/OPERATE.md, \"Grow a single node\")");
+                                            "\" on all nodes (docs/operations.md, \"Grow a single node\")");
   }
   if (config.cluster.join) {
     return fail(Errc::invalid_argument,
                 owner +
-                    ", and cluster.join = true is for nodes without data: remove the key here, the others "
-                    "have it (docs/OPERATE.md, \"Grow a single node\")");
+                    ", but cluster.join = true is for nodes without data: remove the key here, and set it "
+                    "only on the new nodes (docs/operations.md, \"Grow a single node\")");
   }
   return {};
 }
@@ -95,23 +95,23 @@ Status check_identity(const Config& config, const IdentityFile& file, const Node
   const std::string& wanted = wanted_cluster(config);
   if (!wanted.empty() && wanted != identity.cluster_id) {
     return fail(Errc::invalid_argument, directory + " belongs to cluster " + identity.cluster_id +
-                                            ", the configuration says " +
+                                            ", but the configuration has " +
                                             (clustered ? "cluster.id = " : "node.cluster_id = ") + wanted);
   }
   if (file.node != config.node.id) {
-    return fail(
-        Errc::invalid_argument,
-        directory + " belongs to node " + std::to_string(file.node.value()) +
-            ", the configuration says node.id = " + std::to_string(config.node.id.value()) +
-            ": correct node.id; are the data a copy of another node's, choose an empty directory, and "
-            "this node learns them from the cluster");
+    return fail(Errc::invalid_argument,
+                directory + " belongs to node " + std::to_string(file.node.value()) +
+                    ", but the configuration has node.id = " + std::to_string(config.node.id.value()) +
+                    ": correct node.id; if the data is a copy from another node, choose an empty directory, "
+                    "and this node will resynchronize from the cluster");
   }
   const std::uint32_t first_groups = identity.groups - identity.later_groups;
   if (config.groups != 0 && config.groups != identity.groups && config.groups != first_groups) {
-    return fail(Errc::invalid_argument,
-                "groups = " + std::to_string(config.groups) + ", but this directory has " +
-                    std::to_string(identity.groups) +
-                    ": remove the key. A cluster that runs gets more by esctl cluster groups");
+    return fail(
+        Errc::invalid_argument,
+        "raft_groups = " + std::to_string(config.groups) + ", but the data directory has " +
+            std::to_string(identity.groups) +
+            ": remove the key. To add Raft groups to a running cluster, use esctl cluster raft-groups");
   }
   return {};
 }
@@ -122,10 +122,9 @@ Result<IdentityFile> begin_identity(const Config& config, std::uint32_t groups_d
   const bool clustered = config.cluster.configured();
   const std::string& wanted_id = wanted_cluster(config);
   if (present > 0 && wanted_id.empty()) {
-    return fail(
-        Errc::corruption,
-        identity_path(config.data_dir) +
-            " is missing, and only it knows the id that is in all files here: put it back from a copy");
+    return fail(Errc::corruption, identity_path(config.data_dir) +
+                                      " is missing, and the data files cannot be opened without the cluster "
+                                      "id that it stores: restore it from a backup");
   }
   if (present > 0) groups_default = present;
   return IdentityFile{.cluster_id = wanted_id.empty() ? new_cluster_id() : wanted_id,
@@ -151,16 +150,17 @@ Status check_directories(io::Files& files, const Config& config, std::uint32_t g
     served = served || *checkpoint;
   }
   if (missing.empty() || !served) return {};
-  return fail(Errc::corruption, missing + " is missing, with all that its group has stored: put it back");
+  return fail(Errc::corruption,
+              missing + " is missing, and it contained the data of a Raft group: restore it");
 }
 
 // What a file without a checksum says has to fit the directories beside it.
 Status check_groups(const Config& config, const IdentityFile& file, std::uint32_t present) {
   if (file.sealed || present == 0 || present == file.groups) return {};
-  return fail(Errc::corruption, identity_path(config.data_dir) +
-                                    " says groups = " + std::to_string(file.groups) +
-                                    ", but there are directories of " + std::to_string(present) +
-                                    " groups beside it: correct the line, or put the file back from a copy");
+  return fail(Errc::corruption,
+              identity_path(config.data_dir) + " has groups = " + std::to_string(file.groups) +
+                  ", but the number of Raft group directories is " + std::to_string(present) +
+                  ": correct the line, or restore the file from a backup");
 }
 
 // is_in_use() of another process holds the lock for an instant.
@@ -201,15 +201,15 @@ Result<DataDirectory> DataDirectory::open(const Config& config, std::uint32_t gr
   if (directory.lock_ < 0) {
     return fail(errc_from_errno(errno),
                 "cannot open " + lock_path + ": " + std::strerror(errno) +
-                    (errno == EACCES ? "; another user has run escd with this directory: start it as that "
-                                       "user, or give all of the directory to this one (chown -R)"
+                    (errno == EACCES ? "; another user has run escd with this directory: start escd as that "
+                                       "user, or change the owner of the directory (chown -R)"
                                      : ""));
   }
   if (!take_lock(directory.lock_)) {
     return fail(
         Errc::busy,
         "data directory " + config.data_dir +
-            " is in use by another escd (its lock file is held); stop that one or choose another --data");
+            " is in use by another escd (its lock file is held); stop that process or choose another --data");
   }
   const auto changed = directory.identify(config, groups_default);
   if (!changed) return std::unexpected(changed.error());

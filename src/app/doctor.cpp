@@ -20,6 +20,8 @@ constexpr int kRunsAtARisk = 10;  // as esctl's "degraded"
 constexpr std::size_t kGradeWidth = 9;
 constexpr std::size_t kSubjectWidth = 15;
 constexpr std::size_t kLineWidth = 80;
+// The JSON output has this published value, and the table shows "datagram path".
+constexpr const char* kDatagramSubject = "lane";
 
 Finding judge_cpus(const Result<topo::Plan>& plan) {
   if (!plan) {
@@ -28,7 +30,7 @@ Finding judge_cpus(const Result<topo::Plan>& plan) {
   }
   Finding finding{.subject = "CPUs",
                   .event = "",
-                  .says = fmt::format("{} data core{} on CPUs {}, the rest on {}", plan->cores.size(),
+                  .says = fmt::format("{} data core{} on CPUs {}, other threads on {}", plan->cores.size(),
                                       plan->cores.size() == 1 ? "" : "s", plan->data_cpus.to_string(),
                                       plan->housekeeping_cpus.to_string())};
   if (plan->warnings.empty()) return finding;
@@ -41,13 +43,13 @@ Finding judge_cpus(const Result<topo::Plan>& plan) {
 void judge_lane(const Config& config, const topo::Plan& placement, std::vector<Finding>& findings) {
   if (config.tuning.net.lane == LanePort::off) return;
   const LanePlan lane = plan_lane(config, placement);
-  Finding finding{.subject = "lane",
+  Finding finding{.subject = kDatagramSubject,
                   .event = "",
                   .says = fmt::format("{} on {}", to_string(lane.port), lane.ports.card.name)};
   if (lane.port == LanePort::off || !lane.warnings.empty()) finding.grade = Grade::advice;
   if (lane.port == LanePort::off) {
     const auto [cause, fix] = cause_and_fix(lane.why_not);
-    finding.says = fmt::format("all goes by TCP, as {}", cause);
+    finding.says = fmt::format("replication uses only TCP, because {}", cause);
     finding.fix = fix;
   } else {
     finding.fix = fmt::format("{}", fmt::join(lane.warnings, " "));
@@ -58,7 +60,7 @@ void judge_lane(const Config& config, const topo::Plan& placement, std::vector<F
 // Names that nobody knows are found out here, and not when a node fails.
 void judge_names(const Config& config, std::vector<Finding>& findings) {
   if (config.cluster.nodes.empty()) return;
-  Finding finding{.subject = "cluster.nodes", .event = "", .says = "every host is known"};
+  Finding finding{.subject = "cluster.nodes", .event = "", .says = "all host names resolve"};
   std::vector<std::string> unknown;
   for (const ClusterNode& node : config.cluster.nodes) {
     for (const std::string& host : {node.peer.host, node.kafka.host}) {
@@ -68,8 +70,8 @@ void judge_names(const Config& config, std::vector<Finding>& findings) {
   }
   if (!unknown.empty()) {
     finding.grade = Grade::risk;
-    finding.says = fmt::format("no name server and no /etc/hosts here knows {}", fmt::join(unknown, ", "));
-    finding.fix = "correct the names, or make them known";
+    finding.says = fmt::format("cannot resolve {}", fmt::join(unknown, ", "));
+    finding.fix = "correct the host names, or add them to DNS or /etc/hosts";
   }
   findings.push_back(std::move(finding));
 }
@@ -99,8 +101,10 @@ std::string paragraph(const std::string& first, const std::string& text) {
 std::string table(const std::vector<Finding>& findings) {
   std::string text;
   for (const Finding& finding : findings) {
+    const std::string_view subject =
+        finding.subject == kDatagramSubject ? "datagram path" : std::string_view(finding.subject);
     const std::string first =
-        fmt::format("{:<{}}{:<{}}", to_string(finding.grade), kGradeWidth, finding.subject, kSubjectWidth);
+        fmt::format("{:<{}}{:<{}}", to_string(finding.grade), kGradeWidth, subject, kSubjectWidth);
     text += paragraph(first, finding.says);
     if (!finding.fix.empty()) text += paragraph(std::string(first.size(), ' ') + "-> ", finding.fix);
   }
@@ -133,8 +137,8 @@ int examine(const Config& config, const topo::Topology& topology, const Result<t
     const auto count = [&](Grade grade) { return std::ranges::count(findings, grade, &Finding::grade); };
     fmt::print("\n{}\n", worst == Grade::good
                              ? "This machine is ready for escd."
-                             : fmt::format("To mend: {} failures, {} risks. Advice: {}.",
-                                           count(Grade::failure), count(Grade::risk), count(Grade::advice)));
+                             : fmt::format("Failures: {}. Risks: {}. Advice: {}.", count(Grade::failure),
+                                           count(Grade::risk), count(Grade::advice)));
   }
   return worst == Grade::failure ? kCannotRun : worst == Grade::risk ? kRunsAtARisk : 0;
 }

@@ -14,22 +14,24 @@ namespace esc::app {
 namespace {
 
 constexpr const char* kMeaning = R"(
-This makes the data of node {0} the only ones that count. EVERYTHING THAT THIS NODE HAD NOT RECEIVED IS LOST,
-acknowledged or not: events, topics, consumer offsets. It is for when a majority of the nodes has lost its disks for
-good. Not for nodes that are down, or cannot be reached: start those, or their network, and nothing is lost.
+This command makes node {0} the only voter. ALL DATA THAT THIS NODE HAS NOT RECEIVED IS LOST, including
+acknowledged records, topics and consumer offsets. Use it only if a majority of the nodes has permanently lost
+its disks. If nodes are only stopped or unreachable, start them or repair the network, and no data is lost.
 
-  - Of several nodes with data take the one whose logs end latest: compare last term, then last index, of each group.
-  - The data of all other nodes are void from then on. Never start them with their data while node {0} is down, or cut
-    off from them: a majority of them would go on with the old history, beside this one. Copy them away, empty them.
-  - Copy the data directory of node {0} away first.
+  - If several nodes still have data, choose the most up-to-date node. For each Raft group, compare the last
+    term, then the last index.
+  - The data of all other nodes becomes invalid. Back up their data directories, then empty them. Never start
+    them with their old data while node {0} is down or unreachable, because a majority of them would continue
+    the old history as a second cluster.
+  - Back up the data directory of node {0} first.
 )";
 
 constexpr const char* kNext = R"(
-Done; nothing has been started. Next:
-  1. empty the data directories of all other nodes (keep copies)
-  2. start node {0} with its configuration as it is: it leads every group alone (group_goes_on_alone)
-  3. start the others, or remove those that will not come back: esctl node remove --id N
-  4. consumers may find that offsets they know do not exist any more (OFFSET_OUT_OF_RANGE)
+Done. The node has not been started. Next:
+  1. Back up and empty the data directories of all other nodes.
+  2. Start node {0} with its configuration unchanged. It leads every Raft group and logs group_goes_on_alone.
+  3. Start the other nodes. Decommission those that will not return with esctl node remove --id N.
+  4. Check the consumers. They receive OFFSET_OUT_OF_RANGE (1) for offsets that no longer exist.
 )";
 
 int refuse(const std::string& why) {
@@ -59,9 +61,9 @@ int force_sole_voter(const Config& config, const std::string& confirmed) {
   if (!file) return refuse(file.error().message);
   if (!*file)
     return refuse(identity_path(config.data_dir) +
-                  " is not there: name the data directory of a node of the cluster");
+                  " does not exist: specify the data directory of a cluster node");
   if (!(*file)->clustered || config.cluster.nodes.size() < 2)
-    return refuse("--force-sole-voter is for a node of a cluster with others: this one is alone already");
+    return refuse("--force-sole-voter requires a cluster of several nodes, but this is a single node");
   const auto directory = DataDirectory::open(config, kClusterGroupsDefault);
   if (!directory) return refuse(directory.error().message);
   const NodeIdentity& identity = directory->identity();
@@ -71,23 +73,26 @@ int force_sole_voter(const Config& config, const std::string& confirmed) {
     const auto report = replica::inspect_seat(files, place);
     if (!report) return refuse(report.error().message);
     if (report->blank) {
-      fmt::print("  group {}: nothing; it begins when every node has it\n", place.wal.group.value());
+      fmt::print("  Raft group {}: empty; it starts when every node has created it\n",
+                 place.wal.group.value());
       continue;
     }
-    fmt::print("  group {}: last term {}, last index {}, known committed {}, voters {}{}\n",
+    fmt::print("  Raft group {}: last term {}, last index {}, known committed {}, voters {}{}\n",
                place.wal.group.value(), report->last_term.value(), report->last_index.value(),
                report->commit.value(), report->voters,
-               report->wanted ? " (to be the only one from the next start on)" : "");
+               report->wanted ? " (this node becomes the only voter at its next start)" : "");
   }
   fmt::print(kMeaning, config.node.id.value());
   if (confirmed != identity.cluster_id) {
-    fmt::print(stderr, "\nescd: nothing was changed: to confirm say --force-sole-voter {}\n",
+    fmt::print(stderr, "\nescd: nothing was changed: to confirm, pass --force-sole-voter {}\n",
                identity.cluster_id);
     return 2;
   }
   for (const replica::SeatPlace& place : places) {
     if (Status status = replica::want_seat(files, place); !status) {
-      fmt::print(stderr, "escd: {}\nescd: not all groups are prepared: mend it, and say the same again\n",
+      fmt::print(stderr,
+                 "escd: {}\n"
+                 "escd: some Raft groups were not prepared: fix the error, and run the same command again\n",
                  status.error().message);
       return 1;
     }

@@ -73,9 +73,9 @@ Result<std::optional<IdentityFile>> read_identity(io::Files& files, const std::s
       identity.groups <= identity.later_groups) {
     return fail(Errc::corruption,
                 path +
-                    " is damaged: it says whose data these are, and how many groups the cluster has. Put it "
-                    "back from a copy. The node of a cluster may also start without it: remove it, and it is "
-                    "written again from the configuration and the directories of the groups");
+                    " is damaged: restore it from a backup. It stores the cluster id, the node id and the "
+                    "number of Raft groups. On a cluster node you can also remove it, and escd recreates it "
+                    "from the configuration and the Raft group directories");
   }
   return identity;
 }

@@ -27,25 +27,29 @@ Result<io::PortsWanted> find_interface(const NetTuning& net, const std::string& 
     card = io::find_card(net.lane_device);
     if (!card)
       return no_lane(
-          "there is no network interface \"{}\": correct tuning.net.lane_device; ip link lists them",
+          "there is no network interface \"{}\": correct tuning.net.datagram_device; ip link lists the "
+          "interfaces",
           net.lane_device);
     if (net.lane_address.empty() && card->ip == 0)
-      return no_lane("{} has no IPv4 address: give it one", card->name);
+      return no_lane("{} has no IPv4 address: assign one to the interface", card->name);
     if (net.lane_address.empty()) return io::PortsWanted{.card = *card, .ip = card->ip};
   }
   const std::string& host = net.lane_address.empty() ? peer_host : net.lane_address;
   const auto ip = io::find_ipv4(host);
   if (!ip)
-    return no_lane("\"{}\" has no IPv4 address, and the lane needs one: set tuning.net.lane_address", host);
+    return no_lane(
+        "\"{}\" has no IPv4 address, which the datagram path requires: set tuning.net.datagram_address",
+        host);
   const std::optional<io::Card> owner = io::card_of(*ip);
   if (net.lane == LanePort::dpdk && owner)
     return no_lane(
-        "the kernel has {} on {}, and would answer the lane's datagrams: give "
-        "tuning.net.lane_address a free address of that network",
+        "{} is assigned to {}, so the kernel would respond to datagrams meant for DPDK: set "
+        "tuning.net.datagram_address to an unused address in that network",
         io::ipv4_text(*ip), owner->name);
   if (net.lane != LanePort::dpdk && !owner)
-    return no_lane("no network interface here has {}: set tuning.net.lane_device or lane_address",
-                   io::ipv4_text(*ip));
+    return no_lane(
+        "no local network interface has the address {}: set tuning.net.datagram_device or datagram_address",
+        io::ipv4_text(*ip));
   return io::PortsWanted{.card = card ? *card : *owner, .ip = *ip};
 }
 
@@ -53,7 +57,9 @@ Result<io::PortsWanted> find_ports(const Config& config) {
   const NetTuning& net = config.tuning.net;
   const ClusterNode* const own = config.cluster.find(config.node.id);
   if (own == nullptr || config.cluster.nodes.size() < 2)
-    return no_lane("cluster.nodes names no other node: remove tuning.net.lane until it does");
+    return no_lane(
+        "cluster.nodes lists no other node: remove tuning.net.datagram_path until the cluster has several "
+        "nodes");
   if (net.lane == LanePort::dpdk) {
     if (Status status = dpdk::may_open_ports(net.lane_device); !status)
       return std::unexpected(status.error());
@@ -64,12 +70,14 @@ Result<io::PortsWanted> find_ports(const Config& config) {
   auto wanted = find_interface(net, binds_one ? config.peer.listen->host : own->peer.host);
   if (!wanted) return wanted;
   const io::Card& card = wanted->card;
-  if (!card.is_up) return no_lane("{0} is down: ip link set {0} up", card.name);
+  if (!card.is_up) return no_lane("{0} is down: run ip link set {0} up", card.name);
   if (card.mtu < kLaneMtuMin)
     return no_lane("{} has an MTU of {}: raise it to {} or more", card.name, card.mtu, kLaneMtuMin);
   if (net.lane != LanePort::udp && !card.is_ethernet)
-    return no_lane("{} is no Ethernet card: set tuning.net.lane = \"udp\", or name a card in lane_device",
-                   card.name);
+    return no_lane(
+        "{} is not an Ethernet interface: set tuning.net.datagram_path = \"udp\", or set datagram_device to "
+        "an Ethernet interface",
+        card.name);
   if (net.lane != LanePort::xdp) return wanted;
   if (Status status = io::may_open_xdp_ports(); !status) return std::unexpected(status.error());
   return wanted;
@@ -92,19 +100,20 @@ std::vector<std::string> warnings_of(const LanePlan& plan, const topo::Plan& pla
   const io::Card& card = plan.ports.card;
   if (plan.ports.count < placement.cores.size()) {
     warnings.push_back(fmt::format(
-        "The lane gets {} queue(s) of {}: the groups of the other data cores stay on TCP.{}",
-        plan.ports.count, card.name, plan.port == LanePort::xdp ? " ethtool -L gives a card more." : ""));
+        "The datagram path has only {} queue(s) of {}, so the Raft groups of the other data cores use TCP.{}",
+        plan.ports.count, card.name, plan.port == LanePort::xdp ? " Add queues with ethtool -L." : ""));
   }
   if (plan.port == LanePort::dpdk && placement.idle != topo::IdleStrategy::spin) {
     warnings.emplace_back(
-        "DPDK wakes no core that sleeps, so the cores look every 100 us: set tuning.idle = \"spin\".");
+        "DPDK cannot wake a sleeping core, so the cores poll every 100 us. Set tuning.idle = \"spin\".");
   }
   const auto is_far = [&](const topo::CorePlacement& core) {
     return core.pinned && card.numa_node && core.numa_node != *card.numa_node;
   };
   if (std::ranges::any_of(std::span(placement.cores).first(plan.ports.count), is_far)) {
-    warnings.push_back(fmt::format("{} is on NUMA node {}, and not every data core is: set tuning.cpu_list.",
-                                   card.name, *card.numa_node));
+    warnings.push_back(fmt::format(
+        "{} is on NUMA node {}, but some data cores are not. Set tuning.cpu_list to CPUs of that NUMA node.",
+        card.name, *card.numa_node));
   }
   return warnings;
 }
@@ -112,22 +121,22 @@ std::vector<std::string> warnings_of(const LanePlan& plan, const topo::Plan& pla
 // Why the cores poll no card; empty: they do.
 std::string_view why_no_polling(const Config& config, const topo::Plan& placement, const LanePlan& lane) {
   if (!config.tuning.net.busy_poll) return "tuning.net.busy_poll is off";
-  if (!may_poll_cards(config, placement)) return "only cores that spin do (tuning.idle)";
-  if (lane.port == LanePort::dpdk) return "the cores poll the queues of DPDK instead";
-  return io::UringLoop::kernel_polls_cards() ? "" : "the kernel cannot: Linux 6.11 or newer can";
+  if (!may_poll_cards(config, placement)) return "it requires cores that spin (tuning.idle)";
+  if (lane.port == LanePort::dpdk) return "the cores poll the DPDK queues instead";
+  return io::UringLoop::kernel_polls_cards() ? "" : "it requires Linux 6.11 or newer";
 }
 
 std::string network_lines(const LanePlan& lane, const topo::Plan& placement, std::string_view no_polling) {
-  std::string text = fmt::format("\n{:<20}{}{}\n", "Polling the card", no_polling.empty() ? "yes" : "no: ",
-                                 no_polling.empty() ? ", where its driver has NAPI" : no_polling);
+  std::string text = fmt::format("\n{:<20}{}{}\n", "Busy polling", no_polling.empty() ? "yes" : "no: ",
+                                 no_polling.empty() ? ", if the network driver supports NAPI" : no_polling);
   if (lane.port == LanePort::off) {
-    return text + fmt::format("{:<20}none, all goes by TCP{}{}\n", "Lane between nodes",
+    return text + fmt::format("{:<20}off, replication uses only TCP{}{}\n", "Datagram path",
                               lane.why_not.empty() ? "" : ": ", lane.why_not);
   }
   const io::PortsWanted& ports = lane.ports;
   const io::Card& card = ports.card;
-  text += fmt::format("{:<20}{} on {} (driver {}, NUMA node {}){}\n", "Lane between nodes",
-                      to_string(lane.port), card.name, card.driver.empty() ? "unknown" : card.driver,
+  text += fmt::format("{:<20}{} on {} (driver {}, NUMA node {}){}\n", "Datagram path", to_string(lane.port),
+                      card.name, card.driver.empty() ? "unknown" : card.driver,
                       card.numa_node ? std::to_string(*card.numa_node) : "unknown",
                       lane.port != LanePort::xdp ? ""
                       : ports.zero_copy          ? ", zero copy"

@@ -8,8 +8,8 @@ namespace {
 obs::Gauge& expiry_gauge(obs::Scope& metrics, const std::string& listener) {
   return metrics.gauge(
       "esc_certificate_end_seconds",
-      "When a certificate expires, in seconds since 1970. The series without a listener is for "
-      "the certificate in [tls], and 0 if no listener uses that.",
+      "Expiry time of a certificate, in seconds since 1970. The series without a listener label describes "
+      "the certificate in [tls], and is 0 if no listener uses that certificate.",
       listener.empty() ? obs::Labels() : obs::Labels{{"listener", listener}});
 }
 

@@ -50,14 +50,13 @@ void check_tls_files(const TlsConfig& defaults, const NamedListener& listener, P
     add("client_ca_file is missing: the listener's client_ca_password_file applies only to its own client "
         "CAs");
   if (own.tls && files.certificate_file.empty())
-    add("tls = true: name the PEM files of the node's certificate and key, tls.certificate_file and "
-        "tls.key_file, or a PKCS#12 key store in tls.certificate_file, or the listener's own "
-        "certificate_file");
+    add("tls = true requires a certificate: set tls.certificate_file and tls.key_file to PEM files, set "
+        "tls.certificate_file to a PKCS#12 key store, or set the listener's own certificate_file");
   if (own.certificates == tls::CertificatePolicy::off) return;
-  if (!own.tls) add("certificates: clients can show them by TLS only: set tls = true");
+  if (!own.tls) add("certificates: client certificates require TLS; set tls = true");
   if (files.client_ca_file.empty())
-    add("certificates: name the PEM file of the CAs that they come from, tls.client_ca_file or the "
-        "listener's own client_ca_file");
+    add("certificates: no client CA is configured; set tls.client_ca_file or the listener's own "
+        "client_ca_file");
 }
 
 void check_mechanisms(const Config& config, const NamedListener& listener, Problems& problems) {
@@ -127,7 +126,7 @@ void check_listener_security(const Config& config, Problems& problems) {
 void warn_of_listener_security(const Config& config, std::vector<std::string>& warnings) {
   if (!config.tls.certificate_file.empty() && tls_listeners(config).empty())
     warnings.emplace_back(
-        "tls.certificate_file is set, and no listener has tls = true: clients are not encrypted; see "
+        "tls.certificate_file is set, but no listener has tls = true: client traffic is not encrypted; see "
         "kafka.listeners");
   for (const NamedListener& listener : all_listeners(config)) {
     const ListenerSecurity& own = listener.security;
@@ -138,7 +137,7 @@ void warn_of_listener_security(const Config& config, std::vector<std::string>& w
         !(own.client_ca_file.empty() && own.principal_from.empty() && own.principal_rules.empty()))
       add("certificates is off, so client_ca_file, principal_from and principal_rules have no effect");
     if (!own.mechanisms.empty() && own.accepts_anonymous())
-      add("mechanisms is set without login = true: clients can skip authentication");
+      add("mechanisms is set without require_authentication = true: clients can skip authentication");
   }
 }
 

@@ -54,7 +54,7 @@ Status check_own_machine(const Config& config) {
   const ClusterNode* const here = node_of_this_machine(config.cluster);
   const std::string advice =
       here != nullptr
-          ? fmt::format("{0} of node {1} is this machine: set node.id = {1}", here->peer.host,
+          ? fmt::format("this machine has the address {0} of node {1}: set node.id = {1}", here->peer.host,
                         here->id.value())
           : fmt::format(
                 "none of the nodes in cluster.nodes is this machine: correct node.id, or the peer "
@@ -97,7 +97,7 @@ Status check_ports(const Config& config, bool node_runs) {
       const bool optional = each->key == "admin.listen";
       status = fail(sockets.error().code,
                     fmt::format("{} = \"{}\": {}{}", each->key, to_string(address), sockets.error().message,
-                                optional ? "; \"\" switches these pages off" : ""));
+                                optional ? "; to disable HTTP, set admin.listen = \"\"" : ""));
     }
   }
   for (const io::ListeningSocket& socket : held) ::close(socket.fd);

@@ -28,7 +28,7 @@ bool start_would_succeed(const esc::app::Config& config, const esc::topo::Topolo
   std::erase_if(findings, [](const auto& finding) { return finding.grade != esc::app::Grade::failure; });
   for (const esc::app::Finding& finding : findings)
     print(stderr,
-          "escd: a start would fail: " + finding.says + (finding.fix.empty() ? "" : "; ") + finding.fix);
+          "escd: startup would fail: " + finding.says + (finding.fix.empty() ? "" : "; ") + finding.fix);
   return findings.empty();
 }
 
@@ -48,8 +48,8 @@ int run(int argc, char** argv) {
   if (command->action == app::Action::print_config) {
     const auto changed = app::ask_changed_settings(*config);
     if (!changed)
-      print(stdout, "# What was changed while the nodes ran is not here, as " + changed.error().message +
-                        ": esctl config show");
+      print(stdout, "# Dynamic settings are not included, because " + changed.error().message +
+                        "; see esctl config show");
     print(stdout, app::format_config(*config, changed.value_or(std::vector<app::ChangedSetting>())));
     return 0;
   }

@@ -9,6 +9,7 @@
 #include "descriptors.h"
 #include "esc/auth/user_group.h"
 #include "esc/base/random_bytes.h"
+#include "esc/base/setting_aliases.h"
 #include "esc/logfmt/frame.h"
 #include "http_access.h"
 #include "lane.h"
@@ -82,6 +83,7 @@ std::string shown_value(const Config& config, const ConfigKey& key) {
   return quoted ? value.substr(1, value.size() - 2) : value;
 }
 
+// The keys have their released names, because programs read them through DescribeConfigs.
 std::vector<broker::FileSetting> file_settings(const Config& config) {
   std::vector<broker::FileSetting> settings;
   const Config built_in;
@@ -89,7 +91,7 @@ std::vector<broker::FileSetting> file_settings(const Config& config) {
     const broker::ConfigType type = key.kind == KeyKind::boolean ? broker::ConfigType::boolean
                                     : key.kind == KeyKind::count ? broker::ConfigType::int64
                                                                  : broker::ConfigType::string;
-    settings.push_back({.key = key.path,
+    settings.push_back({.key = released_setting_name(key.path),
                         .value = shown_value(config, key),
                         .unless_set = shown_value(built_in, key),
                         .type = type,
@@ -218,20 +220,19 @@ io::LoopOptions loop_options(const Config& config, const topo::Plan& plan, std::
   options.receive_buffer_bytes = config.tuning.memory.receive_buffer_bytes;
   options.spin_yield = plan.idle != topo::IdleStrategy::park;
   if (may_poll_cards(config, plan)) options.poll_cards = options.sleep_max = kCardPolling;
-  options.polls_card =
-      &metrics.gauge("esc_polls_card", "1 while the core polls a network card when it spins.");
+  options.polls_card = &metrics.gauge(
+      "esc_polls_card", "1 if the data core busy-polls a network card while it spins, otherwise 0.");
   options.worker_cpus = plan.io_worker_cpus.to_vector();
   if (!config.tuning.net.zero_copy_send) options.zero_copy_bytes_min = 0;
   options.data_directory = config.data_dir;
   options.log_directory = config.wal_dir;
-  options.direct_write_times =
-      &metrics.histogram("esc_log_write_seconds",
-                         "A durable write of the write-ahead log, from its submission to its completion.",
-                         obs::Unit::nanoseconds_as_seconds);
-  options.zero_copy_sends =
-      &metrics.counter("esc_zero_copy_sends_total", "Sends to other nodes handed over without a copy.");
+  options.direct_write_times = &metrics.histogram(
+      "esc_log_write_seconds", "Latency of durable WAL writes, from submission to completion.",
+      obs::Unit::nanoseconds_as_seconds);
+  options.zero_copy_sends = &metrics.counter("esc_zero_copy_sends_total", "Zero-copy sends to other nodes.");
   options.zero_copy_ended = &metrics.counter(
-      "esc_zero_copy_ended_total", "Connections between nodes whose sends the kernel copies after all.");
+      "esc_zero_copy_ended_total",
+      "Connections between nodes that stopped using zero-copy sends because the kernel copied the data.");
   return options;
 }
 

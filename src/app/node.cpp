@@ -92,10 +92,8 @@ void Node::on_signal() {
   if (at_terminal_) return stop("SIGHUP");  // the terminal was closed
   log_.info("goes_on",
             {{"signal", "SIGHUP"},
-             {"cause", "the configuration is read at the start only"},
-             {"fix",
-              "restart the node to read the file again; kafka-configs changes some settings while it "
-              "runs"}});
+             {"cause", "the configuration file is read only at startup"},
+             {"fix", "restart the node to reload the file; change dynamic settings with esctl config set"}});
 }
 
 // Asked to stop while it starts. As long as the logs are read nothing is written, and what would begin anew
@@ -141,16 +139,16 @@ void Node::tell_whether_serving(std::uint32_t port) {
   parts_.state.store(now, std::memory_order_relaxed);
   if (now == ops::NodeState::ready) {
     if (before == ops::NodeState::no_leader)
-      log_.info("leader_known", {{"cause", "a majority of the nodes is there: clients are served"}});
+      log_.info("leader_known",
+                {{"cause", "a majority of the nodes is reachable, so the node serves clients"}});
     return manager_.notify("STATUS=Serving Kafka clients on port " + std::to_string(port));
   }
-  log_.warn(
-      "no_leader",
-      {{"cause", "no group has a leader that this node knows: it serves nobody"},
-       {"fix",
-        "esctl cluster status says what is missing: nodes that run, the network between them, or the data "
-        "of a majority"}});
-  manager_.notify("STATUS=Serves nobody: waiting for a majority of the nodes");
+  log_.warn("no_leader",
+            {{"cause", "this node knows no leader of any Raft group, so it cannot serve clients"},
+             {"fix",
+              "run esctl cluster status to check for stopped nodes, network failures, or data loss on a "
+              "majority"}});
+  manager_.notify("STATUS=Not serving clients: waiting for a majority of the nodes");
 }
 
 void Node::watch_cores() {
@@ -160,9 +158,10 @@ void Node::watch_cores() {
     for (const auto& shard : parts_.shards) turns.push_back(shard->turns());
   }
   if (manager_.watch(steady_now(), turns)) return;
-  log_.error("core_stuck",
-             {{"cause", "a data core does not go on: the service manager will end this process"},
-              {"fix", "keep the core dump (coredumpctl) and the log, and report both"}});
+  log_.error(
+      "core_stuck",
+      {{"cause", "a data core is making no progress, so the service manager will terminate this process"},
+       {"fix", "report a bug with the core dump (coredumpctl) and the server log"}});
 }
 
 void Node::supervise() {
@@ -177,7 +176,7 @@ void Node::supervise() {
     watch_cores();
     if (dpdk::take_reset())
       log_.error("lane_reset", {{"cause", "the network card was reset, so replication uses TCP"},
-                                {"fix", "restart the node to use the lane again"}});
+                                {"fix", "restart the node to use the datagram path again"}});
     parts_.certificates->watch(steady_now(), wall_ms());
   }
 }
@@ -193,7 +192,7 @@ Status Node::take_groups() {
 int Node::finish() {
   parts_.admin.reset();  // a new start of the process needs its port
   if (gives_up_start()) {
-    log_.info("stopped", {{"cause", "asked to while it started"}});
+    log_.info("stopped", {{"cause", "shutdown was requested during startup"}});
     parts_.logger.drain();
     ::_exit(0);
   }

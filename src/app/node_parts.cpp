@@ -123,14 +123,15 @@ Status NodeParts::start_admin(const NodeIdentity& identity) {
   }
   if (!server) {
     return fail(server.error().code, "admin.listen = \"" + to_string(address) +
-                                         "\": " + server.error().message + "; \"\" switches these pages off");
+                                         "\": " + server.error().message +
+                                         "; to disable HTTP, set admin.listen = \"\"");
   }
   admin = std::move(*server);
   config.admin.listen->port = admin->port();  // where the other nodes pass on what this one has to answer
   if (taken) {
     log.warn("admin_port_taken", {{"wanted", to_string(address)},
                                   {"used", to_string(HostPort{address.host, admin->port()})},
-                                  {"fix", "set admin.listen to an address of this node's own"}});
+                                  {"fix", "set admin.listen to an unused address"}});
   }
   return {};
 }
@@ -182,16 +183,17 @@ void NodeParts::tell_new_data() {
   const bool expected = !config.node.cluster_id.empty();
   log.log(expected ? obs::Level::warn : obs::Level::info, "data_new",
           {{"directory", config.data_dir},
-           {"cause", "the directory was empty: this node begins without data"},
+           {"cause", "the directory was empty, so this node starts without data"},
            {"fix",
-            "nothing at a first start; otherwise stop the node, and mount the disk that has its data, or "
-            "correct data_dir"}});
+            "this is normal at the first start; otherwise stop the node, then mount its data disk or correct "
+            "data_dir"}});
 }
 
 void NodeParts::tell_open_addresses(const NodeIdentity& identity) {
   const std::vector<std::string> open = open_addresses(config);
   registry.scope({{"cluster", identity.cluster_id}})
-      .gauge("esc_open_addresses", "Addresses at which clients of other machines need no login.")
+      .gauge("esc_open_addresses",
+             "Number of addresses on which remote clients have access without authentication.")
       .set(static_cast<std::int64_t>(open.size()));
   if (open.empty()) return;
   std::string all;

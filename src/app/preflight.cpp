@@ -145,12 +145,13 @@ void check_access_of_owner(const Config& config, std::vector<Finding>& findings)
   }
   for (const auto& [key, path, mode] : needs) {
     if (::faccessat(AT_FDCWD, path.c_str(), mode, AT_EACCESS) == 0 || errno != EACCES) continue;
-    findings.push_back({.grade = Grade::failure,
-                        .subject = "file access",
-                        .event = "",
-                        .says = fmt::format("the user {} owns data_dir, but cannot {} {} ({})", user,
-                                            mode == W_OK ? "write" : "read", path, key),
-                        .fix = "give that user access with chown or chmod, also to the directories above"});
+    findings.push_back(
+        {.grade = Grade::failure,
+         .subject = "file access",
+         .event = "",
+         .says = fmt::format("the user {} owns data_dir, but cannot {} {} ({})", user,
+                             mode == W_OK ? "write" : "read", path, key),
+         .fix = "give that user access to the path and its parent directories with chown or chmod"});
   }
 }
 

@@ -33,8 +33,8 @@ Finding judge_kernel(const MachineFacts& facts) {
   Finding finding{.subject = "kernel", .event = "", .says = fmt::format("Linux {}", facts.kernel)};
   if (std::pair(major, minor) >= kKernelMin) return finding;
   finding.grade = Grade::failure;
-  finding.says += fmt::format(", and escd needs {}.{} or newer", kKernelMin.first, kKernelMin.second);
-  finding.fix = "upgrade the kernel; Debian 12 has a new enough one";
+  finding.says += fmt::format(", but escd needs {}.{} or newer", kKernelMin.first, kKernelMin.second);
+  finding.fix = "upgrade the kernel; the kernel of Debian 12 is sufficient";
   return finding;
 }
 
@@ -55,15 +55,14 @@ struct FileSystem {
   std::string_view trouble;  // empty: none
   std::string_view fix;
 };
-constexpr std::string_view kInMemory = "everything there is lost at a reboot";
+constexpr std::string_view kInMemory = "all data is lost at a reboot";
 constexpr std::string_view kOnDisk = "choose a directory on a disk";
-constexpr std::string_view kElsewhere =
-    "whether a write lasts, and how long it takes, is up to another program";
+constexpr std::string_view kElsewhere = "write durability and latency depend on another program";
 constexpr std::string_view kLocal = "choose a directory on a local disk";
 constexpr std::array kFileSystems = {
     FileSystem{0x01021994, "tmpfs", kInMemory, kOnDisk},
     FileSystem{0x858458f6, "ramfs", kInMemory, kOnDisk},
-    FileSystem{0x794c7630, "overlayfs", "it belongs to the container, and is removed with it",
+    FileSystem{0x794c7630, "overlayfs", "the data is deleted together with the container",
                "mount a volume there"},
     FileSystem{0x6969, "NFS", kElsewhere, kLocal},
     FileSystem{0xff534d42, "CIFS", kElsewhere, kLocal},
@@ -83,28 +82,31 @@ Finding judge_unusable(const StoragePlace& place, const std::string& user) {
   const std::string make = fmt::format("sudo install -d -o {} -m 750 ", user);
   Finding finding{.grade = Grade::failure, .subject = place.key, .event = "", .says = place.path};
   if (!place.is_directory) {
-    finding.says += " is no directory";
-    finding.fix = "name a directory; it is made if need be";
+    finding.says += " is not a directory";
+    finding.fix = "specify a directory; escd creates it if necessary";
   } else if (place.read_only) {
     finding.says += " is on a file system that is mounted read-only";
-    finding.fix = "see dmesg: Linux does that when a disk fails; or name a directory on another disk";
+    finding.fix =
+        "see dmesg for disk errors, after which Linux remounts read-only; or choose a directory on another "
+        "disk";
   } else if (place.closed) {
-    finding.says = fmt::format("{} is below {}, where the user {} may not look", wanted, place.path, user);
-    finding.fix = "name a directory that this user can reach, such as /var/lib/escd";
+    finding.says = fmt::format("{} is below {}, which the user {} cannot access", wanted, place.path, user);
+    finding.fix = "choose a directory that this user can access, such as /var/lib/escd";
   } else if (wanted != place.path) {
     finding.says =
-        fmt::format("{} does not exist, and the user {} cannot make it in {}", wanted, user, place.path);
+        fmt::format("{} does not exist, and the user {} cannot create it in {}", wanted, user, place.path);
     finding.fix = make + wanted;
   } else if (place.contents == StoragePlace::Contents::data_of_escd) {
-    finding.says += fmt::format(" cannot be written to by the user {}, and holds data of escd", user);
-    finding.fix = fmt::format("start escd as the user that owns them, or: sudo chown -R {} {}", user, wanted);
-  } else if (place.contents == StoragePlace::Contents::nothing) {
-    finding.says += fmt::format(" is empty, and cannot be written to by the user {}", user);
+    finding.says += fmt::format(" is not writable by the user {}, and contains escd data", user);
     finding.fix =
-        fmt::format("if a disk belongs there, mount it; if the directory is new: {}{}", make, wanted);
+        fmt::format("start escd as the user that owns the data, or run sudo chown -R {} {}", user, wanted);
+  } else if (place.contents == StoragePlace::Contents::nothing) {
+    finding.says += fmt::format(" is empty, and is not writable by the user {}", user);
+    finding.fix =
+        fmt::format("if a disk belongs there, mount it; if the directory is new, run {}{}", make, wanted);
   } else {
-    finding.says += fmt::format(" cannot be written to by the user {}, and holds files of others", user);
-    finding.fix = fmt::format("name a directory of its own: {}{}escd, and {} = \"{}escd\"", make,
+    finding.says += fmt::format(" is not writable by the user {}, and contains unrelated files", user);
+    finding.fix = fmt::format("create a dedicated directory with {}{}escd, and set {} = \"{}escd\"", make,
                               wanted.ends_with('/') ? wanted : wanted + "/", place.key,
                               wanted.ends_with('/') ? wanted : wanted + "/");
   }
@@ -117,9 +119,10 @@ Finding judge_unmounted(const StoragePlace& place) {
       .grade = Grade::failure,
       .subject = place.key,
       .event = "",
-      .says = fmt::format("nothing is mounted at {}, and /etc/fstab has a disk for it", place.unmounted),
-      .fix = fmt::format("sudo mount {}; if the data shall be on this disk, remove the line from /etc/fstab",
-                         place.unmounted)};
+      .says = fmt::format("nothing is mounted at {}, but /etc/fstab lists a disk for it", place.unmounted),
+      .fix =
+          fmt::format("sudo mount {}; to store the data without that disk, remove the line from /etc/fstab",
+                      place.unmounted)};
 }
 
 Finding judge_place(const StoragePlace& place, std::uint64_t least_bytes, const std::string& user) {
@@ -138,8 +141,8 @@ Finding judge_place(const StoragePlace& place, std::uint64_t least_bytes, const 
   if (place.free_bytes < least_bytes) {
     finding.grade = Grade::risk;
     finding.event = "little_space";
-    finding.says += fmt::format(", and the write-ahead logs alone may take {}", memory_size(least_bytes));
-    finding.fix = "free some space, or name a directory on a larger disk";
+    finding.says += fmt::format(", but the write-ahead logs alone may take {}", memory_size(least_bytes));
+    finding.fix = "free some space, or choose a directory on a larger disk";
   }
   return finding;
 }
@@ -153,7 +156,7 @@ Finding judge_open_files(const Config& config, std::uint32_t cores, const Machin
   if (possible >= wanted) return finding;
   finding.grade = Grade::risk;
   finding.says =
-      fmt::format("{} allowed: room for {} clients on each core, and tuning.limits.connections_max is {}",
+      fmt::format("{} allowed, enough for {} clients per core, but tuning.limits.connections_max is {}",
                   facts.open_files_max, possible, wanted);
   finding.fix =
       "raise the limit (LimitNOFILE in the unit, ulimit -Hn in a shell), or lower "
@@ -170,7 +173,7 @@ Finding judge_locked_memory(const Config& config, std::uint32_t cores, const Mac
       .says = unlimited ? "no limit" : fmt::format("{} allowed", memory_size(facts.locked_bytes_max))};
   if (facts.locked_bytes_max >= wanted) return finding;
   finding.grade = Grade::advice;
-  finding.says += fmt::format(", {} are wanted: the kernel maps the log's memory anew for each write",
+  finding.says += fmt::format(", but {} is needed, so the kernel must map the WAL buffers for each write",
                               memory_size(wanted));
   finding.fix = "raise the limit (LimitMEMLOCK=infinity in the unit, ulimit -Hl in a shell)";
   return finding;
@@ -186,11 +189,11 @@ Finding judge_memory(const Config& config, std::uint32_t cores, const MachineFac
   const std::string_view whose = limited ? "the control group allows" : "the machine has";
   Finding finding{.subject = "memory",
                   .event = "little_memory",
-                  .says = fmt::format("{} {}, this configuration takes up to about {}", whose,
+                  .says = fmt::format("{} {}, and this configuration uses up to about {}", whose,
                                       memory_size(there), memory_size(needed))};
   if (there == 0 || there >= needed) return finding;
   finding.grade = Grade::risk;
-  finding.says += ": under load the kernel ends the process";
+  finding.says += ", so the kernel may kill the process under load";
   finding.fix =
       limited ? "raise the limit (MemoryMax in the unit, --memory of a container), or lower tuning.cores or "
                 "tuning.memory"
@@ -201,11 +204,11 @@ Finding judge_memory(const Config& config, std::uint32_t cores, const MachineFac
 Finding judge_clock(const MachineFacts& facts) {
   Finding finding{.subject = "clock", .event = "free_clock", .says = "synchronized"};
   if (facts.clock == ClockState::unknown)
-    finding.says = "this process may not ask whether it is synchronized";
+    finding.says = "this process is not permitted to query the synchronization status";
   if (facts.clock != ClockState::free) return finding;
   finding.grade = Grade::advice;
-  finding.says = "not synchronized: times of events and retention go by it";
-  finding.fix = "install chrony, or timedatectl set-ntp true";
+  finding.says = "not synchronized; record timestamps and retention depend on this clock";
+  finding.fix = "install chrony, or run timedatectl set-ntp true";
   return finding;
 }
 

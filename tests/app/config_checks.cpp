@@ -33,7 +33,7 @@ constexpr const char* kSecretInFile = "the secret from the file";
 // Node 1 of two. Node 2 does not run.
 Settings in_cluster(Settings more = {}) {
   more.insert(
-      {{"groups", "1"},
+      {{"raft_groups", "1"},
        {"cluster.id", "first"},
        {"cluster.secret", "the first of all secrets"},
        {"cluster.nodes", "1=127.0.0.2:{port0}/127.0.0.2:{port1},2=127.0.0.1:{port2}/127.0.0.1:{port3}"},
@@ -243,7 +243,7 @@ Checks identity_checks() {
        {true, "{dir}/logs"},
        ESC_OBSERVE(is_below(node, node.group().wal().options().directory, "{dir}/logs/"),
                    node.loop().log_directory)},
-      {"groups",
+      {"raft_groups",
        "2",
        {2, 2, 2},
        ESC_OBSERVE(node.group().options().groups, node.shard().options().groups, broker_of(node).groups)},
@@ -319,7 +319,7 @@ Checks listener_checks() {
                    node.broker().context().cluster().nodes().at(0).record.port)},
       {"kafka.tls", "true", "a", observe_handshake,
        with_tls({{"kafka.listeners", ""}, {"kafka.listen", "127.0.0.1:{port0}"}})},
-      {"kafka.login",
+      {"kafka.require_authentication",
        "true",
        {true, 401},
        ESC_OBSERVE(broker_of(node).rules_of(ListenerId(0)).needs_login, http_status(node, "/metrics")),
@@ -399,7 +399,7 @@ Checks listener_security_checks() {
   const Settings accepting =
       with_tls_in("kafka", {{"kafka.certificates", "accept"}, {"tls.client_ca_file", "{dir}/a.crt"}});
   return {
-      {"kafka.rights",
+      {"kafka.authorization",
        "on",
        {broker::RightsMode::on, 401},
        ESC_OBSERVE(broker_of(node).rights, http_status(node, "/metrics")),
@@ -457,7 +457,7 @@ Checks http_checks() {
        ESC_OBSERVE(site_of(node).access.read, site_of(node).access.changes),
        public_address},
       {"http.allow_metrics", "true", 200, ESC_OBSERVE(http_status(node, "/metrics")),
-       with_http({{"kafka.login", "true"}})},
+       with_http({{"kafka.require_authentication", "true"}})},
       {"http.host_names", "proxy, node", 200, ESC_OBSERVE(http_status(node, "/")), with_http()},
       {"http.consumer_idle_ms", "7s", 7 * kSecond, ESC_OBSERVE(site_of(node).consumer_idle)},
   };
@@ -521,7 +521,7 @@ Checks raft_group_checks() {
   return {
       {"tuning.retention_check_interval_ms", "7s", 7 * kSecond,
        ESC_OBSERVE(node.group().options().retention_interval)},
-      {"tuning.batch.events_max", "77", 77, ESC_OBSERVE(node.group().options().batch_events_max)},
+      {"tuning.batch.records_max", "77", 77, ESC_OBSERVE(node.group().options().batch_events_max)},
       {"tuning.batch.delay_us", "7ms", 7 * kMillisecond, ESC_OBSERVE(node.group().options().batch_delay)},
       {"tuning.batch.frame_bytes_max",
        "384KiB",
@@ -553,11 +553,11 @@ Checks raft_group_checks() {
 
 Checks network_checks() {
   // The peer address is 127.0.0.2, and the first address of the device lo is 127.0.0.1.
-  const Settings udp = in_cluster({{"tuning.net.lane", "udp"}, {"tuning.net.lane_port", "0"}});
+  const Settings udp = in_cluster({{"tuning.net.datagram_path", "udp"}, {"tuning.net.datagram_port", "0"}});
   const Settings local =
-      in_cluster({{"tuning.net.lane_address", "127.0.0.1"}, {"tuning.net.lane_port", "0"}});
+      in_cluster({{"tuning.net.datagram_address", "127.0.0.1"}, {"tuning.net.datagram_port", "0"}});
   Settings local_udp = local;
-  local_udp["tuning.net.lane"] = "udp";
+  local_udp["tuning.net.datagram_path"] = "udp";
   return {
       {"tuning.net.zero_copy_send", "auto", true, ESC_OBSERVE(node.loop().zero_copy_bytes_min > 0)},
       {"tuning.net.busy_poll",
@@ -565,12 +565,16 @@ Checks network_checks() {
        0,
        ESC_OBSERVE(node.loop().poll_cards),
        {{"tuning.pin", "require"}, {"tuning.idle", "spin"}}},
-      {"tuning.net.lane", "udp", true, ESC_OBSERVE(lane_of(node).port != 0), local},
-      {"tuning.net.lane_device", "lo", "127.0.0.1", ESC_OBSERVE(io::ipv4_text(lane_of(node).ip)), udp},
-      {"tuning.net.lane_address", "127.0.0.1", "127.0.0.1", ESC_OBSERVE(io::ipv4_text(lane_of(node).ip)),
+      {"tuning.net.datagram_path", "udp", true, ESC_OBSERVE(lane_of(node).port != 0), local},
+      {"tuning.net.datagram_device", "lo", "127.0.0.1", ESC_OBSERVE(io::ipv4_text(lane_of(node).ip)), udp},
+      {"tuning.net.datagram_address", "127.0.0.1", "127.0.0.1", ESC_OBSERVE(io::ipv4_text(lane_of(node).ip)),
        udp},
-      {"tuning.net.lane_port", "{udp}", "{udp}", ESC_OBSERVE(lane_of(node).port), local_udp},
-      {"tuning.net.lane_zero_copy", "true", true, observe_lane_zero_copy, {{"tuning.net.lane", "xdp"}}},
+      {"tuning.net.datagram_port", "{udp}", "{udp}", ESC_OBSERVE(lane_of(node).port), local_udp},
+      {"tuning.net.datagram_zero_copy",
+       "true",
+       true,
+       observe_lane_zero_copy,
+       {{"tuning.net.datagram_path", "xdp"}}},
   };
 }
 

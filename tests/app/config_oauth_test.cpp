@@ -41,7 +41,7 @@ TEST(OauthConfig, errors_name_the_key) {
       {kListedIssuer + "name = 'b'\n[kafka]\nmechanisms = 'OAUTHBEARER'", "OAUTHBEARER needs an issuer"},
       {kListedIssuer, "entry 1: name is missing"},
       {kListedIssuer + "name = 'a/b'", "oauth.issuers[a/b].name must be"},
-      {kListedIssuer + "name = 7", "entry 1: name: not a text"},
+      {kListedIssuer + "name = 7", "entry 1: name: not a quoted string"},
       {kListedIssuer + "client_secret = 'hidden'", "entry 1: client_secret: unknown key"},
       {kFirstIssuer + kListedIssuer + "name = 'sso'", "name is used twice"},
       {kListedIssuer + "name = 'b'\n" + kListedIssuer + "name = 'c'",

@@ -162,7 +162,7 @@ TEST(ConfigText, a_rejection_says_why_a_likely_form_is_not_possible) {
   EXPECT_TRUE(contains(refusal_of_text("cluster.nodes = '0=a:1/a:2'"), "0 means \"no node\""));
   EXPECT_TRUE(contains(refusal_of_text("DATA_DIR = '/x'"), "lower case: data_dir"));
   EXPECT_TRUE(contains(refusal_of_text("[Kafka]\nlogin = true"), "lower case: kafka"));
-  EXPECT_TRUE(contains(refusal_of_text("kafka.cut_off = 'serve'"), "esctl config set kafka.cut_off="));
+  EXPECT_TRUE(contains(refusal_of_text("kafka.cut_off = 'serve'"), "esctl config set kafka.when_isolated="));
 }
 
 TEST_F(ConfigFile, a_secret_keeps_hidden_bytes_and_gets_a_warning) {
@@ -187,10 +187,10 @@ TEST(ConfigText, unknown_keys_name_file_line_key_and_a_suggestion) {
 TEST(ConfigText, wrong_types_name_the_value_and_what_is_accepted) {
   EXPECT_TRUE(
       contains(refusal_of_text("[tuning]\ncores = \"two\"\n"),
-               "escd.toml:2: tuning.cores = \"two\": not understood; accepted: an integer from 0 to 64"));
-  EXPECT_TRUE(contains(refusal_of_text("[tuning]\ncores = 2.5\n"), "tuning.cores = 2.5: not understood"));
+               "escd.toml:2: tuning.cores = \"two\": invalid value; accepted: an integer from 0 to 64"));
+  EXPECT_TRUE(contains(refusal_of_text("[tuning]\ncores = 2.5\n"), "tuning.cores = 2.5: invalid value"));
   EXPECT_TRUE(contains(refusal_of_text("[topics]\nauto_create = 1\n"), "accepted: true, false"));
-  EXPECT_TRUE(contains(refusal_of_text("data_dir = 5\n"), "data_dir = 5: not a text in quotes"));
+  EXPECT_TRUE(contains(refusal_of_text("data_dir = 5\n"), "data_dir = 5: not a quoted string"));
   EXPECT_TRUE(contains(refusal_of_text("[log]\nlevel = \"loud\"\n"),
                        "accepted: \"error\", \"warn\", \"info\", \"debug\""));
   EXPECT_TRUE(contains(refusal_of_text("tuning = 5\n"), "this is a section; write [tuning]"));
@@ -228,10 +228,10 @@ TEST(ConfigText, broken_toml_names_the_line) {
 }
 
 TEST(ConfigText, what_is_not_toml_comes_with_a_hint) {
-  EXPECT_TRUE(contains(refusal_of_text("[admin] listen = \"10.0.0.1:9644\"\n"),
-                       "[admin] stands on a line of its own"));
+  EXPECT_TRUE(
+      contains(refusal_of_text("[admin] listen = \"10.0.0.1:9644\"\n"), "put [admin] on its own line"));
   EXPECT_TRUE(contains(refusal_of_text("[kafka]\nlisten = 127.0.0.1:9092\n"), "escd.toml:2:"));
-  EXPECT_TRUE(contains(refusal_of_text("[kafka]\nlisten = 127.0.0.1:9092\n"), "texts stand in quotes"));
+  EXPECT_TRUE(contains(refusal_of_text("[kafka]\nlisten = 127.0.0.1:9092\n"), "strings must be quoted"));
 }
 
 TEST(ConfigLoad, defaults_need_only_a_data_directory) {
@@ -240,7 +240,7 @@ TEST(ConfigLoad, defaults_need_only_a_data_directory) {
   EXPECT_EQ(config->wal_dir, "/tmp/x");
   EXPECT_EQ(config->kafka.listen, (HostPort{"127.0.0.1", 9092}));
   EXPECT_EQ(config->profile, "laptop");
-  EXPECT_TRUE(contains(refusal_of({}), "data_dir is not set: say where to store data with --data DIR"));
+  EXPECT_TRUE(contains(refusal_of({}), "data_dir is not set: pass --data DIR"));
 }
 
 TEST(ConfigLoad, every_built_in_profile_is_valid) {
@@ -300,7 +300,7 @@ TEST_F(ConfigFile, a_missing_file_is_named) {
 TEST(ConfigLoad, overrides_name_the_option) {
   EXPECT_TRUE(
       contains(refusal_of(with({{"tuning.cores", "many", "--cores"}})),
-               "--cores (tuning.cores) = \"many\": not understood; accepted: an integer from 0 to 64"));
+               "--cores (tuning.cores) = \"many\": invalid value; accepted: an integer from 0 to 64"));
   EXPECT_TRUE(contains(refusal_of(with({{"tuning.coers", "1", "--set"}})), "did you mean tuning.cores?"));
 }
 
@@ -325,7 +325,7 @@ TEST(ConfigLoad, impossible_combinations_are_refused) {
   EXPECT_TRUE(
       contains(refusal_of(with({{"tuning.memory.receive_buffer_count", "100", "--set"}})), "use 64 or 128"));
   EXPECT_TRUE(contains(refusal_of(with({{"tuning.idle", "spin", "--idle"}, {"tuning.pin", "off", "--pin"}})),
-                       "needs a CPU of its own"));
+                       "needs a dedicated CPU"));
   EXPECT_TRUE(
       contains(refusal_of(with({{"tuning.cpu_list", "1", "--set"}, {"tuning.cores", "2", "--cores"}})),
                "names only 1"));
@@ -358,7 +358,7 @@ TEST(ConfigFormat, what_was_changed_while_the_node_ran_is_in_effect) {
   const std::string text =
       format_config(config, {{.key = "topics.default_partitions", .name = "num.partitions", .value = "7"}});
   EXPECT_TRUE(contains(text, "\ndefault_partitions = 7\n")) << text;
-  EXPECT_TRUE(contains(text, "num.partitions; the configuration says 3.\n")) << text;
+  EXPECT_TRUE(contains(text, "num.partitions); the static value is 3.\n")) << text;
 }
 
 // The defaults in config.h and the laptop profile say the same in two places; this keeps them together.
@@ -425,9 +425,9 @@ TEST(ConfigCluster, ids_and_addresses_are_unique_and_usable) {
   EXPECT_TRUE(contains(refusal("1=a:1/a:2,1=b:1/b:2"), "id = 1 appears twice"));
   EXPECT_TRUE(contains(refusal("1=a:1/a:2,2=a:1/b:2"), "peer of node 1 and peer of node 2 are both \"a:1\""));
   EXPECT_TRUE(contains(refusal("1=a:1/a:1,2=b:1/b:2"), "peer of node 1 and kafka of node 1 are both"));
-  EXPECT_TRUE(contains(refusal("1=a:0/a:2"), "it cannot be chosen at start"));
-  EXPECT_TRUE(contains(refusal("1=0.0.0.0:1/a:2"), "nobody can connect to that"));
-  EXPECT_TRUE(contains(refusal("-1=a:1/a:2"), "id = -1 is no node number"));
+  EXPECT_TRUE(contains(refusal("1=a:0/a:2"), "port 0 cannot be advertised"));
+  EXPECT_TRUE(contains(refusal("1=0.0.0.0:1/a:2"), "a wildcard address cannot be advertised"));
+  EXPECT_TRUE(contains(refusal("-1=a:1/a:2"), "id = -1 is not a valid node id"));
   EXPECT_TRUE(contains(refusal("1=a:1"), "is not ID=PEER/KAFKA; accepted: tables such as"));
   EXPECT_TRUE(contains(refusal("1=a/b:2"), "node 1: peer = \"a\""));
   EXPECT_TRUE(
@@ -449,7 +449,7 @@ TEST(ConfigCluster, an_even_number_of_nodes_or_one_is_allowed_with_a_warning) {
   const auto two = load_config(cluster_with({{"cluster.nodes", "1=a:1/a:2,2=b:1/b:2", "--set"}}));
   ASSERT_TRUE(two.has_value()) << two.error().message;
   ASSERT_EQ(config_warnings(*two).size(), 1u);
-  EXPECT_TRUE(contains(config_warnings(*two)[0], "as many may fail as of 1"));
+  EXPECT_TRUE(contains(config_warnings(*two)[0], "no more failures than a cluster of 1"));
   const auto one = load_config(cluster_with({{"cluster.nodes", "1=a:1/a:2", "--set"}}));
   ASSERT_TRUE(one.has_value()) << one.error().message;
   EXPECT_EQ(config_warnings(*one).size(), 1u);
@@ -467,9 +467,9 @@ TEST(ConfigCluster, a_node_that_joins_needs_somebody_to_join) {
 
 TEST(ConfigCluster, clients_are_sent_where_the_node_listens) {
   EXPECT_TRUE(contains(refusal_of(cluster_with({{"kafka.listen", "10.0.0.1:9999", "--kafka"}})),
-                       "is not where clients are sent, \"10.0.0.1:9092\""));
+                       "differs from the advertised address \"10.0.0.1:9092\""));
   EXPECT_TRUE(contains(refusal_of(cluster_with({{"kafka.advertise", "10.0.0.9:9092", "--advertise"}})),
-                       "the other nodes tell clients \"10.0.0.1:9092\""));
+                       "the other nodes advertise \"10.0.0.1:9092\""));
   EXPECT_TRUE(contains(refusal_of(cluster_with({{"kafka.listen", "10.0.0.1:9192", "--kafka"}})),
                        "is the peer address of this node"));
   // Every address, with the right port; and a port that is forwarded.
@@ -483,7 +483,7 @@ TEST(ConfigCluster, clients_are_sent_where_the_node_listens) {
 
 TEST(Config, nobody_is_told_to_connect_to_every_address) {
   EXPECT_TRUE(contains(refusal_of(with({{"kafka.advertise", "0.0.0.0:9092", "--advertise"}})),
-                       "is no address to connect to"));
+                       "is a wildcard address, and"));
   // The node tells one of its own, and warns.
   EXPECT_TRUE(load_config(with({{"kafka.listen", "0.0.0.0:9092", "--kafka"},
                                 {"kafka.advertise", "0.0.0.0:9092", "--advertise"}}))
@@ -658,7 +658,7 @@ listeners = [{ name = "a", listen = "127.0.0.1:9093", login = true },
   EXPECT_TRUE(contains(refusal_of_text("[kafka]\nlogin = \"yes\"\n"), "accepted: true, false"));
   EXPECT_TRUE(contains(
       refusal_of_text("[kafka]\nlisteners = [{ name = \"a\", listen = \"a:1\", login = \"yes\" }]\n"),
-      "entry 1: not understood: login"));
+      "entry 1: invalid value for login"));
 }
 
 TEST(Config, tokens_count_only_with_their_issuer_their_purpose_and_one_source_of_keys) {
@@ -680,7 +680,7 @@ TEST(Config, tokens_count_only_with_their_issuer_their_purpose_and_one_source_of
     EXPECT_TRUE(load_config(by_address(url)).has_value()) << url;
   for (const char* const url : {"http://id.example/keys", "https://", "https://id.example:x/", "https://a b/",
                                 "https://me@id.example/", "id.example"})
-    EXPECT_TRUE(contains(refusal_of(by_address(url)), "by https://HOST[:PORT]/PATH only")) << url;
+    EXPECT_TRUE(contains(refusal_of(by_address(url)), "the form https://HOST[:PORT]/PATH")) << url;
   EXPECT_TRUE(contains(refusal_of(with_tokens({file})), "oauth.issuer and oauth.audience are both needed"));
   EXPECT_TRUE(load_config(with_tokens({audience})).value().oauth.needs_discovery());
 }
@@ -690,13 +690,13 @@ TEST(Config, a_listener_that_clients_could_not_use_is_refused_with_the_fix) {
     return refusal_of(with({{"kafka.listeners", std::move(listeners), "--set"}}));
   };
   EXPECT_TRUE(contains(refusal("a=127.0.0.1:9093/tls"), "tls.certificate_file and tls.key_file"));
-  EXPECT_TRUE(
-      contains(refusal_of(with({{"admin.tls", "true", "--set"}})), "admin.tls = true: name the PEM files"));
-  EXPECT_TRUE(contains(refusal("a=0.0.0.0:9093"), "the one address that its clients use"));
-  EXPECT_TRUE(contains(refusal("a=127.0.0.1:9093/0.0.0.0:9093"), "clients cannot connect to that"));
-  EXPECT_TRUE(contains(refusal("a=127.0.0.1:0"), "choose one"));
-  EXPECT_TRUE(contains(refusal("a=127.0.0.1:9092"), "give each a port of its own"));
-  EXPECT_TRUE(contains(refusal("a=127.0.0.1:9093,a=127.0.0.1:9094"), "a is there twice"));
+  EXPECT_TRUE(contains(refusal_of(with({{"admin.tls", "true", "--set"}})),
+                       "admin.tls = true requires a certificate"));
+  EXPECT_TRUE(contains(refusal("a=0.0.0.0:9093"), "must be exactly one address"));
+  EXPECT_TRUE(contains(refusal("a=127.0.0.1:9093/0.0.0.0:9093"), "cannot connect to a wildcard address"));
+  EXPECT_TRUE(contains(refusal("a=127.0.0.1:0"), "set a fixed port"));
+  EXPECT_TRUE(contains(refusal("a=127.0.0.1:9092"), "give each its own port"));
+  EXPECT_TRUE(contains(refusal("a=127.0.0.1:9093,a=127.0.0.1:9094"), "a appears twice"));
   EXPECT_TRUE(contains(refusal("a b=127.0.0.1:9093"), "letters, digits"));
   EXPECT_TRUE(contains(refusal("a=127.0.0.1"), "the port is missing"));
   EXPECT_TRUE(
@@ -708,9 +708,8 @@ TEST(ConfigCluster, a_listener_names_each_node_so_that_its_clients_find_them) {
   const auto with_listener = [](std::string listener) {
     return cluster_with({{"kafka.listeners", std::move(listener), "--set"}});
   };
-  EXPECT_TRUE(
-      contains(refusal_of(with_listener("a=0.0.0.0:9093/1@a:9093/2@b:9093")), "does not so with node 3"));
-  EXPECT_TRUE(contains(refusal_of(with_listener("a=0.0.0.0:9093/a:9093")), "does not so with node 1"));
+  EXPECT_TRUE(contains(refusal_of(with_listener("a=0.0.0.0:9093/1@a:9093/2@b:9093")), "node 3 is missing"));
+  EXPECT_TRUE(contains(refusal_of(with_listener("a=0.0.0.0:9093/a:9093")), "node 1 is missing"));
   const auto config = load_config(with_listener("a=0.0.0.0:9093/2@b:9093/1@a:9093/3@c:9093"));
   ASSERT_TRUE(config.has_value()) << config.error().message;
   EXPECT_TRUE(
@@ -726,15 +725,15 @@ TEST(ConfigCluster, a_short_secret_is_refused_without_showing_it) {
 
 TEST(ConfigCluster, election_timeouts_that_elect_for_nothing_are_refused) {
   EXPECT_TRUE(contains(refusal_of(with({{"tuning.raft.heartbeat_ms", "100", "--set"}})),
-                       "tuning.raft.election_min_ms = 250: at least 3 heartbeats"));
-  EXPECT_TRUE(
-      contains(refusal_of(with({{"tuning.raft.election_max_ms", "260", "--set"}})),
-               "tuning.raft.election_max_ms = 260: at least election_min_ms 250 + heartbeat_ms 50 = 300"));
+                       "tuning.raft.election_min_ms = 250: must be at least 3 x heartbeat"));
+  EXPECT_TRUE(contains(
+      refusal_of(with({{"tuning.raft.election_max_ms", "260", "--set"}})),
+      "tuning.raft.election_max_ms = 260: must be at least election_min_ms 250 + heartbeat_ms 50 = 300"));
 }
 
 TEST(ConfigConsumerGroups, a_session_outlasts_heartbeats_that_are_late) {
   EXPECT_TRUE(contains(refusal_of(with({{"tuning.consumer_groups.session_timeout_ms", "1s", "--set"}})),
-                       "tuning.consumer_groups.session_timeout_ms = 1000: at least 3 heartbeats"));
+                       "tuning.consumer_groups.session_timeout_ms = 1000: must be at least 3 x heartbeat"));
 }
 
 std::expected<CommandLine, CommandLineExit> parse(std::vector<const char*> arguments) {

@@ -121,10 +121,10 @@ TEST_F(DataDirectoryTest, a_wrong_id_can_be_corrected_as_long_as_nothing_is_stor
 TEST_F(DataDirectoryTest, the_directory_of_another_node_or_cluster_is_refused) {
   EXPECT_EQ(refusal(member(2)), "");
   make_groups(3);
-  EXPECT_NE(refusal(member(3)).find("belongs to node 2, the configuration says node.id = 3"),
+  EXPECT_NE(refusal(member(3)).find("belongs to node 2, but the configuration has node.id = 3"),
             std::string::npos);
   EXPECT_NE(
-      refusal(member(2, "test")).find("belongs to cluster prod, the configuration says cluster.id = test"),
+      refusal(member(2, "test")).find("belongs to cluster prod, but the configuration has cluster.id = test"),
       std::string::npos);
 }
 
@@ -165,7 +165,7 @@ TEST_F(DataDirectoryTest, the_configuration_does_not_change_the_number_of_groups
   EXPECT_EQ(refusal(member(1)), "");
   Config more = member(1);
   more.groups = 4;
-  EXPECT_NE(refusal(more).find("groups = 4, but this directory has 3"), std::string::npos);
+  EXPECT_NE(refusal(more).find("raft_groups = 4, but the data directory has 3"), std::string::npos);
 }
 
 TEST_F(DataDirectoryTest, a_new_node_takes_the_number_of_groups_that_its_cluster_has) {
@@ -191,7 +191,7 @@ TEST_F(DataDirectoryTest, a_cluster_that_got_more_groups_takes_the_configuration
     EXPECT_EQ(directory->identity().later_groups, 2u);
   }
   config.groups = 4;
-  EXPECT_NE(refusal(config).find("groups = 4, but this directory has 5"), std::string::npos);
+  EXPECT_NE(refusal(config).find("raft_groups = 4, but the data directory has 5"), std::string::npos);
 }
 
 TEST_F(DataDirectoryTest, a_flipped_bit_of_the_identity_is_found) {
@@ -242,8 +242,8 @@ TEST_F(DataDirectoryTest, an_identity_without_a_checksum_has_to_fit_the_groups_b
   for (const std::uint32_t groups : {3U, 5U}) {
     make_groups(groups);
     write_identity_text(kOfRelease010);
-    EXPECT_NE(refusal(member(1)).find("says groups = 4, but there are directories of " +
-                                      std::to_string(groups) + " groups"),
+    EXPECT_NE(refusal(member(1)).find("has groups = 4, but the number of Raft group directories is " +
+                                      std::to_string(groups) + ":"),
               std::string::npos)
         << refusal(member(1));
   }

@@ -31,7 +31,7 @@ topo::Plan two_cores() {
 
 TEST(LanePlan, each_core_has_the_next_port_of_the_peer_address) {
   const std::string text = format_network_plan(with_lane(LanePort::udp), two_cores(), false);
-  EXPECT_NE(text.find("Lane between nodes  udp on lo "), std::string::npos) << text;
+  EXPECT_NE(text.find("Datagram path       udp on lo "), std::string::npos) << text;
   EXPECT_NE(text.find("    1     0  any    127.0.0.1:9401\n"), std::string::npos) << text;
 }
 
@@ -42,15 +42,15 @@ TEST(LanePlan, a_node_that_stays_on_tcp_says_why_and_what_helps) {
   no_card.tuning.net.lane_device = "ffff:ff:1f.7";
   no_card.tuning.net.lane_address = "127.0.0.9";
   for (const auto& [config, word] :
-       {std::pair{alone, "names no other node"},
+       {std::pair{alone, "lists no other node"},
         std::pair{with_lane(LanePort::udp, "::1"), "has no IPv4 address"},
-        std::pair{with_lane(LanePort::xdp), "lo is no Ethernet card"}, std::pair{no_card, ""}}) {
+        std::pair{with_lane(LanePort::xdp), "lo is not an Ethernet interface"}, std::pair{no_card, ""}}) {
     const LanePlan plan = plan_lane(config, two_cores());
     const auto [cause, fix] = cause_and_fix(plan.why_not);
     EXPECT_EQ(plan.port, LanePort::off);
     EXPECT_NE(cause.find(word), std::string::npos) << plan.why_not;
     EXPECT_FALSE(fix.empty()) << plan.why_not;
-    EXPECT_NE(format_network_plan(config, two_cores(), false).find("all goes by TCP: " + plan.why_not),
+    EXPECT_NE(format_network_plan(config, two_cores(), false).find("uses only TCP: " + plan.why_not),
               std::string::npos);
   }
 }
@@ -62,10 +62,10 @@ TEST(LanePlan, what_can_never_work_is_a_mistake_of_the_configuration) {
   };
   Config config = with_lane(LanePort::dpdk);
   config.tuning.net.lane_port = 0;
-  EXPECT_NE(problems(config).find("needs tuning.net.lane_device"), std::string::npos);
-  EXPECT_NE(problems(config).find("lane_port = 0 is for"), std::string::npos);
+  EXPECT_NE(problems(config).find("requires tuning.net.datagram_device"), std::string::npos);
+  EXPECT_NE(problems(config).find("datagram_port = 0 requires"), std::string::npos);
   config.tuning.net.lane_address = "10.0.0.1/24";
-  EXPECT_NE(problems(config).find("write an IPv4 address"), std::string::npos);
+  EXPECT_NE(problems(config).find("must be an IPv4 address"), std::string::npos);
 }
 
 }  // namespace

@@ -71,12 +71,12 @@ TEST(Requirements, nobody_is_told_to_give_away_what_belongs_to_others) {
   facts.user = "escd";
   StoragePlace& place = facts.places[0];
   place = {.key = "data_dir", .path = "/", .wanted = "/data/d", .writable = false};
-  EXPECT_EQ(only_trouble(facts).says, "/data/d does not exist, and the user escd cannot make it in /");
+  EXPECT_EQ(only_trouble(facts).says, "/data/d does not exist, and the user escd cannot create it in /");
   EXPECT_EQ(only_trouble(facts).fix, "sudo install -d -o escd -m 750 /data/d");
   place = {.key = "data_dir", .path = "/srv", .wanted = "/srv", .writable = false};
-  EXPECT_EQ(
-      only_trouble(facts).fix,
-      "name a directory of its own: sudo install -d -o escd -m 750 /srv/escd, and data_dir = \"/srv/escd\"");
+  EXPECT_EQ(only_trouble(facts).fix,
+            "create a dedicated directory with sudo install -d -o escd -m 750 /srv/escd, and set data_dir = "
+            "\"/srv/escd\"");
   place.contents = StoragePlace::Contents::nothing;
   EXPECT_TRUE(only_trouble(facts).fix.starts_with("if a disk belongs there, mount it"))
       << only_trouble(facts).fix;
@@ -86,7 +86,7 @@ TEST(Requirements, nobody_is_told_to_give_away_what_belongs_to_others) {
   EXPECT_NE(only_trouble(facts).says.find("read-only"), std::string::npos);
   place = {
       .key = "data_dir", .path = "/srv/otto", .wanted = "/srv/otto/d", .writable = false, .closed = true};
-  EXPECT_NE(only_trouble(facts).says.find("may not look"), std::string::npos);
+  EXPECT_NE(only_trouble(facts).says.find("cannot access"), std::string::npos);
   EXPECT_EQ(only_trouble(facts).fix.find("otto"), std::string::npos) << only_trouble(facts).fix;
 }
 

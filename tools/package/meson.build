@@ -1,15 +1,17 @@
-# What `meson install` puts beside the programs; tools/package/build makes the Debian package of it.
+# The files that `meson install` installs in addition to the programs. tools/package/build turns them into the Debian package.
 places = {'bindir': get_option('prefix') / get_option('bindir'), 'sysconfdir': get_option('prefix') / get_option('sysconfdir')}
 unit_directory = get_option('prefix') / 'lib' / 'systemd' / 'system'
 configure_file(input: 'escd.service.in', output: 'escd.service', configuration: places, install_dir: unit_directory)
 install_data('escd.conf', install_dir: get_option('prefix') / 'lib' / 'sysusers.d')
-# Never over what an operator has written.
+# The script never overwrites an existing configuration file.
 meson.add_install_script('install_config', meson.current_source_dir() / 'escd.toml', places['sysconfdir'] / 'escd' / 'escd.toml')
 
 documents = get_option('datadir') / 'doc' / 'escd'
 install_data('copyright', install_dir: documents)
 install_data('../../CHANGELOG.md', install_dir: documents)
-install_data('lane.conf', install_dir: get_option('datadir') / 'escd')
+install_data('kernel-bypass.conf', install_dir: get_option('datadir') / 'escd')
+# Earlier releases installed the drop-in under this name.
+install_symlink('lane.conf', pointing_to: 'kernel-bypass.conf', install_dir: get_option('datadir') / 'escd')
 install_subdir('monitoring', install_dir: get_option('datadir') / 'escd')
 install_subdir('../../docs', install_dir: documents, strip_directory: true, exclude_directories: ['man', 'decisions'])
 
@@ -27,8 +29,8 @@ foreach program : ['esctl', 'esc-bench']
   install_symlink(program + '.fish', pointing_to: 'escd.fish', install_dir: fish_completions)
 endforeach
 
-# Programs are built without go-md2man, too. The pages can be asked for all the same: tools/install_deps package installs it, perhaps
-# after this file was read.
+# The programs build without go-md2man. The manual page targets always exist, because `tools/install_deps package` may install
+# go-md2man after Meson has read this file.
 manuals = []
 foreach page : ['escd.8', 'escd.toml.5', 'esctl.1', 'esc-bench.1']
   manuals += custom_target(page, input: meson.project_source_root() / 'docs' / 'man' / page + '.md', output: page,

@@ -3,7 +3,8 @@
 // Sources, later ones win: built-in defaults, the profile (tuning/<name>.toml), the configuration
 // file, command-line options. Key names in the file are the field names below: the field
 // `config.tuning.wal.segment_bytes` is `segment_bytes` under `[tuning.wal]`. A plain integer is in the
-// unit of the key's name; text with a unit ("64MiB", "10ms", "7d") is accepted everywhere.
+// unit of the key's name; text with a unit ("64MiB", "10ms", "7d") is accepted everywhere. The keys
+// in esc/base/setting_aliases.h have two names.
 //
 // After `load_config` succeeded every field is within its range and every relation between fields holds
 // (`validate`), so nobody below needs to check again.
@@ -116,9 +117,9 @@ struct ListenerConfig : ListenerSecurity {
   std::vector<Told> advertise;  // what its clients are told: in a cluster of every node
   friend bool operator==(const ListenerConfig&, const ListenerConfig&) = default;
 };
-// "name=listen/advertise/tls/login/certificates=accept,...": the list in one line, as --set takes it. Of a
-// cluster: "name=listen/1@advertise/2@advertise/tls/login,...". A value with '/' or ',' is in double quotes,
-// and a quote in it is doubled: key_file="/etc/escd/a.key".
+// "name=listen/advertise/tls/require_authentication/certificates=accept,...": the list in one line, as --set
+// takes it. Of a cluster: "name=listen/1@advertise/2@advertise/tls/require_authentication,...". A value with
+// '/' or ',' is in double quotes, and a quote in it is doubled: key_file="/etc/escd/a.key".
 [[nodiscard]] Result<std::vector<ListenerConfig>> parse_listeners(std::string_view text);
 
 // Whether ACLs are ignored, only evaluated for the log, or enforced.
