@@ -66,20 +66,20 @@ def see_newest(hand: Hand) -> None:
 
 def send(hand: Hand) -> None:
     open_topic(hand, "notes")
-    hand.click("button", "Send an event")
+    hand.click("button", "Produce a record")
     hand.write(hand.page.get_by_label("Key", exact=True), "7")
     hand.write(hand.page.get_by_label("Value", exact=True), "paid")
-    confirm(hand, "Send an event")
+    confirm(hand, "Produce a record")
     hand.see("Stored in partition")
 
 
 def see_lag(hand: Hand) -> None:
-    hand.click("link", "Groups")
+    hand.click("link", "Consumer groups")
     hand.page.get_by_role("row").filter(has_text=GROUP).wait_for()
 
 
 def reset(hand: Hand) -> None:
-    hand.click("link", "Groups")
+    hand.click("link", "Consumer groups")
     hand.click("link", GROUP)
     hand.click("button", "Reset offsets")
     confirm(hand, "Reset offsets")
@@ -103,10 +103,10 @@ def keep_a_week(hand: Hand) -> None:
 
 
 HERE: dict[str, Task] = {
-    "check that all nodes are up": lambda hand: hand.see("3 nodes answer"),
+    "check that all nodes are up": lambda hand: hand.see("3 of 3 nodes are up"),
     "view the newest record of a topic": see_newest,
-    "find a record by a word": search_by("With the text", "Meier", GIFT),
-    "find it by two fields": search_by("Where", "status = DECLINED and total > 5000", STOLEN),
+    "find a record by a word": search_by("Contains text", "Meier", GIFT),
+    "find it by two fields": search_by("Filter", "status = DECLINED and total > 5000", STOLEN),
     "view records since a time": search_by("From", "", SHIFT),
     "produce a record": send,
     "view consumer lag": see_lag,

@@ -137,7 +137,7 @@ class Check:
             Step("profiles", "the release binary accepts every tuning profile", run_profiles,
                  "reproduce with: build/release/escd --data DIR --profile NAME --check-config", 1, ("release",)),
             Step("sim", f"the simulator: {SEEDS_FRESH} fresh seeds, fixed seeds, seeds that failed once, injected bugs", run_simulator,
-                 "replay: build/release/escsim --seed S --logs; an injected bug: --seed S --plant NAME", 25, ("release",)),
+                 "replay: build/release/escsim --seed S --logs; an injected bug: --seed S --inject NAME", 25, ("release",)),
             Step("released", "the earlier releases from git history, for the upgrade tests", build_released,
                  "reproduce with: tools/build released-VERSION; in a shallow clone first: git fetch --unshallow", 15),
             Step("package", "the Debian package under systemd in bare Debian 12 and 13; the console built by Debian 12's Node.js; "

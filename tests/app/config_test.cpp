@@ -586,7 +586,7 @@ TEST_F(ConfigFile, wrong_security_settings_name_their_listener) {
            {"mechanisms=PLAIN", "a: mechanisms: PLAIN and OAUTHBEARER would send secrets unencrypted"},
            {"mechanisms=OAUTHBEARER/tls/certificate_file=c", "a: mechanisms: OAUTHBEARER needs an issuer"},
            {"principal_from=email", "a: principal_from: unknown source"},
-           {"principal_rules=CN", "a: principal_rules: rules begin with RULE:"}}) {
+           {"principal_rules=CN", "a: principal_rules: expected RULE: or DEFAULT"}}) {
     const std::string found =
         refusal_of(with({{"kafka.listeners", "a=192.0.2.1:9093/" + settings, "--set"}}));
     EXPECT_TRUE(contains(found, problem)) << found;
@@ -619,7 +619,7 @@ principal_rules = 'RULE:^CN=([^,]+),.*$/$1/L, DEFAULT'
   EXPECT_TRUE(contains(refusal(std::string(kBegin)), "tls.client_ca_file"));
   EXPECT_TRUE(
       contains(refusal(std::string(kBegin) + "client_ca_file = \"/ca.pem\"\nprincipal_rules = \"CN\"\n"),
-               "tls.principal_rules: rules begin with RULE:"));
+               "tls.principal_rules: expected RULE: or DEFAULT"));
   EXPECT_TRUE(contains(
       refusal("data_dir = \"/d\"\n[kafka]\nlisteners = [{ name = \"a\", listen = \"127.0.0.1:9093\", "
               "certificates = \"maybe\" }]\n"),

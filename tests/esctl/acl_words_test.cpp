@@ -87,7 +87,7 @@ TEST(AclWords, that_say_nothing_are_refused_with_what_would) {
   refused({.user = "a", .operations = {"read"}}, "--topic");
   refused({.user = "Group:*", .operations = {"read"}, .topics = {"t"}}, "User:* means all users");
   refused({.user = "", .operations = {"read"}, .topics = {"t"}}, "User:NAME");
-  refused({.user = "a", .operations = {"read"}, .topics = {""}}, "name of its resource");
+  refused({.user = "a", .operations = {"read"}, .topics = {""}}, "needs a resource name");
   refused({.user = "a", .operations = {"read"}, .topics = {"t"}, .host = "web-1"}, "IP address");
 }
 

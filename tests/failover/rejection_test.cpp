@@ -89,8 +89,8 @@ TEST_P(FailoverOfOutsiders, a_node_with_the_data_of_another_cluster_is_rejected)
   rejected.files().put_back(foreign);
   rejected.boot();
   cluster().run_for(2600 * kMillisecond);
-  EXPECT_GE(cluster().count_log(leader(), "member_refused", "of another cluster"), 1u);
-  EXPECT_GE(cluster().count_log(rejected, "member_refused", "of another cluster"), 1u);
+  EXPECT_GE(cluster().count_log(leader(), "member_refused", "belongs to another cluster"), 1u);
+  EXPECT_GE(cluster().count_log(rejected, "member_refused", "belongs to another cluster"), 1u);
   EXPECT_EQ(rejected.group(group())->leader(), NodeId(0));
   // The rejected node passes the request on to the controller.
   EXPECT_EQ(metadata(rejected).leader, static_cast<std::int32_t>(leader().number()));

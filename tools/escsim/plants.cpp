@@ -176,7 +176,7 @@ constexpr std::array kPlants = std::to_array<Plant>({
      [](shard::ShardOptions& options) { options.group.plant = raft::Plant::prefix_unchecked; }},
     {"progress_outlives_disk", "a node's acknowledgments still count after its disk was replaced", 60,
      [](shard::ShardOptions& options) { options.group.plant = raft::Plant::progress_outlives_disk; },
-     "are older than those that"},
+     "is older than the data that"},
     {"learner_counted", "learners count for commits", 60,
      [](shard::ShardOptions& options) { options.group.plant = raft::Plant::learner_counted; }},
     {"incarnation_ignored", "responses count regardless of the sender's incarnation", 1200,
@@ -212,7 +212,7 @@ constexpr std::array kPlants = std::to_array<Plant>({
      [](shard::ShardOptions& options) {
        options.group.replica_plant = replica::Plant::checkpoint_without_sync;
      },
-     "the checkpoint says"},
+     "the checkpoint expects"},
     {"offsets_kept_at_step_down", "offsets of uncommitted records are not rolled back", 100,
      [](shard::ShardOptions& options) {
        options.group.replica_plant = replica::Plant::offsets_kept_at_step_down;
@@ -355,7 +355,7 @@ constexpr std::array kPlants = std::to_array<Plant>({
          [](shard::ShardOptions& options) {
            options.group.replica_plant = replica::Plant::full_disk_forgets;
          },
-     .sign = "neither in the log nor in the checkpoint",
+     .sign = "neither in the WAL nor in the checkpoint",
      .nodes = 1,
      .surround =
          [](Scenario& s) {

@@ -85,7 +85,7 @@ def check_files(machine: Machine) -> None:
     machine.run("man", "escd.toml")
     completed = machine.shell(". /usr/share/bash-completion/completions/esctl; COMP_WORDS=(esctl topic de) COMP_CWORD=2; "
                               "_escd esctl de topic; echo ${COMPREPLY[@]}")
-    assert completed == "describe delete\n", completed
+    assert completed == "describe delete-records delete\n", completed
 
 
 def uncommented(text: str) -> str:

@@ -72,9 +72,9 @@ def an_invalid_token_is_rejected_logged_and_audited(context: Context) -> None:
     key = Key(context.dir, "first")
     node = start_with_file(context, key, "admin.listen=127.0.0.1:0", "audit.log=true")
     good = key.token("ann")
-    cases = ((key.token("ann", -60), "has expired"), (key.token("ann", aud="mail"), "not for oauth.audience"),
-             (key.token("ann", iss="https://other.example"), "another issuer"), (key.token("ANONYMOUS"), "user name in the token"),
-             (key.token("root").rpartition(".")[0] + "." + good.rpartition(".")[2], "signature"), ("opaque", "no signed JWT"),
+    cases = ((key.token("ann", -60), "has expired"), (key.token("ann", aud="mail"), "match oauth.audience"),
+             (key.token("ann", iss="https://other.example"), "match oauth.issuer"), (key.token("ANONYMOUS"), "user name in the token"),
+             (key.token("root").rpartition(".")[0] + "." + good.rpartition(".")[2], "signature"), ("opaque", "not a signed JWT"),
              (key.token("ann", more="x" * 13_000), "longer than 16 KiB"), (Key(context.dir, "other").token("ann"), "no RS256 key"))
     for token, cause in cases:
         response = with_token(node, token).ask("GET", "/topics")

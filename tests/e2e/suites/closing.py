@@ -181,7 +181,7 @@ def change_ca(operator: Operator, load: Load) -> Load:
     load.stop()
     for node in cluster.nodes:
         operator.enter(node, operator.is_told(node, "change-ca", "--finish"))
-    eventually(lambda: "The CA is changed" in operator.secure("change-ca", "--finish"), 60, what="all nodes show new certificates")
+    eventually(lambda: "The CA has been replaced" in operator.secure("change-ca", "--finish"), 60, what="all nodes show new certificates")
     check(old not in file.read_text(), "clients are still to trust the old CA")
     check(operator.state()["closed"], "the administrator trusts the new CA")
     return patient
@@ -192,7 +192,7 @@ def change_secret(operator: Operator, load: Load) -> None:
         for node in operator.cluster.nodes:
             operator.follow(node, "change-secret")
             load.wait_progress()
-    eventually(lambda: "The secret is changed" in operator.secure("change-secret"), 60, what="no node takes the old secret")
+    eventually(lambda: "The cluster secret has been replaced" in operator.secure("change-secret"), 60, what="no node takes the old secret")
     secrets = {(operator.context.dir / f"etc-{node.number}" / "secret").read_text() for node in operator.cluster.nodes}
     check(len(secrets) == 1 and SECRET + "\n" not in secrets, "the nodes have one new secret")
 
@@ -208,7 +208,7 @@ def an_open_cluster_is_closed_and_gets_other_keys_while_clients_work(context: Co
         operator.carry_out(node, commands)
         eventually(lambda node=node: operator.state()["nodes"][node.number - 1]["takes_logins"], 60, what=f"node {node.number} takes logins")
         before.wait_progress()
-    eventually(lambda: "esctl secure --close" in operator.secure(), 60, what="the clients' turn")
+    eventually(lambda: "esctl secure --enforce" in operator.secure(), 60, what="the clients' turn")
     check(not operator.state()["closed"], "the cluster is closed before anybody has asked for it")
 
     login = login_of(operator.directory)
@@ -217,11 +217,11 @@ def an_open_cluster_is_closed_and_gets_other_keys_while_clients_work(context: Co
     check_equal(before.errors, [], "what clients without a login were told")
     check_equal(plaintext_ports(cluster[1]), {cluster[1].port, cluster[1].peer_port, web_port(cluster[1])}, "plaintext ports before")
     for node in cluster.nodes:
-        operator.follow(node, "--close", "--force")
+        operator.follow(node, "--enforce", "--force")
         node.needs_login = True
         eventually(lambda node=node: operator.state()["nodes"][node.number - 1]["closed"], 60, what=f"node {node.number} is closed")
         after.wait_progress()
-    operator.says("no node has a plaintext port", "--close")
+    operator.says("no node has a plaintext port", "--enforce")
     check_no_plaintext(operator)
     patient = change_ca(operator, after)
     check_equal(after.errors, [], "what clients with a login were told")
@@ -270,8 +270,8 @@ def remaining_clients_and_listeners_are_named(context: Context) -> None:
     with node.connect() as first, node.connect() as second:
         for client in (first, second):
             client.metadata(None)
-        said = operator.declines("--close")
-        check("nightly" in operator.says("is next", "--close"), "a script does not get the list")
+        said = operator.declines("--enforce")
+        check("nightly" in operator.says("is next", "--enforce"), "a script does not get the list")
         check("nightly" in said and "raw-e2e" in said and "\x1b" not in said, f"the list: {said!r}")
         listed = {client["client_id"]: client for client in operator.state()["clients"]}
         check_equal([listed[name][key] for key in ("node", "address", "software_name", "principal")],
@@ -279,8 +279,8 @@ def remaining_clients_and_listeners_are_named(context: Context) -> None:
         check_equal(listed["raw-e2e"]["open_connections"], 2, "open connections")
         eventually(lambda: [client["client_id"] for client in operator.state("--since", "0")["clients"]] == ["raw-e2e"], what="--since omits kcat")
     eventually(lambda: not operator.state("--since", "0")["clients"], what="the connections are closed")
-    operator.follow(node, "--close", "--since", "0")
-    operator.says(f"node 1: kafka.listeners.old at {other}", "--close")
+    operator.follow(node, "--enforce", "--since", "0")
+    operator.says(f"node 1: kafka.listeners.old at {other}", "--enforce")
     state = operator.state()
     check_equal((state["closed"], state["encrypted"]), (True, False), "closed and encrypted")
     check_equal(plaintext_ports(node), {other_port}, "plaintext ports")
@@ -301,17 +301,17 @@ def a_company_ca_signs_requests_for_the_first_nodes_a_renewal_and_a_new_node(con
         operator.fails(problem)
     ca.sign(folder)
     ca.sign(second)
-    for arguments in ((), ("--close",)):
+    for arguments in ((), ("--enforce",)):
         for node in first:
             operator.follow(node, *arguments)
-    operator.says("no node has a plaintext port", "--close")
+    operator.says("no node has a plaintext port", "--enforce")
 
     operator.says("node-1/request.csr", "renew")
     ca.sign(folder)
     ca.sign(second)
     for node in first:
         operator.enter(node, operator.is_told(node, "renew"))
-    operator.says("All nodes show their new certificates", "renew")
+    operator.says("All nodes present their new certificates", "renew")
 
     new = cluster.grow()
     new.config.write_text(new.config.read_text() + '[kafka]\nlogin = true\n[peer]\ntls = "require"\n')
@@ -346,7 +346,7 @@ def a_company_ca_with_its_key_replaces_the_own_one(context: Context) -> None:
     operator.secure("change-ca", "--ca-cert", store, *unlock)
     operator.fails("is not the key of any CA certificate", "change-ca", "--finish", "--ca-key", str(operator.directory / "ca-key.pem"))
     operator.enter(node, operator.is_told(node, "change-ca", "--finish", "--ca-key", store, *unlock))
-    operator.says("The CA is changed", "change-ca", "--finish")
+    operator.says("The CA has been replaced", "change-ca", "--finish")
     check_equal((operator.directory / "ca.pem").read_text(), Path(ca.root).read_text(), "the CA for clients")
 
     # This certificate ends with the CA, as the one before does.

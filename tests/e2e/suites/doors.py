@@ -144,6 +144,6 @@ def each_client_comes_in_by_each_door_or_says_why_not(context: Context) -> None:
         with house.server.connect() as client:
             end = client.list_offset("secrets", 0, -1)["offset"]
         check_equal(end, 0, "events in a topic to which nobody may write")
-        eventually(lambda: "certificate is refused" in house.server.log(), what="the log tells of the old certificate")
+        eventually(lambda: "certificate was rejected" in house.server.log(), what="the log tells of the old certificate")
     if missing:
         raise Skip("; ".join(missing))

@@ -171,7 +171,7 @@ def what_was_changed_while_a_node_ran_is_shown_and_taken_back(context):
                             ("num.partitions", 1, "5", "3")], "changed")
     command = ["--data", server.data_dir, "--kafka", server.bootstrap, "--set", "topics.default_partitions=3", "--print-config"]
     code, shown, errors = run_to_end(context.escd, *command)
-    check(code == OK and "\ndefault_partitions = 5\n" in shown and "num.partitions; the configuration says 3" in shown, errors + shown[-900:])
+    check(code == OK and "\ndefault_partitions = 5\n" in shown and "num.partitions); the static value is 3" in shown, errors + shown[-900:])
     succeeds(context, "config", "remove", "num.partitions", "--node", "1", **at)
     succeeds(context, "config", "remove", "num.partitions", "log.retention.ms", **at)
     eventually(lambda: changed() == [], what="the files hold again")
@@ -261,7 +261,7 @@ def disks_and_what_is_slow_have_numbers(context):
     for number in range(25):
         succeeds(context, "topic", "create", f"empty-{number}", **at)
     text = succeeds(context, "cluster", "disk", **at)
-    check(re.search(r"^t +\d", text, re.MULTILINE) and re.search(r"^\d+ smaller topics have", text, re.MULTILINE), text)
+    check(re.search(r"^t +\d", text, re.MULTILINE) and re.search(r"^\d+ smaller topics use", text, re.MULTILINE), text)
     slow = json.loads(succeeds(context, "-o", "json", "cluster", "slow", "--seconds", "1", **at))
     node = slow["nodes"][0]
     check(node["log_writes"] > 0 and node["log_write_us"] > 0 and node["produce_us"] > 0, slow)

@@ -574,7 +574,7 @@ def esctl_lists_describes_measures_and_resets_groups(context):
     check_equal(told["lag_events"], 20, "events behind")
     described = esctl(context, server, "group", "describe", "g").split("\n\n")[0]
     check_equal([line.split()[0] for line in described.splitlines()], ["Group", "State", "Protocol", "Coordinator", "Lag"], described)
-    check("20 events behind, the oldest written" in described, described)
+    check("20 records, the oldest written" in described, described)
     check(1100 <= told["lag_ms"] <= 60000, f"{told['lag_ms']} ms behind")
     dry = json.loads(esctl(context, server, "--output", "json", "group", "reset", "g", "--topic", "t", "--to", "2"))
     check_equal((dry["executed"], [p["to"] for p in dry["partitions"]], lag()["lag_events"]), (False, [2] * 4, 20), "a dry run")
@@ -612,4 +612,4 @@ def the_lag_of_a_group_that_never_commits_is_all_that_there_is(context):
     check_equal((told["lag_events"], described["lag_events"]), (30, 30), "the total lag")
     check("never" in esctl(context, server, "group", "lag", "silent"), "the table says so")
     member.stop()
-    check("has committed no offsets" in esctl(context, server, "group", "lag", "silent"), "nobody reads, nothing is committed")
+    check("has no committed offsets" in esctl(context, server, "group", "lag", "silent"), "nobody reads, nothing is committed")

@@ -86,7 +86,7 @@ def who_leads_is_chosen_and_elected(context: Context) -> None:
     shows(tools.run("reassign.ReassignPartitionsCommand", "--list"), "No partition reassignments found")
     eventually(lambda: cluster.leaders("t")[0] == wanted[0], what="the first of them leads")
     shows(elect(), "Valid replica already elected for partitions t-0")
-    shows(reassign("--execute", before[:1], succeeds=False), "every partition is on all nodes")
+    shows(reassign("--execute", before[:1], succeeds=False), "every partition is replicated on all nodes")
 
     # It was away, and gets its leadership back at once when somebody asks.
     first = cluster[wanted[0]]
@@ -120,7 +120,7 @@ def the_quorum_producers_and_what_there_is_not_are_told(context: Context) -> Non
     cluster.call_leader("t", 0, produce)
     shows(tools.run("TransactionsCommand", "describe-producers", "--topic", "t", "--partition", "0"), r"^77\s+1\s+-1\s+1\s+\d+\s+None")
     tools.run("TransactionsCommand", "list")
-    shows(tools.run("AclCommand", "--list", succeeds=False), "this cluster has no access control")
+    shows(tools.run("AclCommand", "--list", succeeds=False), "ACLs are disabled")
     tools.run("FeatureCommand", "describe")
     shows(tools.run("ClusterTool", "cluster-id"), "Cluster ID: e2e")
     shows(tools.run("BrokerApiVersionsCommand"), r"Produce\(0\): 0 to 13 \[usable: 13\]")

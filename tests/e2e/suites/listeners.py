@@ -99,7 +99,7 @@ key_file = '@console.key'
     (context.dir / "client").write_text(f"security.protocol=SSL\nssl.ca.location={context.dir}/root.pem\n")
     status = (context.esctl, "-b", f"127.0.0.1:{inside}", "--command-config", context.dir / "client", "cluster", "status")
     report = run_to_end(*status)[1]
-    check("the certificate of listener partners ends in" in report, report)
+    check("the certificate of listener partners expires in" in report, report)
     node = json.loads(run_to_end(*status, "--output", "json")[1])["nodes"][0]
     check(node["certificate_end_ms"] > node["listener_certificates"][1]["end_ms"], f"the field is not that of [tls]: {node}")
     warnings = run_to_end(*server.command("--config", str(context.dir / "escd.toml"), "--check-config"))[2]
@@ -126,7 +126,7 @@ listeners = [{{ name = 'scram', listen = '127.0.0.1:{other}', login = true, mech
     errors = produce(context, other, *sasl("PLAIN"))
     check("Unsupported SASL mechanism" in errors and "SCRAM-SHA-512" in errors, errors)
     errors = produce(context, server.port, *sasl("SCRAM-SHA-256"), "client.id=escd-http")
-    check("login failed" in errors and server.wait_log("does not offer this mechanism"), errors)
+    check("SASL authentication failed" in errors and server.wait_log("does not offer this mechanism"), errors)
     port = web_port(server)
     check_equal(Web(port, login=("ann", SECRET)).get("/topics"), ["orders"])
     check_equal(Web(port, login=("ann", "wrong")).ask("GET", "/topics").status, 401)

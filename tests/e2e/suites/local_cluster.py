@@ -183,7 +183,7 @@ def cluster_status_judges_by_what_commits(context):
         shutil.rmtree(dev.directory / f"node-{number}" / "data")
     dev.dev("up", "--timeout", "3", wanted=TIMEOUT)
     eventually(lambda: isinstance(dev.status(UNHEALTHY), dict), what="a node answers")
-    eventually(lambda: any("nodes 1 and 2 run and have no data" in trouble for trouble in dev.status(UNHEALTHY)["trouble"]),
+    eventually(lambda: any("nodes 1 and 2 are running but have no replica data" in trouble for trouble in dev.status(UNHEALTHY)["trouble"]),
                what="the status says whose data are missing")
 
 

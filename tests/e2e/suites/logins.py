@@ -206,7 +206,7 @@ def an_open_node_is_closed(context: Context) -> None:
     server.start("--set", "kafka.login=true")
     refused = kcat("-L", "-b", server.bootstrap, "-m", "5")
     check(refused.returncode != 0, "a client without a login is served")
-    check(server.wait_log("needs a login, and the client has not logged in"), f"the log does not say what the client has to do: {server.log_tail()}")
+    check(server.wait_log("this listener requires authentication"), f"the log does not say what the client has to do: {server.log_tail()}")
     said = esctl(context, "--bootstrap", server.bootstrap, "topic", "list", succeeds=False)
     check("--command-config" in said, f"esctl does not say how to log in: {said}")
     config = properties(context, "root", "first")

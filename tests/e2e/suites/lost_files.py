@@ -76,7 +76,7 @@ def a_node_that_joins_takes_the_number_of_groups_from_its_cluster(context: Conte
     fourth.config.write_text(named.replace("groups = 4", "groups = 5"))
     fourth.spawn()
     add(context, cluster, fourth, "--no-wait")
-    check(fourth.wait_log("different numbers of groups"), f"it does not say why it serves nobody: {fourth.log_tail()}")
+    check(fourth.wait_log("different initial numbers of Raft groups"), f"it does not say why it serves nobody: {fourth.log_tail()}")
     fourth.kill()
     shutil.rmtree(fourth.data_dir)
     fourth.config.write_text(named.replace("groups = 4\n", ""))

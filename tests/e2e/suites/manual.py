@@ -62,9 +62,9 @@ def links_lead_somewhere(context: Context) -> None:
 
 # What the commands of a page print once, among other things.
 PRINTED = {
-    "README.md": ["\nhello\n", "0 lost, 0 out of place"],
-    "docs/clients.md": ["durable at offset 0", "b'from python'", "topicName: 'orders'", "Group billing: 0 events behind", "paid 7"],
-    "docs/reference/failures.md": ["0 lost, 0 out of place"],
+    "README.md": ["\nhello\n", "0 lost, 0 out of order"],
+    "docs/clients.md": ["durable at offset 0", "b'from python'", "topicName: 'orders'", "consumer group billing: 0 records", "paid 7"],
+    "docs/reference/failures.md": ["0 lost, 0 out of order"],
 }
 # These build what all tests run: tools/check does it with the same commands. suites/operate.py installs the package, and
 # suites/quickstart.py does the main job.

@@ -111,7 +111,7 @@ def a_survivor_of_a_lost_majority_goes_on_alone_when_the_operator_says_so(contex
     eventually(begun.exists, what="node 2 has begun its groups")
     cluster[2].stop()
     code, out, err = run_to_end(*cluster[2].command("--force-sole-voter", "e2e"))
-    check(code == 1 and "no voter" in err, f"on a node without data: {code} {out}{err}")
+    check(code == 1 and "not a voter" in err, f"on a node without data: {code} {out}{err}")
     code, out, err = run_to_end(*survivor.command("--force-sole-voter", "e2e"))
     check(code == 0 and "Next:" in out, f"confirmed: {code} {out}{err}")
     cluster[3].stop()  # empty, it would be taken in

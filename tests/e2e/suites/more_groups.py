@@ -59,11 +59,11 @@ def nodes_that_joined_lead_once_a_living_cluster_has_more_groups(context: Contex
     check_equal(cluster.reigns()[3:], [], "groups beyond the first three")
 
     refused = esctl(context, cluster, "cluster", "groups", "2", code=1)
-    check("has 3 groups, and never fewer" in refused, f"fewer groups: {refused}")
+    check("cannot be reduced (now 3)" in refused, f"fewer groups: {refused}")
     refused = esctl(context, cluster, "cluster", "groups", "1000", code=1)
-    check("64 groups at most" in refused, f"too many groups: {refused}")
+    check("64 Raft groups at most" in refused, f"too many groups: {refused}")
     said = esctl(context, cluster, "cluster", "groups", "5")
-    check("restart nodes 1, 2, 3, 4, 5" in said, f"what is to be done: {said}")
+    check("Restart nodes 1, 2, 3, 4, 5" in said, f"what is to be done: {said}")
 
     offsets = committed(cluster, "g", "load", 3)
     for node in cluster.nodes:
@@ -172,7 +172,7 @@ def a_group_that_waits_for_a_removed_node_begins_without_its_directories(context
         node.wait_ready()
     restart(cluster[3])
     for node in cluster.nodes[:2]:
-        check(node.wait_log("group_waits .*node 4 was removed in the moment.*remove its directory group-3"), "the log says what to do")
+        check(node.wait_log("group_waits .*node 4 was removed during the bootstrap.*remove its directory group-3"), "the log says what to do")
         check_equal(node.stop(), 0, f"exit code of node {node.number}")
         shutil.rmtree(Path(node.data_dir, "group-3"))
         node.spawn()
@@ -184,14 +184,14 @@ def a_group_that_waits_for_a_removed_node_begins_without_its_directories(context
 def a_node_alone_gets_more_groups(context: Context) -> None:
     server = context.start(*QUICK, "--groups", "1")
     code, out, err = run_to_end(context.esctl, "--bootstrap", server.bootstrap, "cluster", "groups", "3")
-    check(code == 0 and "restart node 1" in out, f"cluster groups: {code} {out}{err}")
+    check(code == 0 and "Restart node 1" in out, f"cluster groups: {code} {out}{err}")
     server.stop()
     server.start(*QUICK, "--groups", "1")
     with server.connect() as client:
         check_equal(len(client.call("NodeStatus", 0)["groups"]), 3, "groups after a restart")
     code, out, err = run_to_end(context.esctl, "--bootstrap", server.bootstrap, "cluster", "status")
     check(code == 0, f"cluster status: {code} {out}{err}")
-    check("in 3 of 3 groups" in out, f"canary events: {out}")
+    check("in 3 of 3 Raft groups" in out, f"canary events: {out}")
 
 
 @test(timeout=300)
@@ -208,7 +208,7 @@ def a_survivor_of_a_lost_majority_goes_on_while_new_groups_wait(context: Context
     for node in lost:
         shutil.rmtree(node.data_dir)
     code, out, err = run_to_end(*survivor.command("--force-sole-voter", "e2e"))
-    check(code == 0 and "group 4: nothing" in out, f"a forced start: {code} {out}{err}")
+    check(code == 0 and "group 4: empty" in out, f"a forced start: {code} {out}{err}")
     for node in cluster.nodes:
         node.spawn()
     for node in cluster.nodes:

@@ -63,7 +63,7 @@ def a_dead_machine_is_replaced_and_a_restart_with_the_old_files_remembers_it(con
     load.wait_progress(what="acknowledgements by two of three")
     # Not with another one down: one of two would be left.
     refused = esctl(context, cluster, "node", "remove", "--id", "1", code=1)
-    check("no majority" in refused, f"removing a second one: {refused}")
+    check("not a majority" in refused, f"removing a second one: {refused}")
     esctl(context, cluster, "node", "remove", "--id", "3")
     eventually(lambda: sorted(listed(context, cluster)) == [1, 2], what="nodes after the removal")
     fourth = cluster.grow()
@@ -111,7 +111,7 @@ def a_leader_is_removed_and_a_node_added_under_load(context):
     load = Load(cluster, settings=IDEMPOTENT, retries=True)  # which keeps the order through every change
     load.wait_progress()
     fourth = cluster.grow()
-    check("not taken in" in add(context, cluster, fourth, "--no-wait") + esctl(context, cluster, "node", "list")
+    check("waiting to join" in add(context, cluster, fourth, "--no-wait") + esctl(context, cluster, "node", "list")
           or listed(context, cluster)[4]["state"] == "NO ANSWER", "a node that does not run yet")
     fourth.spawn()
     eventually(lambda: voters(context, cluster) == [1, 2, 3, 4], what="the new node votes in every group")
@@ -169,7 +169,7 @@ def a_single_node_grows_into_a_cluster_of_three_and_dies(context):
     # What an operator tries first says what to do, and the cluster's id.
     told = esctl(context, cluster, "node", "add", "--id", "2", "--peer", f"{cluster[2].host}:{cluster[2].peer_port}",
                  "--kafka", cluster[2].bootstrap, code=1)
-    check("runs without others" in told and "Grow a single node" in told, f"the refusal: {told}")
+    check("configured as a single node" in told and "Grow a single node" in told, f"the refusal: {told}")
     identity = told.split('cluster.id = "')[1].split('"')[0]
     check_equal(first.stop(), 0, "exit code")
     # Another id: no.

@@ -59,7 +59,7 @@ def a_directory_in_place_of_a_file_is_named(context: Context) -> None:
     file = context.dir / "file"
     file.write_text("")
     code, out, errors = run_to_end(context.escd, "--data", str(file))
-    check(code == 1 and "no directory" in out + errors, f"{code} {out}{errors}")
+    check(code == 1 and "not a directory" in out + errors, f"{code} {out}{errors}")
 
 
 @test()
@@ -82,7 +82,7 @@ def a_service_goes_on_after_sighup(context: Context) -> None:
 def clients_of_other_protocols_are_named(context: Context) -> None:
     server = context.start()
     hello = bytes.fromhex("16030100c8010000c40303") + bytes(200)
-    for first, word in ((hello, "speaks TLS"), (b"GET /metrics HTTP/1.1\r\n\r\n", "speaks HTTP")):
+    for first, word in ((hello, "client uses TLS"), (b"GET /metrics HTTP/1.1\r\n\r\n", "sent an HTTP request")):
         with socket.create_connection(("127.0.0.1", server.port), timeout=10) as client:
             client.sendall(first)
             check_equal(client.recv(1), b"", "the connection is closed")
@@ -100,7 +100,7 @@ def the_doctor_tells_a_fit_machine_from_one_that_is_not(context: Context) -> Non
     check(all(f["fix"] for f in findings.values() if f["grade"] != "good"), f"a fix for everything: {out}")
     check(not os.path.exists(data), "it has made the data directory")
     code, out, _ = run_to_end(context.escd, "doctor", "--data", "/proc/version")
-    check(code == 1 and "is no directory" in out, f"{code}: {out}")
+    check(code == 1 and "is not a directory" in out, f"{code}: {out}")
     check(max(map(len, out.splitlines())) <= 80, f"wider than a terminal:\n{out}")
 
 

@@ -206,7 +206,7 @@ def an_admin_address_that_cannot_be_had_is_refused_by_name(context):
         address = f"127.0.0.1:{taken.getsockname()[1]}"
         code, _, errors = run_to_end(context.escd, "--data", data, "--kafka", "127.0.0.1:0", "--admin", address)
         check_equal(code, 1, "exit code")
-        for word in ("admin.listen", address, "choose another port", "switches these pages off"):
+        for word in ("admin.listen", address, "choose another port", "to disable HTTP"):
             check(word in errors, f"{word!r} is not in: {errors}")
     code, _, errors = run_to_end(context.escd, "--data", data, "--kafka", "127.0.0.1:9092", "--admin", "127.0.0.1:9092")
     check(code == 2 and "admin.listen and kafka.listen" in errors, errors)

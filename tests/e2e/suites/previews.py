@@ -44,7 +44,7 @@ def every_preview_of_a_start_fails_where_the_start_does(context: Context) -> Non
             "in use": ["--admin", f"127.0.0.1:{taken.getsockname()[1]}"],
             "no such address": ["--admin", "192.0.2.1:9644"],
             "both use port": ["--admin", f"127.0.0.1:{port}", f"--set=kafka.listeners=s=127.0.0.1:{port}"],
-            "no directory": ["--wal", str(context.dir / "keys.json")],
+            "not a directory": ["--wal", str(context.dir / "keys.json")],
             "belongs to node 1": ["--node-id", "2"],
         }
         for cause, options in cases.items():
@@ -87,13 +87,13 @@ def dry_runs_of_esctl_and_the_console_fail_where_the_change_would(context: Conte
     web = Web(admin_port(server))
     run = functools.partial(esctl, context, server)
     run("topic", "create", "t", "--config", "cleanup.policy=compact")
-    run("topic", "send", "t", "--key", "k", "--value", "v")
+    run("topic", "produce", "t", "--key", "k", "--value", "v")
     member = Member(server.bootstrap, "g", ["t"])
     eventually(lambda: "Stable" in run("group", "list"), what="the group has a member")
     for execute in ([], ["--execute"]):
-        check("compacted" in run("topic", "empty", "t", *execute, code=1), "the cause is named")
-        check("has members" in run("group", "reset", "g", "--topic", "t", "--to", "earliest", *execute, code=1), "the cause is named")
-        for target, body, cause in (("topics/t/empty", {}, "compacted"), ("groups/g/reset", {"topic": "t", "to": "earliest"}, "has members")):
+        check("compacted" in run("topic", "delete-records", "t", *execute, code=1), "the cause is named")
+        check("has active members" in run("group", "reset", "g", "--topic", "t", "--to", "earliest", *execute, code=1), "the cause is named")
+        for target, body, cause in (("topics/t/empty", {}, "compacted"), ("groups/g/reset", {"topic": "t", "to": "earliest"}, "active members")):
             answer = web.ask("POST", f"/api/{target}", body | {"execute": bool(execute)})
             check(answer.status >= 400 and cause in answer.json["message"], f"{target}: {answer}")
     member.stop()
@@ -112,7 +112,7 @@ def dry_runs_of_esctl_and_the_console_fail_where_the_change_would(context: Conte
     for execute in ([], ["--execute"]):
         run("group", "reset", "allowed", "--topic", "t", "--to", "earliest", "--create", *execute)
         check("AUTHORIZATION" in run("group", "reset", "denied", "--topic", "t", "--to", "earliest", "--create", *execute, code=1), "no Read")
-        check("AUTHORIZATION" in run("topic", "empty", "t", *execute, code=1), "no Delete")
+        check("AUTHORIZATION" in run("topic", "delete-records", "t", *execute, code=1), "no Delete")
 
 
 @test()
@@ -127,7 +127,7 @@ def limits_and_compressed_bodies_are_named_in_the_rejection(context: Context) ->
         for target, body_kind in (("/topics/t", kind), (f"/v3/clusters/{cluster_id}/topics/t/records", "application/json")):
             answer = web.ask("POST", target, '{"records": [{"value": 1}]}'.encode(encoding), kind=body_kind)
             check(answer.status == 400 and "byte order mark" in answer.json["message"], f"{encoding} to {target}: {answer}")
-    esctl(context, server, "topic", "send", "t", "--value", "x" * 2000, code=1)
+    esctl(context, server, "topic", "produce", "t", "--value", "x" * 2000, code=1)
     eventually(lambda: re.search("limit message_bytes has rejected requests; .* topic t", esctl(context, server, "cluster", "status")),
                what="the status names the limit and the topic")
 

@@ -314,7 +314,7 @@ def a_consumer_gets_again_what_did_not_reach_its_client(context: Context) -> Non
     eventually(lambda: values(one) == ["good"], what="the event before the bad one")
     for _ in range(2):
         refused = web.ask("GET", f"{one}/records?timeout=5000")
-        check(refused.status == 406 and "the key of the event at offset 1" in refused.json["message"], f"it stays: {refused}")
+        check(refused.status == 406 and "the key of the record at offset 1" in refused.json["message"], f"it stays: {refused}")
     check_equal(committed(), [1], "committed without being told to")
     check_equal(web.ask("DELETE", one).status, 204, "deleting")
 
@@ -454,7 +454,7 @@ def events_are_stored_once_while_leaders_die_or_their_outcome_is_told_as_unknown
     try:
         alone = webs[0].ask("POST", f"{base}/records", {"partition_id": partition, "value": {"data": "alone"}})
         check_equal((alone.status, alone.json["error_code"]), (500, 50003), f"the leader has it, and no majority: {alone.json}")
-        check("Nobody knows" in alone.json["message"], f"{alone.json}")
+        check("may or may not have been applied" in alone.json["message"], f"{alone.json}")
     finally:
         for number in (2, 3):
             cluster[number].resume()
@@ -636,7 +636,7 @@ def the_state_names_a_node_that_was_killed(context: Context) -> None:
     cluster, webs = start(context, TUNING)
     cluster.create_topic("t", 1)
     state = eventually(lambda: (now := webs[0].get("/api/state"))["level"] == "ok" and now, what="all is well")
-    check_equal(state["sentence"], "All well. 3 nodes answer; one may fail.", "the sentence")
+    check_equal(state["sentence"], "Healthy. 3 of 3 nodes are up; the cluster tolerates one failure.", "the sentence")
     names = [f"group-{number}" for number in range(12)]
     for name in names:
         webs[0].post(f"/consumers/{name}", {"name": "one"})
@@ -645,8 +645,8 @@ def the_state_names_a_node_that_was_killed(context: Context) -> None:
     cluster[3].kill()
     check_equal([group["consumer_group_id"] for group in webs[0].get(groups)["data"]], sorted(names), "groups, as soon as they are all known")
     changed = eventually(lambda: (now := webs[0].get("/api/state"))["level"] == "warn" and now, what="the state tells of the loss")
-    check_equal(changed["sentence"], "Node 3 does not answer. Writes go on; one more loss stops them.", "the sentence")
-    check(any("Node 3 does not answer" in event["text"] for event in changed["log"]), f"the change is remembered: {changed['log']}")
+    check_equal(changed["sentence"], "Node 3 is unreachable. Writes continue; one more node failure would stop them.", "the sentence")
+    check(any("Node 3 became unreachable" in event["text"] for event in changed["log"]), f"the change is remembered: {changed['log']}")
     cluster[2].kill()
     eventually(lambda: webs[0].get("/api/state")["level"] == "bad", what="the state tells that writes have stopped")
     with ThreadPoolExecutor() as pool:

@@ -64,7 +64,7 @@ def what_is_wrong_in_a_body_is_told_with_its_line_and_column(context: Context) -
     told(web.ask("POST", "/topics/t", b'{"records": [\n  {"value": "MQ=="},\n  {"value": "M"}\n]}'), "records[1].value", "(line 3, column 13)")
     told(web.ask("POST", "/topics/t", b'{"records": [\n  {"value": "MQ=="},\n]}'), "cannot be read as JSON", "(line 3, column 1)")
     told(web.ask("POST", f"{cluster}/topics", b'{\n  "topic_name": "t",\n  "partitions_count": "six"\n}'), "partitions_count", "(line 3, column 23)")
-    told(web.ask("POST", "/consumers/g", b'{"format":\n "avro"}'), "format is binary, json or text", "(line 2, column 2)")
+    told(web.ask("POST", "/consumers/g", b'{"format":\n "avro"}'), "format must be binary, json or text", "(line 2, column 2)")
 
     lines = b'{"value": {"data": 1}}\n{"value": {"dat": 2}}\n{"value": {"data": 3}}\n{"value": {"data": 4}\n'
     several = web.ask("POST", records, lines)

@@ -123,10 +123,10 @@ def who_speaks_plainly_to_a_port_with_tls_is_sent_away_and_the_other_way_round(c
         raise AssertionError("a port with TLS has answered a client without")
     except (OSError, ProtocolError):
         pass
-    check(server.wait_log("client_closed.*does not speak TLS"), "the log does not say that a client speaks plainly")
+    check(server.wait_log("client_closed.*sent plaintext to a TLS listener"), "the log does not say that a client speaks plainly")
     done = kcat("-L", "-b", server.bootstrap, "-X", "security.protocol=ssl", "-X", f"ssl.ca.location={files['ca']}", "-m", "5")
     check(done.returncode != 0, "a port without TLS has answered a client with it")
-    check(server.wait_log("client_closed.*speaks TLS, and this port does not"), "the log does not say that a client speaks TLS")
+    check(server.wait_log("client_closed.*uses TLS, but this listener is plaintext"), "the log does not say that a client speaks TLS")
 
 
 @test()
@@ -135,7 +135,7 @@ def a_client_that_does_not_know_the_ca_is_named_in_the_log(context: Context) -> 
     other = make_certificate(context.dir, "other")
     done = kcat("-L", "-b", f"127.0.0.1:{port}", "-X", "security.protocol=ssl", "-X", f"ssl.ca.location={other['ca']}", "-m", "5")
     check(done.returncode != 0, "kcat trusts a certificate of a CA that it does not know")
-    check(server.wait_log("client_closed.*refuses the certificate"), "the log does not say that the client refuses the certificate")
+    check(server.wait_log("client_closed.*rejected the certificate"), "the log does not say that the client refuses the certificate")
 
 
 @test()
@@ -199,7 +199,7 @@ def who_shows_a_certificate_has_logged_in(context: Context) -> None:
     check_equal(ask(own), 0, "kcat with a certificate of the clients' CA")
     check(ask(None) != 0, "without a certificate and a login somebody is served")
     check(ask(strange) != 0, "a certificate of another CA is taken")
-    check(server.wait_log("client_closed.*certificate is refused"), "the log does not say that a certificate is refused")
+    check(server.wait_log("client_closed.*certificate was rejected"), "the log does not say that a certificate is refused")
 
     def change_user(*arguments: str) -> None:
         done = subprocess.run([context.esctl, "user", "--socket", server.own_socket, *arguments], capture_output=True, text=True, check=False)

@@ -61,7 +61,7 @@ def a_node_shows_its_file_and_names_it_when_it_must_be_changed_there(context: Co
     check_equal(code, 40, "a fixed setting")
     check("configuration file" in message and "tuning.wal.spare_segments" in message, f"the refusal names no way: {message}")
     check_equal(alter(server, NODE, "", "auto.create.topics.enabled", "false"),
-                (40, "auto.create.topics.enabled: unknown; did you mean auto.create.topics.enable?"), "a slip of the finger")
+                (40, "auto.create.topics.enabled: unknown setting; did you mean auto.create.topics.enable?"), "a slip of the finger")
 
 
 @test()
@@ -88,5 +88,5 @@ def the_java_client_changes_settings_as_kafka_configs_does(context: Context) -> 
     code, out, err = run_to_end(client[0], *client[1:], "settings", cluster.bootstrap, timeout=60)
     check_equal((code, sorted(out.splitlines())),  # the client keeps settings in a HashMap
                 (0, ["2:log.level warn", "2:log.retention.ms 7200000", ":log.retention.ms 7200000", "g:consumer.session.timeout.ms 50000",
-                     "listeners is fixed while a node runs: set kafka.listen in its configuration file and start it again"]), err[-500:])
+                     "listeners cannot be changed dynamically; set kafka.listen in the configuration file and restart the node"]), err[-500:])
     cluster.stop_all()

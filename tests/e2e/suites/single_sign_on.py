@@ -113,7 +113,7 @@ def two_issuers_work_behind_a_reverse_proxy(context: Context) -> None:
     """One takes the secret in the body. The other has a public client, and puts all claims into the ID token."""
     company, partner = (OidcProvider(context, name, make_certificate(context.dir, name)) for name in ("Company", "Partner"))
     oauth = f"{company.settings()}[[oauth.issuers]]\n{partner.settings(prefix='partner:', client_secret_file='', audience='')}"
-    buffers, = re.findall("`(proxy_buffer_size .*)`", (ROOT / "docs/SINGLE_SIGN_ON.md").read_text(encoding="utf-8"))
+    buffers, = re.findall("`(proxy_buffer_size .*)`", (ROOT / "docs/reference/security.md").read_text(encoding="utf-8"))
     front = proxies.start(context, proxies.nginx, buffers + proxies.lines_for("nginx"), *node_arguments(context, oauth))
     console = f"{front.address}/"
     company.start([console], ACCOUNTS, "client_secret_post")

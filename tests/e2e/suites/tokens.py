@@ -215,10 +215,10 @@ def other_tokens_are_refused_and_the_log_says_why(context: Context) -> None:
     server = start_with_file(context, key)
     change(server, context, "create", "root", "--administrator", password="secret")
     for token, cause in ((key.token("ann", -60), "the token has expired"),
-                         (key.token("ann", aud="mail"), "not for oauth.audience"),
-                         (key.token("ann", iss="https://id.example.org"), "another issuer"),
-                         (key.token("root"), "logs in by his password"),
-                         ("nonsense", "no signed JWT")):
+                         (key.token("ann", aud="mail"), "match oauth.audience"),
+                         (key.token("ann", iss="https://id.example.org"), "match oauth.issuer"),
+                         (key.token("root"), "belongs to a local user"),
+                         ("nonsense", "not a signed JWT")):
         check_equal(code_for(server, token), LOGIN_FAILED, cause)
         check(server.wait_log(f"login_failed .*{cause}"), f"the log does not say '{cause}': {server.log_tail()}")
     check_equal(code_for(server, Key(context.dir, "other").token("ann")), LOGIN_FAILED, "a token by a key that the issuer lacks")

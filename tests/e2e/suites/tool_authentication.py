@@ -78,10 +78,10 @@ def client_certificates_work_and_failures_name_them(context: Context) -> None:
         check_equal(list_topics(context, port, *TLS, *lines), "", lines[0])
     bench(context, port, [*TLS, *store], "produce", "--events", "100", "--warm-up", "0")
 
-    fails_with(context, port, "Does it want TLS?")
+    fails_with(context, port, "If the listener requires TLS")
     fails_with(context, port, "requires a TLS client certificate", *TLS)
     fails_with(context, port, "check the password", *TLS, store[0], "ssl.keystore.password=wrong")
-    fails_with(context, port, "not that of the certificate", *TLS, "ssl.certificate.location=@leaf.chain", "ssl.key.location=@foreign.key")
+    fails_with(context, port, "does not match the certificate", *TLS, "ssl.certificate.location=@leaf.chain", "ssl.key.location=@foreign.key")
     for name, cause in (("foreign", "unknown ca"), ("expired", "certificate expired"), ("unmapped", "tls.principal_rules"),
                         ("missing", "cannot read")):
         fails_with(context, port, cause, *TLS, f"ssl.certificate.location=@{name}.chain", f"ssl.key.location=@{name}.key")
@@ -104,7 +104,7 @@ def tokens_come_from_an_endpoint_or_a_file_and_failures_name_them(context: Conte
         check_equal(list_topics(context, port, *OAUTH, URL + url), "", url)
 
     (context.dir / "expired").write_text(key.token("ann", -600))
-    fails_with(context, port, "SASL authentication failed", *OAUTH, f"{URL}file:@expired")
+    fails_with(context, port, "cannot authenticate to", *OAUTH, f"{URL}file:@expired")
     fails_with(context, port, "cannot get an OAuth token", *OAUTH, f"{URL}file:@missing")
     fails_with(context, port, "expected only the token", *OAUTH, f"{URL}file:@keys.json")
     fails_with(context, port, "https.ca.location", *OAUTH, endpoint, *CREDENTIALS)

@@ -166,7 +166,7 @@ def wrong_groups_are_rejected_and_change_nothing(context: Context) -> None:
     hundred = [f"--add-group={number:0255}" for number in range(100)]
     change(server, context, "create", "ann", *hundred, password="pw")
     before = change(server, context, "list")
-    for group, reason in (("one more", "100 groups at most"), ("*", "User:* means all users"), ("g" * 256, "1 to 255 bytes"), ("a\tb", "control")):
+    for group, reason in (("one more", "most 100 user groups"), ("*", "User:* means all users"), ("g" * 256, "1 to 255 bytes"), ("a\tb", "control")):
         said = esctl(context, "user", "--socket", server.own_socket, "alter", "ann", "--lock", "--add-group", group, succeeds=False)
         check(reason in said, f"{group!r}: {said}")
     check_equal(change(server, context, "list"), before, "the users after rejected changes")
