@@ -52,7 +52,7 @@ def run_rules(runner: Runner) -> Outcome:
 
 def build_released(runner: Runner) -> Outcome:
     code = 0
-    for version in ("0.1.0", "0.2.0", "78fc34fb"):
+    for version in ("0.1.0", "0.2.0", "0.3.0"):
         code = code or runner.command("tools/build", f"released-{version}")
     return one(code, runner.last_line())
 

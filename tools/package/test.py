@@ -80,7 +80,7 @@ def check_manual(machine: Machine, manual: str, program: str, *commands: str) ->
 def check_files(machine: Machine) -> None:
     for program in ("escd", "esctl", "esc-bench"):
         version = machine.run(program, "--version")
-        assert re.fullmatch(program + r" [0-9.]+ \([0-9a-f]+(-dirty)?\)\n", version), version
+        assert re.fullmatch(program + r" [0-9.]+(-dev)? \([0-9a-f]+(-dirty)?\)\n", version), version
         check_manual(machine, machine.run("env", "MANWIDTH=1000", "man", program), program)
     machine.run("man", "escd.toml")
     completed = machine.shell(". /usr/share/bash-completion/completions/esctl; COMP_WORDS=(esctl topic de) COMP_CWORD=2; "

@@ -254,14 +254,14 @@ def go_up_and_back_and_up(context: Context, cluster: Cluster, old: Path, traffic
 
 @test(timeout=400)
 def nodes_of_the_last_release_go_up_and_back_and_up_for_good_under_load(context: Context) -> None:
-    go_up_for_good(context, released("78fc34fb"), 3, "knows levels up to 3")
+    go_up_for_good(context, released("0.3.0"), 3, "knows levels up to 3")
 
 
 @test()
 def an_encrypted_lane_works_with_a_node_of_the_last_release(context: Context) -> None:
     """Nodes 2 and 3 rotate their lane keys, and keep a fixed key with node 1."""
     cluster = Cluster(context, tuning=TUNING + "[peer]\ntls = 'require'\n[tuning.net]\nlane = 'udp'\nlane_port = 0\n")
-    install(cluster.nodes, released("78fc34fb"))
+    install(cluster.nodes, released("0.3.0"))
     cluster.start()
     for node in cluster.nodes[1:]:
         check_equal(node.stop(), 0, f"exit code of node {node.number}")
@@ -363,7 +363,7 @@ def a_single_node_goes_up_and_back_and_up_for_good(context: Context) -> None:
 
 @test(timeout=200)
 def passwords_and_sessions_of_the_release_before_can_be_ended(context: Context) -> None:
-    old = released("78fc34fb")
+    old = released("0.3.0")
     cluster = Cluster(context, nodes=1)
     node = cluster[1]
     key, keys = Key(context.dir, "first"), context.dir / "keys.json"
@@ -452,7 +452,7 @@ def an_operator_is_told_what_an_upgrade_needs(context: Context) -> None:
 
 @test(timeout=300)
 def a_cluster_that_the_release_before_has_closed_loses_its_plaintext_ports(context: Context) -> None:
-    old = released("78fc34fb")
+    old = released("0.3.0")
     cluster = ClusterWithSecretFiles(context, nodes=1, tuning=STEADY)
     operator, node = Operator(context, cluster), cluster[1]
     operator.esctl, node.binary = str(old / "esctl"), str(old / "escd")
