@@ -62,7 +62,7 @@ test_esctl = executable('test_esctl', test_sources,
                         include_directories: include_directories('../tools/esctl'),
                         dependencies: [libraries['client'], dep_fmt, dep_gtest, threads], override_options: quickly_built)
 test('esctl', test_esctl, protocol: 'gtest', suite: 'unit')
-# The promises of docs/FAILOVER.md, on simulated clusters.
+# The promises of docs/reference/failures.md, on simulated clusters.
 subdir('failover')
 test_failover = executable('test_failover', test_sources, dependencies: [escsim_library, dep_gtest], override_options: quickly_built)
 test('failover', test_failover, protocol: 'gtest', suite: 'unit', timeout: 300, priority: 1)

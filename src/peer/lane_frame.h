@@ -1,5 +1,5 @@
 // The bytes of a lane: the offer that opens it, and the frames that are its datagrams. Byte by byte in
-// docs/formats/lane.md.
+// docs/formats/datagrams.md.
 //
 // Pure. What is read comes from the network and is never trusted.
 #pragma once

@@ -344,7 +344,7 @@ Status Opener::read(const DirectoryListing& listing, Index after,
 }
 
 // Refuses before anything is created: the next start would take the new files for the log. Whoever has lost
-// the log for good says so by an empty list of files, see docs/PLAYBOOK.md.
+// the log for good says so by an empty list of files, see docs/reference/log-messages.md.
 Status Opener::check_new(Index after) const {
   const auto given_up = files_.exists(file_list_path(options_.directory));
   if (!given_up) return std::unexpected(given_up.error());

@@ -18,7 +18,7 @@ namespace esc::failover {
 
 using escsim::Host;
 
-// w and r of docs/FAILOVER.md.
+// w and r of docs/reference/failures.md.
 inline constexpr Nanos kWrite = 2 * kMillisecond;
 inline constexpr Nanos kRoundTrip = kMillisecond;
 

@@ -1,5 +1,5 @@
-// What every test of docs/FAILOVER.md starts from: a healthy cluster, and a producer that writes to one
-// partition. After the test the fixture reads that partition back and checks every acknowledged record.
+// What every test of docs/reference/failures.md starts from: a healthy cluster, and a producer that writes to
+// one partition. After the test the fixture reads that partition back and checks every acknowledged record.
 #pragma once
 
 #include <gtest/gtest.h>

@@ -92,7 +92,8 @@ class KafkaClient {
 };
 
 // Produces to one partition in the background, one request at a time. After a failure it does what
-// docs/FAILOVER.md says of stock clients: it backs off, and asks the other nodes in turn for the leader.
+// docs/reference/failures.md says of stock clients: it backs off, and asks the other nodes in turn for the
+// leader.
 class Producer {
  public:
   static constexpr Nanos kInterval = 37 * kMillisecond;  // out of step with the heartbeats

@@ -1,4 +1,4 @@
-// The bytes of a lane, as docs/formats/lane.md has them.
+// The bytes of a lane, as docs/formats/datagrams.md has them.
 #include "../../src/peer/lane_frame.h"
 
 #include <gtest/gtest.h>

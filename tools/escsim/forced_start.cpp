@@ -1,6 +1,6 @@
 // The disks of all nodes but one are lost for good, and an operator lets that one go on with what it has, as
-// docs/OPERATE.md says it. What is given up with the lost disks the model could not tell from what a bug has
-// lost: the one that goes on has everything that was committed.
+// docs/operations.md says it. What is given up with the lost disks the model could not tell from what a bug
+// has lost: the one that goes on has everything that was committed.
 #include <algorithm>
 
 #include "esc/replica/group_directory.h"

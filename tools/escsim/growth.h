@@ -1,6 +1,6 @@
-// A node that was a cluster of one gets others, as docs/OPERATE.md says it: the same configuration for all,
-// the first is restarted with it, the others begin with blank disks and wait until they are taken in. When
-// the first is restarted, and whether the others are there before, is up to the seed.
+// A node that was a cluster of one gets others, as docs/operations.md says it: the same configuration for
+// all, the first is restarted with it, the others begin with blank disks and wait until they are taken in.
+// When the first is restarted, and whether the others are there before, is up to the seed.
 #pragma once
 
 #include <memory>

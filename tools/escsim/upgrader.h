@@ -1,5 +1,5 @@
-// An operator who replaces the nodes' release one by one, as docs/OPERATE.md says it: up, in some seeds back
-// again, and for good in the end, with an `esctl cluster upgrade --finalize`. Whatever else goes wrong
+// An operator who replaces the nodes' release one by one, as docs/operations.md says it: up, in some seeds
+// back again, and for good in the end, with an `esctl cluster upgrade --finalize`. Whatever else goes wrong
 // meanwhile, no node may ever meet what its release cannot read.
 #pragma once
 

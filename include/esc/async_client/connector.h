@@ -2,7 +2,7 @@
 //
 // During a rolling change, the nodes differ in kafka.tls and in the cluster's secret, so the connector tries
 // TLS and plaintext, and the current and the previous secret. An attacker cannot use the fallback to
-// plaintext: see docs/decisions/0040-nodes-encrypt-by-the-clusters-secret.md.
+// plaintext: see docs/decisions/0040-peer-tls-pre-shared-key.md.
 // Threading: the server's thread.
 #pragma once
 

@@ -36,7 +36,7 @@ using Outcome = std::expected<T, Trouble>;
 // Of what was refused for certain: with 50302 where asking again may help.
 [[nodiscard]] Trouble refused(Trouble trouble);
 
-// What was asked for may have been done in spite of this answer (docs/GUARANTEES.md, Writing).
+// What was asked for may have been done in spite of this answer (docs/guarantees.md, Writing).
 [[nodiscard]] bool may_be_done(wire::ErrorCode code);
 
 }  // namespace esc::async_client

@@ -2,7 +2,7 @@
 //
 // A release reads everything up to its own kLevelMax. It writes only what the cluster's level has, so that
 // every node can read it and a node can be set back to the release before. How a feature uses it:
-// docs/decisions/0033-a-cluster-has-a-level.md.
+// docs/decisions/0033-feature-levels.md.
 #pragma once
 
 #include <array>

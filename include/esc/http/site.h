@@ -1,7 +1,7 @@
 // Everything that a node offers over HTTP beside the pages of `ops`: the REST API, live streams, the console.
 //
-// What it knows of the cluster it asks of the nodes' brokers, as any client does. docs/HTTP.md describes it.
-// Threading: that of ops::HttpSite; `kafka_address` is called on the server's thread.
+// What it knows of the cluster it asks of the nodes' brokers, as any client does. docs/reference/http-api.md
+// describes it. Threading: that of ops::HttpSite; `kafka_address` is called on the server's thread.
 #pragma once
 
 #include <cstdint>

@@ -28,7 +28,8 @@ class State {
   State(const State&) = delete;
   State& operator=(const State&) = delete;
 
-  // As JSON; docs/HTTP.md says what it has. One that was made for somebody else is as good for a second.
+  // As JSON; docs/reference/http-api.md says what it has. One that was made for somebody else is as good for
+  // a second.
   [[nodiscard]] Task<Json> newest();
 
   // What the nodes have said then, valid until the next newest().

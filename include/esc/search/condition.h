@@ -1,5 +1,5 @@
-// Which events somebody wants to see, in words: status = PAID and total > 100. docs/HTTP.md describes them.
-// Pure.
+// Which events somebody wants to see, in words: status = PAID and total > 100. docs/reference/http-api.md
+// describes them. Pure.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// How much clients may take from this node, and how long who has taken more has to wait (docs/SECURITY.md).
+// How much clients may take from this node, and how long who has taken more has to wait (docs/security.md).
 //
 //   recognize()  a request comes: which quotas count for its client
 //   use()        it takes bytes, time or partitions

@@ -1,4 +1,4 @@
-// What a node answers, and how it is asked. docs/HTTP.md describes these resources.
+// What a node answers, and how it is asked. docs/reference/http-api.md describes these resources.
 
 export interface Disk {
   total_bytes: number

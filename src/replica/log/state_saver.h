@@ -1,5 +1,5 @@
 // Saves the state of a group for a checkpoint, from feature level 4 on. Private to the group.
-// docs/decisions/0044-checkpoints-append-what-changed.md has the reasons.
+// docs/decisions/0044-incremental-checkpoints.md has the reasons.
 //
 // It saves the state as of begin(), a bounded amount in each event-loop iteration, while the group goes on
 // committing: whatever is about to change is saved first. Records of what has changed since the previous

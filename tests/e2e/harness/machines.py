@@ -1,4 +1,4 @@
-"""An operator's servers, as docs/OPERATE.md calls them: events-1 at 10.0.0.1, events-2 at 10.0.0.2 and so on.
+"""An operator's servers, as docs/operations.md calls them: events-1 at 10.0.0.1, events-2 at 10.0.0.2 and so on.
 
 Each runs systemd on a Debian of its own. Files, processes and the network are those of namespaces that end with the test.
 """

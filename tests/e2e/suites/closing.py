@@ -101,7 +101,7 @@ def login_of(directory: Path) -> dict[str, str]:
 
 
 class ClusterWithSecretFiles(Cluster):
-    """As docs/OPERATE.md has them. Each node has an HTTP port of its own."""
+    """As docs/operations.md has them. Each node has an HTTP port of its own."""
 
     def configure(self, node: Node, *arguments: Any, **options: Any) -> None:
         super().configure(node, *arguments, **options)

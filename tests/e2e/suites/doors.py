@@ -31,7 +31,7 @@ CLIENTS: dict[str, Callable[[], list[str]]] = {
     "platformatic": lambda: [*node_program("login.mjs"), "platformatic"],
     "kcat": kcat,
 }
-LACKS = {"kcat": "OAUTHBEARER"}  # docs/CLIENTS.md says so
+LACKS = {"kcat": "OAUTHBEARER"}  # docs/clients.md says so
 USER, PASSWORD = "alice", "open sesame"
 SESSION = 6  # seconds
 # What a client makes of the end of its connection: few libraries pass the reason on.

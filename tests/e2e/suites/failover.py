@@ -1,4 +1,4 @@
-"""The rows of docs/FAILOVER.md whose reaction is that of the real process. tests/failover has the other rows."""
+"""The rows of docs/reference/failures.md whose reaction is that of the real process. tests/failover has the other rows."""
 
 import shutil
 from pathlib import Path

@@ -192,7 +192,7 @@ def stock_clients_log_in(context: Context) -> None:
 
 @test()
 def an_open_node_is_closed(context: Context) -> None:
-    """In the order of docs/SECURITY.md: users, then their clients' settings, then the node asks for logins."""
+    """In the order of docs/security.md: users, then their clients' settings, then the node asks for logins."""
     server = context.start()
     change(server, context, "create", "root", "--administrator", password="first")
     told = kcat("-P", "-b", server.bootstrap, "-t", "events", text=b"from a time without logins\n")

@@ -1,4 +1,4 @@
-"""Nodes of earlier releases are upgraded and set back, as docs/OPERATE.md says, with real processes of both.
+"""Nodes of earlier releases are upgraded and set back, as docs/operations.md says, with real processes of both.
 
 What a level brings has a line in NEWS: it must not work before `esctl cluster upgrade --finalize`, and must after it.
 """
@@ -210,7 +210,7 @@ class Traffic:
 
 
 def replace(context: Context, cluster: Cluster, node: Node, programs: Path, traffic: Traffic) -> None:
-    """One step of docs/OPERATE.md, "Restart node by node"."""
+    """One step of docs/operations.md, "Restart node by node"."""
     if node.alive():
         check_equal(node.stop(), 0, f"exit code of node {node.number}")
     traffic.load.wait_progress(what=f"acknowledgements without node {node.number}")
