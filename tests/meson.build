@@ -7,9 +7,9 @@ slow_tests = {
              'GroupMetrics.tell_the_lag_of_each_partition_*'],
   'coord': ['RandomConsumers.never_share_a_partition_*', 'RandomGroup.keeps_its_promises_*'],
   'raft': ['Raft/PlantedBug.*'],
-  'replica': ['Group.every_acknowledged_batch_survives_*power_cuts*', 'CompactedCluster.every_member_ends_*',
+  'replica': ['RaftGroup.every_acknowledged_batch_survives_*power_cuts*', 'CompactedCluster.every_member_ends_*',
               'MissingFiles.whichever_*:MissingFiles.so_does_one_*', 'Rolling.members_end_segments_alike_*',
-              'Group.every_acknowledged_batch_survives_kills_at_*', 'EventIds.each_event_is_there_once_per_window_through_*'],
+              'RaftGroup.every_acknowledged_batch_survives_kills_at_*', 'EventIds.each_event_is_there_once_per_window_through_*'],
   'store': ['CompactedTwinTest.*', 'TwinTest.the_log_agrees_*'],
   'wal': ['Truncation.the_log_after_any_crash_*', 'Crash.while_excess_segments_are_removed'],
 }
@@ -49,7 +49,7 @@ model = executable('test_transaction_model', transaction_model, dependencies: [l
                    override_options: ['optimization=2'])
 test('transaction_model', model, protocol: 'gtest', suite: 'unit', timeout: 300)
 # Those that do much more with ESC_LONG=1. Under sanitizers that takes hours, so `tools/check --long` has them from the release build.
-executable('exhaustive', 'wal/crash_test.cpp', 'wal/damage_test.cpp', 'wal/truncation_test.cpp', 'replica/group_test.cpp', transaction_model,
+executable('exhaustive', 'wal/crash_test.cpp', 'wal/damage_test.cpp', 'wal/truncation_test.cpp', 'replica/raft_group_test.cpp', transaction_model,
            include_directories: include_directories('.'), dependencies: [libraries['replica'], libraries['sim'], dep_fmt, dep_gtest, threads] + allocator,
            build_by_default: false)
 # What esctl works out by itself; its commands are tested end to end.

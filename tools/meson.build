@@ -15,13 +15,13 @@ esctl_sources = files(
   'esctl/wal_verdict.cpp', 'esctl/acl_import.cpp', 'esctl/user_import.cpp', 'esctl/user_line.cpp')
 
 escsim_library_sources = files(
-  'escsim/client.cpp', 'escsim/configurer.cpp', 'escsim/consumer.cpp', 'escsim/consumer_offsets.cpp', 'escsim/diarist.cpp', 'escsim/event_producer.cpp', 'escsim/farm.cpp', 'escsim/faults.cpp',
+  'escsim/client.cpp', 'escsim/configurer.cpp', 'escsim/consumer.cpp', 'escsim/consumer_offsets.cpp', 'escsim/retention_producer.cpp', 'escsim/event_producer.cpp', 'escsim/seed_runner.cpp', 'escsim/faults.cpp',
   'escsim/committed_reader.cpp', 'escsim/forced_start.cpp', 'escsim/jobs.cpp', 'escsim/ledger.cpp', 'escsim/mover.cpp',
   'escsim/transactional_calls.cpp',
-  'escsim/group_member.cpp', 'escsim/growth.cpp', 'escsim/guest.cpp', 'escsim/host.cpp', 'escsim/idempotent_producer.cpp', 'escsim/keeper.cpp', 'escsim/lag_watcher.cpp',
-  'escsim/model.cpp', 'escsim/node_operator.cpp', 'escsim/officer.cpp', 'escsim/plants.cpp', 'escsim/producer.cpp',
+  'escsim/group_member.cpp', 'escsim/growth.cpp', 'escsim/authenticating_producer.cpp', 'escsim/host.cpp', 'escsim/idempotent_producer.cpp', 'escsim/compacted_producer.cpp', 'escsim/lag_watcher.cpp',
+  'escsim/model.cpp', 'escsim/node_operator.cpp', 'escsim/acl_administrator.cpp', 'escsim/injected_bugs.cpp', 'escsim/producer.cpp',
   'escsim/rot.cpp', 'escsim/scenario.cpp',
-  'escsim/simulation.cpp', 'escsim/tenant.cpp', 'escsim/upgrader.cpp')
+  'escsim/simulation.cpp', 'escsim/topic_recreator.cpp', 'escsim/upgrader.cpp')
 # The simulator is a library, which escsim and tests/failover both link.
 escsim_needs = [libraries['shard'], libraries['sim'], libraries['client'], build_commit, dep_fmt, threads]
 escsim_library = declare_dependency(

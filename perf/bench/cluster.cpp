@@ -22,54 +22,54 @@ Error kafka_error(std::string_view what, wire::ErrorCode code, wire::NullableStr
   return Error{unknown ? Errc::not_found : Errc::invalid_argument, std::move(text)};
 }
 
-std::string explain(const client::Trouble& trouble) {
-  using enum client::Trouble::Kind;
-  const std::string call = trouble.api == nullptr ? "" : std::string(trouble.api->name) + ": ";
-  switch (trouble.kind) {
-    case bad_address: return "'" + trouble.address + "' is not host:port";
+std::string explain(const client::ClientError& failure) {
+  using enum client::ClientError::Kind;
+  const std::string call = failure.api == nullptr ? "" : std::string(failure.api->name) + ": ";
+  switch (failure.kind) {
+    case bad_address: return "'" + failure.address + "' is not host:port";
     case unknown_host:
-      return "cannot resolve " + trouble.address.substr(0, trouble.address.rfind(':')) + ": " + trouble.cause;
-    case not_connected: return "cannot connect to " + trouble.address + ": " + trouble.cause;
-    case bad_certificates: return "cannot load the trust store: " + trouble.cause;
+      return "cannot resolve " + failure.address.substr(0, failure.address.rfind(':')) + ": " + failure.cause;
+    case not_connected: return "cannot connect to " + failure.address + ": " + failure.cause;
+    case bad_certificates: return "cannot load the trust store: " + failure.cause;
     case no_tls:
-      return trouble.address + " does not use TLS; check security.protocol in the --command-config file";
+      return failure.address + " does not use TLS; check security.protocol in the --command-config file";
     case wants_tls:
-      return trouble.address +
+      return failure.address +
              " closed the connection at the first request. If the listener requires TLS, set "
              "security.protocol in a --command-config file";
-    case no_agreement: return "TLS handshake failed with " + trouble.address + ": " + trouble.cause;
-    case not_trusted: return "the certificate of " + trouble.address + " is not trusted: " + trouble.cause;
-    case other_host: return "the certificate of " + trouble.address + " does not match the host name";
-    case bad_key_store: return "cannot load the client certificate: " + trouble.cause;
+    case no_agreement: return "TLS handshake failed with " + failure.address + ": " + failure.cause;
+    case not_trusted: return "the certificate of " + failure.address + " is not trusted: " + failure.cause;
+    case other_host: return "the certificate of " + failure.address + " does not match the host name";
+    case bad_key_store: return "cannot load the client certificate: " + failure.cause;
     case wants_certificate:
-      return trouble.address + " requires a TLS client certificate: see --command-config";
+      return failure.address + " requires a TLS client certificate: see --command-config";
     case certificate_rejected:
-      return trouble.address + " rejected the TLS client certificate: " + trouble.cause;
+      return failure.address + " rejected the TLS client certificate: " + failure.cause;
     case wants_authentication:
-      return trouble.address +
+      return failure.address +
              " closed the connection. The listener probably requires authentication; pass credentials with "
              "--command-config";
-    case no_token: return "cannot get an OAuth token from " + trouble.cause;
-    case login_refused:
-      return "SASL authentication failed: " + trouble.address + " reported: " + trouble.cause;
+    case no_token: return "cannot get an OAuth token from " + failure.cause;
+    case authentication_failed:
+      return "SASL authentication failed: " + failure.address + " reported: " + failure.cause;
     case no_version: return call + "the server and esc-bench have no version of this API in common";
     case request_too_long: return "the request is too large";
-    case no_answer: return call + "the request timed out";
+    case no_response: return call + "the request timed out";
     case not_sent:
     case closed: return call + "the server closed the connection";
     case not_kafka:
       return call + "the response has an invalid size; check that the address is a Kafka listener";
-    case foreign_answer: return call + "the response has an invalid header";
-    case malformed_answer: return call + "the response is malformed: " + trouble.cause;
+    case foreign_response: return call + "the response has an invalid header";
+    case malformed_response: return call + "the response is malformed: " + failure.cause;
   }
-  return trouble.cause;
+  return failure.cause;
 }
 
 client::Deadline after(Nanos time) {
   return std::chrono::steady_clock::now() + std::chrono::nanoseconds(time);
 }
 
-client::Speaker speaker() {
+client::ClientProgram speaker() {
   return {.client_id = kClientId,
           .explain = explain,
           .message_bytes_max = 1 * kGiB,  // fetched batches come in long answers
@@ -102,8 +102,8 @@ Status renew_session(client::BlockingClient& session) {
 ClusterClient::ClusterClient(const Options& options, const TopicMap& known)
     : options_(options), cluster_(addresses_of(options, known), speaker()) {}
 
-Result<TopicMap> ClusterClient::find_topic(Nanos patience) {
-  auto map = cluster_.find_topic(options_.topic, after(patience), client::BlockingCluster::View::of_all);
+Result<TopicMap> ClusterClient::find_topic(Nanos time_limit) {
+  auto map = cluster_.find_topic(options_.topic, after(time_limit), client::BlockingCluster::View::of_all);
   if (map && map->error != wire::ErrorCode::none && map->error != wire::ErrorCode::leader_not_available)
     return std::unexpected(kafka_error("topic '" + options_.topic + "'", map->error));
   return map;

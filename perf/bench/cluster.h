@@ -28,7 +28,7 @@ class ClusterClient {
   explicit ClusterClient(const Options& options, const TopicMap& known = {});
 
   // As the nodes see the topic together. not_found: no such topic.
-  [[nodiscard]] Result<TopicMap> find_topic(Nanos patience);
+  [[nodiscard]] Result<TopicMap> find_topic(Nanos time_limit);
   // already_exists is not an error.
   [[nodiscard]] Status create_topic();
   // Waits until every partition has a leader.

@@ -48,7 +48,7 @@ class Fetcher {
     std::unique_ptr<client::BlockingClient> session;
     std::vector<std::uint32_t> partitions;
     std::vector<std::byte> request;
-    client::Dialogue dialogue{kClientId};
+    client::RequestTracker dialogue{kClientId};
     std::size_t rotation = 0;  // first partition of the next request, so that none starves
   };
 

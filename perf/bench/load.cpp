@@ -15,7 +15,7 @@ namespace esc::bench {
 namespace {
 
 constexpr Nanos kRefreshInterval = 20 * kMillisecond;
-constexpr Nanos kRefreshPatience = 5 * kSecond;
+constexpr Nanos kRefreshTimeout = 5 * kSecond;
 constexpr Nanos kLongestWait = 20 * kMillisecond;
 constexpr int kEventsPerWait = 128;
 
@@ -218,7 +218,7 @@ void LoadThread::wait_and_receive(Nanos until) {
 void LoadThread::refresh(Nanos now) {
   if (now < next_refresh_) return;
   next_refresh_ = now + kRefreshInterval;
-  auto map = cluster_.find_topic(kRefreshPatience);
+  auto map = cluster_.find_topic(kRefreshTimeout);
   if (!map || !map->complete() || map->leaders.size() != plan_.map.leaders.size()) return;
   plan_.map = std::move(*map);
   for (const auto& producer : producers_) {

@@ -297,7 +297,7 @@ void Producer::put_back(Batch* batch) {
   list(batch->partition);
 }
 
-Producer::Outcome Producer::answer(Link& link, ByteView frame, Nanos now) {
+Producer::Outcome Producer::handle_response(Link& link, ByteView frame, Nanos now) {
   ProduceStats& stats = *context_.stats;
   Reader reader(frame);
   const auto correlation = reader.take<std::int32_t>();
@@ -360,7 +360,7 @@ Producer::Outcome Producer::receive(Link& link, Nanos now) {
   Outcome outcome = Outcome::ok;
   while (const auto frame = link.connection->next_message()) {
     if (context_.options->acks == 0) continue;  // nothing is due; some mock brokers answer all the same
-    const Outcome one = answer(link, *frame, now);
+    const Outcome one = handle_response(link, *frame, now);
     if (one == Outcome::failed) return one;
     if (one == Outcome::needs_metadata) outcome = one;
   }

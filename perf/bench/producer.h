@@ -111,7 +111,7 @@ class Producer {
   void send(Link& link, ProduceCall call);
   void acknowledge(Batch& batch, std::int64_t base_offset, Nanos now);
   void put_back(Batch* batch);
-  [[nodiscard]] Outcome answer(Link& link, ByteView frame, Nanos now);
+  [[nodiscard]] Outcome handle_response(Link& link, ByteView frame, Nanos now);
   [[nodiscard]] ProduceCall new_call();
 
   Context context_;

@@ -14,7 +14,7 @@
 
 #include "esc/io/posix_files.h"
 #include "esc/io/uring_loop.h"
-#include "esc/replica/group.h"
+#include "esc/replica/raft_group.h"
 #include "esc/store/resources.h"
 #include "esc/wire/record_batch.h"
 
@@ -30,7 +30,7 @@ Nanos thread_cpu_time() {
 }
 
 // A Raft group with one voter.
-class Node final : GroupListener, GroupOwner {
+class Node final : RaftGroupObserver, RaftGroupOwner {
  public:
   Node() : ring_(static_cast<std::byte*>(std::aligned_alloc(kBlockBytes, kRingBytes)), &std::free) {
     const char* const base = std::getenv("ESC_BENCH_DIR");
@@ -49,14 +49,14 @@ class Node final : GroupListener, GroupOwner {
 
   void start(Nanos checkpoint_interval) {
     resources_ = store::Resources::create(*loop_, &files_);
-    GroupOptions options;
+    RaftGroupOptions options;
     options.data_directory = directory_.string();
     options.wal.directory = (directory_ / "wal").string();
     options.store.resources = resources_.get();
     options.ring_memory = {ring_.get(), kRingBytes};
     options.checkpoint_interval = checkpoint_interval;
     const io::Env env{*loop_, files_, *loop_, loop_->transport(), *loop_, prng_};
-    group_ = std::move(Group::open(env, {}, options, *this, *this, [this] {
+    group_ = std::move(RaftGroup::open(env, {}, options, *this, *this, [this] {
                          loop_->poll(loop_->now() + kMillisecond);
                        }).value());
     run_until([&] { return group_->leading(); });
@@ -103,17 +103,17 @@ class Node final : GroupListener, GroupOwner {
     return static_cast<double>(std::exchange(longest_iteration_, 0)) / 1e3;
   }
   [[nodiscard]] Nanos now() const { return loop_->now(); }
-  [[nodiscard]] Group& group() { return *group_; }
+  [[nodiscard]] RaftGroup& group() { return *group_; }
 
  private:
-  Status on_metadata(GroupId, Index, ByteView) override { return {}; }
-  void save_metadata(GroupId, std::vector<std::byte>&) override {}
-  Status load_metadata(GroupId, ByteView) override { return {}; }
-  void on_partition(GroupId, Partition&) override {}
-  void on_leading(GroupId, Term) override {}
-  void on_leader_changed(GroupId, NodeId, Term) override {}
-  void on_service(GroupId, NodeId, peer::Service, ByteView) override {}
-  void on_failed(GroupId, const std::string& what) override { ESC_UNREACHABLE(what.c_str()); }
+  Status on_metadata(RaftGroupId, Index, ByteView) override { return {}; }
+  void save_metadata(RaftGroupId, std::vector<std::byte>&) override {}
+  Status load_metadata(RaftGroupId, ByteView) override { return {}; }
+  void on_partition(RaftGroupId, Partition&) override {}
+  void on_leading(RaftGroupId, Term) override {}
+  void on_leader_changed(RaftGroupId, NodeId, Term) override {}
+  void on_service(RaftGroupId, NodeId, peer::Service, ByteView) override {}
+  void on_failed(RaftGroupId, const std::string& what) override { ESC_UNREACHABLE(what.c_str()); }
 
   std::unique_ptr<std::byte, decltype(&std::free)> ring_;
   std::filesystem::path directory_;
@@ -121,7 +121,7 @@ class Node final : GroupListener, GroupOwner {
   Prng prng_{1};
   std::unique_ptr<io::UringLoop> loop_;
   std::unique_ptr<store::Resources> resources_;
-  std::unique_ptr<Group> group_;
+  std::unique_ptr<RaftGroup> group_;
   std::map<std::filesystem::path, std::uint64_t> sizes_;
   Nanos longest_iteration_ = 0;
 };
@@ -158,7 +158,7 @@ void add_aborts(Node& node, std::uint32_t partitions, std::int32_t aborts) {
 }
 
 void checkpoint_cost(benchmark::State& state) {
-  const Level level(static_cast<std::uint16_t>(state.range(0)));
+  const FeatureLevel level(static_cast<std::uint16_t>(state.range(0)));
   const auto partitions = static_cast<std::uint32_t>(state.range(1));
   Node node;
   node.start(10 * kSecond);

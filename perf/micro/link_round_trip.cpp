@@ -27,10 +27,11 @@ constexpr Nanos kMeasured = kSecond;
 constexpr Nanos kGivenUp = 20 * kSecond;
 
 struct End final : peer::LinkHandler, peer::HelloHandler {
-  End(io::UringLoop& of_core, NodeId self, const peer::LaneSetup& lane)
+  End(io::UringLoop& of_core, NodeId self, const peer::DatagramSetup& datagram_path)
       : loop(of_core),
         other(3 - self.value()),
-        links(env(), {}, {.self = self, .secret = "measured", .version_max = 3, .lane = lane}, *this),
+        links(env(), {},
+              {.self = self, .secret = "measured", .version_max = 3, .datagram_path = datagram_path}, *this),
         acceptor(env(), {}, *this),
         asks(self == NodeId(1)) {}
   io::Env env() { return {loop, files, loop, loop.transport(), loop, prng}; }
@@ -98,7 +99,7 @@ Status measure(const std::vector<std::string>& words) {
   const auto loop = io::UringLoop::create({.port = port});
   if (!loop) return std::unexpected(loop.error());
   obs::Registry registry;
-  peer::LaneMetrics metrics(registry.scope({}));
+  peer::DatagramMetrics metrics(registry.scope({}));
   End end(**loop, NodeId(words[0] == "1" ? 1 : 2), {.port = port, .metrics = &metrics});
   if (const auto bound = (*loop)->transport().listen("0.0.0.0", kPort, end.acceptor); !bound)
     return std::unexpected(bound.error());
@@ -112,7 +113,7 @@ Status measure(const std::vector<std::string>& words) {
   };
   fmt::print(R"({{"p50_us": {}, "p99_us": {}, "by_lane": {}, "by_tcp": {}}})"
              "\n",
-             us(50), us(99), metrics.small_by_lane.value(), metrics.small_by_tcp.value());
+             us(50), us(99), metrics.small_by_datagram.value(), metrics.small_by_tcp.value());
   return {};
 }
 

@@ -13,15 +13,15 @@
 namespace esc::app {
 namespace {
 
-constexpr auto kPatience = std::chrono::seconds(1);
+constexpr auto kTimeout = std::chrono::seconds(1);
 constexpr std::int8_t kNodes = 4;       // Kafka's number for brokers,
 constexpr std::int8_t kChangedMax = 3;  // and for what was changed: of this node 2, of all nodes 3
 
 constexpr const char* kNotForAll = "this user cannot open the node's admin socket (admin.sock)";
 
-std::string explain_silence(const client::Trouble& trouble) {
-  using Kind = client::Trouble::Kind;
-  const bool wants_login = trouble.kind == Kind::closed || trouble.kind == Kind::wants_tls;
+std::string explain_silence(const client::ClientError& failure) {
+  using Kind = client::ClientError::Kind;
+  const bool wants_login = failure.kind == Kind::closed || failure.kind == Kind::wants_tls;
   return wants_login ? kNotForAll : "the node is not running";
 }
 
@@ -42,7 +42,7 @@ bool is_of(const Config& config, const wire::DescribeConfigsResponse::Resource& 
 }
 
 Result<std::vector<ChangedSetting>> ask_at(const std::string& address, const Config& config) {
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const auto deadline = std::chrono::steady_clock::now() + kTimeout;
   auto client = client::BlockingClient::connect(address, {"escd", explain_silence}, deadline, deadline);
   if (!client) return std::unexpected(client.error());
   const std::string node = std::to_string(config.node.id.value());

@@ -370,7 +370,7 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
   add_first_listener_keys(keys);
   keys.push_back(listeners_key());
   keys.push_back(
-      choice("kafka.authorization", ESC_FIELD(kafka.rights), kAuthorizationChoices,
+      choice("kafka.authorization", ESC_FIELD(kafka.authorization), kAuthorizationChoices,
              "ACL authorization on this node. With observe, the node only logs the requests that ACLs would "
              "deny. The stricter of this value and the dynamic setting kafka.authorization applies."));
   keys.push_back(text(ESC_KEY(kafka.administrators),
@@ -507,22 +507,22 @@ void add_net_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(choice(ESC_KEY(tuning.net.busy_poll), kOffOrAuto,
                         "With auto, data cores that spin (see tuning.idle) also busy-poll the network card. "
                         "This requires Linux 6.11 or newer."));
-  keys.push_back(choice("tuning.net.datagram_path", ESC_FIELD(tuning.net.lane), kLanePorts,
+  keys.push_back(choice("tuning.net.datagram_path", ESC_FIELD(tuning.net.datagram_path), kDatagramPorts,
                         "Send small replication messages as datagrams, with TCP as the fallback. The value "
                         "udp uses kernel sockets; xdp (AF_XDP) and dpdk bypass the kernel's network stack. "
                         "If the datagram path is unavailable, the node logs the cause and uses only TCP."));
-  keys.push_back(text("tuning.net.datagram_device", ESC_FIELD(tuning.net.lane_device),
+  keys.push_back(text("tuning.net.datagram_device", ESC_FIELD(tuning.net.datagram_device),
                       "Network interface of the datagram path. With dpdk, it can also be a PCI address. If "
                       "empty, the node uses the interface that has the address of the datagram path."));
   keys.push_back(
-      text("tuning.net.datagram_address", ESC_FIELD(tuning.net.lane_address),
+      text("tuning.net.datagram_address", ESC_FIELD(tuning.net.datagram_address),
            "IPv4 address of the datagram path. If empty, the node uses the address of datagram_device, or "
            "else its peer address. With dpdk, the address must not be assigned to a kernel interface."));
-  keys.push_back(number("tuning.net.datagram_port", ESC_FIELD(tuning.net.lane_port), KeyKind::count, 0,
+  keys.push_back(number("tuning.net.datagram_port", ESC_FIELD(tuning.net.datagram_port), KeyKind::count, 0,
                         65'536 - topo::kCoresMax,
                         "UDP port of the first data core. The other data cores use the following ports. With "
                         "udp, the value 0 selects free ports."));
-  keys.push_back(number("tuning.net.datagram_zero_copy", ESC_FIELD(tuning.net.lane_zero_copy),
+  keys.push_back(number("tuning.net.datagram_zero_copy", ESC_FIELD(tuning.net.datagram_zero_copy),
                         KeyKind::boolean, 0, 1,
                         "Use the zero-copy mode of AF_XDP if datagram_path is xdp. Test it with your network "
                         "driver before you use it in production."));

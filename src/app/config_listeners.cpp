@@ -86,8 +86,8 @@ Status take_setting(ListenerConfig& listener, std::string_view text) {
 }
 
 // "HOST:PORT", or "ID@HOST:PORT" of a cluster's node.
-Result<ListenerConfig::Told> parse_told(std::string_view text) {
-  ListenerConfig::Told told;
+Result<ListenerConfig::AdvertisedAddress> parse_advertised(std::string_view text) {
+  ListenerConfig::AdvertisedAddress told;
   if (const std::size_t at = text.find('@'); at != std::string_view::npos) {
     const auto id = parse_integer(text.substr(0, at));
     if (!id || *id < 1 || *id > std::numeric_limits<std::int32_t>::max())
@@ -122,18 +122,18 @@ Result<ListenerConfig> parse_listener(std::string_view text) {
       if (Status status = take_setting(listener, part); !status) return std::unexpected(status.error());
       continue;
     }
-    auto told = parse_told(part);
+    auto told = parse_advertised(part);
     if (!told) return fail(Errc::invalid_argument, listener.name + ": " + told.error().message);
     listener.advertise.push_back(std::move(*told));
   }
-  std::ranges::stable_sort(listener.advertise, {}, &ListenerConfig::Told::node);
+  std::ranges::stable_sort(listener.advertise, {}, &ListenerConfig::AdvertisedAddress::node);
   return listener;
 }
 
 // What clients of the listener would be told, and cannot use.
 void check_advertised(const Config& config, const ListenerConfig& listener, Problems& problems) {
   const std::string name = "kafka.listeners: " + listener.name;
-  for (const ListenerConfig::Told& told : listener.advertise) {
+  for (const ListenerConfig::AdvertisedAddress& told : listener.advertise) {
     if (is_any_address(told.address.host) || told.address.port == 0)
       problems.push_back(
           fmt::format("{}: advertise = \"{}\": clients cannot connect to a wildcard address or port 0; set "
@@ -149,7 +149,8 @@ void check_advertised(const Config& config, const ListenerConfig& listener, Prob
     return;
   }
   for (const ClusterNode& node : config.cluster.nodes) {
-    if (std::ranges::count(listener.advertise, node.id, &ListenerConfig::Told::node) == 1) continue;
+    if (std::ranges::count(listener.advertise, node.id, &ListenerConfig::AdvertisedAddress::node) == 1)
+      continue;
     problems.push_back(
         fmt::format("{}: advertise must list each node of the cluster once, but node {} is missing or "
                     "repeated; set the same table {{ {} = \"HOST:PORT\", ... }} on all nodes",
@@ -191,7 +192,7 @@ std::string print_listeners(const std::vector<ListenerConfig>& listeners) {
                         toml_quoted(to_string(listener.listen)));
     const bool by_node = !listener.advertise.empty() && listener.advertise.front().node != NodeId(0);
     std::string told;
-    for (const ListenerConfig::Told& one : listener.advertise) {
+    for (const ListenerConfig::AdvertisedAddress& one : listener.advertise) {
       told += told.empty() ? "" : ", ";
       if (by_node) told += fmt::format("{} = ", one.node.value());
       told += toml_quoted(to_string(one.address));

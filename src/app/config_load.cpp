@@ -21,7 +21,7 @@ constexpr std::size_t kFileBytesMax = 16 * kMiB;
 
 // Also of pipes: --config <(...) works.
 Result<std::string> read_file(const std::string& path, std::string_view what) {
-  const auto refuse = [&](int error) {
+  const auto reject = [&](int error) {
     std::string_view fix;
     if (error == EISDIR) fix = "; specify a file, not a directory";
     if (error == EACCES) fix = "; make it readable by the user that runs escd";
@@ -29,7 +29,7 @@ Result<std::string> read_file(const std::string& path, std::string_view what) {
                 fmt::format("{} {} cannot be read: {}{}", what, path, std::strerror(error), fix));
   };
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return refuse(errno);
+  if (file < 0) return reject(errno);
   std::string text;
   std::array<char, 16384> part{};
   ssize_t bytes = 0;
@@ -39,7 +39,7 @@ Result<std::string> read_file(const std::string& path, std::string_view what) {
   }
   const int error = errno;
   ::close(file);
-  if (bytes < 0) return refuse(error);
+  if (bytes < 0) return reject(error);
   return text;
 }
 

@@ -73,22 +73,22 @@ std::optional<std::string> nodes_in_one_line(const toml::array& nodes, std::stri
   std::string text;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     const auto* entry = nodes.get(i)->as_table();
-    const auto refuse = [&](std::string why) {
+    const auto reject = [&](std::string why) {
       problem = fmt::format("entry {}: {}", i + 1, why);
       return std::nullopt;
     };
-    if (entry == nullptr) return refuse("not a table");
+    if (entry == nullptr) return reject("not a table");
     for (const auto& [name, node] : *entry) {
       if (name.str() != "id" && name.str() != "peer" && name.str() != "kafka")
-        return refuse(fmt::format("unknown key {}", name.str()));
+        return reject(fmt::format("unknown key {}", name.str()));
     }
     auto id = (*entry)["id"].value_exact<std::int64_t>();
     if (const auto* quoted = entry->get_as<std::string>("id")) id = parse_integer(quoted->get());
-    if (!id) return refuse("id is missing or not an integer");
+    if (!id) return reject("id is missing or not an integer");
     const auto* peer = entry->get_as<std::string>("peer");
-    if (peer == nullptr) return refuse("peer is missing or not a quoted string");
+    if (peer == nullptr) return reject("peer is missing or not a quoted string");
     const auto* kafka = entry->get_as<std::string>("kafka");
-    if (kafka == nullptr) return refuse("kafka is missing or not a quoted string");
+    if (kafka == nullptr) return reject("kafka is missing or not a quoted string");
     text += fmt::format("{}{}={}/{}", text.empty() ? "" : ",", *id, peer->get(), kafka->get());
   }
   return text;
@@ -99,19 +99,19 @@ std::optional<std::string> listeners_in_one_line(const toml::array& listeners, s
   std::string text;
   for (std::size_t i = 0; i < listeners.size(); ++i) {
     const auto* entry = listeners.get(i)->as_table();
-    const auto refuse = [&](std::string why) {
+    const auto reject = [&](std::string why) {
       problem = fmt::format("entry {}: {}", i + 1, why);
       return std::nullopt;
     };
-    if (entry == nullptr) return refuse("not a table");
+    if (entry == nullptr) return reject("not a table");
     const auto* name = entry->get_as<std::string>("name");
-    if (name == nullptr) return refuse("name is missing or not a quoted string");
+    if (name == nullptr) return reject("name is missing or not a quoted string");
     const auto* listen = entry->get_as<std::string>("listen");
-    if (listen == nullptr) return refuse("listen is missing or not a quoted string");
+    if (listen == nullptr) return reject("listen is missing or not a quoted string");
     const auto standard = (*entry)[kRequireAuthentication].value_exact<bool>();
     const auto released = (*entry)[kRequireAuthenticationAlias].value_exact<bool>();
     if (standard && released && standard != released)
-      return refuse(alias_conflict_message(kRequireAuthentication, kRequireAuthenticationAlias));
+      return reject(alias_conflict_message(kRequireAuthentication, kRequireAuthenticationAlias));
     text += fmt::format("{}{}={}", text.empty() ? "" : ",", name->get(), listen->get());
     for (const auto& [key, node] : *entry) {
       if (key.str() == "name" || key.str() == "listen") continue;
@@ -127,12 +127,12 @@ std::optional<std::string> listeners_in_one_line(const toml::array& listeners, s
       } else if (key.str() == "advertise" && node.is_table()) {
         for (const auto& [id, address] : *node.as_table()) {
           if (!address.is_string())
-            return refuse(fmt::format("advertise: {} is not a quoted string", id.str()));
+            return reject(fmt::format("advertise: {} is not a quoted string", id.str()));
           text += fmt::format("/{}@{}", id.str(), address.as_string()->get());
         }
       } else {
         const bool known = is_word || key.str() == "advertise" || is_listener_text_key(key.str());
-        return refuse((known ? "invalid value for " : "unknown key ") + std::string(key.str()));
+        return reject((known ? "invalid value for " : "unknown key ") + std::string(key.str()));
       }
     }
   }

@@ -162,19 +162,21 @@ void check_consumer_groups(const ConsumerGroupTuning& groups, Problems& problems
   }
 }
 
-void check_lane(const NetTuning& net, Problems& problems) {
-  if (in_addr ip{}; !net.lane_address.empty() &&
-                    (::inet_pton(AF_INET, net.lane_address.c_str(), &ip) != 1 || ip.s_addr == 0)) {
+void check_datagram(const NetTuning& net, Problems& problems) {
+  if (in_addr ip{}; !net.datagram_address.empty() &&
+                    (::inet_pton(AF_INET, net.datagram_address.c_str(), &ip) != 1 || ip.s_addr == 0)) {
     problems.push_back(fmt::format(
         "tuning.net.datagram_address = \"{}\": must be an IPv4 address of this node, such as \"10.0.1.1\"",
-        net.lane_address));
+        net.datagram_address));
   }
-  if (net.lane == LanePort::dpdk && (net.lane_device.empty() || net.lane_address.empty())) {
+  if (net.datagram_path == DatagramBackend::dpdk &&
+      (net.datagram_device.empty() || net.datagram_address.empty())) {
     problems.emplace_back(
         "tuning.net.datagram_path = \"dpdk\" requires tuning.net.datagram_device (the network card) and "
         "tuning.net.datagram_address (an unused address in its network)");
   }
-  if (net.lane_port == 0 && (net.lane == LanePort::xdp || net.lane == LanePort::dpdk))
+  if (net.datagram_port == 0 &&
+      (net.datagram_path == DatagramBackend::xdp || net.datagram_path == DatagramBackend::dpdk))
     problems.emplace_back(
         "tuning.net.datagram_port = 0 requires datagram_path = \"udp\": set a fixed port, such as 9400");
 }
@@ -208,7 +210,7 @@ Status validate(const Config& config) {
   check_memory(config.tuning, problems);
   check_log(config.tuning, problems);
   check_messages(config, problems);
-  check_lane(config.tuning.net, problems);
+  check_datagram(config.tuning.net, problems);
   check_raft(config.tuning.raft, problems);
   check_consumer_groups(config.tuning.consumer_groups, problems);
   if (problems.empty()) return {};

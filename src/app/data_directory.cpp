@@ -15,12 +15,12 @@
 #include "esc/base/crc32c.h"
 #include "esc/base/random_bytes.h"
 #include "esc/io/posix_files.h"
-#include "esc/replica/group_directory.h"
+#include "esc/replica/raft_group_directory.h"
 
 namespace esc::app {
 namespace {
 
-constexpr const char* kRightsFile = "/rights";  // there while kafka.rights is on
+constexpr const char* kAuthorizationFile = "/rights";  // there while kafka.rights is on
 
 // A random id in Kafka's style: 22 characters of URL-safe base64.
 std::string new_cluster_id() {
@@ -141,7 +141,7 @@ Status check_directories(io::Files& files, const Config& config, std::uint32_t g
   std::string missing;
   bool served = false;
   for (std::uint32_t id = 0; id < groups; ++id) {
-    const std::string directory = config.data_dir + "/" + replica::group_directory(GroupId(id));
+    const std::string directory = config.data_dir + "/" + replica::group_directory(RaftGroupId(id));
     const auto exists = files.exists(directory);
     if (!exists) return std::unexpected(exists.error());
     const auto checkpoint = files.exists(directory + "/checkpoint");
@@ -277,7 +277,7 @@ Status DataDirectory::set_groups(const Config& config, std::uint32_t groups, std
   io::PosixFiles files;
   // A node alone misses a directory that is not there.
   for (std::uint32_t id = identity_.groups; id < groups; ++id) {
-    const std::string directory = path_ + "/" + replica::group_directory(GroupId(id));
+    const std::string directory = path_ + "/" + replica::group_directory(RaftGroupId(id));
     if (Status status = files.make_directories(directory); !status) return status;
   }
   identity_.groups = groups;
@@ -299,16 +299,16 @@ void DataDirectory::write_port(std::uint16_t port) const {
 }
 
 // In doubt they hold.
-bool DataDirectory::rights_held() const {
+bool DataDirectory::authorization_was_enforced() const {
   io::PosixFiles files;
-  return files.exists(path_ + kRightsFile).value_or(true);
+  return files.exists(path_ + kAuthorizationFile).value_or(true);
 }
 
 // Best effort: where nothing can be written, the next start learns it from the catalog alone.
-void DataDirectory::note_rights(bool hold) const {
-  if (hold == rights_held()) return;
+void DataDirectory::save_authorization_state(bool hold) const {
+  if (hold == authorization_was_enforced()) return;
   io::PosixFiles files;
-  const std::string path = path_ + kRightsFile;
+  const std::string path = path_ + kAuthorizationFile;
   const Status noted =
       hold ? io::write_file_atomically(files, path, as_bytes(std::string_view("on\n"))) : files.remove(path);
   (void)noted.has_value();

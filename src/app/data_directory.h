@@ -42,8 +42,8 @@ class DataDirectory {
   // For scripts: the port that the listener got.
   void write_port(std::uint16_t port) const;
   // Whether kafka.rights is on, as the node knew it last. A start goes by it until the catalog is read.
-  [[nodiscard]] bool rights_held() const;
-  void note_rights(bool hold) const;
+  [[nodiscard]] bool authorization_was_enforced() const;
+  void save_authorization_state(bool hold) const;
 
  private:
   DataDirectory() = default;

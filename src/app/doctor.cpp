@@ -7,9 +7,9 @@
 #include <cstdio>
 #include <vector>
 
+#include "datagram_path.h"
 #include "esc/base/text.h"
 #include "esc/io/own_addresses.h"
-#include "lane.h"
 #include "preflight.h"
 
 namespace esc::app {
@@ -23,7 +23,7 @@ constexpr std::size_t kLineWidth = 80;
 // The JSON output has this published value, and the table shows "datagram path".
 constexpr const char* kDatagramSubject = "lane";
 
-Finding judge_cpus(const Result<topo::Plan>& plan) {
+Finding evaluate_cpus(const Result<topo::Plan>& plan) {
   if (!plan) {
     const std::string& why = plan.error().message;
     return {.grade = Grade::failure, .subject = "CPUs", .event = "", .says = why};
@@ -40,25 +40,27 @@ Finding judge_cpus(const Result<topo::Plan>& plan) {
   return finding;
 }
 
-void judge_lane(const Config& config, const topo::Plan& placement, std::vector<Finding>& findings) {
-  if (config.tuning.net.lane == LanePort::off) return;
-  const LanePlan lane = plan_lane(config, placement);
-  Finding finding{.subject = kDatagramSubject,
-                  .event = "",
-                  .says = fmt::format("{} on {}", to_string(lane.port), lane.ports.card.name)};
-  if (lane.port == LanePort::off || !lane.warnings.empty()) finding.grade = Grade::advice;
-  if (lane.port == LanePort::off) {
-    const auto [cause, fix] = cause_and_fix(lane.why_not);
+void evaluate_datagram(const Config& config, const topo::Plan& placement, std::vector<Finding>& findings) {
+  if (config.tuning.net.datagram_path == DatagramBackend::off) return;
+  const DatagramPlan datagram_path = plan_datagram(config, placement);
+  Finding finding{
+      .subject = kDatagramSubject,
+      .event = "",
+      .says = fmt::format("{} on {}", to_string(datagram_path.port), datagram_path.ports.card.name)};
+  if (datagram_path.port == DatagramBackend::off || !datagram_path.warnings.empty())
+    finding.grade = Grade::advice;
+  if (datagram_path.port == DatagramBackend::off) {
+    const auto [cause, fix] = cause_and_fix(datagram_path.why_not);
     finding.says = fmt::format("replication uses only TCP, because {}", cause);
     finding.fix = fix;
   } else {
-    finding.fix = fmt::format("{}", fmt::join(lane.warnings, " "));
+    finding.fix = fmt::format("{}", fmt::join(datagram_path.warnings, " "));
   }
   findings.push_back(std::move(finding));
 }
 
 // Names that nobody knows are found out here, and not when a node fails.
-void judge_names(const Config& config, std::vector<Finding>& findings) {
+void evaluate_names(const Config& config, std::vector<Finding>& findings) {
   if (config.cluster.nodes.empty()) return;
   Finding finding{.subject = "cluster.nodes", .event = "", .says = "all host names resolve"};
   std::vector<std::string> unknown;
@@ -128,9 +130,9 @@ int examine(const Config& config, const topo::Topology& topology, const Result<t
   std::vector<Finding> findings = check_start(config, topology, cores);
   check_access_of_owner(config, findings);
   std::ranges::move(check_certificate_expiry(config), std::back_inserter(findings));
-  findings.push_back(judge_cpus(plan));
-  if (plan) judge_lane(config, *plan, findings);
-  judge_names(config, findings);
+  findings.push_back(evaluate_cpus(plan));
+  if (plan) evaluate_datagram(config, *plan, findings);
+  evaluate_names(config, findings);
   fmt::print("{}", json ? document(findings) : table(findings));
   const Grade worst = std::ranges::max(findings, {}, &Finding::grade).grade;
   if (!json) {

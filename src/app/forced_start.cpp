@@ -6,8 +6,8 @@
 
 #include "data_directory.h"
 #include "esc/io/posix_files.h"
-#include "esc/replica/forced_seat.h"
-#include "esc/replica/group_directory.h"
+#include "esc/replica/forced_reconfiguration.h"
+#include "esc/replica/raft_group_directory.h"
 #include "identity_file.h"
 
 namespace esc::app {
@@ -34,20 +34,20 @@ Done. The node has not been started. Next:
   4. Check the consumers. They receive OFFSET_OUT_OF_RANGE (1) for offsets that no longer exist.
 )";
 
-int refuse(const std::string& why) {
+int reject(const std::string& why) {
   fmt::print(stderr, "escd: {}\nescd: nothing was changed\n", why);
   return 1;
 }
 
-std::vector<replica::SeatPlace> places_of(const Config& config, const NodeIdentity& identity) {
-  std::vector<replica::SeatPlace> places;
+std::vector<replica::ReplicaLocation> places_of(const Config& config, const NodeIdentity& identity) {
+  std::vector<replica::ReplicaLocation> places;
   for (std::uint32_t id = 0; id < identity.groups; ++id) {
-    const std::string name = "/" + replica::group_directory(GroupId(id));
+    const std::string name = "/" + replica::group_directory(RaftGroupId(id));
     places.push_back({.data_directory = config.data_dir + name,
                       .wal = {.directory = config.wal_dir + name + "/wal",
                               .cluster_id = identity.cluster_number,
                               .node = config.node.id,
-                              .group = GroupId(id)},
+                              .group = RaftGroupId(id)},
                       .came_later = id >= identity.groups - identity.later_groups});
   }
   return places;
@@ -58,20 +58,20 @@ std::vector<replica::SeatPlace> places_of(const Config& config, const NodeIdenti
 int force_sole_voter(const Config& config, const std::string& confirmed) {
   io::PosixFiles files;
   const auto file = read_identity(files, config.data_dir);
-  if (!file) return refuse(file.error().message);
+  if (!file) return reject(file.error().message);
   if (!*file)
-    return refuse(identity_path(config.data_dir) +
+    return reject(identity_path(config.data_dir) +
                   " does not exist: specify the data directory of a cluster node");
   if (!(*file)->clustered || config.cluster.nodes.size() < 2)
-    return refuse("--force-sole-voter requires a cluster of several nodes, but this is a single node");
+    return reject("--force-sole-voter requires a cluster of several nodes, but this is a single node");
   const auto directory = DataDirectory::open(config, kClusterGroupsDefault);
-  if (!directory) return refuse(directory.error().message);
+  if (!directory) return reject(directory.error().message);
   const NodeIdentity& identity = directory->identity();
   const auto places = places_of(config, identity);
   fmt::print("Node {} of cluster {}, {}\n", config.node.id.value(), identity.cluster_id, config.data_dir);
-  for (const replica::SeatPlace& place : places) {
-    const auto report = replica::inspect_seat(files, place);
-    if (!report) return refuse(report.error().message);
+  for (const replica::ReplicaLocation& place : places) {
+    const auto report = replica::inspect_reconfiguration(files, place);
+    if (!report) return reject(report.error().message);
     if (report->blank) {
       fmt::print("  Raft group {}: empty; it starts when every node has created it\n",
                  place.wal.group.value());
@@ -88,8 +88,8 @@ int force_sole_voter(const Config& config, const std::string& confirmed) {
                identity.cluster_id);
     return 2;
   }
-  for (const replica::SeatPlace& place : places) {
-    if (Status status = replica::want_seat(files, place); !status) {
+  for (const replica::ReplicaLocation& place : places) {
+    if (Status status = replica::request_reconfiguration(files, place); !status) {
       fmt::print(stderr,
                  "escd: {}\n"
                  "escd: some Raft groups were not prepared: fix the error, and run the same command again\n",

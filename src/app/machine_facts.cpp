@@ -144,7 +144,7 @@ MachineFacts read_machine(const Config& config, std::optional<std::uint64_t> cgr
   MachineFacts facts;
   utsname name{};
   if (::uname(&name) == 0) facts.kernel = name.release;
-  facts.io_uring_trouble = try_io_uring();
+  facts.io_uring_error = try_io_uring();
   facts.open_files_max = raise_descriptor_limit();
   facts.locked_bytes_max = raise_locked_memory();
   struct sysinfo machine{};

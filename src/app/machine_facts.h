@@ -32,7 +32,7 @@ enum class ClockState : std::uint8_t { synchronized, free, unknown };
 
 struct MachineFacts {
   std::string kernel;                                // "6.1.0-18-amd64"
-  std::string io_uring_trouble;                      // empty: it works
+  std::string io_uring_error;                        // empty: it works
   std::uint64_t open_files_max = 0;                  // the hard limit: the node raises its own to that
   std::uint64_t locked_bytes_max = 0;                // likewise; without a limit the largest number
   std::uint64_t memory_bytes = 0;                    // of the machine; 0: unknown

@@ -5,12 +5,12 @@
 #include <string>
 
 #include "changed_settings.h"
+#include "datagram_path.h"
 #include "doctor.h"
 #include "esc/app/config.h"
 #include "esc/app/node.h"
 #include "esc/topo/placement.h"
 #include "forced_start.h"
-#include "lane.h"
 #include "preflight.h"
 
 namespace {

@@ -5,16 +5,16 @@
 #include <string>
 #include <vector>
 
+#include "authentication.h"
 #include "config_key.h"
+#include "datagram_path.h"
 #include "descriptors.h"
 #include "esc/auth/user_group.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/setting_aliases.h"
 #include "esc/logfmt/frame.h"
 #include "http_access.h"
-#include "lane.h"
 #include "listening.h"
-#include "logins.h"
 #include "own_address.h"
 
 namespace esc::app {
@@ -25,8 +25,8 @@ namespace {
 constexpr Nanos kCardPolling = 10 * kMillisecond;
 constexpr std::int64_t kMessageBytesLimit = 32 * std::int64_t{kMiB};  // for a topic that says so
 
-obs::Level to_level(LogLevel level) {
-  return static_cast<obs::Level>(3 - static_cast<int>(level));
+obs::LogLevel to_level(LogLevel level) {
+  return static_cast<obs::LogLevel>(3 - static_cast<int>(level));
 }
 
 shard::Idle to_idle(topo::IdleStrategy strategy) {
@@ -38,11 +38,11 @@ shard::Idle to_idle(topo::IdleStrategy strategy) {
   ESC_UNREACHABLE("idle strategy");
 }
 
-broker::RightsMode to_rights_mode(Authorization authorization) {
+broker::AuthorizationMode to_authorization_mode(Authorization authorization) {
   switch (authorization) {
-    case Authorization::off: return broker::RightsMode::off;
-    case Authorization::observe: return broker::RightsMode::observe;
-    case Authorization::on: return broker::RightsMode::on;
+    case Authorization::off: return broker::AuthorizationMode::off;
+    case Authorization::observe: return broker::AuthorizationMode::observe;
+    case Authorization::on: return broker::AuthorizationMode::on;
   }
   ESC_UNREACHABLE("authorization mode");
 }
@@ -101,9 +101,9 @@ std::vector<broker::FileSetting> file_settings(const Config& config) {
   return settings;
 }
 
-replica::GroupOptions group_options(const Config& config, const NodeIdentity& identity) {
+replica::RaftGroupOptions group_options(const Config& config, const NodeIdentity& identity) {
   const TuningConfig& tuning = config.tuning;
-  replica::GroupOptions group;
+  replica::RaftGroupOptions group;
   group.node = config.node.id;
   // A node that joins has no initial voters, so it waits until the cluster adds it.
   for (const ClusterNode& node : config.cluster.nodes) {
@@ -134,7 +134,7 @@ replica::GroupOptions group_options(const Config& config, const NodeIdentity& id
 
 broker::MoreListener more_listener(const ListenerConfig& config, NodeId own) {
   broker::MoreListener listener;
-  for (const ListenerConfig::Told& told : config.advertise) {
+  for (const ListenerConfig::AdvertisedAddress& told : config.advertise) {
     listener.addresses.push_back({.node = told.node == NodeId(0) ? own : told.node,
                                   .host = told.address.host,
                                   .port = told.address.port});
@@ -163,7 +163,7 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   for (const ListenerConfig& listener : config.kafka.listeners)
     broker.more_listeners.push_back(more_listener(listener, config.node.id));
   broker.listener_rules = listener_rules(config);
-  broker.rights = to_rights_mode(config.kafka.rights);
+  broker.authorization = to_authorization_mode(config.kafka.authorization);
   broker.administrator_groups = administrator_groups(config);
   broker.audit = config.audit.log || config.audit.topic;
   broker.audit_topic = config.audit.topic;
@@ -180,8 +180,8 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   broker.request_bytes_max = tuning.limits.request_bytes_max;
   broker.connection_requests_max = tuning.limits.connection_requests_max;
   broker.connection_bytes_max = tuning.limits.connection_bytes_max;
-  broker.leader_patience =
-      std::max(broker.leader_patience, 2 * Nanos{tuning.raft.election_max_ms} * kMillisecond);
+  broker.leader_timeout =
+      std::max(broker.leader_timeout, 2 * Nanos{tuning.raft.election_max_ms} * kMillisecond);
   broker.connection_idle = tuning.limits.connection_idle_ms * kMillisecond;
   broker.fetch_session_bytes = tuning.limits.fetch_session_bytes;
   broker.topics_max = tuning.limits.topics_max;

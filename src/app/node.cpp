@@ -27,11 +27,11 @@ namespace {
 
 constexpr int kHousekeepingMs = 50;
 constexpr int kResolveEveryMs = 1000;
-constexpr Nanos kNamePatience = 300 * kSecond;  // a usual time to live of DNS records
+constexpr Nanos kNameTimeout = 300 * kSecond;  // a usual time to live of DNS records
 
 // The same program with the same arguments in this process: service managers notice nothing, and nothing is
 // left of what the shards had in memory or on its way to the disk. Returns only with why it failed.
-std::string start_anew() {
+std::string restart_process() {
   std::ifstream file("/proc/self/cmdline", std::ios::binary);
   std::string command{std::istreambuf_iterator<char>(file), {}};
   if (command.empty() || command.back() != '\0') return "/proc/self/cmdline cannot be read";
@@ -52,14 +52,14 @@ class Node {
 
  private:
   [[nodiscard]] std::vector<Finding> check_and_wait_for_names(const topo::Topology& topology);
-  [[nodiscard]] bool tell_findings(std::span<const Finding> findings);
+  [[nodiscard]] bool report_findings(std::span<const Finding> findings);
   void start_cores();
   void supervise();
   void on_signal();
   void stop(std::string_view signal);
   [[nodiscard]] bool gives_up_start();
   void on_progress();
-  void tell_whether_serving(std::uint32_t port);
+  void report_whether_serving(std::uint32_t port);
   void watch_cores();
   [[nodiscard]] Status take_groups();
   int finish();
@@ -100,7 +100,7 @@ void Node::on_signal() {
 // has nothing to end: the process can go.
 bool Node::gives_up_start() {
   const bool starts = control_.failed.load(std::memory_order_acquire)
-                          ? control_.starts_anew.load(std::memory_order_relaxed)
+                          ? control_.restarts.load(std::memory_order_relaxed)
                           : !control_.all_recovered.load(std::memory_order_relaxed);
   return starts && control_.stop.load(std::memory_order_relaxed);
 }
@@ -126,12 +126,12 @@ void Node::on_progress() {
     parts_.log_ready(port);
     manager_.notify("READY=1");
   }
-  if (port != 0) tell_whether_serving(port);
-  parts_.directory->note_rights(control_.rights_hold.load(std::memory_order_relaxed));
+  if (port != 0) report_whether_serving(port);
+  parts_.directory->save_authorization_state(control_.authorization_enforced.load(std::memory_order_relaxed));
 }
 
 // A node that is cut off, or whose cluster has no majority, takes clients and can do nothing for them.
-void Node::tell_whether_serving(std::uint32_t port) {
+void Node::report_whether_serving(std::uint32_t port) {
   const ops::NodeState now =
       control_.serves.load(std::memory_order_relaxed) ? ops::NodeState::ready : ops::NodeState::no_leader;
   const ops::NodeState before = parts_.state.load(std::memory_order_relaxed);
@@ -199,12 +199,13 @@ int Node::finish() {
   if (control_.failed.load(std::memory_order_acquire)) {
     parts_.logger.drain();
     parts_.logger.set_synchronous(true);
-    if (control_.starts_anew.load(std::memory_order_relaxed)) {
+    if (control_.restarts.load(std::memory_order_relaxed)) {
       log_.warn("starting_anew", {{"cause", control_.failure()}});
       const Status changed = take_groups();
       // DPDK's descriptors would keep its card.
-      if (parts_.config.tuning.net.lane == LanePort::dpdk) ::close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
-      const std::string why = changed ? start_anew() : changed.error().message;
+      if (parts_.config.tuning.net.datagram_path == DatagramBackend::dpdk)
+        ::close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
+      const std::string why = changed ? restart_process() : changed.error().message;
       log_.error("cannot_start_anew", {{"cause", why}, {"fix", "start escd again"}});
     }
     log_.error("exiting", {{"cause", control_.failure()}});
@@ -223,7 +224,7 @@ int Node::finish() {
 }
 
 // False: this machine cannot run a node.
-bool Node::tell_findings(std::span<const Finding> findings) {
+bool Node::report_findings(std::span<const Finding> findings) {
   bool possible = true;
   for (const Finding& finding : findings) {
     if (finding.grade == Grade::failure) {
@@ -244,7 +245,7 @@ bool Node::tell_findings(std::span<const Finding> findings) {
 
 // A new container or virtual machine often starts before its DNS record points to it.
 std::vector<Finding> Node::check_and_wait_for_names(const topo::Topology& topology) {
-  const Nanos deadline = steady_now() + kNamePatience;
+  const Nanos deadline = steady_now() + kNameTimeout;
   for (bool logged = false;; logged = true) {
     std::vector<Finding> findings = check_start(parts_.config, topology, parts_.plan.cores.size());
     const auto late = std::ranges::find(findings, kWaitsForName, &Finding::event);
@@ -253,7 +254,7 @@ std::vector<Finding> Node::check_and_wait_for_names(const topo::Topology& topolo
       return findings;
     if (!logged) {
       log_.warn("waiting_for_own_name",
-                {{"cause", late->says}, {"seconds", kNamePatience / kSecond}, {"fix", late->fix}});
+                {{"cause", late->says}, {"seconds", kNameTimeout / kSecond}, {"fix", late->fix}});
       manager_.notify("STATUS=Waiting for DNS: " + late->says);
     }
     if (pollfd signal{signal_fd_, POLLIN, 0}; ::poll(&signal, 1, kResolveEveryMs) > 0) on_signal();
@@ -274,7 +275,7 @@ int Node::run(const topo::Topology& topology) {
 
   const std::vector<Finding> findings = check_and_wait_for_names(topology);
   if (gives_up_start()) return finish();
-  if (!tell_findings(findings)) return 1;
+  if (!report_findings(findings)) return 1;
   if (Status status = parts_.open(); !status) {
     log_.error("cannot_start", {{"cause", status.error().message}});
     return 1;

@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <chrono>
 
+#include "authentication.h"
+#include "datagram_path.h"
 #include "descriptors.h"
 #include "esc/app/build_info.h"
 #include "esc/base/wall_clock.h"
 #include "esc/http/site.h"
-#include "lane.h"
-#include "logins.h"
 #include "module_options.h"
 #include "own_address.h"
 #include "thread_memory.h"
@@ -70,8 +70,8 @@ Status NodeParts::start_issuers(const NodeIdentity& identity) {
 }
 
 // HTTP is as closed as Kafka's first listener is.
-bool NodeParts::needs_login() const {
-  return !config.kafka.accepts_anonymous() || control.rights_hold.load(std::memory_order_relaxed);
+bool NodeParts::requires_authentication() const {
+  return !config.kafka.accepts_anonymous() || control.authorization_enforced.load(std::memory_order_relaxed);
 }
 
 // What the console shows of the last day.
@@ -105,7 +105,7 @@ Status NodeParts::start_admin(const NodeIdentity& identity) {
                                      [this] { return state.load(std::memory_order_relaxed); });
   const auto metrics = std::ranges::find(pages, ops::kMetricsPath, &ops::HttpPage::path);
   http::SiteOptions of_site = site_options(config, identity);
-  of_site.needs_login = [this] { return needs_login(); };
+  of_site.requires_authentication = [this] { return requires_authentication(); };
   of_site.metrics_page = metrics->make;
   of_site.kafka_address = [this] { return kafka_address(); };
   of_site.secret = secret;
@@ -141,7 +141,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
   const std::uint64_t descriptors = raise_descriptor_limit();
   const std::vector<replica::User> users = node_users(secret, config.cluster.previous_secret);
   mesh = std::make_unique<shard::Mesh>(cores, kMeshCapacity, waker);
-  ports = open_lane(config, plan, log);
+  ports = open_datagram(config, plan, log);
   for (std::uint32_t core = 0; core < cores; ++core) {
     obs::Scope& metrics = registry.scope({{"cluster", identity.cluster_id}, {"core", std::to_string(core)}});
     io::LoopOptions of_loop = loop_options(config, plan, descriptors, metrics);
@@ -152,7 +152,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     loops.push_back(std::move(*loop));
     const std::string name = "core" + std::to_string(core);
     shard::ShardOptions options = shard_options(config, identity, plan, core);
-    options.group.lane.port = of_loop.port;
+    options.group.datagram_path.port = of_loop.port;
     options.broker.connections_max = of_loop.connections_max;
     if (core == 0) options.broker.http_usage = http_usage.get();
     options.broker.node_users = users;
@@ -179,9 +179,9 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
 }
 
 // A disk that is not mounted looks like a first start. An operator who sets node.cluster_id expects data.
-void NodeParts::tell_new_data() {
+void NodeParts::report_new_data() {
   const bool expected = !config.node.cluster_id.empty();
-  log.log(expected ? obs::Level::warn : obs::Level::info, "data_new",
+  log.log(expected ? obs::LogLevel::warn : obs::LogLevel::info, "data_new",
           {{"directory", config.data_dir},
            {"cause", "the directory was empty, so this node starts without data"},
            {"fix",
@@ -189,7 +189,7 @@ void NodeParts::tell_new_data() {
             "data_dir"}});
 }
 
-void NodeParts::tell_open_addresses(const NodeIdentity& identity) {
+void NodeParts::report_open_addresses(const NodeIdentity& identity) {
   const std::vector<std::string> open = open_addresses(config);
   registry.scope({{"cluster", identity.cluster_id}})
       .gauge("esc_open_addresses",
@@ -227,11 +227,12 @@ Status NodeParts::open() {
   auto opened = DataDirectory::open(config, config.cluster.configured() ? kClusterGroupsDefault : cores);
   if (!opened) return std::unexpected(std::move(opened.error()));
   const NodeIdentity& identity = directory.emplace(std::move(*opened)).identity();
-  if (directory->is_new()) tell_new_data();
-  control.rights_hold.store(config.kafka.rights == Authorization::on || directory->rights_held(),
-                            std::memory_order_relaxed);
+  if (directory->is_new()) report_new_data();
+  control.authorization_enforced.store(
+      config.kafka.authorization == Authorization::on || directory->authorization_was_enforced(),
+      std::memory_order_relaxed);
   log_warnings();
-  tell_open_addresses(identity);
+  report_open_addresses(identity);
   if (Status status = read_certificates(identity); !status) return status;
   if (Status status = start_issuers(identity); !status) return status;
   if (Status status = start_admin(identity); !status) return status;

@@ -73,9 +73,9 @@ struct NodeParts {
   std::unique_ptr<ops::HttpServer> admin;  // reads registry and state
 
  private:
-  void tell_new_data();
+  void report_new_data();
   void log_warnings();
-  void tell_open_addresses(const NodeIdentity& identity);
+  void report_open_addresses(const NodeIdentity& identity);
   [[nodiscard]] Status read_certificates(const NodeIdentity& identity);
   [[nodiscard]] Status start_issuers(const NodeIdentity& identity);
   [[nodiscard]] Status start_admin(const NodeIdentity& identity);
@@ -83,7 +83,7 @@ struct NodeParts {
   [[nodiscard]] std::shared_ptr<ops::History> open_history();
   // Where this node takes Kafka's clients, for itself; empty: not yet.
   [[nodiscard]] std::string kafka_address() const;
-  [[nodiscard]] bool needs_login() const;
+  [[nodiscard]] bool requires_authentication() const;
 };
 
 }  // namespace esc::app

@@ -37,7 +37,7 @@ bool add_failure(std::vector<Finding>& findings, std::string_view subject, const
 // The same readers as in the start, with a log and a metric that go nowhere.
 void check_files(const Config& config, std::vector<Finding>& findings) {
   io::PosixFiles files;
-  obs::Logger logger({.level = obs::Level::error});
+  obs::Logger logger({.level = obs::LogLevel::error});
   obs::Registry registry;
   add_failure(findings, "TLS",
               ListenerCertificates(config, files, logger.source("main"), registry.scope()).read());
@@ -83,7 +83,7 @@ class FileIdentity {
 
 std::vector<Finding> check_start(const Config& config, const topo::Topology& topology, std::size_t cores) {
   std::vector<Finding> findings =
-      judge_machine(config, cores, read_machine(config, topology.memory_bytes_max));
+      evaluate_machine(config, cores, read_machine(config, topology.memory_bytes_max));
   const bool has_directories =
       !config.data_dir.empty() && std::ranges::none_of(findings, [](const Finding& each) {
         return each.grade == Grade::failure && each.subject.ends_with("_dir");

@@ -26,7 +26,7 @@ std::string memory_size(std::uint64_t bytes) {
   return fmt::format("{:.1f} GiB", static_cast<double>(bytes) / static_cast<double>(kGiB));
 }
 
-Finding judge_kernel(const MachineFacts& facts) {
+Finding evaluate_kernel(const MachineFacts& facts) {
   int major = 0;
   int minor = 0;
   (void)std::sscanf(facts.kernel.c_str(), "%d.%d", &major, &minor);
@@ -38,9 +38,9 @@ Finding judge_kernel(const MachineFacts& facts) {
   return finding;
 }
 
-Finding judge_io_uring(const MachineFacts& facts) {
-  if (facts.io_uring_trouble.empty()) return {.subject = "io_uring", .event = "", .says = "works"};
-  const auto [cause, fix] = cause_and_fix(facts.io_uring_trouble);
+Finding evaluate_io_uring(const MachineFacts& facts) {
+  if (facts.io_uring_error.empty()) return {.subject = "io_uring", .event = "", .says = "works"};
+  const auto [cause, fix] = cause_and_fix(facts.io_uring_error);
   return {.grade = Grade::failure,
           .subject = "io_uring",
           .event = "",
@@ -52,7 +52,7 @@ Finding judge_io_uring(const MachineFacts& facts) {
 struct FileSystem {
   std::uint64_t type;
   std::string_view name;
-  std::string_view trouble;  // empty: none
+  std::string_view failure;  // empty: none
   std::string_view fix;
 };
 constexpr std::string_view kInMemory = "all data is lost at a reboot";
@@ -77,7 +77,7 @@ constexpr std::array kFileSystems = {
 
 // Why nothing can be stored there, and what to do about it. Whoever reads it may type it at once, as root: it
 // gives nobody's directory away, and covers up no disk that is missing.
-Finding judge_unusable(const StoragePlace& place, const std::string& user) {
+Finding evaluate_unusable(const StoragePlace& place, const std::string& user) {
   const std::string& wanted = place.wanted.empty() ? place.path : place.wanted;
   const std::string make = fmt::format("sudo install -d -o {} -m 750 ", user);
   Finding finding{.grade = Grade::failure, .subject = place.key, .event = "", .says = place.path};
@@ -114,7 +114,7 @@ Finding judge_unusable(const StoragePlace& place, const std::string& user) {
 }
 
 // An empty directory that waits for its disk is not a first start.
-Finding judge_unmounted(const StoragePlace& place) {
+Finding evaluate_unmounted(const StoragePlace& place) {
   return {
       .grade = Grade::failure,
       .subject = place.key,
@@ -125,15 +125,15 @@ Finding judge_unmounted(const StoragePlace& place) {
                       place.unmounted)};
 }
 
-Finding judge_place(const StoragePlace& place, std::uint64_t least_bytes, const std::string& user) {
-  if (!place.unmounted.empty()) return judge_unmounted(place);
-  if (!place.is_directory || !place.writable) return judge_unusable(place, user);
+Finding evaluate_place(const StoragePlace& place, std::uint64_t least_bytes, const std::string& user) {
+  if (!place.unmounted.empty()) return evaluate_unmounted(place);
+  if (!place.is_directory || !place.writable) return evaluate_unusable(place, user);
   Finding finding{.subject = place.key, .event = "volatile_directory", .says = place.path};
   const auto known = std::ranges::find(kFileSystems, place.file_system, &FileSystem::type);
   if (known != kFileSystems.end()) finding.says += fmt::format(" is on {}", known->name);
-  if (known != kFileSystems.end() && !known->trouble.empty()) {
+  if (known != kFileSystems.end() && !known->failure.empty()) {
     finding.grade = Grade::risk;
-    finding.says += fmt::format(": {}", known->trouble);
+    finding.says += fmt::format(": {}", known->failure);
     finding.fix = known->fix;
     return finding;
   }
@@ -147,7 +147,7 @@ Finding judge_place(const StoragePlace& place, std::uint64_t least_bytes, const 
   return finding;
 }
 
-Finding judge_open_files(const Config& config, std::uint32_t cores, const MachineFacts& facts) {
+Finding evaluate_open_files(const Config& config, std::uint32_t cores, const MachineFacts& facts) {
   const std::uint32_t wanted = config.tuning.limits.connections_max;
   const std::uint32_t possible = connections_of_core(facts.open_files_max, cores, wanted);
   Finding finding{.subject = "open files",
@@ -164,7 +164,7 @@ Finding judge_open_files(const Config& config, std::uint32_t cores, const Machin
   return finding;
 }
 
-Finding judge_locked_memory(const Config& config, std::uint32_t cores, const MachineFacts& facts) {
+Finding evaluate_locked_memory(const Config& config, std::uint32_t cores, const MachineFacts& facts) {
   const std::uint64_t wanted = cores * config.tuning.memory.frame_arena_bytes;
   const bool unlimited = facts.locked_bytes_max == std::numeric_limits<std::uint64_t>::max();
   Finding finding{
@@ -179,7 +179,7 @@ Finding judge_locked_memory(const Config& config, std::uint32_t cores, const Mac
   return finding;
 }
 
-Finding judge_memory(const Config& config, std::uint32_t cores, const MachineFacts& facts) {
+Finding evaluate_memory(const Config& config, std::uint32_t cores, const MachineFacts& facts) {
   const MemoryTuning& memory = config.tuning.memory;
   const std::uint64_t of_core = memory.frame_arena_bytes + memory.receive_bytes() + memory.request_bytes +
                                 memory.fetch_bytes + kCoreBytes;
@@ -201,7 +201,7 @@ Finding judge_memory(const Config& config, std::uint32_t cores, const MachineFac
   return finding;
 }
 
-Finding judge_clock(const MachineFacts& facts) {
+Finding evaluate_clock(const MachineFacts& facts) {
   Finding finding{.subject = "clock", .event = "free_clock", .says = "synchronized"};
   if (facts.clock == ClockState::unknown)
     finding.says = "this process is not permitted to query the synchronization status";
@@ -224,24 +224,24 @@ std::string_view to_string(Grade grade) {
   ESC_UNREACHABLE("grade");
 }
 
-std::vector<Finding> judge_machine(const Config& config, std::size_t cores, const MachineFacts& facts) {
+std::vector<Finding> evaluate_machine(const Config& config, std::size_t cores, const MachineFacts& facts) {
   const auto count = static_cast<std::uint32_t>(cores);
-  std::vector<Finding> findings{judge_kernel(facts), judge_io_uring(facts)};
+  std::vector<Finding> findings{evaluate_kernel(facts), evaluate_io_uring(facts)};
   const std::uint32_t usual = config.cluster.configured() ? kClusterGroupsDefault : count;
   const std::uint64_t logs = (config.groups == 0 ? usual : config.groups) * config.tuning.wal.bytes_max;
   for (const StoragePlace& place : facts.places)
     findings.push_back(
-        judge_place(place, place.key == "data_dir" && facts.places.size() > 1 ? 0 : logs, facts.user));
-  findings.push_back(judge_open_files(config, count, facts));
-  findings.push_back(judge_locked_memory(config, count, facts));
-  findings.push_back(judge_memory(config, count, facts));
-  findings.push_back(judge_clock(facts));
+        evaluate_place(place, place.key == "data_dir" && facts.places.size() > 1 ? 0 : logs, facts.user));
+  findings.push_back(evaluate_open_files(config, count, facts));
+  findings.push_back(evaluate_locked_memory(config, count, facts));
+  findings.push_back(evaluate_memory(config, count, facts));
+  findings.push_back(evaluate_clock(facts));
   return findings;
 }
 
-std::pair<std::string_view, std::string_view> cause_and_fix(std::string_view trouble) {
-  const std::size_t colon = std::min(trouble.find(": "), trouble.size());
-  return {trouble.substr(0, colon), trouble.substr(std::min(colon + 2, trouble.size()))};
+std::pair<std::string_view, std::string_view> cause_and_fix(std::string_view failure) {
+  const std::size_t colon = std::min(failure.find(": "), failure.size());
+  return {failure.substr(0, colon), failure.substr(std::min(colon + 2, failure.size()))};
 }
 
 }  // namespace esc::app

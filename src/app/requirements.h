@@ -30,10 +30,10 @@ struct Finding {
 };
 
 // `cores`: data cores, as planned.
-[[nodiscard]] std::vector<Finding> judge_machine(const Config& config, std::size_t cores,
-                                                 const MachineFacts& facts);
+[[nodiscard]] std::vector<Finding> evaluate_machine(const Config& config, std::size_t cores,
+                                                    const MachineFacts& facts);
 
 // The parts of "what is wrong: what to do"; the second one may be empty.
-[[nodiscard]] std::pair<std::string_view, std::string_view> cause_and_fix(std::string_view trouble);
+[[nodiscard]] std::pair<std::string_view, std::string_view> cause_and_fix(std::string_view failure);
 
 }  // namespace esc::app

@@ -13,7 +13,7 @@
 namespace esc::app {
 namespace {
 
-constexpr Nanos kTellsPerPeriod = 4;
+constexpr Nanos kReportsPerPeriod = 4;
 
 std::string environment(const char* name) {
   const char* const value = std::getenv(name);
@@ -48,18 +48,18 @@ void ServiceManager::notify(std::string_view state) const {
 }
 
 bool ServiceManager::watch(Nanos now, const std::vector<std::uint64_t>& turns) {
-  if (watchdog_ == 0 || now - told_at_ < watchdog_ / kTellsPerPeriod) return true;
-  const bool all_turn =
+  if (watchdog_ == 0 || now - reported_at_ < watchdog_ / kReportsPerPeriod) return true;
+  const bool all_cores_progress =
       turns_.size() != turns.size() ||
       std::ranges::equal(turns_, turns, [](auto before, auto after) { return after != before; });
-  if (all_turn) {
+  if (all_cores_progress) {
     notify("WATCHDOG=1");
-    told_at_ = now;
+    reported_at_ = now;
     turns_ = turns;
     complained_ = false;
     return true;
   }
-  if (complained_ || now - told_at_ < watchdog_ / 2) return true;
+  if (complained_ || now - reported_at_ < watchdog_ / 2) return true;
   complained_ = true;
   return false;
 }

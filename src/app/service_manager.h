@@ -27,7 +27,7 @@ class ServiceManager {
  private:
   std::string socket_;  // empty: no service manager
   Nanos watchdog_ = 0;  // 0: it does not watch
-  Nanos told_at_ = 0;
+  Nanos reported_at_ = 0;
   bool complained_ = false;
   std::vector<std::uint64_t> turns_;  // when it was told last
 };

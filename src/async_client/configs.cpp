@@ -33,7 +33,7 @@ Task<Outcome<client::Reply<wire::DescribeConfigsResponse>>> describe_configs(Kaf
   auto reply = co_await kafka.ask<wire::DescribeConfigsResponse>(place, request, code_of);
   if (!reply) co_return std::unexpected(std::move(reply.error()));
   if (const ErrorCode code = code_of(reply->message); code != ErrorCode::none)
-    co_return std::unexpected(trouble_of(code, owner.shown()));
+    co_return std::unexpected(error_of(code, owner.shown()));
   co_return std::move(*reply);
 }
 
@@ -76,7 +76,7 @@ Task<Outcome<void>> change_configs(Kafka& kafka, const ConfigOwner& owner,
   if (code == ErrorCode::none) co_return Outcome<void>();
   const bool told = !reply->message.responses.empty();
   co_return std::unexpected(
-      trouble_of(code, owner.shown(), told ? reply->message.responses[0].error_message.value_or("") : ""));
+      error_of(code, owner.shown(), told ? reply->message.responses[0].error_message.value_or("") : ""));
 }
 
 }  // namespace esc::async_client

@@ -33,20 +33,20 @@ Task<Result<std::unique_ptr<KafkaLink>>> Connector::open_by(bool tls, const std:
     if (tls) key = {.keys = &*keys_, .previous = secret > 0};
     Status status = co_await link->open(timeout, key);
     if (status && !users_.empty()) {
-      const KafkaLogin login{.user = users_[secret].user,
-                             .password = users_[secret].password,
-                             .acts_for = caller.user,
-                             .extensions = {.client_host = caller.host,
-                                            .plaintext = !tls,
-                                            .token_groups = caller.token_groups,
-                                            .token_failure = std::string(token_failure)}};
+      const KafkaCredentials login{.user = users_[secret].user,
+                                   .password = users_[secret].password,
+                                   .acts_for = caller.user,
+                                   .extensions = {.client_host = caller.host,
+                                                  .plaintext = !tls,
+                                                  .token_groups = caller.token_groups,
+                                                  .token_failure = std::string(token_failure)}};
       status = co_await link->log_in(timeout, login);
     }
     // Releases without SASL skip SCRAM. A node with kafka.tls cannot tell them from an impostor.
     if (status && options_.tls && !link->logged_in())
-      status = fail(KafkaLink::kLoginRefused, "it does not offer SCRAM");
+      status = fail(KafkaLink::kLoginRejected, "it does not offer SCRAM");
     if (status) co_return std::move(link);
-    if (status.error().code != KafkaLink::kLoginRefused || secret + 1 >= users_.size())
+    if (status.error().code != KafkaLink::kLoginRejected || secret + 1 >= users_.size())
       co_return std::unexpected(std::move(status.error()));
   }
 }

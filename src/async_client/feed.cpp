@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 
 namespace esc::async_client {
 
@@ -12,12 +12,12 @@ using wire::ErrorCode;
 
 constexpr std::int32_t kFetchWaitMs = 2'000;
 constexpr Nanos kFullPause = 50 * kMillisecond;
-constexpr Nanos kTroublePause = 100 * kMillisecond;
+constexpr Nanos kErrorPause = 100 * kMillisecond;
 constexpr Nanos kLookAround = 10 * kSecond;  // for partitions that are new
 
 }  // namespace
 
-Feed::Feed(Kafka& kafka, std::map<Spot, std::int64_t> positions, Options options)
+Feed::Feed(Kafka& kafka, std::map<PartitionRef, std::int64_t> positions, Options options)
     : kafka_(kafka),
       options_(std::move(options)),
       fetched_(std::move(positions)),
@@ -32,7 +32,7 @@ Task<void> Feed::steer() {
   while (!fetched_.empty()) {
     auto found = co_await leaders();
     if (!found) {
-      co_await kafka_.pause(kTroublePause);
+      co_await kafka_.pause(kErrorPause);
       continue;
     }
     if (*found != now || fetchers_.count() < now.size()) {
@@ -40,7 +40,7 @@ Task<void> Feed::steer() {
       fetchers_.clear();
       for (const auto& [address, spots] : now) fetchers_.run(fetch(address, spots));
     }
-    co_await stale_.wait(now.empty() ? kTroublePause : kLookAround);
+    co_await stale_.wait(now.empty() ? kErrorPause : kLookAround);
   }
   arrived_.ring();
 }
@@ -48,7 +48,7 @@ Task<void> Feed::steer() {
 void Feed::grow(const wire::MetadataResponse::Topic& topic) {
   if (topic.name != options_.growing_topic) return;
   for (const auto& partition : topic.partitions) {
-    const Spot spot{options_.growing_topic, partition.partition_index};
+    const PartitionRef spot{options_.growing_topic, partition.partition_index};
     if (fetched_.try_emplace(spot, 0).second) given_.try_emplace(spot, 0);
   }
 }
@@ -70,7 +70,7 @@ Task<Outcome<std::map<std::string, Feed::Spots>>> Feed::leaders() {
     }
     grow(topic);
     for (const auto& partition : topic.partitions) {
-      const Spot spot{name, partition.partition_index};
+      const PartitionRef spot{name, partition.partition_index};
       const std::string address = client::address_in(metadata->message, partition.leader_id);
       if (!address.empty() && fetched_.contains(spot)) leaders[address].push_back(spot);
     }
@@ -91,14 +91,14 @@ Task<void> Feed::fetch(std::string address, Spots spots) {
     // Short answers have room for the first ones only: each is first in its turn.
     if (spots.front().topic == spots.back().topic) std::ranges::rotate(spots, spots.begin() + 1);
   }
-  co_await kafka_.pause(kTroublePause);  // elections take that long
+  co_await kafka_.pause(kErrorPause);  // elections take that long
   stale_.ring();
 }
 
 // False: somebody else leads one of them.
 Task<Outcome<bool>> Feed::fetch_once(const std::string& address, const Spots& spots) {
   std::vector<wire::FetchRequest::Partition> partitions;
-  for (const Spot& spot : spots) {
+  for (const PartitionRef& spot : spots) {
     partitions.push_back({.partition = spot.partition,
                           .fetch_offset = fetched_[spot],
                           .partition_max_bytes = options_.fetch_bytes});
@@ -117,9 +117,9 @@ Task<Outcome<bool>> Feed::fetch_once(const std::string& address, const Spots& sp
   auto lease = co_await kafka_.connect(address);
   if (!lease) co_return std::unexpected(lease.error());
   const int rests = rests_;
-  const Nanos patience = Kafka::kPatience + kFetchWaitMs * kMillisecond;
-  const auto reply = co_await (*lease)->call<wire::FetchResponse>(request, patience, kFetchByName);
-  if (!reply) co_return refuse(503, reply.error().message);
+  const Nanos time_limit = Kafka::kTimeout + kFetchWaitMs * kMillisecond;
+  const auto reply = co_await (*lease)->call<wire::FetchResponse>(request, time_limit, kFetchByName);
+  if (!reply) co_return reject(503, reply.error().message);
   if (rests != rests_) co_return true;  // these were passed over meanwhile
   bool led = reply->message.error_code == ErrorCode::none;
   for (const auto& topic : reply->message.responses) {
@@ -133,7 +133,7 @@ Task<Outcome<bool>> Feed::fetch_once(const std::string& address, const Spots& sp
   co_return led;
 }
 
-void Feed::take(const Spot& spot, const wire::FetchResponse::Partition& partition) {
+void Feed::take(const PartitionRef& spot, const wire::FetchResponse::Partition& partition) {
   const auto position = fetched_.find(spot);
   if (position == fetched_.end()) return;
   const std::int64_t end = client::readable_end(partition, options_.isolation);
@@ -147,7 +147,7 @@ void Feed::take(const Spot& spot, const wire::FetchResponse::Partition& partitio
   else
     denied_topics_.erase(spot.topic);
   if (partition.error_code != ErrorCode::none) return;
-  ReadAnswer answer{.records = {}, .next = position->second};
+  ReadResult answer{.records = {}, .next = position->second};
   // What cannot be read holds nobody up: it is passed over like a batch without records.
   (void)take_records(partition, options_.isolation, spot, position->second, SIZE_MAX, answer);
   position->second = answer.next;
@@ -175,7 +175,7 @@ std::int64_t Feed::rest(std::chrono::steady_clock::time_point until, std::int64_
   return events;
 }
 
-bool Feed::past(const std::map<Spot, std::int64_t>& ends) const {
+bool Feed::past(const std::map<PartitionRef, std::int64_t>& ends) const {
   const auto is_past = [this](const auto& end) {
     const auto position = fetched_.find(end.first);
     return position == fetched_.end() || position->second >= end.second;

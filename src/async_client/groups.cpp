@@ -24,8 +24,8 @@ using wire::ErrorCode;
 constexpr std::int16_t kCommitByName = 9;
 constexpr std::int16_t kOffsetsByName = 9;
 
-constexpr Nanos kListPatience = 5 * kSecond;  // with elections
-constexpr Nanos kListAnswerWithin = 2 * kSecond;
+constexpr Nanos kListTimeout = 5 * kSecond;  // with elections
+constexpr Nanos kListResponseWithin = 2 * kSecond;
 constexpr Nanos kListPause = 100 * kMillisecond;
 
 template <class Member>
@@ -49,7 +49,7 @@ Task<Outcome<DescribedGroup>> describe_classic(Kafka& kafka, const std::string& 
       co_await kafka.ask<wire::DescribeGroupsResponse>(Place::coordinator(group), request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   const ErrorCode code = code_of(reply->message);
-  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "consumer group " + group));
+  if (code != ErrorCode::none) co_return std::unexpected(error_of(code, "consumer group " + group));
   const auto& found = reply->message.groups[0];
   DescribedGroup described{.state = std::string(found.group_state),
                            .protocol_type = std::string(found.protocol_type),
@@ -75,7 +75,7 @@ Task<Outcome<std::optional<DescribedGroup>>> describe_consumer(Kafka& kafka, con
   if (!reply) co_return std::unexpected(reply.error());
   const ErrorCode code = code_of(reply->message);
   if (code == ErrorCode::group_id_not_found) co_return std::optional<DescribedGroup>();
-  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "consumer group " + group));
+  if (code != ErrorCode::none) co_return std::unexpected(error_of(code, "consumer group " + group));
   const auto& found = reply->message.groups[0];
   DescribedGroup described{.state = std::string(found.group_state),
                            .protocol_type = "consumer",
@@ -92,7 +92,7 @@ Task<Outcome<std::optional<DescribedGroup>>> describe_consumer(Kafka& kafka, con
 }
 
 // What nodes have told. Each Raft group has consumer groups of its own, which its leader coordinates.
-struct Told {
+struct DescribedGroups {
   std::map<std::string, ListedGroup> groups;
   std::set<std::int32_t> raft_groups;
   std::set<std::int32_t> led;  // of these, by nodes that have told all they coordinate
@@ -101,16 +101,17 @@ struct Told {
 };
 
 // A node that does not answer tells nothing: who leads what it led tells in its place, or nobody.
-Task<void> ask_groups(Kafka& kafka, Kafka& nodes, std::string address, std::int32_t node, Told& told) {
+Task<void> ask_groups(Kafka& kafka, Kafka& nodes, std::string address, std::int32_t node,
+                      DescribedGroups& told) {
   auto lease = co_await kafka.connect(address);
   if (!lease) co_return;
   const wire::ListGroupsRequest list_request;
-  const auto list = co_await (*lease)->call<wire::ListGroupsResponse>(list_request, kListAnswerWithin);
+  const auto list = co_await (*lease)->call<wire::ListGroupsResponse>(list_request, kListResponseWithin);
   if (!list || list->message.error_code != ErrorCode::none) co_return;
   auto own = co_await nodes.connect(std::move(address));
   if (!own) co_return;
   const wire::NodeStatusRequest status_request;
-  const auto status = co_await (*own)->call<wire::NodeStatusResponse>(status_request, kListAnswerWithin);
+  const auto status = co_await (*own)->call<wire::NodeStatusResponse>(status_request, kListResponseWithin);
   if (!status) co_return;
   for (const auto& group : status->message.groups) {
     if (group.term > 0 || !group.voters.empty()) told.raft_groups.insert(group.group_id);
@@ -139,8 +140,8 @@ const GroupMember* DescribedGroup::owner(std::string_view topic, std::int32_t pa
 }
 
 Task<Outcome<std::vector<ListedGroup>>> list_groups(Kafka& kafka, Kafka& nodes) {
-  const auto patience = std::chrono::steady_clock::now() + std::chrono::nanoseconds(kListPatience);
-  Told told;
+  const auto time_limit = std::chrono::steady_clock::now() + std::chrono::nanoseconds(kListTimeout);
+  DescribedGroups told;
   while (true) {
     const std::vector<std::string> none;
     const auto metadata = co_await kafka.metadata(&none);
@@ -149,8 +150,8 @@ Task<Outcome<std::vector<ListedGroup>>> list_groups(Kafka& kafka, Kafka& nodes) 
     for (const auto& broker : metadata->message.brokers)
       co_await ask_groups(kafka, nodes, client::address_text(broker.host, broker.port), broker.node_id, told);
     if (told.all()) break;
-    if (std::chrono::steady_clock::now() >= patience)
-      co_return refuse(
+    if (std::chrono::steady_clock::now() >= time_limit)
+      co_return reject(
           503, 50302,
           "some consumer groups have no coordinator: try again when a majority of the nodes is up");
     co_await kafka.pause(kListPause);
@@ -176,7 +177,7 @@ Task<Outcome<std::int32_t>> coordinator_of(Kafka& kafka, const std::string& grou
   const auto reply = co_await kafka.ask<wire::FindCoordinatorResponse>(Place::any_node(), request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   const ErrorCode code = code_of(reply->message);
-  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "consumer group " + group));
+  if (code != ErrorCode::none) co_return std::unexpected(error_of(code, "consumer group " + group));
   co_return reply->message.coordinators[0].node_id;
 }
 
@@ -186,7 +187,7 @@ Task<Outcome<client::Reply<wire::GroupLagResponse>>> lag_of(Kafka& kafka, const 
   auto reply = co_await kafka.ask<wire::GroupLagResponse>(Place::coordinator(group), request, code_of);
   if (!reply) co_return std::unexpected(std::move(reply.error()));
   const ErrorCode code = reply->message.error_code;
-  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "consumer group " + group));
+  if (code != ErrorCode::none) co_return std::unexpected(error_of(code, "consumer group " + group));
   co_return std::move(*reply);
 }
 
@@ -200,7 +201,7 @@ Task<Outcome<Offsets>> committed_offsets(Kafka& kafka, const std::string& group)
                                                                    code_of, kOffsetsByName);
   if (!reply) co_return std::unexpected(reply.error());
   const ErrorCode code = code_of(reply->message);
-  if (code != ErrorCode::none) co_return std::unexpected(trouble_of(code, "consumer group " + group));
+  if (code != ErrorCode::none) co_return std::unexpected(error_of(code, "consumer group " + group));
   Offsets offsets;
   for (const auto& topic : reply->message.groups[0].topics) {
     for (const auto& partition : topic.partitions) {
@@ -244,9 +245,9 @@ Task<Outcome<void>> send_commit(Kafka& kafka, const std::string& group, const Of
   const ErrorCode code = code_of(reply->message);
   if (code == ErrorCode::none) co_return Outcome<void>();
   const bool busy = code == ErrorCode::unknown_member_id || code == ErrorCode::non_empty_group;
-  co_return std::unexpected(trouble_of(busy && who.member.empty() ? ErrorCode::non_empty_group : code,
-                                       "consumer group " + group,
-                                       busy && who.member.empty() ? std::string(kGroupHasMembers) : ""));
+  co_return std::unexpected(error_of(busy && who.member.empty() ? ErrorCode::non_empty_group : code,
+                                     "consumer group " + group,
+                                     busy && who.member.empty() ? std::string(kGroupHasMembers) : ""));
 }
 
 }  // namespace
@@ -260,7 +261,7 @@ Task<Outcome<void>> commit_offsets(Kafka& kafka, const std::string& group, const
 // ACLs.
 Task<Outcome<void>> check_reset(Kafka& kafka, const std::string& group, const std::string& topic) {
   Offsets nowhere;
-  nowhere[Spot{topic, -1}] = 0;
+  nowhere[PartitionRef{topic, -1}] = 0;
   const Committer administrator;
   const auto allowed =
       co_await send_commit(kafka, group, nowhere, administrator, ErrorCode::unknown_topic_or_partition);
@@ -269,7 +270,7 @@ Task<Outcome<void>> check_reset(Kafka& kafka, const std::string& group, const st
   if (!lag && lag.error().status != 404) co_return std::unexpected(lag.error());
   if (!lag || lag->message.group_state == "Empty") co_return Outcome<void>();
   co_return std::unexpected(
-      trouble_of(ErrorCode::non_empty_group, "consumer group " + group, std::string(kGroupHasMembers)));
+      error_of(ErrorCode::non_empty_group, "consumer group " + group, std::string(kGroupHasMembers)));
 }
 
 }  // namespace esc::async_client

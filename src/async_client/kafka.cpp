@@ -13,18 +13,18 @@ using wire::ErrorCode;
 
 namespace {
 
-constexpr Nanos kConnectPatience = 2 * kSecond;
+constexpr Nanos kConnectTimeout = 2 * kSecond;
 // Limits a Metadata or FindCoordinator request to another node. If that node hangs, time is left for the
 // next.
 constexpr Nanos kRemoteLookupTimeout = 3 * kSecond;
 
-std::unexpected<Trouble> not_now(std::string message) {
+std::unexpected<ApiError> not_now(std::string message) {
   return std::unexpected(
-      Trouble{.status = 503, .code = 50302, .message = std::move(message), .passes = true});
+      ApiError{.status = 503, .code = 50302, .message = std::move(message), .passes = true});
 }
 
 Nanos lookup_timeout(const Connector& connector, const Kafka::Lease& lease) {
-  return lease->address() == connector.own_address() ? Kafka::kPatience : kRemoteLookupTimeout;
+  return lease->address() == connector.own_address() ? Kafka::kTimeout : kRemoteLookupTimeout;
 }
 
 }  // namespace
@@ -40,39 +40,39 @@ Kafka::Lease::~Lease() {
 Kafka::Kafka(Connector& connector, Caller caller, std::shared_ptr<LinkPool> pool)
     : connector_(connector), caller_(std::move(caller)), pool_(std::move(pool)) {}
 
-Trouble Kafka::broken(const Error& error) {
+ApiError Kafka::broken(const Error& error) {
   if (error.code == Errc::too_large) return {.status = 413, .code = 413, .message = error.message};
   if (error.code == Errc::unsupported) return {.status = 501, .code = 501, .message = error.message};
   return {.status = 503, .code = 50302, .message = error.message, .passes = true};
 }
 
 Task<Outcome<void>> Kafka::perform(const Place& place, KafkaCall& call, std::int16_t newest,
-                                   Nanos answer_within) {
-  const auto end = std::chrono::steady_clock::now() + std::chrono::nanoseconds(kPatience);
+                                   Nanos response_within) {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::nanoseconds(kTimeout);
   bool maybe_done = false;
   while (true) {
     Outcome<Lease> lease = co_await find(place);
-    Trouble trouble;
+    ApiError failure;
     if (lease) {
       const bool is_lookup = place.kind == Place::Kind::any && call.api() == wire::ApiKey::metadata;
       const Nanos timeout =
-          is_lookup ? std::min(answer_within, lookup_timeout(connector_, *lease)) : answer_within;
+          is_lookup ? std::min(response_within, lookup_timeout(connector_, *lease)) : response_within;
       const Status replied = co_await (*lease)->perform(call, timeout, newest);
       const wire::ErrorCode code = replied ? call.error_code() : wire::ErrorCode::none;
-      if (!replied) trouble = broken(replied.error());
-      maybe_done = maybe_done || trouble.passes || may_be_done(code);
+      if (!replied) failure = broken(replied.error());
+      maybe_done = maybe_done || failure.passes || may_be_done(code);
       const bool elsewhere = !replied || client::remedy_for(code) == client::Remedy::another_node;
       if (elsewhere && place.kind == Place::Kind::any) avoid((*lease)->address());
       if (replied && (!client::passes(code) || std::chrono::steady_clock::now() >= end)) {
         if (place.changes && maybe_done && code != wire::ErrorCode::none)
-          co_return std::unexpected(unknown(trouble_of(code, place.name)));
+          co_return std::unexpected(unknown(error_of(code, place.name)));
         co_return Outcome<void>();
       }
     } else {
-      trouble = std::move(lease.error());
+      failure = std::move(lease.error());
     }
-    if ((!trouble.passes && trouble.code != 0) || std::chrono::steady_clock::now() >= end)
-      co_return std::unexpected(place.changes && maybe_done ? unknown(trouble) : std::move(trouble));
+    if ((!failure.passes && failure.code != 0) || std::chrono::steady_clock::now() >= end)
+      co_return std::unexpected(place.changes && maybe_done ? unknown(failure) : std::move(failure));
     co_await pause(kRetryPause);
   }
 }
@@ -81,14 +81,14 @@ Task<Outcome<Kafka::Lease>> Kafka::connect(std::string address) {
   if (auto link = pool_->take(caller_, address)) co_return Lease(*this, std::move(link));
   if (pool_->is_exhausted(caller_)) co_return not_now("too many concurrent requests");
   Lease lease(*this, nullptr);
-  auto link = co_await connector_.open(address, caller_, kConnectPatience);
+  auto link = co_await connector_.open(address, caller_, kConnectTimeout);
   if (link) {
     lease.link_ = std::move(*link);
     co_return std::move(lease);
   }
-  if (link.error().code != KafkaLink::kLoginRefused) co_return not_now(link.error().message);
+  if (link.error().code != KafkaLink::kLoginRejected) co_return not_now(link.error().message);
   const std::string whom = caller_.user.empty() ? "" : " for " + shown(caller_.user);
-  co_return refuse(503, 50302,
+  co_return reject(503, 50302,
                    fmt::format("{} rejects this node's authentication{} ({}): check that both nodes have the "
                                "same cluster.secret",
                                address, whom, link.error().message));
@@ -103,7 +103,7 @@ Task<Outcome<Kafka::Lease>> Kafka::any() {
   std::vector<std::string> first;
   if (std::string own = connector_.own_address(); !own.empty()) first.push_back(std::move(own));
   const std::vector<std::string> addresses = contacts_.in_order(first, std::chrono::steady_clock::now());
-  Trouble last{.status = 503, .code = 50302, .message = "this node is still starting", .passes = true};
+  ApiError last{.status = 503, .code = 50302, .message = "this node is still starting", .passes = true};
   for (const std::string& address : addresses) {
     Outcome<Lease> lease = co_await connect(address);
     asked_ = address;
@@ -139,7 +139,7 @@ Task<Outcome<client::Reply<wire::MetadataResponse>>> Kafka::metadata_of(const st
   const ErrorCode code = code_of_one(topics);
   // Leaders that are missing are told by their partitions.
   if (code != ErrorCode::none && code != ErrorCode::leader_not_available)
-    co_return std::unexpected(trouble_of(code, "topic " + topic));
+    co_return std::unexpected(error_of(code, "topic " + topic));
   co_return std::move(*reply);
 }
 
@@ -148,7 +148,7 @@ Task<Outcome<std::string>> Kafka::leader_of(const Place& place) {
   if (!reply) co_return std::unexpected(reply.error());
   const client::TopicMap map = client::map_of(reply->message, reply->message.topics[0]);
   if (place.number < 0 || static_cast<std::size_t>(place.number) >= map.leaders.size())
-    co_return refuse(404, 40402, fmt::format("topic {} has no partition {}", place.name, place.number));
+    co_return reject(404, 40402, fmt::format("topic {} has no partition {}", place.name, place.number));
   if (const client::Node* const leader = map.leader(place.number)) co_return leader->address;
   avoid(asked_);
   co_return not_now(fmt::format("partition {} of topic {} has no leader", place.number, place.name));
@@ -168,7 +168,7 @@ Task<Outcome<std::string>> Kafka::coordinator_of(const Place& place) {
   client::Coordinator found = client::coordinator_in(reply->message);
   if (found.error == ErrorCode::none) co_return std::move(found.address);
   avoid((*lease)->address());
-  co_return std::unexpected(trouble_of(found.error, "consumer group " + place.name));
+  co_return std::unexpected(error_of(found.error, "consumer group " + place.name));
 }
 
 Task<Outcome<std::string>> Kafka::address_of(const Place& place) {
@@ -179,7 +179,7 @@ Task<Outcome<std::string>> Kafka::address_of(const Place& place) {
   const auto reply = co_await metadata(&none);
   if (!reply) co_return std::unexpected(reply.error());
   std::string address = client::address_in(reply->message, place.number);
-  if (address.empty()) co_return refuse(404, 40403, fmt::format("there is no node {}", place.number));
+  if (address.empty()) co_return reject(404, 40403, fmt::format("there is no node {}", place.number));
   co_return std::move(address);
 }
 

@@ -32,7 +32,7 @@ Task<Outcome<void>> read_between(Kafka& kafka, const Offsets& from, const Offset
     const auto now = std::chrono::steady_clock::now();
     if (!records.empty()) heard = now;
     if (now > heard + std::chrono::nanoseconds(kSilenceBefore))
-      co_return refuse(503, 50302, "some partitions are temporarily unavailable: try again");
+      co_return reject(503, 50302, "some partitions are temporarily unavailable: try again");
     for (ReadRecord& record : records) {
       const auto end = to.find({record.topic, record.partition});
       if (end != to.end() && record.offset < end->second) take(record);
@@ -59,17 +59,17 @@ Task<Outcome<Offsets>> begin_of_last(Kafka& kafka, const std::string& topic, con
   if (!firsts) co_return std::unexpected(firsts.error());
   const auto has_first = [&](const auto& end) { return firsts->contains(end.first); };
   if (!std::ranges::all_of(ends, has_first))
-    co_return refuse(503, 50302, "some partitions are temporarily unavailable: try again");
+    co_return reject(503, 50302, "some partitions are temporarily unavailable: try again");
   Offsets begins = ends;
   Offsets to = ends;
-  std::map<Spot, std::int64_t> left;  // events that are still wanted
+  std::map<PartitionRef, std::int64_t> left;  // events that are still wanted
   for (const auto& [spot, end] : ends) left[spot] = count;
   // Windows before what is known already, each larger than the one before it.
   for (std::int64_t size = count; !to.empty(); size *= kWindowGrows) {
     const Offsets from = window_before(to, *firsts, size);
-    std::map<Spot, std::deque<std::int64_t>> offsets;  // the last ones of each window
+    std::map<PartitionRef, std::deque<std::int64_t>> offsets;  // the last ones of each window
     const Take take = [&](ReadRecord& record) {
-      const Spot spot{record.topic, record.partition};
+      const PartitionRef spot{record.topic, record.partition};
       auto& last = offsets[spot];
       last.push_back(record.offset);
       if (std::cmp_greater(last.size(), left[spot])) last.pop_front();

@@ -31,7 +31,7 @@ Task<Outcome<TopicRow>> create_topic(Kafka& kafka, const NewTopic& wanted) {
   const auto& topics = reply->message.topics;
   if (const wire::ErrorCode code = code_of(reply->message); code != wire::ErrorCode::none) {
     const std::string_view why = topics.empty() ? "" : topics[0].error_message.value_or("");
-    co_return std::unexpected(trouble_of(code, what, why));
+    co_return std::unexpected(error_of(code, what, why));
   }
   co_return TopicRow{.name = wanted.name,
                      .partitions = std::max({topics[0].num_partitions, wanted.partitions, 0}),

@@ -13,11 +13,11 @@ namespace esc::async_client {
 
 namespace {
 
-constexpr std::chrono::seconds kPointPatience{5};  // with elections
+constexpr std::chrono::seconds kPointTimeout{5};  // with elections
 constexpr Nanos kPointPause = 100 * kMillisecond;
 
-std::unexpected<Trouble> leaderless(const std::string& topic) {
-  return refuse(
+std::unexpected<ApiError> leaderless(const std::string& topic) {
+  return reject(
       503, 50302,
       "topic " + topic + " has partitions without a leader: try again when a majority of the nodes is up");
 }
@@ -36,7 +36,7 @@ std::optional<Offsets> offsets_within(Point point, const Offsets& found, const O
 
 Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic,
                                const std::set<std::int32_t>& partitions, Isolation isolation) {
-  const auto patience = std::chrono::steady_clock::now() + kPointPatience;
+  const auto time_limit = std::chrono::steady_clock::now() + kPointTimeout;
   const auto wanted = [&partitions](std::int32_t partition) {
     return partitions.empty() || partitions.contains(partition);
   };
@@ -45,12 +45,12 @@ Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic,
     if (!metadata) co_return std::unexpected(metadata.error());
     const auto count = std::ranges::count_if(metadata->message.topics[0].partitions, wanted,
                                              &wire::MetadataResponse::Partition::partition_index);
-    if (count == 0) co_return refuse(404, 40402, "topic " + topic + " has no such partition");
+    if (count == 0) co_return reject(404, 40402, "topic " + topic + " has no such partition");
     auto ends = co_await offsets_at(kafka, topic, wire::kLatestTimestamp, isolation);
     if (!ends) co_return std::unexpected(std::move(ends.error()));
     std::erase_if(*ends, [&wanted](const auto& end) { return !wanted(end.first.partition); });
     if (std::cmp_greater_equal(ends->size(), count)) co_return std::move(*ends);
-    if (std::chrono::steady_clock::now() >= patience) co_return leaderless(topic);
+    if (std::chrono::steady_clock::now() >= time_limit) co_return leaderless(topic);
     co_await kafka.pause(kPointPause);
   }
 }
@@ -61,13 +61,13 @@ Task<Outcome<Offsets>> offsets_of(Kafka& kafka, const std::string& topic, Point 
   const bool has_gaps = point.kind == Point::Kind::last && co_await is_compacted(kafka, topic);
   if (has_gaps) co_return co_await begin_of_last(kafka, topic, ends, point.value);
   const std::int64_t timestamp = point.kind == Point::Kind::time ? point.value : wire::kEarliestTimestamp;
-  const auto patience = std::chrono::steady_clock::now() + kPointPatience;
+  const auto time_limit = std::chrono::steady_clock::now() + kPointTimeout;
   while (true) {
     const auto found = co_await offsets_at(kafka, topic, timestamp);
     if (!found) co_return std::unexpected(found.error());
     auto offsets = offsets_within(point, *found, ends);
     if (offsets) co_return std::move(*offsets);
-    if (std::chrono::steady_clock::now() >= patience) co_return leaderless(topic);
+    if (std::chrono::steady_clock::now() >= time_limit) co_return leaderless(topic);
     co_await kafka.pause(kPointPause);
   }
 }

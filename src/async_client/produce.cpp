@@ -79,7 +79,7 @@ ErrorCode code_of(const wire::ProduceResponse& response) {
 }
 
 // The partition does not know what the producer believes to have stored, or knows more.
-bool out_of_turn(ErrorCode code) {
+bool is_sequence_error(ErrorCode code) {
   return code == ErrorCode::out_of_order_sequence_number || code == ErrorCode::invalid_producer_epoch ||
          code == ErrorCode::unknown_producer_id;
 }
@@ -100,11 +100,11 @@ Task<Outcome<std::int64_t>> send(Kafka& kafka, const std::string& topic, std::in
   if (!reply) co_return std::unexpected(reply.error());
   const ErrorCode code = code_of(reply->message);
   if (code == ErrorCode::none) co_return reply->message.responses[0].partition_responses[0].base_offset;
-  if (out_of_turn(code)) co_return std::unexpected(unknown(trouble_of(code, "topic " + topic)));
+  if (is_sequence_error(code)) co_return std::unexpected(unknown(error_of(code, "topic " + topic)));
   std::string detail;
   if (code != ErrorCode::unknown_server_error)
     detail = reply->message.responses[0].partition_responses[0].error_message.value_or("");
-  co_return std::unexpected(refused(trouble_of(code, "topic " + topic, detail)));
+  co_return std::unexpected(rejected(error_of(code, "topic " + topic, detail)));
 }
 
 // `producer` is one whose batches have all been answered, or nobody.
@@ -139,7 +139,7 @@ Task<Outcome<std::vector<Stored>>> produce(Kafka& kafka, Producers& producers, W
   const auto metadata = co_await kafka.metadata_of(topic, true);
   if (!metadata) co_return std::unexpected(metadata.error());
   const auto partitions = static_cast<std::int32_t>(metadata->message.topics[0].partitions.size());
-  if (partitions == 0) co_return refuse(503, 50302, "topic " + topic + " has no partitions yet");
+  if (partitions == 0) co_return reject(503, 50302, "topic " + topic + " has no partitions yet");
   for (NewRecord& record : records) {
     if (record.timestamp < 0) record.timestamp = now;
     // Without a key the records of one request stay together; the next request goes elsewhere.
@@ -157,7 +157,7 @@ Task<Outcome<std::vector<Stored>>> produce(Kafka& kafka, Producers& producers, W
       one.partition = batch.partition;
       one.timestamp = records[batch.records[i]].timestamp;
       if (offset) one.offset = *offset + static_cast<std::int64_t>(i);
-      if (!offset) one.trouble = offset.error();
+      if (!offset) one.failure = offset.error();
     }
   }
   producers.give_back(std::move(producer));

@@ -18,7 +18,7 @@ Task<Outcome<std::unique_ptr<Producer>>> Producers::take(Kafka& kafka) {
   if (!reply) co_return std::unexpected(reply.error());
   const wire::InitProducerIdResponse& answer = reply->message;
   if (answer.error_code != wire::ErrorCode::none)
-    co_return std::unexpected(refused(trouble_of(answer.error_code, "cannot get a producer id")));
+    co_return std::unexpected(rejected(error_of(answer.error_code, "cannot get a producer id")));
   auto producer = std::make_unique<Producer>();
   producer->id = answer.producer_id;
   producer->epoch = answer.producer_epoch;

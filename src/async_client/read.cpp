@@ -21,7 +21,7 @@ Bytes copy_of(const wire::NullableBytes& bytes) {
   return std::string(as_text(*bytes));
 }
 
-ReadRecord copy_of(const wire::BatchView& batch, const wire::Record& record, const Spot& spot) {
+ReadRecord copy_of(const wire::BatchView& batch, const wire::Record& record, const PartitionRef& spot) {
   ReadRecord copy{.topic = spot.topic,
                   .partition = spot.partition,
                   .offset = batch.base_offset() + record.offset_delta,
@@ -44,7 +44,7 @@ std::string place_text(const std::string& topic, std::int32_t partition) {
   return "partition " + std::to_string(partition) + " of topic " + topic;
 }
 
-Task<Outcome<ReadAnswer>> read_once(Kafka& kafka, const ReadRequest& request) {
+Task<Outcome<ReadResult>> read_once(Kafka& kafka, const ReadRequest& request) {
   const wire::FetchRequest::Partition partition{.partition = request.partition,
                                                 .fetch_offset = request.offset,
                                                 .partition_max_bytes = request.bytes_max};
@@ -55,23 +55,23 @@ Task<Outcome<ReadAnswer>> read_once(Kafka& kafka, const ReadRequest& request) {
   fetch.max_bytes = request.bytes_max;
   fetch.isolation_level = static_cast<std::int8_t>(request.isolation);
   fetch.topics = {&topic, 1};
-  const Nanos patience = Kafka::kPatience + request.wait_ms * kMillisecond;
+  const Nanos time_limit = Kafka::kTimeout + request.wait_ms * kMillisecond;
   const auto reply = co_await kafka.ask<wire::FetchResponse>(Place::leader(request.topic, request.partition),
-                                                             fetch, code_of_fetch, kFetchByName, patience);
+                                                             fetch, code_of_fetch, kFetchByName, time_limit);
   if (!reply) co_return std::unexpected(reply.error());
   const std::string what = place_text(request.topic, request.partition);
   if (const ErrorCode code = code_of_fetch(reply->message); code != ErrorCode::none)
-    co_return std::unexpected(trouble_of(code, what));
+    co_return std::unexpected(error_of(code, what));
   const auto& found = reply->message.responses[0].partitions[0];
-  ReadAnswer answer{.records = {},
+  ReadResult answer{.records = {},
                     .next = request.offset,
                     .first = found.log_start_offset,
                     .end = client::readable_end(found, request.isolation)};
   const Errc read = take_records(found, request.isolation, {request.topic, request.partition}, request.offset,
                                  request.records_max, answer);
   if (read == Errc::too_large)
-    co_return refuse(413, what + ": a record batch is too large after decompression");
-  if (read != Errc::ok) co_return refuse(500, 50002, what + ": a record batch cannot be decoded");
+    co_return reject(413, what + ": a record batch is too large after decompression");
+  if (read != Errc::ok) co_return reject(500, 50002, what + ": a record batch cannot be decoded");
   co_return std::move(answer);
 }
 
@@ -87,8 +87,8 @@ std::size_t ReadRecord::size() const {
   return bytes;
 }
 
-Errc take_records(const wire::FetchResponse::Partition& fetched, Isolation isolation, const Spot& spot,
-                  std::int64_t from, std::size_t records_max, ReadAnswer& answer) {
+Errc take_records(const wire::FetchResponse::Partition& fetched, Isolation isolation,
+                  const PartitionRef& spot, std::int64_t from, std::size_t records_max, ReadResult& answer) {
   wire::BatchIterator batches(fetched.records.bytes);
   client::AbortedBatches aborted(fetched);
   wire::PlainRecords plain;
@@ -104,7 +104,7 @@ Errc take_records(const wire::FetchResponse::Partition& fetched, Isolation isola
         if (offset < from) continue;
         if (answer.records.size() >= records_max) return Errc::ok;
         answer.records.push_back(copy_of(*batch, *record, spot));
-        if (is_unknown) answer.records.back().fate = Fate::unknown;
+        if (is_unknown) answer.records.back().fate = TransactionOutcome::unknown;
         answer.next = offset + 1;
       }
     }
@@ -114,7 +114,7 @@ Errc take_records(const wire::FetchResponse::Partition& fetched, Isolation isola
 }
 
 // Clients go on behind the last record that they got: an empty answer would leave them where they are.
-Task<Outcome<ReadAnswer>> read_records(Kafka& kafka, ReadRequest request) {
+Task<Outcome<ReadResult>> read_records(Kafka& kafka, ReadRequest request) {
   using Clock = std::chrono::steady_clock;
   const auto until = Clock::now() + std::chrono::milliseconds(request.wait_ms);
   std::int64_t end = INT64_MAX;  // when it began
@@ -140,7 +140,7 @@ Task<Outcome<std::int64_t>> find_offset(Kafka& kafka, const std::string& topic, 
                                                                    code_of_offsets);
   if (!reply) co_return std::unexpected(reply.error());
   if (const ErrorCode code = code_of_offsets(reply->message); code != ErrorCode::none)
-    co_return std::unexpected(trouble_of(code, place_text(topic, partition)));
+    co_return std::unexpected(error_of(code, place_text(topic, partition)));
   co_return reply->message.topics[0].partitions[0].offset;
 }
 

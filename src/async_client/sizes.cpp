@@ -11,12 +11,12 @@ namespace esc::async_client {
 
 namespace {
 
-constexpr Nanos kAnswerWithin = 2 * kSecond;
+constexpr Nanos kResponseWithin = 2 * kSecond;
 
-using Sizes = std::map<Spot, Size>;
+using Sizes = std::map<PartitionRef, Size>;
 using Partitions = std::map<std::string, std::vector<std::int32_t>>;
 
-using TakeFound = std::function<void(const Spot&, const wire::ListOffsetsResponse::Partition&)>;
+using TakeFound = std::function<void(const PartitionRef&, const wire::ListOffsetsResponse::Partition&)>;
 
 Task<void> ask_offsets(Kafka& kafka, std::string address, const Partitions& led, std::int64_t timestamp,
                        const TakeFound& take, Isolation isolation = Isolation::read_uncommitted) {
@@ -33,7 +33,7 @@ Task<void> ask_offsets(Kafka& kafka, std::string address, const Partitions& led,
   request.topics = topics;
   auto lease = co_await kafka.connect(std::move(address));
   if (!lease) co_return;
-  const auto reply = co_await (*lease)->call<wire::ListOffsetsResponse>(request, kAnswerWithin);
+  const auto reply = co_await (*lease)->call<wire::ListOffsetsResponse>(request, kResponseWithin);
   if (!reply) co_return;
   for (const auto& topic : reply->message.topics) {
     for (const auto& partition : topic.partitions) {
@@ -60,10 +60,10 @@ Task<Outcome<void>> ask_leaders(Kafka& kafka, const std::string& topic, std::int
 
 }  // namespace
 
-Task<Outcome<std::map<Spot, std::int64_t>>> offsets_at(Kafka& kafka, const std::string& topic,
-                                                       std::int64_t timestamp, Isolation isolation) {
-  std::map<Spot, std::int64_t> offsets;
-  const TakeFound take = [&](const Spot& spot, const auto& found) { offsets[spot] = found.offset; };
+Task<Outcome<std::map<PartitionRef, std::int64_t>>> offsets_at(Kafka& kafka, const std::string& topic,
+                                                               std::int64_t timestamp, Isolation isolation) {
+  std::map<PartitionRef, std::int64_t> offsets;
+  const TakeFound take = [&](const PartitionRef& spot, const auto& found) { offsets[spot] = found.offset; };
   const auto asked = co_await ask_leaders(kafka, topic, timestamp, take, isolation);
   if (!asked) co_return std::unexpected(asked.error());
   co_return std::move(offsets);
@@ -71,13 +71,15 @@ Task<Outcome<std::map<Spot, std::int64_t>>> offsets_at(Kafka& kafka, const std::
 
 Task<Outcome<std::int64_t>> newest_time(Kafka& kafka, const std::string& topic) {
   std::int64_t newest = -1;
-  const TakeFound take = [&](const Spot&, const auto& found) { newest = std::max(newest, found.timestamp); };
+  const TakeFound take = [&](const PartitionRef&, const auto& found) {
+    newest = std::max(newest, found.timestamp);
+  };
   const auto asked = co_await ask_leaders(kafka, topic, wire::kMaxTimestamp, take);
   if (!asked) co_return std::unexpected(asked.error());
   co_return newest;
 }
 
-Task<Outcome<std::map<Spot, Size>>> sizes_of(Kafka& kafka, const std::vector<std::string>& topics) {
+Task<Outcome<std::map<PartitionRef, Size>>> sizes_of(Kafka& kafka, const std::vector<std::string>& topics) {
   const auto metadata = co_await kafka.metadata(&topics);
   if (!metadata) co_return std::unexpected(metadata.error());
   Sizes sizes;
@@ -89,8 +91,12 @@ Task<Outcome<std::map<Spot, Size>>> sizes_of(Kafka& kafka, const std::vector<std
       sizes[{name, partition.partition_index}] = {};
     }
   }
-  const TakeFound take_first = [&](const Spot& spot, const auto& found) { sizes[spot].first = found.offset; };
-  const TakeFound take_end = [&](const Spot& spot, const auto& found) { sizes[spot].end = found.offset; };
+  const TakeFound take_first = [&](const PartitionRef& spot, const auto& found) {
+    sizes[spot].first = found.offset;
+  };
+  const TakeFound take_end = [&](const PartitionRef& spot, const auto& found) {
+    sizes[spot].end = found.offset;
+  };
   for (const auto& broker : metadata->message.brokers) {
     const std::string address = client::address_text(broker.host, broker.port);
     const auto led = by_leader.find(broker.node_id);
@@ -102,8 +108,8 @@ Task<Outcome<std::map<Spot, Size>>> sizes_of(Kafka& kafka, const std::vector<std
   co_return std::move(sizes);
 }
 
-Task<Outcome<std::map<std::string, client::GrowthEstimate>>> growth_of(Kafka& kafka,
-                                                                       const std::map<Spot, Size>& sizes) {
+Task<Outcome<std::map<std::string, client::GrowthEstimate>>> growth_of(
+    Kafka& kafka, const std::map<PartitionRef, Size>& sizes) {
   using client::GrowthEstimate;
   std::vector<std::string> topics;
   for (const auto& [spot, size] : sizes) {
@@ -120,8 +126,8 @@ Task<Outcome<std::map<std::string, client::GrowthEstimate>>> growth_of(Kafka& ka
     }
   }
   const std::int64_t now = wall_ms();
-  std::map<Spot, std::vector<GrowthEstimate::Found>> found;
-  const TakeFound take = [&](const Spot& spot, const auto& one) {
+  std::map<PartitionRef, std::vector<GrowthEstimate::Found>> found;
+  const TakeFound take = [&](const PartitionRef& spot, const auto& one) {
     found[spot].push_back({one.offset, one.timestamp});
   };
   for (const auto& [address, led] : by_leader) {

@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 #include "esc/base/sorting.h"
 #include "esc/wire/api/describe_producers.h"
 #include "esc/wire/api/list_transactions.h"
@@ -16,13 +16,13 @@ using wire::ErrorCode;
 
 constexpr Nanos kTransactionsWithin = 2 * kSecond;
 
-Task<void> add_coordinated(Kafka& kafka, std::string address, const TransactionWish& wish,
+Task<void> add_coordinated(Kafka& kafka, std::string address, const TransactionQuery& requested,
                            std::vector<client::Transaction>& found) {
   auto lease = co_await kafka.connect(std::move(address));
   if (!lease) co_return;
   const wire::ListTransactionsRequest list{.state_filters = client::kOpenStates,
-                                           .producer_id_filters = wish.producers,
-                                           .duration_filter = wish.longer_than_ms};
+                                           .producer_id_filters = requested.producers,
+                                           .duration_filter = requested.longer_than_ms};
   const auto listed = co_await (*lease)->call<wire::ListTransactionsResponse>(list, kTransactionsWithin);
   if (!listed) co_return;
   std::vector<wire::String> ids;
@@ -64,13 +64,13 @@ Task<std::size_t> add_open_parts(Kafka& kafka, std::string address, wire::Descri
 
 }  // namespace
 
-Task<std::vector<client::Transaction>> open_transactions(Kafka& kafka, TransactionWish wish) {
+Task<std::vector<client::Transaction>> open_transactions(Kafka& kafka, TransactionQuery requested) {
   std::vector<client::Transaction> found;
   const std::vector<std::string> no_topics;
   const auto metadata = co_await kafka.metadata(&no_topics);
   if (!metadata) co_return std::move(found);
   for (const auto& broker : metadata->message.brokers)
-    co_await add_coordinated(kafka, client::address_text(broker.host, broker.port), wish, found);
+    co_await add_coordinated(kafka, client::address_text(broker.host, broker.port), requested, found);
   sort_by(found, std::less(), &client::Transaction::started);
   co_return std::move(found);
 }
@@ -83,7 +83,7 @@ Task<Outcome<OpenParts>> open_parts_of(Kafka& kafka, const std::string& topic) {
   const bool may_read =
       told.topic_authorized_operations == wire::kNoAuthorizedOperations ||
       (static_cast<std::uint32_t>(told.topic_authorized_operations) & auth::bit(auth::Operation::read)) != 0;
-  if (!may_read) co_return refuse(403, 40301, "this request requires the Read permission on topic " + topic);
+  if (!may_read) co_return reject(403, 40301, "this request requires the Read permission on topic " + topic);
   std::map<std::string, std::vector<std::int32_t>> by_leader;
   for (const auto& partition : told.partitions) {
     const std::string address = client::address_in(metadata->message, partition.leader_id);

@@ -20,7 +20,7 @@ struct PrincipalRules::Rule {
 
 namespace {
 
-constexpr std::size_t kRulesMax = 64;
+constexpr std::size_t kAclsMax = 64;
 constexpr std::int64_t kExpressionBytesMax = 1 << 20;
 constexpr std::string_view kRuleBlanks = " \t\r\n";
 
@@ -96,8 +96,7 @@ Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {
     text.remove_prefix(std::min(text.find_first_not_of(characters), text.size()));
   };
   for (skip(" \t\r\n,"); !text.empty(); skip(" \t\r\n,")) {
-    if (rules->size() == kRulesMax)
-      return wrong("there are more than " + std::to_string(kRulesMax) + " rules");
+    if (rules->size() == kAclsMax) return wrong("there are more than " + std::to_string(kAclsMax) + " rules");
     Rule rule;
     const std::string_view here = text;
     if (take_word(text, "RULE:")) {

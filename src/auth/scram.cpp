@@ -90,7 +90,7 @@ std::string either_or(std::string a, std::string_view b) {
 }  // namespace
 
 Result<ScramServer::Asker> ScramServer::begin(std::string_view client_first) {
-  *this = ScramServer(plant_);
+  *this = ScramServer(injected_bug_);
   const std::size_t group_bytes = client_first.contains(kTokenGroupsExtension) ? kGroupBytesOfTokenMax : 0;
   if (client_first.size() > kScramBytesMax + group_bytes) return no_scram("it is too long");
   std::string_view rest = client_first;
@@ -163,7 +163,7 @@ Result<std::string> ScramServer::finish(std::string_view client_final) {
   if (*header != to_base64(header_) && *header != to_base64(kUsualHeader))
     return no_scram("its channel binding does not match the first message");
   // librdkafka up to 2.6.0, and so Debian's, puts its own part before it once more. All of it still counts.
-  const bool ends_alike = plant_ == Plant::nonce_by_suffix && !nonce.empty() &&
+  const bool ends_alike = injected_bug_ == InjectedBug::nonce_by_suffix && !nonce.empty() &&
                           answered->ends_with(std::string_view(nonce).substr(client_nonce_.size()));
   if (nonce.empty() || (*answered != nonce && *answered != client_nonce_ + nonce && !ends_alike))
     return fail(Errc::invalid_argument, "the client's nonce does not match the challenge");
@@ -212,7 +212,7 @@ std::string ScramClient::first() {
   return header_for(acts_for_) + first_bare_;
 }
 
-Result<std::string> ScramClient::answer(std::string_view challenge) {
+Result<std::string> ScramClient::respond(std::string_view challenge) {
   if (challenge.size() > kScramBytesMax) return no_scram("the server's challenge is too long");
   std::string_view rest = challenge;
   const auto nonce = take_value(rest, 'r');

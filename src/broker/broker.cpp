@@ -4,10 +4,10 @@
 #include "admin/canaries.h"
 #include "admin/controller.h"
 #include "admin/metadata_receiver.h"
-#include "cluster/late_catalog.h"
-#include "cluster/leader_news.h"
+#include "cluster/catalog_waiters.h"
+#include "cluster/leader_hints.h"
 #include "cluster/limit_survey.h"
-#include "cluster/quorum_news.h"
+#include "cluster/quorum_status.h"
 #include "cluster/replica_watch.h"
 #include "fetch/fetch_call.h"
 #include "fetch/fetch_session.h"
@@ -17,8 +17,8 @@
 #include "produce/produce_queue.h"
 #include "produce/producer_ids.h"
 #include "produce/record_reader.h"
+#include "requests/authentication.h"
 #include "requests/clients.h"
-#include "requests/login.h"
 #include "requests/quotas.h"
 #include "transactions/transactions.h"
 
@@ -27,25 +27,25 @@ namespace esc::broker {
 Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const BrokerOptions& options,
                Router& router)
     : context_(env, log, metrics, options, router),
-      desk_(context_, *this, &handle_request),
+      request_manager_(context_, *this, &handle_request),
       clients_(std::make_unique<Clients>(*this)),
-      logins_(std::make_unique<Logins>(context_)),
+      authenticator_(std::make_unique<Authenticator>(context_)),
       quotas_(std::make_unique<Quotas>(context_)),
       controller_(std::make_unique<Controller>(context_)),
       metadata_receiver_(std::make_unique<MetadataReceiver>(context_, *clients_)),
       coordinators_(std::make_unique<Coordinators>(context_)),
       transactions_(std::make_unique<Transactions>(context_, *coordinators_, metrics)),
-      late_catalog_(std::make_unique<LateCatalog>(context_, desk_)),
-      leader_news_(std::make_unique<LeaderNews>(context_, desk_)),
+      late_catalog_(std::make_unique<CatalogWaiters>(context_, request_manager_)),
+      leader_hints_(std::make_unique<LeaderHints>(context_, request_manager_)),
       canaries_(std::make_unique<Canaries>(context_)),
       produce_queue_(std::make_unique<ProduceQueue>(context_)),
       ended_waits_(std::make_unique<EndedWaits>()),
       producer_ids_(std::make_unique<ProducerIds>(context_)),
-      quorum_news_(std::make_unique<QuorumNews>(context_)),
+      quorum_status_(std::make_unique<QuorumStatus>(context_)),
       record_reader_(std::make_unique<RecordReader>(context_)),
       replica_watch_(std::make_unique<ReplicaWatch>(context_)),
       group_metrics_(std::make_unique<GroupMetrics>(context_, *coordinators_, *replica_watch_,
-                                                    desk_.response_pool(), metrics)),
+                                                    request_manager_.response_pool(), metrics)),
       fetch_sessions_(std::make_unique<FetchSessions>(context_, metrics)),
       audit_topic_(std::make_unique<AuditTopic>(context_)),
       limit_survey_(std::make_unique<LimitSurvey>(*this)) {}
@@ -72,19 +72,19 @@ void Broker::begin_shutdown() {
 }
 
 std::uint32_t Broker::do_work(Nanos now) {
-  desk_.begin_turn(now);
+  request_manager_.begin_iteration(now);
   std::uint32_t work = controller_->do_work(now);
   work += metadata_receiver_->do_work() + coordinators_->do_work(now) + producer_ids_->do_work(now) +
-          quorum_news_->do_work(now);
+          quorum_status_->do_work(now);
   group_metrics_->do_work(now);
   replica_watch_->do_work(now);
   limit_survey_->do_work(now);
   work += ended_waits_->do_work(context_.router());
-  clients_->end_outdated_logins();  // before what has waited for the catalog goes on
-  work += late_catalog_->do_work(now) + produce_queue_->do_work() + leader_news_->do_work(now);
-  work += desk_.do_work(now);
+  clients_->close_outdated_sessions();  // before what has waited for the catalog goes on
+  work += late_catalog_->do_work(now) + produce_queue_->do_work() + leader_hints_->do_work(now);
+  work += request_manager_.do_work(now);
   clients_->do_work(now);
-  context_.refusals().do_work(now);
+  context_.denials().do_work(now);
   context_.omissions().do_work(now);
   context_.audit().do_work(now);
   work += audit_topic_->do_work(now) + canaries_->do_work(now);

@@ -1,8 +1,8 @@
 // One handler per API, each in its own file under api/. A handler ends, at once or later, with
-// RequestDesk::respond, complete or protocol_error for its request.
+// RequestManager::respond, complete or protocol_error for its request.
 #pragma once
 
-#include "core/asked.h"
+#include "core/request_fields.h"
 #include "esc/broker/broker.h"
 #include "esc/wire/api.h"
 #include "esc/wire/error_code.h"

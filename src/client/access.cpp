@@ -99,7 +99,7 @@ std::string upper(std::string text) {
   return text;
 }
 
-std::unexpected<Error> refuse(std::string message) {
+std::unexpected<Error> reject(std::string message) {
   return fail(Errc::invalid_argument, std::move(message));
 }
 
@@ -153,16 +153,16 @@ Result<Properties> jaas_options(Settings& properties, bool for_tokens) {
   const std::string module = take_word(text);
   const bool fits = for_tokens ? module.ends_with("OAuthBearerLoginModule")
                                : module.ends_with("ScramLoginModule") || module.ends_with("PlainLoginModule");
-  if (!fits) return refuse("sasl.jaas.config names the login module " + shown(module) + ": use " + example);
+  if (!fits) return reject("sasl.jaas.config names the login module " + shown(module) + ": use " + example);
   (void)take_word(text);  // "required"
   while (!take_sign(text, ';')) {
     const std::string key = take_word(text);
     if (key.empty() || !take_sign(text, '='))
-      return refuse("sasl.jaas.config is malformed or lacks the final semicolon: use " + example);
+      return reject("sasl.jaas.config is malformed or lacks the final semicolon: use " + example);
     options[key] = take_word(text);
   }
   if (options["tokenauth"] == "true")
-    return refuse(
+    return reject(
         "sasl.jaas.config requests a delegation token, which is not supported: set a user name and a "
         "password");
   return options;
@@ -200,7 +200,7 @@ Result<StoreSource> store_of(Settings& properties, std::initializer_list<std::st
     const std::string* const value = value_of(properties, key);
     if (value == nullptr) continue;
     if (std::string pem = in_lines(*value); !pem.empty()) return StoreSource{.pem = std::move(pem)};
-    return refuse(std::string(key) + " has no PEM text from -----BEGIN " + label + "----- to -----END " +
+    return reject(std::string(key) + " has no PEM text from -----BEGIN " + label + "----- to -----END " +
                   label + "-----: end each line but the last with a backslash");
   }
   return StoreSource{.path = first_of(properties, file_keys)};
@@ -220,13 +220,13 @@ Result<Properties> sasl_extensions(Settings& properties, const Properties& jaas)
   for (const auto& [name, value] : extensions) {
     const bool letters = std::ranges::all_of(name, [](unsigned char c) { return std::isalpha(c) != 0; });
     if (name.empty() || !letters || name == "auth" || value.empty() || !is_text(value))
-      return refuse("the SASL extension " + shown(name) +
+      return reject("the SASL extension " + shown(name) +
                     " is invalid: use NAME=VALUE, where NAME consists of letters and is not auth");
   }
   return extensions;
 }
 
-Result<Login> token_login_of(Settings& properties) {
+Result<SaslCredentials> token_credentials_of(Settings& properties) {
   auto options = jaas_options(properties, true);
   if (!options) return std::unexpected(options.error());
   Properties& jaas = *options;
@@ -251,33 +251,33 @@ Result<Login> token_login_of(Settings& properties) {
     endpoint.trust_store.pem = std::move(pem);
   const bool by_http = endpoint.url.starts_with("https://") || endpoint.url.starts_with("http://");
   if (!by_http && !endpoint.url.starts_with("file:"))
-    return refuse("OAUTHBEARER needs a URL in sasl.oauthbearer.token.endpoint.url" +
+    return reject("OAUTHBEARER needs a URL in sasl.oauthbearer.token.endpoint.url" +
                   choose(endpoint.url, "https://HOST/PATH, or file:/PATH for a token in a file"));
   if (by_http && (endpoint.client_id.empty() || endpoint.client_secret.empty()))
-    return refuse(
+    return reject(
         "the token endpoint needs client credentials: set sasl.oauthbearer.client.id and "
         "sasl.oauthbearer.client.secret, or clientId and clientSecret in sasl.jaas.config");
   if (value_of(properties, "config.providers") != nullptr && endpoint.client_secret.starts_with("${"))
-    return refuse("config.providers is supported only by Java clients: put the client secret in the file");
+    return reject("config.providers is supported only by Java clients: put the client secret in the file");
   auto extensions = sasl_extensions(properties, jaas);
   if (!extensions) return std::unexpected(extensions.error());
-  Login login;
+  SaslCredentials login;
   login.tokens = std::make_shared<TokenSource>(std::move(endpoint), std::move(*extensions));
   return login;
 }
 
-Result<Login> login_of(Settings& properties) {
-  Login login;
+Result<SaslCredentials> credentials_of(Settings& properties) {
+  SaslCredentials login;
   const std::string* mechanism = value_of(properties, "sasl.mechanism");
   if (mechanism == nullptr) mechanism = value_of(properties, "sasl.mechanisms");  // librdkafka's name
   const std::string name = mechanism == nullptr ? "" : upper(*mechanism);
-  if (name == "OAUTHBEARER") return token_login_of(properties);
+  if (name == "OAUTHBEARER") return token_credentials_of(properties);
   if (name == auth::mechanism_name(auth::Hash::sha_256)) {
     login.hash = auth::Hash::sha_256;
   } else if (name == auth::mechanism_name(auth::Hash::sha_512)) {
     login.hash = auth::Hash::sha_512;
   } else if (name != "PLAIN") {
-    return refuse((name.empty() ? "sasl.mechanism is missing" : "sasl.mechanism is " + shown(name)) +
+    return reject((name.empty() ? "sasl.mechanism is missing" : "sasl.mechanism is " + shown(name)) +
                   choose(name, "SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER"));
   }
   auto jaas = jaas_options(properties, false);
@@ -285,11 +285,11 @@ Result<Login> login_of(Settings& properties) {
   login.user = first_of(properties, {"sasl.username"}, (*jaas)["username"]);
   login.password = first_of(properties, {"sasl.password"}, (*jaas)["password"]);
   if (login.user.empty() || login.password.empty())
-    return refuse(
+    return reject(
         "the user name or the password is missing: set both in sasl.jaas.config, or set sasl.username and "
         "sasl.password");
   if (value_of(properties, "config.providers") != nullptr && login.password.starts_with("${"))
-    return refuse("config.providers is supported only by Java clients: put the password in the file");
+    return reject("config.providers is supported only by Java clients: put the password in the file");
   return login;
 }
 
@@ -297,7 +297,7 @@ Status take_trust(Settings& properties, Access& access) {
   if (const std::string* const algorithm = properties.find("ssl.endpoint.identification.algorithm")) {
     const std::string name = upper(*algorithm);
     if (!name.empty() && name != "NONE" && name != "HTTPS")
-      return refuse("ssl.endpoint.identification.algorithm is " + shown(name) +
+      return reject("ssl.endpoint.identification.algorithm is " + shown(name) +
                     ": use https, or leave it empty to disable host name verification");
     access.checks_host = name == "HTTPS";
   }
@@ -341,7 +341,7 @@ bool holds_secret(const Access& access) {
 
 Result<Access> parse_access(std::string_view saved) {
   const auto text = decode_saved_text(saved);
-  if (!text) return refuse(text.error());
+  if (!text) return reject(text.error());
   Settings properties(*text);
   const std::string* const written = value_of(properties, "security.protocol");
   const std::string protocol = written == nullptr ? "PLAINTEXT" : upper(*written);
@@ -349,11 +349,11 @@ Result<Access> parse_access(std::string_view saved) {
   Access access;
   access.tls = protocol == "SSL" || protocol == "SASL_SSL";
   if (!logs_in && !access.tls && protocol != "PLAINTEXT")
-    return refuse("security.protocol is " + shown(protocol) +
+    return reject("security.protocol is " + shown(protocol) +
                   choose(protocol, "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
   if (written == nullptr && (value_of(properties, "sasl.jaas.config") != nullptr ||
                              value_of(properties, "sasl.username") != nullptr))
-    return refuse(
+    return reject(
         "security.protocol is missing, so the SASL credentials would be ignored: use SASL_SSL or "
         "SASL_PLAINTEXT");
   if (access.tls) {
@@ -362,7 +362,7 @@ Result<Access> parse_access(std::string_view saved) {
       return std::unexpected(status.error());
   }
   if (logs_in) {
-    auto login = login_of(properties);
+    auto login = credentials_of(properties);
     if (!login) return std::unexpected(login.error());
     if (is_quoted(login->user) || is_quoted(login->password))
       access.notes.emplace_back("the quotes around the user or the password are sent as part of it");
@@ -375,7 +375,7 @@ Result<Access> parse_access(std::string_view saved) {
 Result<AccessFile> read_access(const std::string& path) {
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return std::unexpected(system_error("cannot read " + shown(path)));
-  if (S_ISDIR(status.st_mode)) return refuse(shown(path) + " is a directory, not a properties file");
+  if (S_ISDIR(status.st_mode)) return reject(shown(path) + " is a directory, not a properties file");
   const auto text = read_small_file(path);
   if (!text) return std::unexpected(text.error());
   auto access = parse_access(*text);

@@ -16,7 +16,7 @@
 
 namespace esc::client {
 
-using Kind = Trouble::Kind;
+using Kind = ClientError::Kind;
 
 namespace {
 
@@ -27,7 +27,7 @@ constexpr auto kAuthenticationProbeTimeout = std::chrono::milliseconds(1800);
 
 }  // namespace
 
-Result<BlockingClient> BlockingClient::connect(const std::string& address, const Speaker& speaker,
+Result<BlockingClient> BlockingClient::connect(const std::string& address, const ClientProgram& speaker,
                                                Deadline connected_by, Deadline deadline) {
   auto socket = Socket::open(address, connected_by, speaker.message_bytes_max, speaker.access);
   if (!socket) return fail(socket.error().code, speaker.explain(socket.error()));
@@ -48,7 +48,7 @@ Result<BlockingClient> BlockingClient::connect(const std::string& address, const
 Status BlockingClient::reauthenticate_if_due() {
   if (!reauthentication_due()) return {};
   reauthenticate_at_ = Deadline::max();
-  const Login& login = *speaker_.access->login;
+  const SaslCredentials& login = *speaker_.access->login;
   Status status = log_in(login);
   if (status && login.tokens != nullptr && session_lifetime_.count() > 0 &&
       session_lifetime_ < kRenewedSessionMin) {
@@ -60,9 +60,9 @@ Status BlockingClient::reauthenticate_if_due() {
   return status;
 }
 
-Status BlockingClient::log_in(const Login& login) {
-  const auto refused = [&](wire::ApiKey api, std::string why) {
-    return failure(api, Kind::login_refused, Errc::invalid_argument, std::move(why));
+Status BlockingClient::log_in(const SaslCredentials& login) {
+  const auto rejected = [&](wire::ApiKey api, std::string why) {
+    return failure(api, Kind::authentication_failed, Errc::invalid_argument, std::move(why));
   };
   const auto bearer =
       login.tokens != nullptr ? login.tokens->initial_response(deadline_) : Result<std::string>();
@@ -73,7 +73,7 @@ Status BlockingClient::log_in(const Login& login) {
                               : login.hash            ? auth::mechanism_name(*login.hash)
                                                       : "PLAIN");
   // With this client id, a node can authenticate whatever mechanisms the listener offers.
-  if (login.user.starts_with(auth::kNodeUserPrefix)) dialogue_ = Dialogue(auth::kNodeClientId);
+  if (login.user.starts_with(auth::kNodeUserPrefix)) dialogue_ = RequestTracker(auth::kNodeClientId);
   const auto begun =
       call<wire::SaslHandshakeResponse>(wire::SaslHandshakeRequest{.mechanism = mechanism}, /*newest=*/1);
   if (!begun) return std::unexpected(begun.error());
@@ -81,9 +81,9 @@ Status BlockingClient::log_in(const Login& login) {
     std::string offered;
     for (const std::string_view each : begun->message.mechanisms)
       offered.append(offered.empty() ? "" : ", ").append(each);
-    return refused(wire::ApiKey::sasl_handshake,
-                   "the SASL mechanism " + mechanism +
-                       " is not enabled; enabled mechanisms: " + (offered.empty() ? "none" : offered));
+    return rejected(wire::ApiKey::sasl_handshake,
+                    "the SASL mechanism " + mechanism +
+                        " is not enabled; enabled mechanisms: " + (offered.empty() ? "none" : offered));
   }
   if (login.tokens != nullptr) return present_token(*login.tokens, *bearer);
   if (!login.hash) {
@@ -94,12 +94,12 @@ Status BlockingClient::log_in(const Login& login) {
   auth::ScramClient scram(*login.hash, login.user, login.password, in_hex(random_bytes(auth::kNonceBytes)));
   const auto challenge = present(scram.first());
   if (!challenge) return std::unexpected(challenge.error());
-  const auto answer = scram.answer(*challenge);
-  if (!answer) return refused(wire::ApiKey::sasl_authenticate, answer.error().message);
+  const auto answer = scram.respond(*challenge);
+  if (!answer) return rejected(wire::ApiKey::sasl_authenticate, answer.error().message);
   const auto last = present(*answer);
   if (!last) return std::unexpected(last.error());
   const Status verified = scram.verify(*last);
-  if (!verified) return refused(wire::ApiKey::sasl_authenticate, verified.error().message);
+  if (!verified) return rejected(wire::ApiKey::sasl_authenticate, verified.error().message);
   return {};
 }
 
@@ -115,7 +115,7 @@ Status BlockingClient::present_token(TokenSource& tokens, std::string_view messa
       wire::SaslAuthenticateRequest{.auth_bytes = as_bytes(std::string_view("\1"))});
   std::string why(reply ? reply->message.error_message.value_or("") : "");
   if (!why.contains(*challenge)) why.append(why.empty() ? "" : " ").append(*challenge);
-  return failure(wire::ApiKey::sasl_authenticate, Kind::login_refused, Errc::invalid_argument,
+  return failure(wire::ApiKey::sasl_authenticate, Kind::authentication_failed, Errc::invalid_argument,
                  std::move(why));
 }
 
@@ -133,7 +133,7 @@ Result<std::string> BlockingClient::present(std::string_view token) {
   }
   std::string why(answer.error_message.value_or(""));
   if (why.empty()) why = wire::to_string(answer.error_code);
-  return failure(wire::ApiKey::sasl_authenticate, Kind::login_refused, Errc::invalid_argument,
+  return failure(wire::ApiKey::sasl_authenticate, Kind::authentication_failed, Errc::invalid_argument,
                  std::move(why));
 }
 
@@ -163,7 +163,7 @@ Result<ByteView> BlockingClient::exchange(wire::ApiKey api, ByteView request) {
     }
     // With TLS, one read can deliver both the response and the end of the connection.
     if (!open) return explain_close(api, *socket, Kind::closed, error);
-    if (!socket->wait(deadline_)) return failure(api, Kind::no_answer, Errc::timeout);
+    if (!socket->wait(deadline_)) return failure(api, Kind::no_response, Errc::timeout);
     open = socket->receive();
     error = errno;
   }
@@ -206,7 +206,7 @@ std::unexpected<Error> BlockingClient::failure(wire::ApiKey api, Kind kind, Errc
 }
 
 std::unexpected<Error> BlockingClient::unreadable(wire::ApiKey api, const wire::DecodeError& error) const {
-  const Kind kind = error.code == Errc::out_of_order ? Kind::foreign_answer : Kind::malformed_answer;
+  const Kind kind = error.code == Errc::out_of_order ? Kind::foreign_response : Kind::malformed_response;
   return failure(api, kind, Errc::corruption, error.reason, error.position);
 }
 

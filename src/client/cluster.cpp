@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 
 namespace esc::client {
 
@@ -70,7 +70,7 @@ Coordinator coordinator_in(const wire::FindCoordinatorResponse& answer) {
   return answer.coordinators.empty() ? read(answer) : read(answer.coordinators[0]);
 }
 
-wire::DescribeClusterRequest ask_for_rights() {
+wire::DescribeClusterRequest authorized_operations_request() {
   return {.include_cluster_authorized_operations = true};
 }
 

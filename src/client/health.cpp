@@ -37,45 +37,45 @@ std::string time_text(std::int64_t ms) {
   return minutes < 2880 ? std::to_string(minutes / 60) + " h" : std::to_string(minutes / 1440) + " days";
 }
 
-class Judge {
+class HealthEvaluator {
  public:
-  explicit Judge(std::span<const NodeWord> nodes) : nodes_(nodes) {
-    for (const NodeWord& node : nodes) {
+  explicit HealthEvaluator(std::span<const NodeReport> nodes) : nodes_(nodes) {
+    for (const NodeReport& node : nodes) {
       std::size_t begun = node.status == nullptr ? 0 : node.status->groups.size();
       while (begun > 0 && !has_begun(node.status->groups[begun - 1])) --begun;
       groups_ = std::max(groups_, static_cast<std::int32_t>(begun));
     }
   }
 
-  Health judge() {
-    for (const NodeWord& node : nodes_) {
+  Health evaluate() {
+    for (const NodeReport& node : nodes_) {
       if (node.status == nullptr)
         health_.degraded.push_back(counted("node", Numbers{node.id}) +
-                                   (node.trouble.empty() ? " is unreachable" : ": " + node.trouble));
+                                   (node.failure.empty() ? " is unreachable" : ": " + node.failure));
     }
-    judge_leaders();
-    judge_data();
-    judge_disks();
-    judge_links();
-    judge_lags();
-    judge_clocks();
-    judge_certificates();
+    evaluate_leaders();
+    evaluate_data();
+    evaluate_disks();
+    evaluate_links();
+    evaluate_lags();
+    evaluate_clocks();
+    evaluate_certificates();
     report_limits();
-    report_lanes();
-    tell_open();
-    tell_unknown();
-    judge_stops();
+    report_datagram_paths();
+    report_open();
+    report_unknown();
+    evaluate_stops();
     return std::move(health_);
   }
 
  private:
   static bool has_begun(const NodeStatus::Group& group) { return group.term > 0 || !group.voters.empty(); }
 
-  [[nodiscard]] const NodeWord* find(std::int32_t id) const {
-    const auto found = std::ranges::find(nodes_, id, &NodeWord::id);
+  [[nodiscard]] const NodeReport* find(std::int32_t id) const {
+    const auto found = std::ranges::find(nodes_, id, &NodeReport::id);
     return found == nodes_.end() ? nullptr : &*found;
   }
-  [[nodiscard]] static const NodeStatus::Group* told(const NodeWord* node, std::int32_t group) {
+  [[nodiscard]] static const NodeStatus::Group* told(const NodeReport* node, std::int32_t group) {
     if (node == nullptr || node->status == nullptr) return nullptr;
     const auto index = static_cast<std::size_t>(group);
     return index < node->status->groups.size() ? &node->status->groups[index] : nullptr;
@@ -87,7 +87,7 @@ class Judge {
   // The group as its leader knows it: of those who say that they lead, the one of the highest term.
   [[nodiscard]] const NodeStatus::Group* leading(std::int32_t group) const {
     const NodeStatus::Group* leader = nullptr;
-    for (const NodeWord& node : nodes_) {
+    for (const NodeReport& node : nodes_) {
       const NodeStatus::Group* const own = told(&node, group);
       if (own != nullptr && own->leader_id == node.id && (leader == nullptr || own->term > leader->term))
         leader = own;
@@ -98,7 +98,7 @@ class Judge {
   [[nodiscard]] const NodeStatus::Group* newest(std::int32_t group) const {
     const NodeStatus::Group* newest = leading(group);
     if (newest != nullptr) return newest;
-    for (const NodeWord& node : nodes_) {
+    for (const NodeReport& node : nodes_) {
       const NodeStatus::Group* const own = told(&node, group);
       if (own != nullptr && (newest == nullptr || own->last_index > newest->last_index)) newest = own;
     }
@@ -176,7 +176,7 @@ class Judge {
     return std::string(kElecting);
   }
 
-  void judge_leaders() {
+  void evaluate_leaders() {
     std::map<std::string, Numbers> reasons;
     for (std::int32_t group = 0; group < groups_; ++group) {
       if (leading(group) == nullptr) reasons[why_no_leader(group)].push_back(group);
@@ -197,8 +197,8 @@ class Judge {
     return groups;
   }
 
-  void judge_data() {
-    for (const NodeWord& node : nodes_) {
+  void evaluate_data() {
+    for (const NodeReport& node : nodes_) {
       const Numbers groups = groups_where(
           [&](std::int32_t group) { return leading(group) != nullptr && blank(node.id, group); });
       if (!groups.empty())
@@ -208,8 +208,8 @@ class Judge {
     }
   }
 
-  void judge_disks() {
-    for (const NodeWord& node : nodes_) {
+  void evaluate_disks() {
+    for (const NodeReport& node : nodes_) {
       const auto with = [&](std::int8_t disk) {
         return groups_where([&](std::int32_t group) {
           const NodeStatus::Group* const own = told(&node, group);
@@ -244,14 +244,14 @@ class Judge {
     // A node without inodes reports no free bytes, whatever the file system has.
     return has + (disk.free_inodes == 0 ? inodes : bytes + " and " + inodes);
   }
-  [[nodiscard]] static std::string space_of(const NodeWord& node) {
+  [[nodiscard]] static std::string space_of(const NodeReport& node) {
     std::string text;
     for (const NodeStatus::Disk& disk : node.status->disks)
       text += (text.empty() ? " (" : ", ") + percent_of(disk);
     return text.empty() ? text : text + ")";
   }
 
-  void judge_links() {
+  void evaluate_links() {
     for (std::size_t a = 0; a < nodes_.size(); ++a) {
       Numbers unreached;
       std::size_t others = 0;
@@ -280,8 +280,8 @@ class Judge {
     }
   }
 
-  void judge_lags() {
-    for (const NodeWord& node : nodes_) {
+  void evaluate_lags() {
+    for (const NodeReport& node : nodes_) {
       std::string by;
       const Numbers groups = groups_where([&](std::int32_t group) {
         const NodeStatus::Group* const leader = leading(group);
@@ -298,16 +298,16 @@ class Judge {
     }
   }
 
-  void judge_clocks() {
+  void evaluate_clocks() {
     std::vector<std::int64_t> ahead;
-    for (const NodeWord& node : nodes_) {
+    for (const NodeReport& node : nodes_) {
       if (node.status != nullptr && node.status->wall_ms > 0)
         ahead.push_back(node.status->wall_ms - node.heard_ms);
     }
     if (ahead.size() < kNodesThatSpareOne) return;  // of two nobody knows whose clock is right
     std::ranges::sort(ahead);
     const std::int64_t median = ahead[ahead.size() / 2];
-    for (const NodeWord& node : nodes_) {
+    for (const NodeReport& node : nodes_) {
       if (node.status == nullptr || node.status->wall_ms == 0) continue;
       const std::int64_t off = node.status->wall_ms - node.heard_ms - median;
       if (std::abs(off) > kClockStepMs)
@@ -317,7 +317,7 @@ class Judge {
     }
   }
 
-  void judge_certificate(const NodeWord& node, const std::string& name, std::int64_t end_ms) {
+  void evaluate_certificate(const NodeReport& node, const std::string& name, std::int64_t end_ms) {
     const std::int64_t left = end_ms - node.heard_ms;
     if (end_ms == 0 || left >= kCertificateDaysNoted * kDayMs) return;
     const std::string what =
@@ -327,19 +327,19 @@ class Judge {
                    ". Renew it; see \"certificate_ends\" in docs/reference/log-messages.md");
   }
 
-  void judge_certificates() {
-    for (const NodeWord& node : nodes_) {
+  void evaluate_certificates() {
+    for (const NodeReport& node : nodes_) {
       if (node.status == nullptr) continue;
-      judge_certificate(node, "its certificate", node.status->certificate_end_ms);
+      evaluate_certificate(node, "its certificate", node.status->certificate_end_ms);
       for (const auto& own : node.status->listener_certificates)
-        judge_certificate(node, "the certificate of listener " + shown(own.listener), own.end_ms);
+        evaluate_certificate(node, "the certificate of listener " + shown(own.listener), own.end_ms);
     }
   }
 
   // A limit does not degrade the cluster: restarts and upgrades, which wait for health, remain safe.
   void report_limits() {
     std::map<std::string, Numbers> reporters;
-    for (const NodeWord& node : nodes_) {
+    for (const NodeReport& node : nodes_) {
       if (node.status == nullptr) continue;
       for (const NodeStatus::Limit& limit : node.status->limits) {
         std::string text = "the limit " + shown(limit.name) +
@@ -358,22 +358,23 @@ class Judge {
                               ". See \"limit_near\" in docs/reference/log-messages.md");
   }
 
-  void report_lanes() {
-    for (const NodeWord& node : nodes_) {
-      if (node.status == nullptr || node.status->lane.empty()) continue;
+  void report_datagram_paths() {
+    for (const NodeReport& node : nodes_) {
+      if (node.status == nullptr || node.status->datagram_path.empty()) continue;
       std::int64_t links = 0;
       for (const NodeStatus::Group& group : node.status->groups) links += std::ssize(group.linked);
-      if (node.status->lane_links >= links) continue;
-      health_.notes.push_back(
-          counted("node", Numbers{node.id}) + ": tuning.net.datagram_path is " + shown(node.status->lane) +
-          ", but " + std::to_string(links - node.status->lane_links) + " of " + std::to_string(links) +
-          " links to other nodes use only TCP. The server log has the cause");
+      if (node.status->datagram_links >= links) continue;
+      health_.notes.push_back(counted("node", Numbers{node.id}) + ": tuning.net.datagram_path is " +
+                              shown(node.status->datagram_path) + ", but " +
+                              std::to_string(links - node.status->datagram_links) + " of " +
+                              std::to_string(links) +
+                              " links to other nodes use only TCP. The server log has the cause");
     }
   }
 
-  void tell_open() {
+  void report_open() {
     Numbers open;
-    for (const NodeWord& node : nodes_) {
+    for (const NodeReport& node : nodes_) {
       if (node.status != nullptr && node.status->open_addresses > 0) open.push_back(node.id);
     }
     if (!open.empty())
@@ -382,9 +383,9 @@ class Judge {
           " unauthenticated connections: see \"open_to_others\" in docs/reference/log-messages.md");
   }
 
-  void tell_unknown() {
+  void report_unknown() {
     Numbers silent;
-    for (const NodeWord& node : nodes_) {
+    for (const NodeReport& node : nodes_) {
       const NodeStatus::Group* const own = told(&node, 0);
       if (own != nullptr && own->disk == NodeStatus::kDiskUnknown) silent.push_back(node.id);
     }
@@ -393,9 +394,9 @@ class Judge {
                               " is unknown, because an earlier release does not report it");
   }
 
-  void judge_stops() {
+  void evaluate_stops() {
     Numbers needed_for;
-    for (const NodeWord& node : nodes_) {
+    for (const NodeReport& node : nodes_) {
       if (node.status == nullptr) continue;
       const Numbers groups = groups_where([&](std::int32_t group) {
         const Numbers all = voters(group);
@@ -415,7 +416,7 @@ class Judge {
         " cannot be stopped safely yet, because some other nodes are not voters in all Raft groups");
   }
 
-  std::span<const NodeWord> nodes_;
+  std::span<const NodeReport> nodes_;
   std::int32_t groups_ = 0;
   std::set<std::pair<std::int32_t, std::int32_t>> broken_;  // links, by lower and higher id
   std::set<std::int32_t> cut_off_;
@@ -444,8 +445,8 @@ std::string stops_text(const Health& health, std::size_t nodes) {
   return (may.size() == 1 ? "only " : "only one of ") + counted("node", may) + " may be stopped now";
 }
 
-Health judge_health(std::span<const NodeWord> nodes) {
-  return Judge(nodes).judge();
+Health evaluate_health(std::span<const NodeReport> nodes) {
+  return HealthEvaluator(nodes).evaluate();
 }
 
 }  // namespace esc::client

@@ -10,7 +10,7 @@ namespace esc::client {
 namespace {
 
 constexpr std::size_t kBlockBytesMin = 64 * kKiB;
-constexpr std::int32_t kAnswerBytesMin = sizeof(std::int32_t);  // the correlation id
+constexpr std::int32_t kResponseBytesMin = sizeof(std::int32_t);  // the correlation id
 
 }  // namespace
 
@@ -43,7 +43,7 @@ void Inbox::append(ByteView bytes) {
 std::optional<ByteView> Inbox::next() {
   const ByteView unread(block_.get() + begin_, end_ - begin_);
   if (unread.size() < wire::kSizePrefixBytes || broken_ != nullptr) return std::nullopt;
-  const auto size = wire::frame_size(unread, message_bytes_max_, kAnswerBytesMin);
+  const auto size = wire::frame_size(unread, message_bytes_max_, kResponseBytesMin);
   if (!size) broken_ = size.error().reason;
   if (!size || unread.size() - wire::kSizePrefixBytes < *size) return std::nullopt;
   begin_ += wire::kSizePrefixBytes + *size;

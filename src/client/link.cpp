@@ -41,7 +41,7 @@ void Link::on_received(ByteView bytes, io::ReceiveLoan loan) {
     if (!body) break;
     const Call call = std::move(calls_.front());
     calls_.pop_front();
-    call.answer(&*body);
+    call.handler(&*body);
   }
   if (nonsense_ != nullptr) close();
 }
@@ -53,7 +53,7 @@ void Link::on_closed(Errc) {
 
 void Link::close() {
   if (!std::exchange(dead_, true) && !closed_) loop_.close(id_);
-  for (std::deque<Call> calls = std::exchange(calls_, {}); const Call& call : calls) call.answer(nullptr);
+  for (std::deque<Call> calls = std::exchange(calls_, {}); const Call& call : calls) call.handler(nullptr);
 }
 
 void Link::check_timeouts() {

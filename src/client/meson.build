@@ -1,4 +1,4 @@
-module_sources = files('access.cpp', 'assignment.cpp', 'blocking_client.cpp', 'blocking_cluster.cpp', 'cluster.cpp', 'dialogue.cpp', 'health.cpp',
+module_sources = files('access.cpp', 'assignment.cpp', 'blocking_client.cpp', 'blocking_cluster.cpp', 'cluster.cpp', 'request_tracker.cpp', 'health.cpp',
                        'inbox.cpp', 'link.cpp', 'partitioner.cpp', 'properties.cpp', 'remedy.cpp', 'socket.cpp',
                        'small_file.cpp', 'tls_files.cpp', 'tls_line.cpp', 'token_endpoint.cpp', 'token_source.cpp', 'transactions.cpp')
 module_needs = ['base', 'wire', 'auth', 'pki', 'io']

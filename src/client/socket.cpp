@@ -93,29 +93,30 @@ Socket::~Socket() {
   ::close(fd_);
 }
 
-std::expected<std::unique_ptr<Socket>, Trouble> Socket::open(const std::string& address, Deadline deadline,
-                                                             std::uint32_t message_bytes_max,
-                                                             const Access* access) {
-  const auto fail = [&](Trouble::Kind kind, Errc code, const char* cause) {
-    return std::unexpected(Trouble{.kind = kind, .code = code, .cause = cause, .address = address});
+std::expected<std::unique_ptr<Socket>, ClientError> Socket::open(const std::string& address,
+                                                                 Deadline deadline,
+                                                                 std::uint32_t message_bytes_max,
+                                                                 const Access* access) {
+  const auto fail = [&](ClientError::Kind kind, Errc code, const char* cause) {
+    return std::unexpected(ClientError{.kind = kind, .code = code, .cause = cause, .address = address});
   };
-  const auto opened = [&](int fd) -> std::expected<std::unique_ptr<Socket>, Trouble> {
+  const auto opened = [&](int fd) -> std::expected<std::unique_ptr<Socket>, ClientError> {
     if (fd >= 0) return std::unique_ptr<Socket>(new Socket(fd, message_bytes_max));
-    return fail(Trouble::Kind::not_connected, fd == -ETIMEDOUT ? Errc::timeout : Errc::closed,
+    return fail(ClientError::Kind::not_connected, fd == -ETIMEDOUT ? Errc::timeout : Errc::closed,
                 std::strerror(-fd));
   };
   if (is_path(address)) return opened(connect_to_path(address, deadline));
   const auto colon = address.rfind(':');
   if (colon == std::string::npos || colon == 0 || colon + 1 == address.size() ||
       address.find_first_not_of("0123456789", colon + 1) != std::string::npos)
-    return fail(Trouble::Kind::bad_address, Errc::invalid_argument, "");
+    return fail(ClientError::Kind::bad_address, Errc::invalid_argument, "");
   std::string host = address.substr(0, colon);
   if (host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   if (const int error = ::getaddrinfo(host.c_str(), address.c_str() + colon + 1, &hints, &found); error != 0)
-    return fail(Trouble::Kind::unknown_host, Errc::closed, ::gai_strerror(error));
+    return fail(ClientError::Kind::unknown_host, Errc::closed, ::gai_strerror(error));
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> list(found, ::freeaddrinfo);
   auto socket = opened(connect_to_any(found, deadline));
   if (!socket || access == nullptr || !access->tls) return socket;
@@ -126,28 +127,28 @@ std::expected<std::unique_ptr<Socket>, Trouble> Socket::open(const std::string& 
   return socket;
 }
 
-std::expected<void, Trouble> Socket::start_tls(const Access& access, const std::string& host,
-                                               Deadline deadline) {
-  using Kind = Trouble::Kind;
+std::expected<void, ClientError> Socket::start_tls(const Access& access, const std::string& host,
+                                                   Deadline deadline) {
+  using Kind = ClientError::Kind;
   auto line = TlsLine::open(access, host);
   if (!line)
     return std::unexpected(
-        Trouble{.kind = Kind::bad_certificates, .code = Errc::invalid_argument, .cause = line.error()});
+        ClientError{.kind = Kind::bad_certificates, .code = Errc::invalid_argument, .cause = line.error()});
   tls_ = std::move(*line);
   while (true) {
     const bool sent = flush();
     if (sent && tls_->is_open() && !pending()) return {};
     if (sent && !wait(deadline))
-      return std::unexpected(Trouble{.kind = Kind::no_answer, .code = Errc::timeout});
+      return std::unexpected(ClientError{.kind = Kind::no_response, .code = Errc::timeout});
     if (sent && receive()) continue;
     (void)flush();  // tells the server why
-    return std::unexpected(tls_->trouble());
+    return std::unexpected(tls_->failure());
   }
 }
 
-std::optional<Trouble> Socket::tls_failure() const {
+std::optional<ClientError> Socket::tls_failure() const {
   if (tls_ == nullptr || !tls_->has_failed()) return std::nullopt;
-  return tls_->trouble();
+  return tls_->failure();
 }
 
 bool Socket::sent_certificate() const {

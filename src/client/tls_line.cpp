@@ -104,10 +104,10 @@ bool TlsLine::is_open() const {
   return SSL_is_init_finished(ssl_.get()) != 0;
 }
 
-Trouble TlsLine::trouble() const {
-  using Kind = Trouble::Kind;
+ClientError TlsLine::failure() const {
+  using Kind = ClientError::Kind;
   const auto because = [](Kind kind, std::string cause) {
-    return Trouble{.kind = kind, .code = Errc::unsupported, .cause = std::move(cause)};
+    return ClientError{.kind = kind, .code = Errc::unsupported, .cause = std::move(cause)};
   };
   if (!heard_tls_) return because(Kind::no_tls, "");
   const long verdict = SSL_get_verify_result(ssl_.get());

@@ -34,7 +34,7 @@ class TlsLine {
   [[nodiscard]] bool sent_certificate() const { return certificate_requested_ && certificate_.has_value(); }
   [[nodiscard]] std::string server_certificate() const;
   // Why it never opened, or has failed.
-  [[nodiscard]] Trouble trouble() const;
+  [[nodiscard]] ClientError failure() const;
 
   // Room for bytes from the server; take() understands as many of them, and hands over what they say. False:
   // there is nothing more to come. Then errno is 0 if the server has said so.

@@ -55,7 +55,7 @@ struct Table {
     }
   }
   // Gives each member what the table says.
-  void tell(std::vector<Assignee>& members) const {
+  void notify(std::vector<Assignee>& members) const {
     for (Assignee& member : members) member.partitions.clear();
     for (const auto& [id, topic] : topics) {
       for (std::size_t i = 0; i < topic.owners.size(); ++i) {
@@ -83,7 +83,7 @@ void assign_range(std::vector<Assignee>& members) {
       }
     }
   }
-  table.tell(members);
+  table.notify(members);
 }
 
 // Deals out one pool so that nobody in it has two partitions more than another.
@@ -167,7 +167,7 @@ void assign_uniform(std::vector<Assignee>& members) {
     moved = false;
     for (Pool& pool : table.pools) moved = Dealer(pool, loads).balance() || moved;
   }
-  table.tell(members);
+  table.notify(members);
 }
 
 struct Assignor {

@@ -57,14 +57,14 @@ std::vector<std::byte> assignment_of(const ConsumerMember& member, const Topics&
 
 void Coordinator::join_consumers(ConsumerGroup& group, const Joining& joining) {
   const wire::JoinGroupRequest& request = joining.request;
-  const auto refuse = [&](ErrorCode code) { answer_member(joining.token, code, request.member_id); };
-  if (const ErrorCode code = check_alone(request); code != ErrorCode::none) return refuse(code);
+  const auto reject = [&](ErrorCode code) { respond_to_member(joining.token, code, request.member_id); };
+  if (const ErrorCode code = check_alone(request); code != ErrorCode::none) return reject(code);
   if (request_bytes(request) > options_.command_bytes_max / 4)
-    return refuse(ErrorCode::group_max_size_reached);
+    return reject(ErrorCode::group_max_size_reached);
   const bool fits = request.protocol_type == kConsumerType && shares_protocol(group, request);
   const auto subscription = fits ? read_subscription(request.protocols[0].metadata, *topics_) : std::nullopt;
-  if (!subscription) return refuse(ErrorCode::inconsistent_group_protocol);
-  if (!group.may_assign(*topics_)) return refuse(ErrorCode::coordinator_load_in_progress);
+  if (!subscription) return reject(ErrorCode::inconsistent_group_protocol);
+  if (!group.may_assign(*topics_)) return reject(ErrorCode::coordinator_load_in_progress);
   const auto& instance = request.group_instance_id;
   const auto owner = instance ? group.instances.find(*instance) : group.instances.end();
   std::string id(request.member_id);
@@ -72,9 +72,9 @@ void Coordinator::join_consumers(ConsumerGroup& group, const Joining& joining) {
     id = std::string(instance ? *instance : joining.context.client_id) + "-" +
          std::string(joining.context.unique);
     if (!instance && joining.context.version >= 4)
-      return answer_member(joining.token, ErrorCode::member_id_required, id);
+      return respond_to_member(joining.token, ErrorCode::member_id_required, id);
   } else if (owner != group.instances.end() && owner->second != id) {
-    return refuse(ErrorCode::fenced_instance_id);
+    return reject(ErrorCode::fenced_instance_id);
   }
   if (owner != group.instances.end() && !group.members.find(owner->second)->second.classic()) {
     // It may have been the last one of the newer protocol.
@@ -84,7 +84,7 @@ void Coordinator::join_consumers(ConsumerGroup& group, const Joining& joining) {
   std::vector<std::string> gone;
   const std::size_t before = group.members.size();
   const auto admitted = admit(group, id, instance, true, gone);
-  if (!admitted) return refuse(admitted.error().code);
+  if (!admitted) return reject(admitted.error().code);
   LiveConsumer& member = **admitted;
   member.client_id = joining.context.client_id;
   member.client_host = joining.context.client_host;
@@ -100,7 +100,7 @@ void Coordinator::join_consumers(ConsumerGroup& group, const Joining& joining) {
   begin_session(group, member, joining.now);
   member.act_until = kNever;
   expect_action(group, member, joining.now);  // to sync
-  Answer result;
+  Response result;
   result.token = joining.token;
   result.generation = member.epoch;
   result.protocol_type = kConsumerType;
@@ -113,17 +113,17 @@ void Coordinator::sync_consumers(Token token, ConsumerGroup& group, const wire::
                                  Nanos now) {
   const ErrorCode code =
       check_classic(group, request.member_id, request.group_instance_id, request.generation_id);
-  if (code != ErrorCode::none) return answer(token, code);
+  if (code != ErrorCode::none) return respond(token, code);
   LiveConsumer& member = group.members.find(request.member_id)->second;
   const Protocol& protocol = member.protocols.front();
   if (request.protocol_type.value_or(kConsumerType) != kConsumerType ||
       request.protocol_name.value_or(protocol.name) != protocol.name)
-    return answer(token, ErrorCode::inconsistent_group_protocol);
+    return respond(token, ErrorCode::inconsistent_group_protocol);
   begin_session(group, member, now);
   if (member.epoch < group.assigned_epoch && member.revoking.empty())
-    return answer(token, ErrorCode::rebalance_in_progress);
+    return respond(token, ErrorCode::rebalance_in_progress);
   member.act_until = kNever;
-  Answer result;
+  Response result;
   result.token = token;
   result.protocol_type = kConsumerType;
   result.protocol_name = protocol.name;
@@ -169,7 +169,7 @@ ErrorCode Coordinator::leave_consumers(ConsumerGroup& group, const wire::LeaveGr
 // --- groups that change their kind
 // ----------------------------------------------------------------------------
 
-std::expected<ConsumerGroup*, Refusal> Coordinator::upgrade(Live& classic, Nanos now) {
+std::expected<ConsumerGroup*, Rejection> Coordinator::upgrade(Live& classic, Nanos now) {
   StoredGroup stored;
   stored.generation = classic.generation;
   for (const auto& [id, member] : classic.members) {
@@ -181,8 +181,8 @@ std::expected<ConsumerGroup*, Refusal> Coordinator::upgrade(Live& classic, Nanos
     if (!subscription) {
       settle(classic);
       return std::unexpected(
-          Refusal{ErrorCode::inconsistent_group_protocol,
-                  "the group has classic members that do not use the standard consumer protocol"});
+          Rejection{ErrorCode::inconsistent_group_protocol,
+                    "the group has classic members that do not use the standard consumer protocol"});
     }
     ConsumerMember& taken = stored.consumers[id];
     static_cast<Member&>(taken) = member;
@@ -195,8 +195,8 @@ std::expected<ConsumerGroup*, Refusal> Coordinator::upgrade(Live& classic, Nanos
   auto group = std::make_unique<ConsumerGroup>(classic.id, stored, *topics_);
   group->in_flight = classic.in_flight;
   for (auto& [id, member] : classic.members) {
-    answer_member(member.join, ErrorCode::rebalance_in_progress, id);
-    answer(member.sync, ErrorCode::rebalance_in_progress);
+    respond_to_member(member.join, ErrorCode::rebalance_in_progress, id);
+    respond(member.sync, ErrorCode::rebalance_in_progress);
   }
   disarm(classic);
   live_.erase(live_.find(classic.id));

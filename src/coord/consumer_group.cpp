@@ -240,8 +240,8 @@ Phase ConsumerGroup::phase() const {
   return all ? Phase::stable : Phase::reconciling;
 }
 
-GroupView ConsumerGroup::view() const {
-  GroupView view;
+ConsumerGroupView ConsumerGroup::view() const {
+  ConsumerGroupView view;
   view.id = id;
   view.protocol_type = "consumer";
   view.phase = phase();

@@ -89,7 +89,7 @@ class ConsumerGroup : public TimedGroup {
   // Whether there is a step to make that reconcile() has not made.
   [[nodiscard]] bool can_gain(const LiveConsumer& member) const;
   [[nodiscard]] Phase phase() const;
-  [[nodiscard]] GroupView view() const;
+  [[nodiscard]] ConsumerGroupView view() const;
   [[nodiscard]] std::string_view assignor() const;
   [[nodiscard]] bool reads(std::string_view topic) const;
   [[nodiscard]] bool all_classic() const;

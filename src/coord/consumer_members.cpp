@@ -43,7 +43,7 @@ Partitions read_owned(const HeartbeatRequest& request) {
 }
 
 // Whether the member is who it says, in the epoch that it should know.
-Refusal check_identity(const ConsumerGroup& group, const HeartbeatRequest& request) {
+Rejection check_identity(const ConsumerGroup& group, const HeartbeatRequest& request) {
   if (request.instance_id) {
     const auto known = group.instances.find(*request.instance_id);
     if (known == group.instances.end()) return {ErrorCode::unknown_member_id, "the instance id is unknown"};
@@ -97,8 +97,8 @@ bool update_reading(ConsumerGroup& group, LiveConsumer& member, const HeartbeatR
 // --- the request
 // ----------------------------------------------------------------------------------------------
 
-Refusal Coordinator::check_heartbeat(const HeartbeatRequest& request, std::int16_t version) const {
-  const auto invalid = [](std::string why) { return Refusal{ErrorCode::invalid_request, std::move(why)}; };
+Rejection Coordinator::check_heartbeat(const HeartbeatRequest& request, std::int16_t version) const {
+  const auto invalid = [](std::string why) { return Rejection{ErrorCode::invalid_request, std::move(why)}; };
   if (request.group_id.empty() || request.group_id.size() > kGroupIdBytesMax)
     return {ErrorCode::invalid_group_id, "the group id is empty or too long"};
   if (request.instance_id && request.instance_id->empty()) return invalid("the instance id is empty");
@@ -128,58 +128,58 @@ Refusal Coordinator::check_heartbeat(const HeartbeatRequest& request, std::int16
 
 void Coordinator::consumer_heartbeat(Token token, const HeartbeatRequest& request, const JoinContext& context,
                                      Nanos now) {
-  const auto refuse = [&](Refusal refusal) {
-    answer_member(token, refusal.code, request.member_id);
-    answers_.back().message = std::move(refusal.message);
+  const auto reject = [&](Rejection rejection) {
+    respond_to_member(token, rejection.code, request.member_id);
+    responses_.back().message = std::move(rejection.message);
   };
-  if (!leading_) return refuse({ErrorCode::not_coordinator, ""});
-  if (Refusal refusal = check_heartbeat(request, context.version); refusal.code != ErrorCode::none)
-    return refuse(std::move(refusal));
+  if (!leading_) return reject({ErrorCode::not_coordinator, ""});
+  if (Rejection rejection = check_heartbeat(request, context.version); rejection.code != ErrorCode::none)
+    return reject(std::move(rejection));
   const bool joins = request.member_epoch == kEpochJoin;
   const auto opened = open_consumers(request.group_id, joins, now);
-  if (!opened) return refuse(opened.error());
+  if (!opened) return reject(opened.error());
   ConsumerGroup& group = **opened;
   if (!joins) {
-    if (Refusal refusal = check_identity(group, request); refusal.code != ErrorCode::none)
-      return refuse(std::move(refusal));
+    if (Rejection rejection = check_identity(group, request); rejection.code != ErrorCode::none)
+      return reject(std::move(rejection));
     if (request.member_epoch < 0) return leave_consumers(token, group, request, now);
   }
   std::vector<std::string> gone;
   const std::string id(request.member_id.empty() ? context.unique : request.member_id);
   const std::size_t before = group.members.size();
-  std::expected<LiveConsumer*, Refusal> admitted(joins ? nullptr : &group.members.find(id)->second);
+  std::expected<LiveConsumer*, Rejection> admitted(joins ? nullptr : &group.members.find(id)->second);
   if (joins) admitted = admit(group, id, request.instance_id, false, gone);
   if (!admitted) {
-    refuse(admitted.error());
+    reject(admitted.error());
     return settle(group);
   }
   LiveConsumer& member = **admitted;
   bool changed = describe_member(member, request, context) || joins;
-  const bool reads_anew = update_reading(group, member, request, context.viewer, *topics_);
-  if (reads_anew || group.members.size() > before) ++group.epoch;
+  const bool reads_again = update_reading(group, member, request, context.viewer, *topics_);
+  if (reads_again || group.members.size() > before) ++group.epoch;
   follow_topics(group, now);
   const Partitions owned = request.topic_partitions ? read_owned(request) : Partitions();
   const bool moved = group.reconcile(member, request.topic_partitions ? &owned : nullptr);
   if (moved)
     member.act_until =
         member.revoking.empty() ? kNever : now + Nanos{member.rebalance_timeout_ms} * kMillisecond;
-  changed = changed || reads_anew || moved;
+  changed = changed || reads_again || moved;
   if (changed) store_consumers(group, {&member}, gone);
   begin_session(group, member, now);
   arm(group, member.act_until);
   // A request that says everything comes from a member that may not know what it has.
   const bool full = request.rebalance_timeout_ms >= 0 && request.topic_partitions;
-  answer_consumer(token, group, member, joins || full || moved);
+  respond_to_consumer(token, group, member, joins || full || moved);
 }
 
 ConsumerTimes Coordinator::times_of(const ConsumerGroup& group) const {
   return options_.own_consumer_times ? options_.own_consumer_times(group.id) : options_.consumer_times;
 }
 
-void Coordinator::answer_consumer(Token token, const ConsumerGroup& group, const LiveConsumer& member,
-                                  bool with_partitions) {
+void Coordinator::respond_to_consumer(Token token, const ConsumerGroup& group, const LiveConsumer& member,
+                                      bool with_partitions) {
   const bool waits = !group.settled(member) || group.epoch > group.assigned_epoch;
-  Answer result;
+  Response result;
   result.token = token;
   result.member_id = member.id;
   result.generation = member.epoch;
@@ -225,24 +225,24 @@ void Coordinator::forget_consumers(const std::string& id, Nanos now) {
 }
 
 // The group, which a member that joins may create or change.
-std::expected<ConsumerGroup*, Refusal> Coordinator::open_consumers(std::string_view id, bool joins,
-                                                                   Nanos now) {
+std::expected<ConsumerGroup*, Rejection> Coordinator::open_consumers(std::string_view id, bool joins,
+                                                                     Nanos now) {
   ConsumerGroup* const known = find_consumers(id);
   if (known != nullptr && joins && !known->may_assign(*topics_)) {
-    return std::unexpected(
-        Refusal{ErrorCode::coordinator_load_in_progress, "the coordinator is still loading topic metadata"});
+    return std::unexpected(Rejection{ErrorCode::coordinator_load_in_progress,
+                                     "the coordinator is still loading topic metadata"});
   }
   if (known != nullptr) return known;
   Live* const classic = find(id, now);
   if (!joins) {
     if (classic != nullptr) settle(*classic);
-    return std::unexpected(Refusal{ErrorCode::unknown_member_id, "the group has no such member"});
+    return std::unexpected(Rejection{ErrorCode::unknown_member_id, "the group has no such member"});
   }
   if (classic != nullptr && classic->phase != Phase::empty) return upgrade(*classic, now);
   if (classic == nullptr && rejects_new_group(id))
-    return std::unexpected(
-        Refusal{ErrorCode::group_max_size_reached,
-                "the coordinator has reached its limit for consumer groups; delete unused consumer groups"});
+    return std::unexpected(Rejection{
+        ErrorCode::group_max_size_reached,
+        "the coordinator has reached its limit for consumer groups; delete unused consumer groups"});
   auto group = std::make_unique<ConsumerGroup>(id, classic == nullptr ? 0 : classic->generation);
   if (classic != nullptr) {
     group->in_flight = classic->in_flight;
@@ -282,11 +282,12 @@ void Coordinator::store_consumers(const ConsumerGroup& group,
 
 // The member that joins: new, back again, or in the place of the static one that it replaces, whose id is
 // then in `gone`.
-std::expected<LiveConsumer*, Refusal> Coordinator::admit(ConsumerGroup& group, std::string_view id,
-                                                         std::optional<std::string_view> instance,
-                                                         bool classic, std::vector<std::string>& gone) const {
-  const auto refuse = [](ErrorCode code, std::string_view why) {
-    return std::unexpected(Refusal{code, std::string(why)});
+std::expected<LiveConsumer*, Rejection> Coordinator::admit(ConsumerGroup& group, std::string_view id,
+                                                           std::optional<std::string_view> instance,
+                                                           bool classic,
+                                                           std::vector<std::string>& gone) const {
+  const auto reject = [](ErrorCode code, std::string_view why) {
+    return std::unexpected(Rejection{code, std::string(why)});
   };
   const auto known = group.members.find(id);
   const auto owner = instance ? group.instances.find(*instance) : group.instances.end();
@@ -294,9 +295,9 @@ std::expected<LiveConsumer*, Refusal> Coordinator::admit(ConsumerGroup& group, s
   if (owner != group.instances.end() && owner->second != id) {
     const LiveConsumer& old = group.members.find(owner->second)->second;
     if (known != group.members.end())
-      return refuse(ErrorCode::fenced_instance_id, "the member has another instance id");
+      return reject(ErrorCode::fenced_instance_id, "the member has another instance id");
     if (!classic && !old.classic() && !old.away())
-      return refuse(ErrorCode::unreleased_instance_id,
+      return reject(ErrorCode::unreleased_instance_id,
                     "another member has the instance id, and has not left");
     gone.push_back(old.id);
     member = &group.rename(gone.back(), id);
@@ -304,7 +305,7 @@ std::expected<LiveConsumer*, Refusal> Coordinator::admit(ConsumerGroup& group, s
     member = &known->second;
   } else if (group.members.size() >= options_.group_members_max) {
     rejections_.members.add(group.id);
-    return refuse(ErrorCode::group_max_size_reached,
+    return reject(ErrorCode::group_max_size_reached,
                   "the consumer group has reached tuning.consumer_groups.members_max");
   } else {
     ConsumerMember fresh;
@@ -318,7 +319,7 @@ std::expected<LiveConsumer*, Refusal> Coordinator::admit(ConsumerGroup& group, s
 
 void Coordinator::leave_consumers(Token token, ConsumerGroup& group, const HeartbeatRequest& request,
                                   Nanos now) {
-  Answer result;
+  Response result;
   result.token = token;
   result.member_id = request.member_id;
   result.generation = request.member_epoch;

@@ -54,14 +54,14 @@ void Coordinator::lost_leadership() {
   leading_ = false;
   for (auto& [id, group] : live_) {
     for (auto& [name, member] : group.members) {
-      answer_member(member.join, ErrorCode::not_coordinator, name);
-      answer(member.sync, ErrorCode::not_coordinator);
+      respond_to_member(member.join, ErrorCode::not_coordinator, name);
+      respond(member.sync, ErrorCode::not_coordinator);
     }
   }
   while (const auto completion = ledger_.give_up()) {
-    answer_member(completion->token, ErrorCode::not_coordinator, completion->member);
-    for (const Answer& waiting : completion->answers)
-      answer_member(waiting.token, ErrorCode::not_coordinator, waiting.member_id);
+    respond_to_member(completion->token, ErrorCode::not_coordinator, completion->member);
+    for (const Response& waiting : completion->answers)
+      respond_to_member(waiting.token, ErrorCode::not_coordinator, waiting.member_id);
   }
   live_.clear();
   consumers_.clear();
@@ -76,13 +76,13 @@ void Coordinator::propose(std::vector<std::byte> command, Completion completion)
   ledger_.propose(std::move(command), std::move(completion));
 }
 
-void Coordinator::refused(ErrorCode code) {
-  Completion completion = ledger_.take_refused();
-  std::vector<Answer> waiting = std::exchange(completion.answers, {});
+void Coordinator::rejected(ErrorCode code) {
+  Completion completion = ledger_.take_rejected();
+  std::vector<Response> waiting = std::exchange(completion.answers, {});
   complete(completion, code, now_);
-  for (Answer& each : waiting) {
+  for (Response& each : waiting) {
     if (completion.kind == Completion::Kind::consumers)  // it tells of what is not so
-      answer_member(each.token, ErrorCode::coordinator_load_in_progress, each.member_id);
+      respond_to_member(each.token, ErrorCode::coordinator_load_in_progress, each.member_id);
     else
       reply(std::move(each));
   }
@@ -92,14 +92,14 @@ void Coordinator::complete(Completion& completion, ErrorCode code, Nanos now) {
   const auto found = live_.find(completion.group);
   Live* const group = found == live_.end() ? nullptr : &found->second;
   if (completion.counted) --timed(completion.group)->in_flight;
-  std::ranges::move(completion.answers, std::back_inserter(answers_));
+  std::ranges::move(completion.answers, std::back_inserter(responses_));
   if (code == ErrorCode::none && completion.offsets > 0) {
     ++stats_.commits;
     stats_.offsets_committed += completion.offsets;
   }
   switch (completion.kind) {
     case Completion::Kind::nothing: break;
-    case Completion::Kind::code: answer(completion.token, code); break;
+    case Completion::Kind::code: respond(completion.token, code); break;
     case Completion::Kind::consumers:
       // What members were about to be told is not so: back to what the log says.
       if (code != ErrorCode::none) forget_consumers(completion.group, now);
@@ -116,10 +116,10 @@ void Coordinator::complete(Completion& completion, ErrorCode code, Nanos now) {
           group == nullptr ? decltype(group->members.end()){} : group->members.find(completion.member);
       const bool here = group != nullptr && member != group->members.end();
       if (!here || code != ErrorCode::none) {
-        answer_member(completion.token, here ? code : ErrorCode::unknown_member_id, completion.member);
+        respond_to_member(completion.token, here ? code : ErrorCode::unknown_member_id, completion.member);
         break;
       }
-      Answer result;
+      Response result;
       result.token = completion.token;
       result.generation = group->generation;
       result.protocol_type = group->protocol_type;
@@ -136,7 +136,7 @@ void Coordinator::complete(Completion& completion, ErrorCode code, Nanos now) {
           }
         }
       }
-      answers_.push_back(std::move(result));
+      responses_.push_back(std::move(result));
       break;
     }
   }
@@ -145,22 +145,22 @@ void Coordinator::complete(Completion& completion, ErrorCode code, Nanos now) {
 }
 
 // Sends the answer when everything that has been proposed is committed: it may tell of it.
-void Coordinator::reply(Answer result) {
+void Coordinator::reply(Response result) {
   Completion* const newest = ledger_.newest();
-  (newest != nullptr ? newest->answers : answers_).push_back(std::move(result));
+  (newest != nullptr ? newest->answers : responses_).push_back(std::move(result));
 }
 
-void Coordinator::answer(Token token, ErrorCode code) {
+void Coordinator::respond(Token token, ErrorCode code) {
   if (token == 0) return;
-  Answer& result = answers_.emplace_back();
+  Response& result = responses_.emplace_back();
   result.token = token;
   result.code = code;
 }
 
-void Coordinator::answer_member(Token token, ErrorCode code, std::string_view member) {
+void Coordinator::respond_to_member(Token token, ErrorCode code, std::string_view member) {
   if (token == 0) return;
-  answer(token, code);
-  answers_.back().member_id = member;
+  respond(token, code);
+  responses_.back().member_id = member;
 }
 
 // --- groups
@@ -289,8 +289,8 @@ void Coordinator::expire_offsets(Nanos now, WallMs wall_ms) {
 // --- reading
 // --------------------------------------------------------------------------------------------------
 
-GroupView Coordinator::describe(std::string_view id) const {
-  GroupView view;
+ConsumerGroupView Coordinator::describe(std::string_view id) const {
+  ConsumerGroupView view;
   view.id = id;
   if (const ConsumerGroup* consumers = find_consumers(id)) return consumers->view();
   const auto found = live_.find(id);

@@ -78,21 +78,21 @@ bool Coordinator::supports(const Live* group, const wire::JoinGroupRequest& requ
 
 void Coordinator::join(Token token, const wire::JoinGroupRequest& request, const JoinContext& context,
                        Nanos now) {
-  if (!leading_) return answer_member(token, ErrorCode::not_coordinator, request.member_id);
+  if (!leading_) return respond_to_member(token, ErrorCode::not_coordinator, request.member_id);
   if (request.group_id.empty() || request.group_id.size() > kGroupIdBytesMax)
-    return answer_member(token, ErrorCode::invalid_group_id, request.member_id);
+    return respond_to_member(token, ErrorCode::invalid_group_id, request.member_id);
   if (ConsumerGroup* consumers = find_consumers(request.group_id)) {
     if (!consumers->members.empty()) return join_consumers(*consumers, {token, request, context, now});
     downgrade(*consumers, now);
   }
   Live* group = find(request.group_id, now);
   if (const ErrorCode code = check_join(request, context, group); code != ErrorCode::none) {
-    answer_member(token, code, request.member_id);
+    respond_to_member(token, code, request.member_id);
     if (group != nullptr) settle(*group);
     return;
   }
   if (group == nullptr) group = find_or_create(request.group_id, now);
-  if (group == nullptr) return answer_member(token, ErrorCode::group_max_size_reached, request.member_id);
+  if (group == nullptr) return respond_to_member(token, ErrorCode::group_max_size_reached, request.member_id);
   const Joining joining{token, request, context, now};
   if (request.member_id.empty()) {
     join_new(*group, joining);
@@ -116,7 +116,7 @@ void Coordinator::join_new(Live& group, const Joining& joining) {
   const Nanos deadline = joining.now + Nanos{joining.request.session_timeout_ms} * kMillisecond;
   group.pending[id] = deadline;
   arm(group, deadline);
-  answer_member(joining.token, ErrorCode::member_id_required, id);
+  respond_to_member(joining.token, ErrorCode::member_id_required, id);
 }
 
 void Coordinator::join_known(Live& group, const Joining& joining) {
@@ -126,7 +126,7 @@ void Coordinator::join_known(Live& group, const Joining& joining) {
     return add_member(group, joining, std::string(request.member_id));
   }
   const ErrorCode code = check_member(group, request.member_id, request.group_instance_id);
-  if (code != ErrorCode::none) return answer_member(joining.token, code, request.member_id);
+  if (code != ErrorCode::none) return respond_to_member(joining.token, code, request.member_id);
   LiveMember& member = group.members.find(request.member_id)->second;
   const bool same = member.protocols == to_protocols(request);
   switch (group.phase) {
@@ -143,9 +143,10 @@ void Coordinator::join_known(Live& group, const Joining& joining) {
     case Phase::empty:
     case Phase::assigning:
     case Phase::reconciling:
-    case Phase::dead: return answer_member(joining.token, ErrorCode::unknown_member_id, request.member_id);
+    case Phase::dead:
+      return respond_to_member(joining.token, ErrorCode::unknown_member_id, request.member_id);
   }
-  answer_join(group, member, joining.token, group.phase == Phase::completing);
+  respond_to_join(group, member, joining.token, group.phase == Phase::completing);
   begin_session(group, member, joining.now);
 }
 
@@ -174,7 +175,7 @@ void Coordinator::update_member(Live& group, LiveMember& member, const Joining& 
   member.rebalance_timeout_ms = joining.rebalance_timeout_ms();
   member.protocols = to_protocols(joining.request);
   // A second join of the same member: the first one's connection is gone, or its answer no longer matters.
-  answer_member(member.join, ErrorCode::rebalance_in_progress, member.id);
+  respond_to_member(member.join, ErrorCode::rebalance_in_progress, member.id);
   member.join = joining.token;
   if (!member.fresh) begin_session(group, member, joining.now);
 }
@@ -186,8 +187,8 @@ void Coordinator::replace_static(Live& group, const Joining& joining, std::strin
   const std::string old_id = group.instances[instance];
   const std::string old_leader = group.leader;
   auto node = group.members.extract(old_id);
-  answer_member(node.mapped().join, ErrorCode::fenced_instance_id, old_id);
-  answer(node.mapped().sync, ErrorCode::fenced_instance_id);
+  respond_to_member(node.mapped().join, ErrorCode::fenced_instance_id, old_id);
+  respond(node.mapped().sync, ErrorCode::fenced_instance_id);
   node.key() = id;
   node.mapped().id = id;
   node.mapped().join = node.mapped().sync = 0;
@@ -218,7 +219,7 @@ void Coordinator::prepare(Live& group, Nanos now) {
   const bool from_empty = group.phase == Phase::empty;
   if (group.phase == Phase::completing) {
     for (auto& [id, member] : group.members) {
-      answer_sync(group, member, std::exchange(member.sync, 0), ErrorCode::rebalance_in_progress);
+      respond_to_sync(group, member, std::exchange(member.sync, 0), ErrorCode::rebalance_in_progress);
       member.assignment.clear();
     }
   }
@@ -271,7 +272,7 @@ void Coordinator::complete_join(Live& group, Nanos now) {
   group.join_deadline = kNever;
   std::int32_t timeout_ms = 0;
   for (auto& [id, member] : group.members) {
-    answer_join(group, member, std::exchange(member.join, 0), true);
+    respond_to_join(group, member, std::exchange(member.join, 0), true);
     member.fresh = false;
     member.sync_pending = true;
     member.assignment.clear();
@@ -310,9 +311,9 @@ std::string Coordinator::choose_protocol(const Live& group) {
 }
 
 // `whole`: the leader also learns who the members are, because it has to assign.
-void Coordinator::answer_join(const Live& group, const LiveMember& member, Token token, bool whole) {
+void Coordinator::respond_to_join(const Live& group, const LiveMember& member, Token token, bool whole) {
   if (token == 0) return;
-  Answer result;
+  Response result;
   result.token = token;
   result.generation = group.generation;
   result.protocol_type = group.protocol_type;
@@ -326,7 +327,7 @@ void Coordinator::answer_join(const Live& group, const LiveMember& member, Token
           {id, each.instance, chosen == each.protocols.end() ? std::vector<std::byte>{} : chosen->metadata});
     }
   }
-  answers_.push_back(std::move(result));
+  responses_.push_back(std::move(result));
 }
 
 }  // namespace esc::coord

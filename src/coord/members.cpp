@@ -21,12 +21,12 @@ ErrorCode Coordinator::check_member(const Live& group, std::string_view member,
 // ---------------------------------------------------------------------------------------------------
 
 void Coordinator::sync(Token token, const wire::SyncGroupRequest& request, Nanos now) {
-  if (!leading_) return answer(token, ErrorCode::not_coordinator);
-  if (request.group_id.empty()) return answer(token, ErrorCode::invalid_group_id);
+  if (!leading_) return respond(token, ErrorCode::not_coordinator);
+  if (request.group_id.empty()) return respond(token, ErrorCode::invalid_group_id);
   if (ConsumerGroup* consumers = find_consumers(request.group_id))
     return sync_consumers(token, *consumers, request, now);
   Live* const group = find(request.group_id, now);
-  if (group == nullptr) return answer(token, ErrorCode::unknown_member_id);
+  if (group == nullptr) return respond(token, ErrorCode::unknown_member_id);
   const ErrorCode code = [&] {
     if (const ErrorCode member = check_member(*group, request.member_id, request.group_instance_id);
         member != ErrorCode::none)
@@ -38,17 +38,17 @@ void Coordinator::sync(Token token, const wire::SyncGroupRequest& request, Nanos
     return group->phase == Phase::preparing ? ErrorCode::rebalance_in_progress : ErrorCode::none;
   }();
   if (code != ErrorCode::none) {
-    answer(token, code);
+    respond(token, code);
     return settle(*group);
   }
   LiveMember& member = group->members.find(request.member_id)->second;
   member.sync_pending = false;
   if (group->phase == Phase::stable) {
     begin_session(*group, member, now);
-    answer_sync(*group, member, token, ErrorCode::none);
+    respond_to_sync(*group, member, token, ErrorCode::none);
     return settle(*group);
   }
-  answer_sync(*group, member, std::exchange(member.sync, token), ErrorCode::rebalance_in_progress);
+  respond_to_sync(*group, member, std::exchange(member.sync, token), ErrorCode::rebalance_in_progress);
   if (group->leader == member.id && !group->storing) {
     group->storing = true;
     for (auto& [id, each] : group->members) each.assignment.clear();
@@ -59,18 +59,18 @@ void Coordinator::sync(Token token, const wire::SyncGroupRequest& request, Nanos
     }
     store_generation(
         *group, {.kind = Completion::Kind::generation, .group = group->id, .generation = group->generation});
-    if (options_.plant == Plant::sync_before_commit) finish_generation(*group, now);
+    if (options_.injected_bug == InjectedBug::sync_before_commit) finish_generation(*group, now);
   }
   settle(*group);
 }
 
-void Coordinator::answer_sync(const Live& group, const LiveMember& member, Token token, ErrorCode code) {
+void Coordinator::respond_to_sync(const Live& group, const LiveMember& member, Token token, ErrorCode code) {
   if (token == 0) return;
-  answer(token, code);
+  respond(token, code);
   if (code != ErrorCode::none) return;
-  answers_.back().protocol_type = group.protocol_type;
-  answers_.back().protocol_name = group.protocol_name;
-  answers_.back().assignment = member.assignment;
+  responses_.back().protocol_type = group.protocol_type;
+  responses_.back().protocol_name = group.protocol_name;
+  responses_.back().assignment = member.assignment;
 }
 
 // Proposes the group as it is now.
@@ -92,7 +92,7 @@ void Coordinator::finish_generation(Live& group, Nanos now) {
   group.phase = Phase::stable;
   for (auto& [id, member] : group.members) {
     if (member.sync == 0) continue;
-    answer_sync(group, member, std::exchange(member.sync, 0), ErrorCode::none);
+    respond_to_sync(group, member, std::exchange(member.sync, 0), ErrorCode::none);
     begin_session(group, member, now);
   }
 }
@@ -105,7 +105,7 @@ void Coordinator::reset_assignments(Live& group, ErrorCode code) {
     member.assignment.clear();
     if (member.sync == 0) continue;
     member.sync_pending = true;
-    answer(std::exchange(member.sync, 0), id == group.leader ? code : ErrorCode::rebalance_in_progress);
+    respond(std::exchange(member.sync, 0), id == group.leader ? code : ErrorCode::rebalance_in_progress);
   }
 }
 
@@ -169,8 +169,8 @@ void Coordinator::erase_member(Live& group, const std::string& id) {
   const auto found = group.members.find(id);
   LiveMember& member = found->second;
   // A new member may have timed out in a rebalance that takes long: it shall ask again.
-  answer_member(std::exchange(member.join, 0), ErrorCode::unknown_member_id, "");
-  answer(std::exchange(member.sync, 0), ErrorCode::unknown_member_id);
+  respond_to_member(std::exchange(member.join, 0), ErrorCode::unknown_member_id, "");
+  respond(std::exchange(member.sync, 0), ErrorCode::unknown_member_id);
   if (member.instance) group.instances.erase(*member.instance);
   const bool leader = group.leader == id;
   group.members.erase(found);

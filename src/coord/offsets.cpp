@@ -59,9 +59,9 @@ ErrorCode Coordinator::check_commit(const Live* group, const CommitRequest& requ
   if (anonymous) return ErrorCode::unknown_member_id;  // partitions that members own are theirs to commit
   if (const ErrorCode code = check_member(*group, request.member, request.instance);
       code != ErrorCode::none) {
-    return options_.plant == Plant::generation_not_fenced ? ErrorCode::none : code;
+    return options_.injected_bug == InjectedBug::generation_not_fenced ? ErrorCode::none : code;
   }
-  if (request.generation != group->generation && options_.plant != Plant::generation_not_fenced)
+  if (request.generation != group->generation && options_.injected_bug != InjectedBug::generation_not_fenced)
     return ErrorCode::illegal_generation;
   return group->phase == Phase::completing ? ErrorCode::rebalance_in_progress : ErrorCode::none;
 }
@@ -103,7 +103,7 @@ ErrorCode Coordinator::check_reader(std::string_view id, std::optional<std::stri
 }
 
 void Coordinator::commit(Token token, const CommitRequest& request, Nanos now) {
-  if (!leading_) return answer(token, ErrorCode::not_coordinator);
+  if (!leading_) return respond(token, ErrorCode::not_coordinator);
   ConsumerGroup* const consumers = find_consumers(request.group);
   Live* const group = consumers == nullptr ? find(request.group, now) : nullptr;
   ErrorCode code =
@@ -123,7 +123,7 @@ void Coordinator::commit(Token token, const CommitRequest& request, Nanos now) {
       begin_session(*group, member->second, now);
   }
   if (code != ErrorCode::none || request.offsets.empty()) {
-    answer(token, code);
+    respond(token, code);
   } else {
     propose(std::move(command), {.kind = Completion::Kind::code,
                                  .token = token,
@@ -134,16 +134,16 @@ void Coordinator::commit(Token token, const CommitRequest& request, Nanos now) {
 }
 
 void Coordinator::remove_group(Token token, std::string_view id, Nanos now) {
-  if (!leading_) return answer(token, ErrorCode::not_coordinator);
-  if (id.empty()) return answer(token, ErrorCode::invalid_group_id);
+  if (!leading_) return respond(token, ErrorCode::not_coordinator);
+  if (id.empty()) return respond(token, ErrorCode::invalid_group_id);
   if (ConsumerGroup* consumers = find_consumers(id)) {
-    if (!consumers->members.empty()) return answer(token, ErrorCode::non_empty_group);
+    if (!consumers->members.empty()) return respond(token, ErrorCode::non_empty_group);
     downgrade(*consumers, now);
   }
   Live* const group = find(id, now);
-  if (group == nullptr) return answer(token, ErrorCode::group_id_not_found);
+  if (group == nullptr) return respond(token, ErrorCode::group_id_not_found);
   if (group->phase != Phase::empty || !group->pending.empty()) {
-    answer(token, ErrorCode::non_empty_group);
+    respond(token, ErrorCode::non_empty_group);
   } else {
     std::vector<std::byte> command;
     encode_remove(id, command);
@@ -155,16 +155,16 @@ void Coordinator::remove_group(Token token, std::string_view id, Nanos now) {
 void Coordinator::forget_offsets(Token token, std::string_view id, const std::vector<OffsetName>& offsets,
                                  std::vector<ErrorCode>& codes) {
   codes.assign(offsets.size(), ErrorCode::none);
-  if (!leading_) return answer(token, ErrorCode::not_coordinator);
-  if (id.empty()) return answer(token, ErrorCode::invalid_group_id);
+  if (!leading_) return respond(token, ErrorCode::not_coordinator);
+  if (id.empty()) return respond(token, ErrorCode::invalid_group_id);
   const auto found = live_.find(id);
   const Live* const group = found == live_.end() ? nullptr : &found->second;
   const ConsumerGroup* const consumers = find_consumers(id);
   if (group == nullptr && consumers == nullptr && state_.find(id) == nullptr)
-    return answer(token, ErrorCode::group_id_not_found);
+    return respond(token, ErrorCode::group_id_not_found);
   std::optional<TopicNames> subscribed = TopicNames();
   if (group != nullptr && group->phase != Phase::empty) subscribed = read_by(*group);
-  if (!subscribed) return answer(token, ErrorCode::non_empty_group);
+  if (!subscribed) return respond(token, ErrorCode::non_empty_group);
   std::vector<OffsetName> kept;
   for (std::size_t i = 0; i < offsets.size(); ++i) {
     if (subscribed->contains(offsets[i].topic) ||
@@ -174,7 +174,7 @@ void Coordinator::forget_offsets(Token token, std::string_view id, const std::ve
       kept.push_back(offsets[i]);
     }
   }
-  if (kept.empty()) return answer(token, ErrorCode::none);
+  if (kept.empty()) return respond(token, ErrorCode::none);
   std::vector<std::byte> command;
   encode_forget(id, kept, command);
   propose(std::move(command), {.kind = Completion::Kind::code, .token = token, .group = std::string(id)});

@@ -64,7 +64,7 @@ class Complaints {
   std::string first_;
 };
 
-Status refused(const std::string& what, int error) {
+Status rejected(const std::string& what, int error) {
   return fail(Errc::unsupported, what + " (" + Complaints::all().first_or(error) +
                                      "): see /usr/share/doc/escd/reference/kernel-bypass.md for DPDK's "
                                      "requirements and the supported network cards");
@@ -105,8 +105,8 @@ Status start_dpdk(const io::Card& card, const std::vector<std::uint32_t>& cpus) 
   Complaints::all().begin();
   const int result = rte_eal_init(static_cast<int>(arguments.size()), arguments.data());
   (void)::sched_setaffinity(0, sizeof before, &before);
-  if (result < 0) return refused("cannot initialize DPDK", rte_errno);
-  if (rte_eth_dev_count_avail() == 0) return refused("DPDK has no driver for " + card.name, ENODEV);
+  if (result < 0) return rejected("cannot initialize DPDK", rte_errno);
+  if (rte_eth_dev_count_avail() == 0) return rejected("DPDK has no driver for " + card.name, ENODEV);
   return {};
 }
 
@@ -169,7 +169,7 @@ Status Device::open(const io::PortsWanted& wanted, const std::vector<std::uint32
                     std::vector<std::string>& warnings) {
   if (Status status = start_dpdk(wanted.card, cpus); !status) return status;
   if (const int error = start(wanted.count); error != 0)
-    return refused("DPDK cannot start " + wanted.card.name, -error);
+    return rejected("DPDK cannot start " + wanted.card.name, -error);
   for (std::uint16_t queue = 1; queue < queues_; ++queue) {
     if (const Status steered = steer(wanted, queue); !steered) {
       warnings.push_back(steered.error().message);

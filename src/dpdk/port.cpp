@@ -54,7 +54,7 @@ class QueuePort final : public io::Port {
     for (rte_mbuf* const packet : std::span(incoming_).first(count)) {
       const ByteSpan bytes = bytes_of(packet, packet->data_len);
       // Nodes whose lane is the kernel's UDP ask.
-      if (io::answer_arp(address_, bytes)) {
+      if (io::respond_to_arp(address_, bytes)) {
         packet->ol_flags = 0;
         gather(packet);
         continue;

@@ -13,11 +13,11 @@ namespace esc::http {
 Outcome<json::JsonView> Call::object() const {
   const auto body = json::JsonView::parse(request.body);
   if (!body) return std::unexpected(no_json(request.body));
-  if (!body->is_object()) return refuse(400, "the body must be a JSON object");
+  if (!body->is_object()) return reject(400, "the body must be a JSON object");
   return *body;
 }
 
-Trouble no_json(std::string_view text, json::LinePlace begins) {
+ApiError no_json(std::string_view text, json::LinePlace begins) {
   if (decode_saved_text(text) != text) {
     return {.status = 400,
             .code = 400,
@@ -33,7 +33,7 @@ Trouble no_json(std::string_view text, json::LinePlace begins) {
 Outcome<std::int32_t> index_of(const std::string& text, std::string_view what) {
   const auto value = parse_integer(text);
   if (!value || *value < 0 || *value > INT32_MAX)
-    return refuse(404, fmt::format("{} is not a valid {}", text, what));
+    return reject(404, fmt::format("{} is not a valid {}", text, what));
   return static_cast<std::int32_t>(*value);
 }
 
@@ -66,8 +66,8 @@ std::optional<std::string> percent_decoded(std::string_view text) {
   return out;
 }
 
-ops::HttpAnswer trouble_answer(const Trouble& trouble) {
-  return json_answer({{"error_code", trouble.code}, {"message", trouble.message}}, trouble.status);
+ops::HttpResponse error_response(const ApiError& failure) {
+  return json_response({{"error_code", failure.code}, {"message", failure.message}}, failure.status);
 }
 
 }  // namespace esc::http

@@ -27,22 +27,22 @@ struct Call {
   std::vector<std::string> parts;            // of the path, where the route has a '*'
   std::map<std::string, std::string> query;  // the last one of a name counts; read by Fields
   std::string base;                          // "http://HOST:PORT/PATH", as the client calls this node
-  Visitor visitor;
+  AuthenticatedUser visitor;
 
   // The body, which has to be an object. The view is valid as long as the request.
   [[nodiscard]] Outcome<json::JsonView> object() const;
 };
 
 // Why this text cannot be read as JSON, with its line and column.
-[[nodiscard]] Trouble no_json(std::string_view text, json::LinePlace begins = {});
+[[nodiscard]] ApiError no_json(std::string_view text, json::LinePlace begins = {});
 
-using Answer = Outcome<ops::HttpAnswer>;
+using HandlerResult = Outcome<ops::HttpResponse>;
 
-[[nodiscard]] inline ops::HttpAnswer json_answer(const Json& json, unsigned status = 200) {
+[[nodiscard]] inline ops::HttpResponse json_response(const Json& json, unsigned status = 200) {
   return {.status = status, .content_type = "application/json", .body = json::text_of(json)};
 }
-[[nodiscard]] ops::HttpAnswer trouble_answer(const Trouble& trouble);
-[[nodiscard]] inline ops::HttpAnswer no_content() {
+[[nodiscard]] ops::HttpResponse error_response(const ApiError& failure);
+[[nodiscard]] inline ops::HttpResponse no_content() {
   return {.status = 204, .content_type = {}, .body = {}};
 }
 

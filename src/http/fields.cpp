@@ -21,7 +21,7 @@ constexpr std::size_t kShownBytesMax = 100;  // of what is refused
 Fields::Fields(const json::JsonView& object, unsigned status, std::string place, json::LinePlace begins)
     : status_(status), place_(std::move(place)), begins_(begins), object_(object) {
   if (!object.is_object()) {
-    trouble_ = Trouble{
+    failure_ = ApiError{
         .status = status_,
         .code = static_cast<int>(status_),
         .message = fmt::format("{} must be a JSON object, not {}{}", place_.empty() ? "the value" : place_,
@@ -73,17 +73,17 @@ std::string Fields::line_of(const json::JsonView& json) const {
 }
 
 // A value that is missing is told where the object begins that lacks it.
-void Fields::refuse_field(std::string_view name, std::string_view why, int code) {
-  if (trouble_) return;
+void Fields::reject_field(std::string_view name, std::string_view why, int code) {
+  if (failure_) return;
   const Field* field = find(name);
   const std::string line = object_ ? line_of(field == nullptr ? *object_ : *field->json) : std::string();
-  trouble_ = Trouble{.status = status_,
-                     .code = code == 0 ? static_cast<int>(status_) : code,
-                     .message = fmt::format("{} {}{}", path_of(name), why, line)};
+  failure_ = ApiError{.status = status_,
+                      .code = code == 0 ? static_cast<int>(status_) : code,
+                      .message = fmt::format("{} {}{}", path_of(name), why, line)};
 }
 
-void Fields::take_trouble(const Fields& inner) {
-  if (auto read = inner.check(); !read && !trouble_) trouble_ = std::move(read.error());
+void Fields::take_error(const Fields& inner) {
+  if (auto read = inner.check(); !read && !failure_) failure_ = std::move(read.error());
 }
 
 std::optional<json::JsonView> Fields::any(std::string_view name) {
@@ -95,7 +95,7 @@ std::optional<std::string> Fields::text(std::string_view name) {
   const Field* field = ask(name);
   if (field == nullptr) return std::nullopt;
   auto text = field->written();
-  if (!text) refuse_field(name, "must be a string");
+  if (!text) reject_field(name, "must be a string");
   return text;
 }
 
@@ -107,7 +107,7 @@ std::optional<std::int64_t> Fields::number(std::string_view name, std::int64_t l
   if (number && *number >= low && *number <= high) return number;
   const std::string bounds =
       high >= INT64_MAX - 1 ? fmt::format("of at least {}", low) : fmt::format("from {} to {}", low, high);
-  refuse_field(name, fmt::format("must be an integer {}, not {}", bounds, cut(text, kShownBytesMax)));
+  reject_field(name, fmt::format("must be an integer {}, not {}", bounds, cut(text, kShownBytesMax)));
   return std::nullopt;
 }
 
@@ -116,33 +116,33 @@ std::optional<bool> Fields::truth(std::string_view name) {
   if (field == nullptr) return std::nullopt;
   const std::string text = field->written().value_or("an array or an object");
   if (text != "true" && text != "false")
-    refuse_field(name, fmt::format("must be true or false, not {}", cut(text, kShownBytesMax)));
+    reject_field(name, fmt::format("must be true or false, not {}", cut(text, kShownBytesMax)));
   return text == "true";
 }
 
 std::vector<json::JsonView> Fields::list(std::string_view name) {
   const auto value = any(name);
   if (!value) return {};
-  if (!value->is_array()) refuse_field(name, "must be an array");
+  if (!value->is_array()) reject_field(name, "must be an array");
   return value->items();
 }
 
 std::string Fields::needed_text(std::string_view name) {
   auto text = this->text(name);
-  if (!text) refuse_field(name, "is missing");
+  if (!text) reject_field(name, "is missing");
   return std::move(text).value_or("");
 }
 
 std::int64_t Fields::needed_number(std::string_view name, std::int64_t low, std::int64_t high) {
   const auto number = this->number(name, low, high);
-  if (!number) refuse_field(name, "is missing");
+  if (!number) reject_field(name, "is missing");
   return number.value_or(low);
 }
 
 std::vector<json::JsonView> Fields::needed_list(std::string_view name) {
   auto items = list(name);
   const Field* field = find(name);
-  if (field == nullptr || field->null()) refuse_field(name, "is missing");
+  if (field == nullptr || field->null()) reject_field(name, "is missing");
   return items;
 }
 
@@ -156,18 +156,18 @@ Outcome<void> Fields::check() const {
     const std::string path = path_of(cut(name, kShownBytesMax));
     const std::string line = object_ ? line_of(object_->names()[at]) : std::string();
     if (near.empty())
-      return refuse(status_, fmt::format("{} is an unknown field: the valid fields are {}{}", path,
+      return reject(status_, fmt::format("{} is an unknown field: the valid fields are {}{}", path,
                                          fmt::join(known_, ", "), line));
-    return refuse(status_, fmt::format("{} is an unknown field: did you mean {}?{}", path, near, line));
+    return reject(status_, fmt::format("{} is an unknown field: did you mean {}?{}", path, near, line));
   }
-  if (trouble_) return std::unexpected(*trouble_);
+  if (failure_) return std::unexpected(*failure_);
   return {};
 }
 
 Outcome<void> Fields::check(const std::map<std::string, std::string>& parameters) const {
   for (const std::string_view name : known_) {
     if (parameters.contains(std::string(name)))
-      return refuse(status_, fmt::format("{} must be in the JSON body, not in the query string", name));
+      return reject(status_, fmt::format("{} must be in the JSON body, not in the query string", name));
   }
   return check();
 }

@@ -24,8 +24,8 @@ namespace esc::http {
 
 class Fields {
  public:
-  // Refuses with this status (trouble.h). `place` is where the object stands, "records[2]"; empty: it is all.
-  // `begins`: where the text does that it was parsed from.
+  // Refuses with this status (api_error.h). `place` is where the object stands, "records[2]"; empty: it is
+  // all. `begins`: where the text does that it was parsed from.
   Fields(const json::JsonView& object, unsigned status, std::string place = {}, json::LinePlace begins = {});
   // Proxies and browsers add parameters of their own: only what is nearly a known one is refused.
   explicit Fields(const std::map<std::string, std::string>& query);
@@ -52,8 +52,8 @@ class Fields {
   void pass_over(std::initializer_list<std::string_view> names);
   // "headers[0].value is no base64 (line 1, column 40)"; the first trouble is told. `code`: unless it is the
   // status.
-  void refuse_field(std::string_view name, std::string_view why, int code = 0);
-  void take_trouble(const Fields& inner);
+  void reject_field(std::string_view name, std::string_view why, int code = 0);
+  void take_error(const Fields& inner);
 
   // When all was asked for.
   [[nodiscard]] Outcome<void> check() const;
@@ -81,7 +81,7 @@ class Fields {
   std::optional<json::JsonView> object_;  // nothing: these are parameters
   std::vector<Field> fields_;
   std::vector<std::string_view> known_;
-  std::optional<Trouble> trouble_;
+  std::optional<ApiError> failure_;
 };
 
 }  // namespace esc::http

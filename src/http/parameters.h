@@ -7,7 +7,7 @@
 
 #include "esc/async_client/read.h"
 #include "esc/base/point.h"
-#include "esc/search/events.h"
+#include "esc/search/records.h"
 #include "fields.h"
 
 namespace esc::http {
@@ -18,8 +18,8 @@ namespace esc::http {
 [[nodiscard]] Point wanted_point(Fields& query, std::string_view name, Point otherwise);
 // Reads the list "partitions". An empty result stands for all partitions.
 [[nodiscard]] std::set<std::int32_t> wanted_partitions(Fields& fields);
-[[nodiscard]] search::EventFilter wanted_filter(Fields& query);
-[[nodiscard]] search::EventLook wanted_look(Fields& query);
+[[nodiscard]] search::RecordFilter wanted_filter(Fields& query);
+[[nodiscard]] search::RecordDisplay wanted_look(Fields& query);
 // Reads a record's list "headers". Each header has its name in the member `name`.
 [[nodiscard]] async_client::Headers headers_of(Fields& record, std::string_view name);
 

@@ -109,7 +109,7 @@ std::string address_of(const ops::HttpRequest& request, bool tls) {
   return parts_of(request, tls).text();
 }
 
-BrowserWay browser_way(const ops::HttpRequest& request, bool tls) {
+BrowserRoute browser_way(const ops::HttpRequest& request, bool tls) {
   AddressParts parts = parts_of(request, tls);
   return {.is_encrypted = tls || parts.scheme == "https",
           .path = is_plain_path(parts.path) ? std::move(parts.path) : std::string()};

@@ -19,11 +19,11 @@ namespace esc::http {
 
 // How a browser reaches this node, as far as its cookies go. A proxy can only add encryption: it speaks TLS
 // with the node, too, or is on the node's machine, else there is no login.
-struct BrowserWay {
+struct BrowserRoute {
   bool is_encrypted = false;
   std::string path{};  // below which the browser finds the node: "/console"; empty: it has the whole host
 };
-[[nodiscard]] BrowserWay browser_way(const ops::HttpRequest& request, bool tls);
+[[nodiscard]] BrowserRoute browser_way(const ops::HttpRequest& request, bool tls);
 
 // What a page of the console knows of its way to the node.
 struct PageView {

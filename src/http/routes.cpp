@@ -33,7 +33,7 @@ constexpr Route kRoutes[] = {
     {"GET",    "/api/users",                                                               reads,   api_users},
     {"PATCH",  "/api/users/*",                                                             changes, api_change_user},
     {"DELETE", "/api/users/*",                                                             changes, api_delete_user},
-    {"GET",    "/api/refusals",                                                            reads,   api_refusals},
+    {"GET",    "/api/refusals",                                                            reads,   api_denials},
 
     {"GET",    "/api/state",                                                               reads,   api_state},
     {"GET",    "/api/topics",                                                              reads,   api_topics},
@@ -205,10 +205,10 @@ Outcome<std::map<std::string, std::string>> parameters_of(const ops::HttpRequest
   if (effect != Effect::reads || request.method != "POST") return query;
   const std::string_view kind = request.field("Content-Type");
   if (!is_same_word(kind.substr(0, kFormType.size()), kFormType))
-    return refuse(415,
+    return reject(415,
                   fmt::format("the body must have the type {} and contain the query parameters", kFormType));
   if (request.body.size() > kFormBytesMax)
-    return refuse(413, fmt::format("the parameters must not exceed {} bytes", kFormBytesMax));
+    return reject(413, fmt::format("the parameters must not exceed {} bytes", kFormBytesMax));
   std::map<std::string, std::string> form = form_in(request.body);
   form.merge(query);
   return form;

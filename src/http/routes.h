@@ -20,7 +20,7 @@ struct Route {
   std::string_view method;
   std::string_view path;  // '*' stands for one part of it
   Effect effect = Effect::reads;
-  Task<Answer> (*answer)(Call&) =
+  Task<HandlerResult> (*handler)(Call&) =
       nullptr;  // one of these two; both: `stream` takes a body that comes in parts
   // Answers by itself once it has returned without trouble.
   Task<Outcome<void>> (*stream)(Call&, ops::HttpExchange&) = nullptr;

@@ -2,11 +2,11 @@
 
 namespace esc::http {
 
-House::House(boost::asio::io_context& context, const SiteOptions& site)
+SharedServices::SharedServices(boost::asio::io_context& context, const SiteOptions& site)
     : options(site),
       local{.node = site.node,
             .cluster_id = site.cluster_id,
-            .needs_login = site.needs_login,
+            .requires_authentication = site.requires_authentication,
             .kafka_address = site.kafka_address,
             .metrics = site.metrics,
             .history = site.history},
@@ -18,25 +18,26 @@ House::House(boost::asio::io_context& context, const SiteOptions& site)
       gate(site, nodes, connector.password()),
       single_sign_on(site, nodes, connector.password()),
       addresses(connector.password()),
-      courtesy(site.metrics),
+      scan_throttle(site.metrics),
       survey(nodes, local) {}
 
-Outcome<std::shared_ptr<Services>> ServicesByUser::of(const Visitor& visitor, const std::string& host) {
+Outcome<std::shared_ptr<Services>> ServicesByUser::of(const AuthenticatedUser& visitor,
+                                                      const std::string& host) {
   const std::string& user = visitor.user;
   async_client::Caller caller{.user = user.empty() ? std::string(auth::kNobody) : user, .host = host};
   if (!visitor.is_local()) caller.token_groups = visitor.groups;
   if (!users_.contains(caller.user)) {
     forget_idle();
     if (users_.size() >= kUsersMax && !evict_user() && !user.empty()) {  // the login page is always served
-      house_.options.usage->reject(obs::HttpUsage::Limit::users, "user " + user);
-      return refuse(503, 50301, "too many users are active on this node: try again later");
+      shared_services_.options.usage->reject(obs::HttpUsage::Limit::users, "user " + user);
+      return reject(503, 50301, "too many users are active on this node: try again later");
     }
-    users_[caller.user].services = std::make_shared<UserServices>(house_);
+    users_[caller.user].services = std::make_shared<UserServices>(shared_services_);
   }
   Kept<UserServices>& owner = users_[caller.user];
   if (!callers_.contains(caller)) {
     if (callers_.size() >= kCallersKept) evict_caller();
-    callers_[caller].services = std::make_shared<Services>(house_, *owner.services, caller);
+    callers_[caller].services = std::make_shared<Services>(shared_services_, *owner.services, caller);
   }
   Kept<Services>& kept = callers_[caller];
   owner.asked = kept.asked = Clock::now();
@@ -74,7 +75,7 @@ bool ServicesByUser::evict_user() {
 
 // After twice the idle timeout, a user's consumer instances have left their groups.
 void ServicesByUser::forget_idle() {
-  const auto since = Clock::now() - 2 * std::chrono::nanoseconds(house_.options.consumer_idle);
+  const auto since = Clock::now() - 2 * std::chrono::nanoseconds(shared_services_.options.consumer_idle);
   std::erase_if(callers_, [&](const auto& entry) {
     return entry.second.services.use_count() == 1 && entry.second.asked < since;
   });
@@ -82,16 +83,16 @@ void ServicesByUser::forget_idle() {
     const auto caller = callers_.lower_bound(async_client::Caller{.user = entry.first});
     return entry.second.asked < since && (caller == callers_.end() || caller->first.user != entry.first);
   });
-  house_.links->close_idle_since(since);
+  shared_services_.links->close_idle_since(since);
 }
 
 Task<void> ServicesByUser::measure() {
   using Limit = obs::HttpUsage::Limit;
-  obs::HttpUsage& usage = *house_.options.usage;
+  obs::HttpUsage& usage = *shared_services_.options.usage;
   while (true) {
-    co_await house_.nodes.pause(kSecond);
+    co_await shared_services_.nodes.pause(kSecond);
     forget_idle();
-    usage.measure(Limit::streams, house_.streams, Services::kStreamsMax);
+    usage.measure(Limit::streams, shared_services_.streams, Services::kStreamsMax);
     std::size_t active = 0;
     std::size_t most = 0;
     std::string largest;

@@ -8,19 +8,19 @@
 #include <memory>
 #include <string>
 
+#include "auth/authenticator.h"
 #include "auth/caller_permissions.h"
 #include "auth/client_address.h"
-#include "auth/gate.h"
 #include "auth/single_sign_on.h"
-#include "console/shared.h"
-#include "esc/async_client/catalog.h"
+#include "console/response_cache.h"
 #include "esc/async_client/changes.h"
 #include "esc/async_client/kafka.h"
 #include "esc/async_client/producers.h"
+#include "esc/async_client/topic_directory.h"
 #include "esc/http/site.h"
 #include "esc/monitor/state.h"
 #include "esc/monitor/survey.h"
-#include "esc/search/courtesy.h"
+#include "esc/search/scan_throttle.h"
 #include "names.h"
 #include "rest/consumer.h"
 #include "rest/relay.h"
@@ -28,8 +28,8 @@
 namespace esc::http {
 
 // What all users share. The options outlive it.
-struct House {
-  House(boost::asio::io_context& context, const SiteOptions& site);
+struct SharedServices {
+  SharedServices(boost::asio::io_context& context, const SiteOptions& site);
 
   const SiteOptions& options;
   const monitor::LocalNode local;
@@ -37,10 +37,10 @@ struct House {
   Kafka nodes;  // as this node itself: no answer to a request comes from there
   const std::shared_ptr<async_client::LinkPool> links =
       std::make_shared<async_client::LinkPool>();  // for the requests of clients
-  Gate gate;
+  HttpAuthenticator gate;
   SingleSignOn single_sign_on;
   const ClientAddresses addresses;
-  search::Courtesy courtesy;
+  search::ScanThrottle scan_throttle;
   monitor::Survey survey;
   std::size_t streams = 0;  // answers without an end
   // Each page of events has it from its beginning until its client has it all: so they are counted.
@@ -49,8 +49,9 @@ struct House {
 
 // The state that a user shares between all client addresses.
 struct UserServices {
-  explicit UserServices(House& house)
-      : consumers(house.nodes, house.options.consumer_idle), others(house.nodes, house.options.node) {}
+  explicit UserServices(SharedServices& shared_services)
+      : consumers(shared_services.nodes, shared_services.options.consumer_idle),
+        others(shared_services.nodes, shared_services.options.node) {}
 
   async_client::Producers producers;
   Consumers consumers;
@@ -64,11 +65,11 @@ class Services {
   static constexpr std::size_t kStreamsMax = 256;  // of the node
 
   // `everybody` and `user` outlive this object.
-  Services(House& everybody, UserServices& user, const async_client::Caller& caller)
-      : house(everybody),
+  Services(SharedServices& everybody, UserServices& user, const async_client::Caller& caller)
+      : shared_services(everybody),
         subject("user " + caller.user),
-        options(house.options),
-        shared_kafka(std::make_shared<Kafka>(house.connector, caller, house.links)),
+        options(shared_services.options),
+        shared_kafka(std::make_shared<Kafka>(shared_services.connector, caller, shared_services.links)),
         kafka(*shared_kafka),
         producers(user.producers),
         consumers(user.consumers),
@@ -76,9 +77,9 @@ class Services {
         changes(user.changes),
         catalog(kafka, changes),
         shared(kafka, changes),
-        state(kafka, house.local) {}
+        state(kafka, shared_services.local) {}
 
-  House& house;
+  SharedServices& shared_services;
   const std::string subject;  // names the user in reports about limits
   const SiteOptions& options;
   const std::shared_ptr<Kafka> shared_kafka;  // for consumer instances, which can outlive this object
@@ -87,8 +88,8 @@ class Services {
   Consumers& consumers;
   OtherNodes& others;
   async_client::Changes& changes;
-  async_client::Catalog catalog;
-  Shared shared;
+  async_client::TopicDirectory catalog;
+  ResponseCache shared;
   monitor::State state;
   bool may_watch = false;  // the cluster, as a broker has said last
   std::shared_ptr<const monitor::Permissions> last_permissions = std::make_shared<monitor::Permissions>();
@@ -102,10 +103,13 @@ class ServicesByUser {
   // caches.
   static constexpr std::size_t kCallersKept = 512;
 
-  explicit ServicesByUser(House& house) : house_(house) { measuring_.run(measure()); }
+  explicit ServicesByUser(SharedServices& shared_services) : shared_services_(shared_services) {
+    measuring_.run(measure());
+  }
 
   // Fails if too many other users are active.
-  [[nodiscard]] Outcome<std::shared_ptr<Services>> of(const Visitor& visitor, const std::string& host);
+  [[nodiscard]] Outcome<std::shared_ptr<Services>> of(const AuthenticatedUser& visitor,
+                                                      const std::string& host);
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -122,7 +126,7 @@ class ServicesByUser {
   [[nodiscard]] bool evict_user();
   Task<void> measure();
 
-  House& house_;
+  SharedServices& shared_services_;
   std::map<std::string, Kept<UserServices>> users_;
   std::map<async_client::Caller, Kept<Services>> callers_;
   Tasks measuring_;

@@ -22,19 +22,19 @@ constexpr unsigned kNotLoggedIn = 401;
 
 // Programs are told how to log in. A browser would ask for a password itself, and then send it with whatever
 // any page asks for: it gets the console's page instead.
-ops::HttpAnswer refusal(const Trouble& trouble, const ops::HttpRequest& request) {
-  ops::HttpAnswer answer = trouble_answer(trouble);
+ops::HttpResponse rejection(const ApiError& failure, const ops::HttpRequest& request) {
+  ops::HttpResponse answer = error_response(failure);
   const bool is_browser = !request.field(kConsoleField).empty() || !request.field("Sec-Fetch-Site").empty() ||
                           !request.field("Origin").empty();
   const char* const challenge = bearer_token(request).empty()
                                     ? R"(Basic realm="EventStreamCore", charset="UTF-8")"
                                     : R"(Bearer realm="EventStreamCore", error="invalid_token")";
-  if (trouble.status == kNotLoggedIn && !is_browser) answer.fields.push_back({"WWW-Authenticate", challenge});
+  if (failure.status == kNotLoggedIn && !is_browser) answer.fields.push_back({"WWW-Authenticate", challenge});
   return answer;
 }
 
 // RFC 9110, 15.5.16: a client that gets this response can repeat the request without compression.
-std::optional<ops::HttpAnswer> reject_compressed(const ops::HttpRequest& head) {
+std::optional<ops::HttpResponse> reject_compressed(const ops::HttpRequest& head) {
   const std::string_view coding = head.field("Content-Encoding");
   // Some clients put a character set into this header, and send a plain body.
   constexpr std::array kCompressions = {"gzip", "x-gzip",   "deflate", "br",
@@ -43,7 +43,7 @@ std::optional<ops::HttpAnswer> reject_compressed(const ops::HttpRequest& head) {
     return is_same_word(coding.substr(0, coding.find(',')), name);
   };
   if (head.method == "GET" || std::ranges::none_of(kCompressions, is_used)) return std::nullopt;
-  ops::HttpAnswer answer = trouble_answer(
+  ops::HttpResponse answer = error_response(
       {.status = 415,
        .code = 415,
        .message =
@@ -65,66 +65,66 @@ class Site final : public ops::HttpSite {
   explicit Site(SiteOptions options) : options_(std::move(options)) {}
 
   void begin(boost::asio::io_context& context) override {
-    house_ = std::make_unique<House>(context, options_);
-    services_ = std::make_unique<ServicesByUser>(*house_);
+    shared_services_ = std::make_unique<SharedServices>(context, options_);
+    services_ = std::make_unique<ServicesByUser>(*shared_services_);
   }
 
   bool guards(std::string_view path) override {
-    return path == ops::kMetricsPath && !options_.access.metrics && options_.needs_login();
+    return path == ops::kMetricsPath && !options_.access.metrics && options_.requires_authentication();
   }
 
-  std::optional<ops::HttpAnswer> refuse(const ops::HttpRequest& head) override {
+  std::optional<ops::HttpResponse> reject(const ops::HttpRequest& head) override {
     const std::string_view path = path_of(head.target);
     const Found found = find_route(head.method, path);
     if (!found.path_known) {
-      if (!is_api(path)) return ops::HttpAnswer{.status = 404, .content_type = {}, .body = {}};
-      return trouble_answer({.status = 404, .code = 404, .message = "there is no such path"});
+      if (!is_api(path)) return ops::HttpResponse{.status = 404, .content_type = {}, .body = {}};
+      return error_response({.status = 404, .code = 404, .message = "there is no such path"});
     }
     const Effect effect = found.route == nullptr ? Effect::reads : found.route->effect;
-    if (const auto trouble = objection(options_.access, head, effect, options_.tls))
-      return trouble_answer(*trouble);
-    if (const auto trouble = house_->gate.objection(head, effect)) return refusal(*trouble, head);
+    if (const auto failure = objection(options_.access, head, effect, options_.tls))
+      return error_response(*failure);
+    if (const auto failure = shared_services_->gate.objection(head, effect)) return rejection(*failure, head);
     if (auto answer = reject_compressed(head)) return answer;
     if (found.route != nullptr) return other_cluster(found);
-    return trouble_answer(
+    return error_response(
         {.status = 405, .code = 405, .message = head.method + " is not allowed for this path"});
   }
 
   bool streams(const ops::HttpRequest& head) override {
     const Found found = find_route(head.method, path_of(head.target));
-    return found.route->answer != nullptr && found.route->stream != nullptr;
+    return found.route->handler != nullptr && found.route->stream != nullptr;
   }
 
   void serve(std::shared_ptr<ops::HttpExchange> exchange) override {
-    requests_.run(answer(std::move(exchange)));
+    requests_.run(respond(std::move(exchange)));
   }
 
  private:
-  [[nodiscard]] std::optional<ops::HttpAnswer> other_cluster(const Found& found) const {
+  [[nodiscard]] std::optional<ops::HttpResponse> other_cluster(const Found& found) const {
     if (!found.route->path.starts_with("/v3/clusters/*") || found.parts[0] == options_.cluster_id)
       return std::nullopt;
-    return trouble_answer({.status = 404,
+    return error_response({.status = 404,
                            .code = 40403,
                            .message = fmt::format("cluster {} does not exist; the id of this cluster is {}",
                                                   found.parts[0], options_.cluster_id)});
   }
 
-  Task<void> answer(std::shared_ptr<ops::HttpExchange> exchange) {
+  Task<void> respond(std::shared_ptr<ops::HttpExchange> exchange) {
     const ops::HttpRequest& request = exchange->request();
     Found found = find_route(request.method, path_of(request.target));
-    Outcome<Visitor> visitor{};
+    Outcome<AuthenticatedUser> visitor{};
     const bool is_open = found.route->effect == Effect::none || found.route->effect == Effect::enters;
-    if (!is_open) visitor = co_await house_->gate.enter(request);
-    if (!visitor) co_return exchange->answer(refusal(visitor.error(), request));
+    if (!is_open) visitor = co_await shared_services_->gate.enter(request);
+    if (!visitor) co_return exchange->respond(rejection(visitor.error(), request));
     // Open routes send no requests for the client. They share one entry, so that they cannot evict the
     // users'.
     Outcome<std::string> host{};
-    if (!is_open) host = house_->addresses.of(request, visitor->user, options_.time());
-    if (!host) co_return exchange->answer(trouble_answer(host.error()));
+    if (!is_open) host = shared_services_->addresses.of(request, visitor->user, options_.time());
+    if (!host) co_return exchange->respond(error_response(host.error()));
     const auto services = services_->of(*visitor, *host);
-    if (!services) co_return exchange->answer(trouble_answer(services.error()));
+    if (!services) co_return exchange->respond(error_response(services.error()));
     auto parameters = parameters_of(request, found.route->effect);
-    if (!parameters) co_return exchange->answer(trouble_answer(parameters.error()));
+    if (!parameters) co_return exchange->respond(error_response(parameters.error()));
     Call call{.services = **services,
               .kafka = (*services)->kafka,
               .request = request,
@@ -133,23 +133,23 @@ class Site final : public ops::HttpSite {
               .base = address_of(request, options_.tls),
               .visitor = std::move(*visitor)};
     if (lives_elsewhere(call, *found.route)) {
-      const auto answered = co_await answer_from_elsewhere(call, *exchange);
-      if (!answered) exchange->answer(trouble_answer(answered.error()));
+      const auto answered = co_await response_from_other_node(call, *exchange);
+      if (!answered) exchange->respond(error_response(answered.error()));
       co_return;
     }
     // Which has both answers a body as it comes when its length is not known.
     const bool comes_in_parts = !request.field("Transfer-Encoding").empty();
-    if (found.route->stream != nullptr && (found.route->answer == nullptr || comes_in_parts)) {
+    if (found.route->stream != nullptr && (found.route->handler == nullptr || comes_in_parts)) {
       const auto streamed = co_await found.route->stream(call, *exchange);
-      if (!streamed) exchange->answer(trouble_answer(streamed.error()));
+      if (!streamed) exchange->respond(error_response(streamed.error()));
       co_return;
     }
-    auto answered = co_await found.route->answer(call);
-    exchange->answer(answered ? std::move(*answered) : trouble_answer(answered.error()));
+    auto answered = co_await found.route->handler(call);
+    exchange->respond(answered ? std::move(*answered) : error_response(answered.error()));
   }
 
   const SiteOptions options_;
-  std::unique_ptr<House> house_;
+  std::unique_ptr<SharedServices> shared_services_;
   std::unique_ptr<ServicesByUser> services_;
   Tasks requests_;  // end before what they use
 };

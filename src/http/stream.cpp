@@ -32,9 +32,9 @@ std::string socket_text(const Message& message) {
 }  // namespace
 
 Outcome<StreamPlace> StreamPlace::take(Services& services) {
-  if (services.house.streams >= Services::kStreamsMax) {
+  if (services.shared_services.streams >= Services::kStreamsMax) {
     services.options.usage->reject(obs::HttpUsage::Limit::streams, services.subject);
-    return refuse(
+    return reject(
         503, 50301,
         fmt::format(
             "this node has reached its limit of {} streams: close unused streams, or use another node",
@@ -77,7 +77,7 @@ Task<bool> Stream::is_allowed() {
   const auto now = std::chrono::steady_clock::now();
   if (now < looked_ + kLoginLook) co_return !gone();
   looked_ = now;
-  const bool known = co_await call_.services.house.gate.knows(call_.visitor);
+  const bool known = co_await call_.services.shared_services.gate.knows(call_.visitor);
   gone_ = gone_ || !known;
   co_return !gone();
 }

@@ -21,11 +21,11 @@ class StreamPlace {
   StreamPlace(StreamPlace&& other) noexcept : services_(std::exchange(other.services_, nullptr)) {}
   StreamPlace& operator=(StreamPlace&&) = delete;
   ~StreamPlace() {
-    if (services_ != nullptr) --services_->house.streams;
+    if (services_ != nullptr) --services_->shared_services.streams;
   }
 
  private:
-  explicit StreamPlace(Services& services) : services_(&services) { ++services.house.streams; }
+  explicit StreamPlace(Services& services) : services_(&services) { ++services.shared_services.streams; }
   Services* services_;
 };
 

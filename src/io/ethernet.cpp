@@ -19,7 +19,7 @@ constexpr std::size_t kIpBytes = 20;
 constexpr std::size_t kUdpBytes = 8;
 constexpr std::size_t kArpBytes = 28;
 // From the Ethernet type on: ARP, of Ethernet and IPv4, a question.
-constexpr std::array<std::uint8_t, 10> kArpQuestion = {0x08, 0x06, 0, 1, 0x08, 0x00, 6, 4, 0, 1};
+constexpr std::array<std::uint8_t, 10> kArpRequest = {0x08, 0x06, 0, 1, 0x08, 0x00, 6, 4, 0, 1};
 
 // RFC 1071.
 std::uint16_t ip_checksum(const std::byte* header) {
@@ -72,12 +72,12 @@ ByteSpan open_envelope(const DatagramAddress& own, ByteSpan packet) {
 }
 
 // RFC 826.
-bool answer_arp(const DatagramAddress& own, ByteSpan packet) {
+bool respond_to_arp(const DatagramAddress& own, ByteSpan packet) {
   if (packet.size() < kEthernetBytes + kArpBytes) return false;
   std::byte* const arp = packet.data() + kEthernetBytes;
   std::byte* const sender = arp + 8;
   std::byte* const target = arp + 18;
-  if (std::memcmp(packet.data() + 12, kArpQuestion.data(), kArpQuestion.size()) != 0 ||
+  if (std::memcmp(packet.data() + 12, kArpRequest.data(), kArpRequest.size()) != 0 ||
       load_be<std::uint32_t>(target + 6) != own.ip)
     return false;
   store_be<std::uint16_t>(arp + 6, 2);

@@ -22,13 +22,13 @@ namespace {
 
 // A killed process's io_uring gives up its sockets only after the process is gone: 5 to 15 ms later, and more
 // on a busy machine. Whoever is started again at once finds his own port taken.
-constexpr auto kPortPatience = std::chrono::seconds(1);
+constexpr auto kPortTimeout = std::chrono::seconds(1);
 constexpr auto kPortRetryAfter = std::chrono::milliseconds(2);
 constexpr int kPortsToTry = 8;
 
 // 0, or the error.
 int bind_and_listen(int fd, const SocketAddress& address, std::uint32_t backlog) {
-  const auto deadline = std::chrono::steady_clock::now() + kPortPatience;
+  const auto deadline = std::chrono::steady_clock::now() + kPortTimeout;
   for (bool bound = false;;) {
     bound = bound || ::bind(fd, address.get(), address.bytes) == 0;
     if (bound && ::listen(fd, static_cast<int>(backlog)) == 0) return 0;

@@ -160,7 +160,7 @@ void NetEngine::complete_accept(const Completion& completion) {
 Connection* NetEngine::take_slot(int fd, ConnectionHandler& handler, Link link) {
   Connection* const connection = table_.take(handler, fd);
   if (connection == nullptr) {
-    ++stats_.connections_refused;
+    ++stats_.connections_rejected;
     if (fd >= 0) ::close(fd);
     return nullptr;
   }

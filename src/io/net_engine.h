@@ -14,7 +14,7 @@
 #include "esc/base/intrusive_list.h"
 #include "esc/io/net.h"
 #include "esc/io/uring_loop.h"
-#include "name_book.h"
+#include "name_resolver.h"
 #include "receive_buffers.h"
 #include "socket.h"
 #include "submission_ring.h"
@@ -144,7 +144,7 @@ class NetEngine {
   GatherPool gather_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   IntrusiveList<Connection> closed_;  // closing or detaching, nothing in the kernel
-  NameBook names_;
+  NameResolver names_;
   std::vector<NamedDial> named_;
   Timer name_timer_;  // armed while names are being looked up
 };

@@ -28,7 +28,7 @@ constexpr std::uint16_t kReportUsage = 1u << 3;  // IORING_SEND_ZC_REPORT_USAGE
 constexpr std::uint32_t kCopied = 1u << 31;      // IORING_NOTIF_USAGE_ZC_COPIED
 
 // The socket, the kernel or a limit on pinned memory does not allow it; a plain send may well succeed.
-bool refuses_zero_copy(int result) {
+bool rejects_zero_copy(int result) {
   return result == -EOPNOTSUPP || result == -EINVAL || result == -ENOMEM || result == -ENOBUFS;
 }
 
@@ -167,7 +167,7 @@ void NetEngine::complete_send(const Completion& completion) {
   if ((completion.flags & IORING_CQE_F_MORE) != 0) ++connection.notifications;
   if (completion.result > 0) stats_.sent_bytes += static_cast<std::uint64_t>(completion.result);
   if (connection.closing) return close_when_quiet(connection);
-  if (zero_copy && refuses_zero_copy(completion.result)) {
+  if (zero_copy && rejects_zero_copy(completion.result)) {
     connection.zero_copy = false;
     prepare_send(connection);
     return end_zero_copy(connection, false);

@@ -11,16 +11,16 @@
 namespace esc::io {
 
 enum class RequestKind : std::uint8_t {
-  ignored,       // nobody waits for it (cancellations)
-  disk,          // pointer: DiskOp
-  accept,        // slot: listener
-  receive,       // slot, generation: connection
-  send,          // slot, generation: connection
-  connect,       // slot, generation: connection
-  wake_event,    // the eventfd was written
-  wake_message,  // posted here by another loop's ring message
-  wake_refused,  // pointer: the loop that our ring message did not reach
-  port,          // datagrams have come
+  ignored,        // nobody waits for it (cancellations)
+  disk,           // pointer: DiskOp
+  accept,         // slot: listener
+  receive,        // slot, generation: connection
+  send,           // slot, generation: connection
+  connect,        // slot, generation: connection
+  wake_event,     // the eventfd was written
+  wake_message,   // posted here by another loop's ring message
+  wake_rejected,  // pointer: the loop that our ring message did not reach
+  port,           // datagrams have come
 };
 
 inline constexpr std::uint32_t kTagSlotBits = 24;

@@ -12,12 +12,12 @@
 #include <ctime>
 #include <utility>
 
-#include "card_watch.h"
 #include "disk_engine.h"
 #include "esc/base/assert.h"
 #include "esc/io/disk_report.h"
 #include "esc/io/ports.h"
 #include "esc/obs/metrics.h"
+#include "napi_watch.h"
 #include "net_engine.h"
 #include "submission_ring.h"
 #include "tag.h"
@@ -137,7 +137,7 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   Port* const port_ = options_.port;
   bool listens_for_datagrams_ = false;
   bool may_poll_cards_ = false;
-  CardWatch cards_;
+  NapiWatch cards_;
 };
 
 Status UringLoopImpl::open() {
@@ -195,7 +195,7 @@ void UringLoopImpl::wake() {
 void UringLoopImpl::wake_from(Loop& sender) {
   // The loops of a node are of one kind, and create() is the only maker of this kind.
   auto& from = static_cast<UringLoopImpl&>(sender);
-  io_uring_sqe& sqe = from.ring_.next_sqe(make_tag(RequestKind::wake_refused, this));
+  io_uring_sqe& sqe = from.ring_.next_sqe(make_tag(RequestKind::wake_rejected, this));
   io_uring_prep_msg_ring(&sqe, ring_.fd(), 0, make_tag(RequestKind::wake_message), 0);
   sqe.flags |= IOSQE_CQE_SKIP_SUCCESS;  // the sender hears of it only when it fails
   ++from.stats_.wakes_sent;
@@ -260,7 +260,7 @@ void UringLoopImpl::dispatch(const Completion& completion) {
     case RequestKind::connect: return net_.complete_connect(completion);
     case RequestKind::wake_event: ++stats_.wakes_received; return listen_for_wakes();
     case RequestKind::wake_message: ++stats_.wakes_received; return;
-    case RequestKind::wake_refused:
+    case RequestKind::wake_rejected:
       ++stats_.wakes_fallback;
       return tag_pointer<UringLoopImpl>(completion.tag)->wake();
     case RequestKind::port: listens_for_datagrams_ = false; return;

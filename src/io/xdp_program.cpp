@@ -91,7 +91,7 @@ std::vector<bpf_insn> assemble(const PortsWanted& wanted, int sockets) {
   return code;
 }
 
-Status refused(const std::string& what, std::string_view fix) {
+Status rejected(const std::string& what, std::string_view fix) {
   const std::string why = std::strerror(errno);
   return fail(Errc::unsupported, what + " (" + why + "): " + std::string(fix));
 }
@@ -104,7 +104,7 @@ Status XdpProgram::attach(const PortsWanted& wanted) {
   map.key_size = map.value_size = sizeof(std::uint32_t);
   map.max_entries = wanted.count;
   sockets_ = Descriptor(bpf(BPF_MAP_CREATE, map));
-  if (!sockets_.valid()) return refused("cannot create the BPF map of AF_XDP sockets", kAllowBpf);
+  if (!sockets_.valid()) return rejected("cannot create the BPF map of AF_XDP sockets", kAllowBpf);
   // The program reads only the headers, so it also works on packets that span several buffers.
   if (wanted.card.mtu > kXdpBufferMtu && load_and_link(wanted, BPF_F_XDP_HAS_FRAGS)) return {};
   return load_and_link(wanted, 0);
@@ -121,7 +121,7 @@ Status XdpProgram::load_and_link(const PortsWanted& wanted, std::uint32_t flags)
   program.license = reinterpret_cast<std::uintptr_t>("Apache-2.0");
   std::ranges::copy(std::string_view("escd_lane"), program.prog_name);
   program_ = Descriptor(bpf(BPF_PROG_LOAD, program));
-  if (!program_.valid()) return refused("cannot load the XDP program", kAllowBpf);
+  if (!program_.valid()) return rejected("cannot load the XDP program", kAllowBpf);
 
   bpf_attr link = no_attributes();
   link.link_create.prog_fd = static_cast<std::uint32_t>(program_.get());
@@ -129,9 +129,10 @@ Status XdpProgram::load_and_link(const PortsWanted& wanted, std::uint32_t flags)
   link.link_create.attach_type = BPF_XDP;
   link_ = Descriptor(when_released(EBUSY, [&] { return bpf(BPF_LINK_CREATE, link); }));
   if (link_.valid()) return {};
-  return refused(wanted.card.name + " rejects the XDP program",
-                 "detach any other XDP program (ip link shows it); mlx5 needs lro and rx-gro-hw off (ethtool "
-                 "--features), and older drivers need an MTU of 3046 at most");
+  return rejected(
+      wanted.card.name + " rejects the XDP program",
+      "detach any other XDP program (ip link shows it); mlx5 needs lro and rx-gro-hw off (ethtool "
+      "--features), and older drivers need an MTU of 3046 at most");
 }
 
 Status XdpProgram::add(std::uint32_t queue, int socket) {
@@ -140,7 +141,7 @@ Status XdpProgram::add(std::uint32_t queue, int socket) {
   entry.key = reinterpret_cast<std::uintptr_t>(&queue);
   entry.value = reinterpret_cast<std::uintptr_t>(&socket);
   if (bpf(BPF_MAP_UPDATE_ELEM, entry) == 0) return {};
-  return refused("cannot add a socket to the XDP program's map", "see dmesg");
+  return rejected("cannot add a socket to the XDP program's map", "see dmesg");
 }
 
 }  // namespace esc::io

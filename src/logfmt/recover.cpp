@@ -12,8 +12,11 @@ namespace {
 class Recoverer {
  public:
   Recoverer(std::span<const SegmentFile> files, const LogIdentity& identity, const FrameVisitor& visitor,
-            bool plant_damage_is_tail)
-      : files_(files), identity_(identity), visitor_(visitor), plant_damage_is_tail_(plant_damage_is_tail) {}
+            bool inject_damage_is_tail)
+      : files_(files),
+        identity_(identity),
+        visitor_(visitor),
+        inject_damage_is_tail_(inject_damage_is_tail) {}
 
   Result<RecoveredLog> run() {
     if (Status s = read_headers(); !s) return std::unexpected(s.error());
@@ -59,7 +62,7 @@ class Recoverer {
   std::span<const SegmentFile> files_;
   LogIdentity identity_;
   const FrameVisitor& visitor_;
-  const bool plant_damage_is_tail_;
+  const bool inject_damage_is_tail_;
   RecoveredLog log_;
   Index log_end_;                        // last index of the log as of the last accepted frame
   std::vector<Candidate> candidates_;    // valid headers, by generation
@@ -284,7 +287,7 @@ Status Recoverer::weigh_leftover(const Candidate& segment, const FoundFrame& fou
   if (h.generation != segment.header.generation || h.lsn <= log_.last.lsn) return {};
   if (h.epoch < log_.last.epoch) return {};
   note_hole(found);
-  hole_proven_ = h.durable_lsn > log_.last.lsn && !plant_damage_is_tail_;
+  hole_proven_ = h.durable_lsn > log_.last.lsn && !inject_damage_is_tail_;
   if (hole_proven_)
     return fail(
         Errc::corruption,
@@ -371,9 +374,9 @@ void Recoverer::order_segments() {
 
 Result<RecoveredLog> recover(std::span<const SegmentFile> files, const LogIdentity& identity,
                              const FrameVisitor& visitor, std::optional<Damage>* damage,
-                             bool plant_damage_is_tail) {
+                             bool inject_damage_is_tail) {
   ESC_ASSERT(!files.empty());
-  Recoverer recoverer(files, identity, visitor, plant_damage_is_tail);
+  Recoverer recoverer(files, identity, visitor, inject_damage_is_tail);
   auto log = recoverer.run();
   if (damage != nullptr) *damage = recoverer.damage();
   return log;

@@ -39,16 +39,17 @@ std::string records_text(std::int64_t count) {
 }
 
 // Each look of the second half is above all of the first one: what only goes up and down is not counted.
-bool grows(const std::deque<GroupFacts::Look>& looks) {
+bool grows(const std::deque<ConsumerGroupFacts::Look>& looks) {
   if (looks.size() < kLooksMin) return false;
   const auto middle = looks.begin() + static_cast<std::ptrdiff_t>(looks.size() / 2);
   const auto highest = std::max_element(
       looks.begin(), middle, [](const auto& a, const auto& b) { return a.lag_events < b.lag_events; });
-  return std::all_of(middle, looks.end(),
-                     [&](const GroupFacts::Look& look) { return look.lag_events > highest->lag_events; });
+  return std::all_of(middle, looks.end(), [&](const ConsumerGroupFacts::Look& look) {
+    return look.lag_events > highest->lag_events;
+  });
 }
 
-std::vector<std::pair<std::string, TopicLag>> late_topics(const GroupFacts& group) {
+std::vector<std::pair<std::string, TopicLag>> late_topics(const ConsumerGroupFacts& group) {
   std::vector<std::pair<std::string, TopicLag>> late;
   for (const auto& [name, topic] : group.topics) {
     if (topic.lag_events > 0) late.emplace_back(name, topic);
@@ -59,7 +60,7 @@ std::vector<std::pair<std::string, TopicLag>> late_topics(const GroupFacts& grou
 }
 
 // " on orders and other topics"; nothing, when nobody may know.
-std::string on_topics(const NeedsYou& need) {
+std::string on_topics(const AttentionItem& need) {
   if (need.topics.empty()) return "";
   return fmt::format(" on {}{}", shown(need.topics.front().first),
                      need.topics.size() > 1 ? " and other topics" : "");
@@ -71,7 +72,7 @@ std::string partitions_text(const std::vector<std::int32_t>& partitions) {
 }
 
 // Some partitions have events, and no member has them, though the group has members.
-std::optional<NeedsYou> judge_unread(NeedsYou need) {
+std::optional<AttentionItem> evaluate_unread(AttentionItem need) {
   const auto found = std::ranges::find_if(need.topics, [](const auto& entry) {
     const TopicLag& lag = entry.second;
     return !lag.unread.empty() && (lag.unread_ms < 0 || lag.unread_ms >= kLateMsMin);
@@ -113,14 +114,15 @@ std::string when_full(double days) {
 
 }  // namespace
 
-std::optional<NeedsYou> judge_group(const std::string& name, const GroupFacts& group, WallMs now) {
+std::optional<AttentionItem> evaluate_group(const std::string& name, const ConsumerGroupFacts& group,
+                                            WallMs now) {
   if (group.lag_events <= 0) return std::nullopt;
-  NeedsYou need{.group = name, .topics = late_topics(group)};
+  AttentionItem need{.group = name, .topics = late_topics(group)};
   if (!group.has_members()) {
     // Without a time of the events it counts how long somebody has looked.
     const std::int64_t since =
         group.lag_ms >= 0 || group.looks.empty() ? group.lag_ms : now - group.looks.front().at;
-    need.level = since >= kUnreadMsMax ? Level::bad : Level::warn;
+    need.level = since >= kUnreadMsMax ? Severity::bad : Severity::warn;
     need.kind = "group_unread";
     need.sentence = fmt::format("Consumer group {} has no active members. Lag{}: {}{}.", shown(name),
                                 on_topics(need), records_text(group.lag_events), waited(group.lag_ms));
@@ -128,7 +130,7 @@ std::optional<NeedsYou> judge_group(const std::string& name, const GroupFacts& g
     need.commands = {{"group", "describe", name}, {"group", "delete", name}};
     return need;
   }
-  if (auto unread = judge_unread(need)) return unread;
+  if (auto unread = evaluate_unread(need)) return unread;
   if (!grows(group.looks) || (group.lag_ms >= 0 && group.lag_ms < kLateMsMin)) return std::nullopt;
   need.kind = "group_falls_behind";
   need.sentence =
@@ -141,7 +143,7 @@ std::optional<NeedsYou> judge_group(const std::string& name, const GroupFacts& g
   return need;
 }
 
-std::optional<NeedsYou> judge_disk(const DiskCurve& disk) {
+std::optional<AttentionItem> evaluate_disk(const DiskCurve& disk) {
   std::vector<std::pair<double, double>> known;  // minute, bytes
   for (std::size_t i = 0; i < disk.free_bytes.size(); ++i) {
     if (!std::isnan(disk.free_bytes[i])) known.emplace_back(static_cast<double>(i), disk.free_bytes[i]);
@@ -153,7 +155,8 @@ std::optional<NeedsYou> judge_disk(const DiskCurve& disk) {
   const double days = a_day > 0 ? free / a_day : INFINITY;
   const bool is_nearly_full = free < disk.total_bytes * kFreeShareBad;
   if (days >= kDaysWarned && !is_nearly_full) return std::nullopt;
-  NeedsYou need{.level = is_nearly_full || days < kDaysBad ? Level::bad : Level::warn, .kind = "disk_fills"};
+  AttentionItem need{.level = is_nearly_full || days < kDaysBad ? Severity::bad : Severity::warn,
+                     .kind = "disk_fills"};
   need.node = disk.node;
   const std::string left = size_text(static_cast<std::int64_t>(free));
   need.sentence = days < kDaysWarned
@@ -165,10 +168,10 @@ std::optional<NeedsYou> judge_disk(const DiskCurve& disk) {
   return need;
 }
 
-std::optional<NeedsYou> judge_follower(std::int32_t node, const std::vector<double>& behind_ms) {
+std::optional<AttentionItem> evaluate_follower(std::int32_t node, const std::vector<double>& behind_ms) {
   const auto slow = std::ranges::count_if(behind_ms, [](double ms) { return ms > kBehindMsMax; });  // NaN: no
   if (slow < kSlowMinutes) return std::nullopt;
-  NeedsYou need{.kind = "follower_slow"};
+  AttentionItem need{.kind = "follower_slow"};
   need.node = node;
   need.sentence = fmt::format("Node {} is slow: its replicas lagged in {} of the last {} minutes.", node,
                               slow, behind_ms.size());
@@ -177,10 +180,10 @@ std::optional<NeedsYou> judge_follower(std::int32_t node, const std::vector<doub
   return need;
 }
 
-std::optional<NeedsYou> judge_transaction(const client::Transaction& transaction, WallMs now) {
+std::optional<AttentionItem> evaluate_transaction(const client::Transaction& transaction, WallMs now) {
   const std::int64_t open_ms = transaction.open_ms(now);
   if (open_ms < async_client::kLongTransactionMs) return std::nullopt;
-  NeedsYou need{.kind = "transaction_open", .transactional_id = transaction.id};
+  AttentionItem need{.kind = "transaction_open", .transactional_id = transaction.id};
   std::string held_up;
   if (!transaction.partitions.empty()) {
     need.topic = transaction.partitions.begin()->first;
@@ -196,7 +199,7 @@ std::optional<NeedsYou> judge_transaction(const client::Transaction& transaction
     return words;
   };
   if (transaction.state != "Ongoing") {
-    need.level = Level::bad;
+    need.level = Severity::bad;
     need.next = "Its outcome is decided, and it completes as soon as all Raft groups can commit.";
     need.commands = {command("describe"), {"cluster", "status"}};
     return need;
@@ -207,8 +210,8 @@ std::optional<NeedsYou> judge_transaction(const client::Transaction& transaction
   return need;
 }
 
-NeedsYou from_health(const std::string& sentence, Level level) {
-  NeedsYou need{.level = level, .kind = "cluster"};
+AttentionItem from_health(const std::string& sentence, Severity level) {
+  AttentionItem need{.level = level, .kind = "cluster"};
   need.sentence = client::capitalized(sentence) + ".";
   need.next = "Run esctl cluster status for details.";
   need.commands = {{"cluster", "status"}};

@@ -10,13 +10,13 @@ std::string principal_of(const async_client::Caller& caller) {
 }
 
 Permissions::Permissions(const async_client::Caller& caller, std::vector<std::string> groups,
-                         const std::set<auth::Rule>& acls)
+                         const std::set<auth::Acl>& acls)
     : principal_(principal_of(caller)), groups_(std::move(groups)), host_(caller.host) {
-  std::map<std::string_view, std::set<auth::Rule>> by_principal;
-  for (const auth::Rule& acl : acls) by_principal[acl.principal].insert(acl);
-  for (const auto& [principal, own] : by_principal) rights_.set(principal, own);
+  std::map<std::string_view, std::set<auth::Acl>> by_principal;
+  for (const auth::Acl& acl : acls) by_principal[acl.principal].insert(acl);
+  for (const auto& [principal, own] : by_principal) authorization_.set(principal, own);
   auth::Principals{principal_, groups_}.for_each([&](std::string_view principal) {
-    for (const auth::Rule& acl : by_principal[principal]) {
+    for (const auth::Acl& acl : by_principal[principal]) {
       if (acl.permission == auth::Permission::deny && !describes(acl.type, acl.resource))
         partly_denied_.insert(acl.type);
     }
@@ -31,7 +31,7 @@ Permissions Permissions::unrestricted() {
 
 bool Permissions::allows(auth::Operation operation, auth::ResourceType type, std::string_view name) const {
   return unrestricted_ ||
-         (rights_.operations({principal_, groups_}, host_, type, name) & auth::bit(operation)) != 0;
+         (authorization_.operations({principal_, groups_}, host_, type, name) & auth::bit(operation)) != 0;
 }
 
 // Only an ACL for the resource * matches the empty name.

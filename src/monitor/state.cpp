@@ -18,7 +18,7 @@ namespace {
 using wire::ErrorCode;
 
 constexpr Nanos kStateAgeMax = 900 * kMillisecond;
-constexpr Nanos kStateAnswerWithin = 1 * kSecond;
+constexpr Nanos kStateResponseWithin = 1 * kSecond;
 constexpr Nanos kPermissionCheckTimeout = 2 * kSecond;
 constexpr Nanos kStateOthersPause = 20 * kMillisecond;
 constexpr std::size_t kEventsMax = 50;
@@ -33,8 +33,8 @@ double seconds_since(std::chrono::steady_clock::time_point then) {
 }  // namespace
 
 Task<bool> may_not_watch(Kafka& kafka, const LocalNode& options) {
-  if (!options.needs_login()) co_return false;
-  const wire::DescribeClusterRequest request = client::ask_for_rights();
+  if (!options.requires_authentication()) co_return false;
+  const wire::DescribeClusterRequest request = client::authorized_operations_request();
   auto lease = co_await kafka.connect(options.kafka_address());
   if (!lease) co_return false;
   const auto reply = co_await (*lease)->call<wire::DescribeClusterResponse>(request, kPermissionCheckTimeout);
@@ -77,7 +77,7 @@ Task<void> State::ask(Node& node, std::size_t& open) {
   const wire::NodeStatusRequest request;
   auto lease = co_await kafka_.connect(node.address);
   if (lease) {
-    auto status = co_await (*lease)->call<wire::NodeStatusResponse>(request, kStateAnswerWithin);
+    auto status = co_await (*lease)->call<wire::NodeStatusResponse>(request, kStateResponseWithin);
     if (status) node.status = std::move(*status);
     node.heard_ms = wall_ms();
   }
@@ -93,11 +93,11 @@ Task<void> State::refresh() {
     asking_.run(ask(node, *open));
   }
   const auto began = Clock::now();
-  while (*open > 0 && seconds_since(began) * kSecond < kStateAnswerWithin)
+  while (*open > 0 && seconds_since(began) * kSecond < kStateResponseWithin)
     co_await kafka_.pause(2 * kMillisecond);
   asking_.clear();
   if (hidden_) co_return hide();
-  const std::vector<Group> now = groups();
+  const std::vector<RaftGroup> now = groups();
   note_changes(now);
   measure(now);
   at_ = Clock::now();
@@ -114,7 +114,7 @@ void State::hide() {
   at_ = Clock::now();
   last_ = json({});
   last_["hidden"] = true;
-  last_["level"] = word_of(Level::warn);
+  last_["level"] = word_of(Severity::warn);
   last_["sentence"] = "You need the Describe permission on the cluster to see its status.";
   for (const char* list : {"trouble", "notes", "may_be_stopped"}) last_[list] = Json::array();
   last_["cluster_id"] = options_.cluster_id;
@@ -122,7 +122,7 @@ void State::hide() {
 
 // As the node knows it that leads in the highest term. Groups that the cluster got later are left out until
 // they begin.
-std::vector<State::Group> State::groups() const {
+std::vector<State::RaftGroup> State::groups() const {
   std::size_t count = 0;
   for (const Node& node : nodes_) {
     const auto& told = node.status->groups;
@@ -130,11 +130,11 @@ std::vector<State::Group> State::groups() const {
     while (begun > 0 && told[begun - 1].term == 0 && told[begun - 1].voters.empty()) --begun;
     count = std::max(count, begun);
   }
-  std::vector<Group> groups(count);
+  std::vector<RaftGroup> groups(count);
   for (const Node& node : nodes_) {
     for (std::size_t i = 0; i < std::min(count, node.status->groups.size()); ++i) {
       const auto& told = node.status->groups[i];
-      Group& group = groups[i];
+      RaftGroup& group = groups[i];
       if (group.voters.empty()) group.voters = {told.voters.begin(), told.voters.end()};
       if (told.leader_id != node.id || told.term < group.term) continue;
       group = {.leader = node.id,
@@ -155,8 +155,8 @@ std::vector<State::Group> State::groups() const {
   return groups;
 }
 
-std::vector<client::NodeWord> State::words() const {
-  std::vector<client::NodeWord> words;
+std::vector<client::NodeReport> State::words() const {
+  std::vector<client::NodeReport> words;
   for (const Node& node : nodes_) {
     words.push_back({.id = node.id,
                      .status = node.answers() ? &node.status.message : nullptr,
@@ -170,17 +170,17 @@ void State::note(std::string text) {
   if (events_.size() > kEventsMax) events_.pop_back();
 }
 
-void State::note_changes(const std::vector<Group>& groups) {
+void State::note_changes(const std::vector<RaftGroup>& groups) {
   for (const Node& node : nodes_) {
-    const auto before = answered_.find(node.id);
-    if (before != answered_.end() && before->second != node.answers())
+    const auto before = responded_.find(node.id);
+    if (before != responded_.end() && before->second != node.answers())
       note(fmt::format("Node {} {}", node.id, node.answers() ? "is up again" : "became unreachable"));
-    answered_[node.id] = node.answers();
+    responded_[node.id] = node.answers();
   }
   const bool first = led_.empty();
   led_.resize(groups.size(), {-1, 0});
   for (std::size_t i = 0; i < groups.size(); ++i) {
-    const Group& group = groups[i];
+    const RaftGroup& group = groups[i];
     if (group.leader < 0 || led_[i].second == group.term) continue;
     if (!first && led_[i].first != group.leader) {
       note(fmt::format("Node {} leads Raft group {}{}", group.leader, i,
@@ -197,12 +197,12 @@ void State::note_changes(const std::vector<Group>& groups) {
 }
 
 // Events a second over the whole cluster; how long producers at this node waited in the last ten seconds.
-void State::measure(const std::vector<Group>& groups) {
+void State::measure(const std::vector<RaftGroup>& groups) {
   std::int64_t records = 0;
-  for (const Group& group : groups) records += group.records;
+  for (const RaftGroup& group : groups) records += group.records;
   const double elapsed = seconds_since(at_);
   // A group without a leader tells nothing: what is known stays.
-  if (std::ranges::count(groups, -1, &Group::leader) == 0) {
+  if (std::ranges::count(groups, -1, &RaftGroup::leader) == 0) {
     if (records_ >= 0)
       records_per_second_ = static_cast<double>(std::max<std::int64_t>(records - records_, 0)) / elapsed;
     records_ = records;
@@ -227,10 +227,10 @@ void State::measure(const std::vector<Group>& groups) {
   }
 }
 
-Json State::node_json(const Node& node, const std::vector<Group>& groups) const {
+Json State::node_json(const Node& node, const std::vector<RaftGroup>& groups) const {
   std::int64_t behind = 0;
   bool known = true;
-  for (const Group& group : groups) {
+  for (const RaftGroup& group : groups) {
     const auto found = group.behind.find(node.id);
     if (found != group.behind.end()) behind = std::max(behind, found->second);
     if (group.leader < 0 || (found != group.behind.end() && found->second < 0)) known = false;
@@ -249,19 +249,20 @@ Json State::node_json(const Node& node, const std::vector<Group>& groups) const 
                              {"total_bytes", disk.total_bytes},
                              {"free_bytes", disk.free_bytes}});
   }
-  json["leads"] = std::ranges::count(groups, node.id, &Group::leader);
+  json["leads"] = std::ranges::count(groups, node.id, &RaftGroup::leader);
   json["behind_entries"] = known ? Json(behind) : Json(nullptr);
   return json;
 }
 
-Json State::json(const std::vector<Group>& groups) const {
-  std::vector<NodeView> node_views;
+Json State::json(const std::vector<RaftGroup>& groups) const {
+  std::vector<NodeStatus> node_views;
   for (const Node& node : nodes_) node_views.push_back({node.id, node.answers()});
-  std::vector<GroupView> group_views;
-  for (const Group& group : groups) group_views.push_back({group.leader, group.voters});
-  const client::Health health = client::judge_health(words());
-  const Judgement judgement = judge(node_views, group_views, health);
-  Json json = {{"at", wall_ms()}, {"level", word_of(judgement.level)}, {"sentence", judgement.sentence}};
+  std::vector<RaftGroupStatus> group_views;
+  for (const RaftGroup& group : groups) group_views.push_back({group.leader, group.voters});
+  const client::Health health = client::evaluate_health(words());
+  const ClusterSummary cluster_summary = summarize_cluster(node_views, group_views, health);
+  Json json = {
+      {"at", wall_ms()}, {"level", word_of(cluster_summary.level)}, {"sentence", cluster_summary.sentence}};
   json["trouble"] = health.unhealthy;
   for (const std::string& text : health.degraded) json["trouble"].push_back(text);
   json["notes"] = health.notes;
@@ -277,7 +278,7 @@ Json State::json(const std::vector<Group>& groups) const {
   std::int64_t partitions = 0;
   json["groups"] = Json::array();
   for (std::size_t i = 0; i < groups.size(); ++i) {
-    const Group& group = groups[i];
+    const RaftGroup& group = groups[i];
     partitions += group.partitions;
     json["groups"].push_back({{"group", i},
                               {"leader", json::or_null(group.leader)},

@@ -9,9 +9,9 @@
 #include <set>
 #include <utility>
 
-#include "esc/async_client/catalog.h"
 #include "esc/async_client/groups.h"
 #include "esc/async_client/sizes.h"
+#include "esc/async_client/topic_directory.h"
 #include "esc/async_client/transactions.h"
 #include "esc/base/sorting.h"
 #include "esc/base/text.h"
@@ -35,7 +35,7 @@ constexpr std::size_t kTopicsKept = 250;         // the largest
 constexpr std::chrono::minutes kGrowthEvery{1};  // lookups by time read from the disk
 constexpr std::int64_t kSameElectionMs = 5'000;
 constexpr std::int64_t kSameLossMs = 15'000;  // they look every ten seconds
-constexpr double kNobodyKnows = std::numeric_limits<double>::quiet_NaN();
+constexpr double kUnknownState = std::numeric_limits<double>::quiet_NaN();
 
 // Nothing: it is null.
 std::optional<double> number_of(std::string_view json) {
@@ -56,8 +56,8 @@ std::vector<const std::pair<const std::string, Facts>*> largest(const std::map<s
 }
 
 // None while the members share out their partitions, or when nobody can tell which these are.
-std::set<async_client::Spot> read_by_members(const async_client::DescribedGroup& group) {
-  std::set<async_client::Spot> read;
+std::set<async_client::PartitionRef> read_by_members(const async_client::DescribedGroup& group) {
+  std::set<async_client::PartitionRef> read;
   if (group.state != "Stable") return read;
   for (const async_client::GroupMember& member : group.members) {
     for (const auto& [topic, partitions] : member.assignment) {
@@ -73,10 +73,11 @@ double TopicFacts::bytes_per_day() const {
   return bytes < 0 || !growth || events <= 0 ? -1 : growth->bytes_per_day(bytes);
 }
 
-void GroupFacts::take_lag(const wire::GroupLagResponse& lag, const async_client::DescribedGroup* group) {
+void ConsumerGroupFacts::take_lag(const wire::GroupLagResponse& lag,
+                                  const async_client::DescribedGroup* group) {
   const auto before = std::exchange(topics, {});
-  const std::set<async_client::Spot> read =
-      group == nullptr ? std::set<async_client::Spot>() : read_by_members(*group);
+  const std::set<async_client::PartitionRef> read =
+      group == nullptr ? std::set<async_client::PartitionRef>() : read_by_members(*group);
   const auto is_unread = [&](const std::string& topic, std::int32_t partition) {
     if (group != nullptr) return !read.empty() && !read.contains({topic, partition});
     const auto known = before.find(topic);
@@ -105,7 +106,7 @@ void GroupFacts::take_lag(const wire::GroupLagResponse& lag, const async_client:
   same_topics_since.reset();
 }
 
-void GroupFacts::leave_topics(const std::set<std::string>& visible) {
+void ConsumerGroupFacts::leave_topics(const std::set<std::string>& visible) {
   const auto is_hidden = [&](const auto& entry) { return !visible.contains(entry.first); };
   if (std::erase_if(topics, is_hidden) == 0) return;
   looks.clear();
@@ -152,11 +153,12 @@ TopicFigures Survey::topic(const std::string& name, const Permissions& permissio
   return figures;
 }
 
-std::optional<GroupFacts> Survey::group(const std::string& name, const Permissions& permissions) const {
+std::optional<ConsumerGroupFacts> Survey::group(const std::string& name,
+                                                const Permissions& permissions) const {
   const auto found = groups_.find(name);
   if (found == groups_.end() || !permissions.describes(auth::ResourceType::group, told(name)))
     return std::nullopt;
-  GroupFacts facts = found->second;
+  ConsumerGroupFacts facts = found->second;
   std::set<std::string> visible;
   for (const auto& entry : facts.topics) {
     if (permissions.describes(auth::ResourceType::topic, entry.first)) visible.insert(entry.first);
@@ -165,8 +167,8 @@ std::optional<GroupFacts> Survey::group(const std::string& name, const Permissio
   return facts;
 }
 
-std::map<std::string, GroupFacts> Survey::groups(const Permissions& permissions) const {
-  std::map<std::string, GroupFacts> visible;
+std::map<std::string, ConsumerGroupFacts> Survey::groups(const Permissions& permissions) const {
+  std::map<std::string, ConsumerGroupFacts> visible;
   for (const auto& entry : groups_) {
     if (auto facts = group(entry.first, permissions)) visible.emplace(entry.first, std::move(*facts));
   }
@@ -175,7 +177,7 @@ std::map<std::string, GroupFacts> Survey::groups(const Permissions& permissions)
 
 std::vector<std::int32_t> Survey::nodes() const {
   std::vector<std::int32_t> nodes;
-  for (const client::NodeWord& node : state_.words()) nodes.push_back(node.id);
+  for (const client::NodeReport& node : state_.words()) nodes.push_back(node.id);
   return nodes;
 }
 
@@ -236,7 +238,7 @@ void Survey::take_over(std::string_view text) {
 Task<void> Survey::watch_nodes() {
   while (true) {
     (void)co_await state_.newest();
-    const std::vector<State::Group> groups = state_.groups();
+    const std::vector<State::RaftGroup> groups = state_.groups();
     if (!groups.empty()) {
       note_marks(groups);
       record(groups);
@@ -246,18 +248,18 @@ Task<void> Survey::watch_nodes() {
 }
 
 // An election is known by its age, so one that was before the start of this node is noted, too, but once.
-void Survey::note_marks(const std::vector<State::Group>& groups) {
+void Survey::note_marks(const std::vector<State::RaftGroup>& groups) {
   const WallMs now = wall_ms();
-  for (const client::NodeWord& node : state_.words()) {
+  for (const client::NodeReport& node : state_.words()) {
     const bool answers = node.status != nullptr;
-    const auto before = answered_.find(node.id);
-    if (before != answered_.end() && before->second != answers)
+    const auto before = responded_.find(node.id);
+    if (before != responded_.end() && before->second != answers)
       note({.at = now, .kind = answers ? kBack : kLost, .node = node.id});
-    answered_[node.id] = answers;
+    responded_[node.id] = answers;
   }
   led_.resize(groups.size(), {-1, 0});
   for (std::size_t i = 0; i < groups.size(); ++i) {
-    const State::Group& group = groups[i];
+    const State::RaftGroup& group = groups[i];
     if (group.leader < 0 || group.elected_ms < 0 || led_[i].second == group.term) continue;
     const ops::History::Mark mark{.at = now - group.elected_ms,
                                   .kind = kElection,
@@ -279,12 +281,12 @@ void Survey::note(const ops::History::Mark& mark) {
 }
 
 // A minute has what was counted from its first look to that of the next minute.
-void Survey::record(const std::vector<State::Group>& groups) {
+void Survey::record(const std::vector<State::RaftGroup>& groups) {
   const std::int64_t minute = wall_ms() / ops::History::kMinuteMs;
   const auto now = Clock::now();
   std::int64_t records = 0;
-  for (const State::Group& group : groups) records += group.records;
-  if (std::ranges::count(groups, -1, &State::Group::leader) > 0) records = -1;  // who leads, tells
+  for (const State::RaftGroup& group : groups) records += group.records;
+  if (std::ranges::count(groups, -1, &State::RaftGroup::leader) > 0) records = -1;  // who leads, tells
   if (begin_.minute >= 0) {
     Numbers numbers;
     const double elapsed = std::chrono::duration<double>(now - begin_.at).count();
@@ -297,16 +299,16 @@ void Survey::record(const std::vector<State::Group>& groups) {
   }
   if (begin_.minute == minute) return;
   begin_ = {.minute = minute, .at = now, .records = records};
-  for (const client::NodeWord& node : state_.words()) {
+  for (const client::NodeReport& node : state_.words()) {
     if (node.status == nullptr) continue;
     const auto& waits = node.status->produce_waits;
     begin_.waits[node.id] = {waits.begin(), waits.end()};
   }
 }
 
-void Survey::add_nodes(const std::vector<State::Group>& groups, Numbers& numbers) const {
+void Survey::add_nodes(const std::vector<State::RaftGroup>& groups, Numbers& numbers) const {
   double slowest = -1;
-  for (const client::NodeWord& node : state_.words()) {
+  for (const client::NodeReport& node : state_.words()) {
     if (node.status == nullptr) continue;
     const auto before = begin_.waits.find(node.id);
     const bool known = before != begin_.waits.end() && !before->second.empty();
@@ -323,7 +325,7 @@ void Survey::add_nodes(const std::vector<State::Group>& groups, Numbers& numbers
           {of_node(node.id, "disk_free_bytes"), static_cast<double>(node.status->disk_free_bytes)});
     }
     std::int64_t behind_ms = 0;
-    for (const State::Group& group : groups) {
+    for (const State::RaftGroup& group : groups) {
       const auto told = group.behind_ms.find(node.id);
       if (told != group.behind_ms.end()) behind_ms = std::max(behind_ms, told->second);
     }
@@ -342,11 +344,11 @@ void Survey::add_groups(Numbers& numbers) const {
   numbers.push_back({"lag_events", static_cast<double>(events)});
   numbers.push_back({"lag_ms", static_cast<double>(latest)});
   for (const auto* row :
-       largest(groups_, kGroupsKept, [](const GroupFacts& one) { return one.lag_events; })) {
+       largest(groups_, kGroupsKept, [](const ConsumerGroupFacts& one) { return one.lag_events; })) {
     const auto& [name, group] = *row;
     numbers.push_back({of_group(name, "lag_events"), static_cast<double>(group.lag_events)});
     numbers.push_back(
-        {of_group(name, "lag_ms"), group.lag_ms < 0 ? kNobodyKnows : static_cast<double>(group.lag_ms)});
+        {of_group(name, "lag_ms"), group.lag_ms < 0 ? kUnknownState : static_cast<double>(group.lag_ms)});
   }
 }
 
@@ -379,7 +381,7 @@ Task<Outcome<void>> Survey::measure_groups() {
     if (!lag && lag.error().status != 404) co_return std::unexpected(lag.error());
     if (!lag) continue;
     const auto described = co_await async_client::describe_group(nodes_, group.id);
-    GroupFacts& facts = groups_[group.id];
+    ConsumerGroupFacts& facts = groups_[group.id];
     facts.state = group.state;
     if (described) facts.members = static_cast<int>(described->members.size());
     facts.take_lag(lag->message, described ? &*described : nullptr);
@@ -393,10 +395,10 @@ Task<Outcome<void>> Survey::measure_groups() {
 }
 
 Task<void> Survey::watch_transactions() {
-  const async_client::TransactionWish wish{.longer_than_ms = async_client::kLongTransactionMs};
+  const async_client::TransactionQuery requested{.longer_than_ms = async_client::kLongTransactionMs};
   while (true) {
     co_await nodes_.pause(kListsEvery);
-    const auto found = co_await async_client::open_transactions(nodes_, wish);
+    const auto found = co_await async_client::open_transactions(nodes_, requested);
     has_long_transactions_ = !found.empty();
   }
 }
@@ -451,7 +453,7 @@ Task<Outcome<std::int64_t>> Survey::measure_topics() {
 }
 
 // A topic keeps its estimate while a partition has no leader.
-Task<void> Survey::measure_growth(std::map<async_client::Spot, async_client::Size> sizes) {
+Task<void> Survey::measure_growth(std::map<async_client::PartitionRef, async_client::Size> sizes) {
   const auto now = Clock::now();
   std::erase_if(sizes, [&](const auto& entry) {
     const auto found = topics_.find(entry.first.topic);

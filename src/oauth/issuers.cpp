@@ -44,7 +44,7 @@ Issuer& Issuers::issuer_of(std::string_view token) {
   return issuers_.front();
 }
 
-Result<auth::Token> Issuers::judge(std::string_view token, WallMs time) {
+Result<auth::Token> Issuers::validate(std::string_view token, WallMs time) {
   Issuer& issuer = issuer_of(token);
   return complete(issuer, token,
                   auth::check_token(token, *issuer.keys(), issuer.rules(issuer.config().audience), time));

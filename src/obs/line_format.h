@@ -14,7 +14,7 @@ namespace esc::obs {
 struct LineInput {
   LogFormat format = LogFormat::text;
   Nanos wall_nanos = 0;
-  Level level = Level::info;
+  LogLevel level = LogLevel::info;
   std::string_view source;
   std::string_view event;
   Fields fields;

@@ -42,13 +42,13 @@ void write_all(int fd, const char* text, std::size_t length) {
 
 }  // namespace
 
-std::string_view to_string(Level level) {
+std::string_view to_string(LogLevel level) {
   switch (level) {
-    case Level::debug: return "debug";
-    case Level::info: return "info";
-    case Level::warn: return "warn";
-    case Level::error: return "error";
-    case Level::off: return "off";
+    case LogLevel::debug: return "debug";
+    case LogLevel::info: return "info";
+    case LogLevel::warn: return "warn";
+    case LogLevel::error: return "error";
+    case LogLevel::off: return "off";
   }
   ESC_UNREACHABLE("level");
 }
@@ -117,7 +117,7 @@ void Logger::write_dropped_note() {
   const std::size_t length =
       format_line(text, {.format = format_,
                          .wall_nanos = now(),
-                         .level = Level::warn,
+                         .level = LogLevel::warn,
                          .source = "log",
                          .event = "log_lines_dropped",
                          .fields = {{"count", dropped - dropped_reported_}, {"total", dropped}},
@@ -130,23 +130,24 @@ LogSource::LogSource(Logger& logger, std::string_view name) : logger_(&logger) {
   std::memcpy(name_, name.data(), std::min(name.size(), sizeof name_ - 1));
 }
 
-bool LogSource::enabled(Level level) const {
+bool LogSource::enabled(LogLevel level) const {
   return logger_ != nullptr && level >= logger_->level();
 }
 
-void LogSource::set_level(Level level) const {
+void LogSource::set_level(LogLevel level) const {
   if (logger_ != nullptr) logger_->set_level(level);
 }
 
-void LogSource::log(Level level, std::string_view event, Fields fields) const {
+void LogSource::log(LogLevel level, std::string_view event, Fields fields) const {
   if (enabled(level)) emit(level, event, fields, 0);
 }
 
 void LogSource::always(std::string_view event, Fields fields) const {
-  if (logger_ != nullptr) emit(Level::info, event, fields, 0);
+  if (logger_ != nullptr) emit(LogLevel::info, event, fields, 0);
 }
 
-bool LogSource::log_limited(LogLimiter& limiter, Level level, std::string_view event, Fields fields) const {
+bool LogSource::log_limited(LogLimiter& limiter, LogLevel level, std::string_view event,
+                            Fields fields) const {
   if (!enabled(level)) return false;
   const Nanos now = logger_->now();
   // A clock that jumped back opens a new window too, or a wrong clock could silence the site for long.
@@ -163,7 +164,7 @@ bool LogSource::log_limited(LogLimiter& limiter, Level level, std::string_view e
   return true;
 }
 
-void LogSource::emit(Level level, std::string_view event, Fields fields, std::uint64_t suppressed) const {
+void LogSource::emit(LogLevel level, std::string_view event, Fields fields, std::uint64_t suppressed) const {
   Logger& logger = *logger_;
   const LineInput input{.format = logger.format_,
                         .wall_nanos = logger.now(),

@@ -164,7 +164,7 @@ std::size_t CurlRequest::on_body(char* data, std::size_t, std::size_t bytes, voi
   return bytes;
 }
 
-Result<HttpAnswer> CurlRequest::take_response(CURLcode code) {
+Result<HttpResponse> CurlRequest::take_response(CURLcode code) {
   if (too_large_ || code == CURLE_FILESIZE_EXCEEDED)
     return fail(Errc::too_large, "the response is too large");
   if (code == CURLE_URL_MALFORMAT) return fail(Errc::invalid_argument, "the host or the port is invalid");
@@ -184,9 +184,9 @@ Result<HttpAnswer> CurlRequest::take_response(CURLcode code) {
   const char* type = nullptr;
   (void)curl_easy_getinfo(handle(), CURLINFO_RESPONSE_CODE, &status);
   (void)curl_easy_getinfo(handle(), CURLINFO_CONTENT_TYPE, &type);
-  return HttpAnswer{.status = static_cast<unsigned>(status),
-                    .content_type = type == nullptr ? "" : type,
-                    .body = std::move(body_)};
+  return HttpResponse{.status = static_cast<unsigned>(status),
+                      .content_type = type == nullptr ? "" : type,
+                      .body = std::move(body_)};
 }
 
 }  // namespace esc::ops

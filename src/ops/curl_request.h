@@ -25,7 +25,7 @@ class CurlRequest {
   [[nodiscard]] CURLcode setup_result() const { return setup_; }
   [[nodiscard]] CURL* handle() const { return handle_.get(); }
   // Takes the response of a transfer that has ended with `code`.
-  [[nodiscard]] Result<HttpAnswer> take_response(CURLcode code);
+  [[nodiscard]] Result<HttpResponse> take_response(CURLcode code);
 
  private:
   struct Free {

@@ -104,26 +104,28 @@ std::string read_history(int fd) {
 // Writes what it is given, in its order. A disk that hangs may keep its thread beyond its own end.
 class History::Scribe {
  public:
-  explicit Scribe(int fd) : desk_(std::make_shared<Desk>(fd)), thread_([desk = desk_] { desk->work(); }) {}
+  explicit Scribe(int fd)
+      : request_manager_(std::make_shared<Dispatcher>(fd)),
+        thread_([request_manager = request_manager_] { request_manager->work(); }) {}
   Scribe(const Scribe&) = delete;
   Scribe& operator=(const Scribe&) = delete;
   ~Scribe() {
-    if (desk_->ends_within(kLastWordsWithin)) {
+    if (request_manager_->ends_within(kLastWordsWithin)) {
       thread_.join();
     } else {
       thread_.detach();
     }
   }
 
-  void write(std::size_t at, std::string bytes) { desk_->put(at, std::move(bytes)); }
+  void write(std::size_t at, std::string bytes) { request_manager_->put(at, std::move(bytes)); }
 
  private:
-  class Desk {
+  class Dispatcher {
    public:
-    explicit Desk(int fd) : fd_(fd) {}
-    Desk(const Desk&) = delete;
-    Desk& operator=(const Desk&) = delete;
-    ~Desk() { ::close(fd_); }
+    explicit Dispatcher(int fd) : fd_(fd) {}
+    Dispatcher(const Dispatcher&) = delete;
+    Dispatcher& operator=(const Dispatcher&) = delete;
+    ~Dispatcher() { ::close(fd_); }
 
     // What a disk does not take for very long is left out: minutes are missing then.
     void put(std::size_t at, std::string bytes) {
@@ -170,7 +172,7 @@ class History::Scribe {
 
   static constexpr std::chrono::seconds kLastWordsWithin{2};
 
-  const std::shared_ptr<Desk> desk_;
+  const std::shared_ptr<Dispatcher> request_manager_;
   std::thread thread_;  // begins last
 };
 

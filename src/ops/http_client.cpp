@@ -99,7 +99,7 @@ class HttpClient::Transfer : public std::enable_shared_from_this<Transfer> {
     if (!result_) run_curl();
     if (!result_ && time_left() <= 0) result_ = CURLE_OPERATION_TIMEDOUT;
     if (!result_) return wait();
-    Result<HttpAnswer> response = request_->take_response(*result_);
+    Result<HttpResponse> response = request_->take_response(*result_);
     release_curl();
     timer_.cancel();
     if (!response && socket_ >= 0) ::close(std::exchange(socket_, -1));

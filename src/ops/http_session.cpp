@@ -64,7 +64,7 @@ bool may_have_body(unsigned status) {
 }
 
 // The status line and the headers. A response without a length ends with its connection.
-std::string head_of(const HttpAnswer& answer, unsigned version, bool keep_alive,
+std::string head_of(const HttpResponse& answer, unsigned version, bool keep_alive,
                     std::optional<std::size_t> length) {
   http::response<http::string_body> response(static_cast<http::status>(answer.status), version);
   response.set(http::field::date, http_date());
@@ -131,7 +131,7 @@ void HttpSession::greet() {
 
 // A handshake takes this thread 0.1 ms with a P-256 key, 0.8 ms with RSA.
 void HttpSession::on_greeting(bool speaks_tls) {
-  if (!speaks_tls) return refuse(400, "this port requires TLS: use a URL that begins with https://");
+  if (!speaks_tls) return reject(400, "this port requires TLS: use a URL that begins with https://");
   stream_.encrypt(shared_.credentials->context(), buffer_.data(),
                   [self = shared_from_this()](const ErrorCode& error, std::size_t) {
                     self->buffer_.clear();  // what came in the clear is no request
@@ -162,16 +162,16 @@ void HttpSession::read_header() {
 void HttpSession::on_header(const ErrorCode& error) {
   if (!error) return on_request();
   if (error == http::error::header_limit || error == http::error::buffer_overflow) {
-    return refuse(
+    return reject(
         431, fmt::format("the request headers must not exceed {} bytes", shared_.limits.header_bytes_max));
   }
   if (error == http::error::body_limit)
-    return refuse(413,
+    return reject(413,
                   fmt::format("the request body must not exceed {} bytes", shared_.limits.body_bytes_max));
   const bool ended = error == http::error::end_of_stream || error == http::error::partial_message;
   const bool nonsense = error.category() == http::make_error_code(http::error::bad_target).category();
   // Else the client has gone or was too slow: nobody is there to be told.
-  if (nonsense && !ended) refuse(400, fmt::format("malformed HTTP request: {}", error.message()));
+  if (nonsense && !ended) reject(400, fmt::format("malformed HTTP request: {}", error.message()));
 }
 
 void HttpSession::on_request() {
@@ -181,21 +181,22 @@ void HttpSession::on_request() {
                       // A body that is not read hides what follows it.
                       .keep_alive = request.keep_alive() && parser_->is_done()};
   if (request.version() == 11 && request.count(http::field::host) != 1)
-    return refuse(400, "an HTTP/1.1 request must have exactly one Host header");
+    return reject(400, "an HTTP/1.1 request must have exactly one Host header");
   const std::string_view path = path_of(view_of(request.target()));
   const auto page = std::ranges::find(shared_.pages, path, &HttpPage::path);
   const bool is_guarded = shared_.site != nullptr && shared_.site->guards(path);
-  if (page != shared_.pages.end() && !is_guarded) return answer_page(*page, manner);
+  if (page != shared_.pages.end() && !is_guarded) return serve_page(*page, manner);
   if (shared_.site == nullptr) return write(not_found(), manner);
   take_head();
-  if (auto refusal = shared_.site->refuse(request_))
-    return write(refusal->status == 404 && refusal->body.empty() ? not_found() : std::move(*refusal), manner);
+  if (auto rejection = shared_.site->reject(request_))
+    return write(rejection->status == 404 && rejection->body.empty() ? not_found() : std::move(*rejection),
+                 manner);
   manner_ = manner;
   if (parser_->chunked() && shared_.site->streams(request_)) return serve_body();
   read_body();
 }
 
-void HttpSession::answer_page(const HttpPage& page, Manner manner) {
+void HttpSession::serve_page(const HttpPage& page, Manner manner) {
   if (parser_->get().method() != http::verb::get && !manner.head) {
     return write({.status = 405,
                   .content_type = std::string(kText),
@@ -265,23 +266,23 @@ void HttpSession::receive_part(Received received) {
 
 void HttpSession::on_body(const ErrorCode& error) {
   if (error == http::error::body_limit)
-    return refuse(413,
+    return reject(413,
                   fmt::format("the request body must not exceed {} bytes", shared_.limits.body_bytes_max));
   const bool nonsense = error.category() == http::make_error_code(http::error::bad_target).category();
   if (error && nonsense && error != http::error::partial_message)
-    return refuse(400, fmt::format("malformed HTTP request: {}", error.message()));
+    return reject(400, fmt::format("malformed HTTP request: {}", error.message()));
   if (error) return;
   manner_.keep_alive = parser_->get().keep_alive();
   request_.body = std::move(parser_->get().body());
   shared_.site->serve(shared_from_this());
 }
 
-void HttpSession::answer(HttpAnswer answer) {
+void HttpSession::respond(HttpResponse answer) {
   if (std::exchange(in_parts_, false)) manner_.keep_alive = parser_->is_done() && parser_->get().keep_alive();
   write(std::move(answer), manner_);
 }
 
-HttpAnswer HttpSession::not_found() const {
+HttpResponse HttpSession::not_found() const {
   std::string text = "Page not found. Available pages:\n";
   for (const HttpPage& page : shared_.pages) text += fmt::format("  {:<10} {}\n", page.path, page.meaning);
   if (shared_.site != nullptr) text += fmt::format("  {:<10} {}\n", "/", "the web console");
@@ -289,7 +290,7 @@ HttpAnswer HttpSession::not_found() const {
 }
 
 // Programs read every answer as JSON. `why` has no text of the client's.
-void HttpSession::refuse(unsigned status, const std::string& why) {
+void HttpSession::reject(unsigned status, const std::string& why) {
   write({.status = status,
          .content_type = "application/json",
          .body = fmt::format(R"({{"error_code":{},"message":"{}"}})", status, why)},
@@ -308,7 +309,7 @@ void HttpSession::post(std::function<void()> work) {
   asio::post(stream_.get_executor(), [self = shared_from_this(), work = std::move(work)] { work(); });
 }
 
-void HttpSession::write_response(HttpAnswer answer, Manner manner, StreamHandler done) {
+void HttpSession::write_response(HttpResponse answer, Manner manner, StreamHandler done) {
   const bool has_body = may_have_body(answer.status);
   head_ = head_of(answer, manner.version, manner.keep_alive,
                   has_body ? std::optional(answer.body.size()) : std::nullopt);
@@ -324,7 +325,7 @@ void HttpSession::write_response(HttpAnswer answer, Manner manner, StreamHandler
   write_all(head_, body_, std::move(release));
 }
 
-void HttpSession::write(HttpAnswer answer, Manner manner) {
+void HttpSession::write(HttpResponse answer, Manner manner) {
   auto next = [this, keep_alive = manner.keep_alive](const ErrorCode& error, std::size_t) {
     if (error) return;
     request_ = {};
@@ -356,7 +357,7 @@ bool HttpSession::left() {
   return ::poll(&look, 1, 0) != 0;
 }
 
-void HttpSession::deliver(HttpAnswer answer, Sent written) {
+void HttpSession::deliver(HttpResponse answer, Sent written) {
   if (left()) return post([written = std::move(written)] { written(false); });
   write_response(std::move(answer), {.version = manner_.version, .head = false, .keep_alive = false},
                  [written = std::move(written)](const ErrorCode& error, std::size_t) { written(!error); });
@@ -388,7 +389,7 @@ bool HttpSession::arrived() {
 }
 
 // The end of the connection is the end of the answer (RFC 9112, 6.3).
-void HttpSession::begin(HttpAnswer head, Sent begun) {
+void HttpSession::begin(HttpResponse head, Sent begun) {
   stream_.next_layer().expires_never();
   endless_ = true;
   if (!in_parts_) watch();

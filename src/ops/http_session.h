@@ -48,11 +48,11 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
 
   // HttpExchange
   [[nodiscard]] const HttpRequest& request() const override { return request_; }
-  void answer(HttpAnswer answer) override;
-  void deliver(HttpAnswer answer, Sent written) override;
+  void respond(HttpResponse answer) override;
+  void deliver(HttpResponse answer, Sent written) override;
   void confirm(Sent taken) override;
   [[nodiscard]] bool arrived() override;
-  void begin(HttpAnswer head, Sent begun) override;
+  void begin(HttpResponse head, Sent begun) override;
   void open_socket(Sent opened) override;
   void send(std::string part, Sent sent) override;
   void receive(Received received) override;
@@ -75,7 +75,7 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
   void read_header();
   void on_header(const ErrorCode& error);
   void on_request();
-  void answer_page(const HttpPage& page, Manner manner);
+  void serve_page(const HttpPage& page, Manner manner);
   void take_head();
   void invite(std::function<void()> then);
   void read_body();
@@ -83,10 +83,10 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
   void serve_body();
   void receive_part(Received received);
   void on_body(const ErrorCode& error);
-  [[nodiscard]] HttpAnswer not_found() const;
-  void refuse(unsigned status, const std::string& why);
-  void write(HttpAnswer answer, Manner manner);
-  void write_response(HttpAnswer answer, Manner manner, StreamHandler done);
+  [[nodiscard]] HttpResponse not_found() const;
+  void reject(unsigned status, const std::string& why);
+  void write(HttpResponse answer, Manner manner);
+  void write_response(HttpResponse answer, Manner manner, StreamHandler done);
   void write_all(std::string_view first, std::string_view second, StreamHandler done);
   void post(std::function<void()> work);
   void expire_after(std::chrono::nanoseconds time) { stream_.next_layer().expires_after(time); }

@@ -59,9 +59,9 @@ Result<std::string> https_get(const std::string& url, std::size_t bytes_max, Nan
   if (!call) return std::unexpected(call.error());
   boost::asio::io_context context;
   HttpClient client(context);
-  Result<HttpAnswer> response;
+  Result<HttpResponse> response;
   client.send(call->options, call->request,
-              [&response](Result<HttpAnswer> received) { response = std::move(received); });
+              [&response](Result<HttpResponse> received) { response = std::move(received); });
   context.run();
   client.close();
   const std::string via = route.proxy.empty() ? "" : " through the proxy " + route.proxy;

@@ -47,7 +47,7 @@ class NodeMetrics {
   }
 
   // As /readyz names it.
-  [[nodiscard]] std::vector<std::string> trouble() const {
+  [[nodiscard]] std::vector<std::string> failure() const {
     std::vector<std::string> words;
     if (registry_.gauge_max("esc_disk_full") > 0) words.emplace_back("disk_full");
     if (registry_.gauge_max("esc_disk_hangs") > 0) words.emplace_back("disk_hangs");
@@ -79,9 +79,9 @@ class NodeMetrics {
   obs::Gauge& ready_;
 };
 
-HttpAnswer ready_answer(NodeState state, const std::vector<std::string>& trouble) {
+HttpResponse ready_response(NodeState state, const std::vector<std::string>& failure) {
   std::string body = fmt::format("{{\"status\":\"{}\"", to_string(state));
-  if (!trouble.empty()) body += fmt::format(",\"trouble\":[\"{}\"]", fmt::join(trouble, "\",\""));
+  if (!failure.empty()) body += fmt::format(",\"trouble\":[\"{}\"]", fmt::join(failure, "\",\""));
   return {.status = state == NodeState::ready ? kOk : kUnavailable,
           .content_type = std::string(kJsonType),
           .body = body + "}\n"};
@@ -105,18 +105,18 @@ std::vector<HttpPage> node_pages(obs::Registry& registry, const NodeInfo& info,
   std::vector<HttpPage> pages;
   pages.push_back({.path = std::string(kMetricsPath),
                    .meaning = "metrics in Prometheus' text format",
-                   .make = [metrics, state]() -> HttpAnswer {
+                   .make = [metrics, state]() -> HttpResponse {
                      return {.content_type = std::string(kMetricsType), .body = metrics->text(state())};
                    }});
-  pages.push_back({.path = "/livez", .meaning = "200 while the process runs", .make = []() -> HttpAnswer {
+  pages.push_back({.path = "/livez", .meaning = "200 while the process runs", .make = []() -> HttpResponse {
                      return {.content_type = std::string(kJsonType), .body = "{\"status\":\"alive\"}\n"};
                    }});
   pages.push_back({.path = "/readyz",
                    .meaning = "200 if the node is ready to serve clients, otherwise 503",
                    .make = [metrics, state = std::move(state)] {
                      const NodeState now = state();
-                     return ready_answer(
-                         now, now == NodeState::ready ? metrics->trouble() : std::vector<std::string>());
+                     return ready_response(
+                         now, now == NodeState::ready ? metrics->failure() : std::vector<std::string>());
                    }});
   return pages;
 }

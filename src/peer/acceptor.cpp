@@ -58,7 +58,7 @@ class Acceptor::Pending final : public io::TransportHandler {
   }
   void garbage() {
     ++acceptor_.stats_.garbage;
-    acceptor_.refuse(
+    acceptor_.reject(
         "a program that is not an escd node connected to the peer port",
         "connect clients to the kafka address in cluster.nodes; the peer address is only for nodes");
     close();
@@ -98,13 +98,13 @@ void Acceptor::on_accepted(io::AcceptedSocket socket) {
   }
   if (slot == pending_.end()) {
     ++stats_.overflows;
-    refuse("too many connections to the peer port have not sent a handshake",
+    reject("too many connections to the peer port have not sent a handshake",
            "allow only cluster nodes to reach the peer port");
     return discard_->drop(socket);
   }
   if (!(*slot)->begin(socket)) {
     ++stats_.overflows;
-    refuse("all connection slots of the core are in use", "raise tuning.limits.connections_max");
+    reject("all connection slots of the core are in use", "raise tuning.limits.connections_max");
   }
 }
 
@@ -114,7 +114,7 @@ std::uint32_t Acceptor::do_work(Nanos now) {
     if (now < pending->deadline()) continue;
     ++work;
     ++stats_.timeouts;
-    refuse("a connection to the peer port did not send a handshake in time",
+    reject("a connection to the peer port did not send a handshake in time",
            "allow only cluster nodes to reach the peer port");
     pending->close();
   }
@@ -139,8 +139,8 @@ bool Acceptor::stopped() const {
          std::ranges::all_of(pending_, [](const auto& p) { return p->free(); });
 }
 
-void Acceptor::refuse(std::string_view cause, std::string_view fix) {
-  log_.log_limited(limiter_, obs::Level::warn, "peer_port_refused", {{"cause", cause}, {"fix", fix}});
+void Acceptor::reject(std::string_view cause, std::string_view fix) {
+  log_.log_limited(limiter_, obs::LogLevel::warn, "peer_port_refused", {{"cause", cause}, {"fix", fix}});
 }
 
 }  // namespace esc::peer

@@ -25,7 +25,7 @@ Errc Links::Channel::dial(Peer& peer) {
   if (!connection) return connection.error();
   connection_ = *connection;
   peer_ = &peer;
-  refused_ = false;
+  rejected_ = false;
   dialled_ = true;
   state_ = State::connecting;
   deadline_ = now() + options.connect_timeout;
@@ -48,27 +48,27 @@ void Links::Channel::on_connected() {
   send_block(kHelloBytes);
 }
 
-Errc Links::Channel::accept(Peer* peer, const Hello& hello, io::AcceptedSocket socket, Refusal refusal) {
+Errc Links::Channel::accept(Peer* peer, const Hello& hello, io::AcceptedSocket socket, Rejection rejection) {
   ESC_ASSERT(free());
-  ESC_ASSERT(peer != nullptr || refusal != Refusal::none);
+  ESC_ASSERT(peer != nullptr || rejection != Rejection::none);
   const LinkOptions& options = links_.options_;
   // `twin` is for people: on the wire it is what release 0.1.0 knows.
-  const Refusal said = refusal == Refusal::twin ? Refusal::direction : refusal;
+  const Rejection said = rejection == Rejection::twin ? Rejection::direction : rejection;
   const auto connection = links_.env_.transport.adopt(socket, *this, options.silence_timeout_ms);
   if (!connection) return connection.error();
   connection_ = *connection;
   peer_ = peer;
-  refused_ = false;
+  rejected_ = false;
   dialled_ = false;
   hello_ = hello;
   deadline_ = now() + options.handshake_timeout;
-  challenge_ = Challenge{.refusal = said,
+  challenge_ = Challenge{.rejection = said,
                          .version_min = links_.version_min_,
                          .version_max = options.version_max,
                          .cluster_id = options.cluster_id};
   // The mark tells a node that only asked why it is not dialled. Older releases ignore it.
-  if (refusal == Refusal::twin) challenge_.incarnation = kTwinMark;
-  if (refusal == Refusal::none) {
+  if (rejection == Rejection::twin) challenge_.incarnation = kTwinMark;
+  if (rejection == Rejection::none) {
     challenge_.version = common_version(hello, links_.version_min_, options.version_max);
     challenge_.incarnation = options.incarnation;
     challenge_.nonce = links_.fresh_nonce();
@@ -76,10 +76,10 @@ Errc Links::Channel::accept(Peer* peer, const Hello& hello, io::AcceptedSocket s
     challenge_.proof = prove(secret_, Role::acceptor, hello_, challenge_);
     challenge_.about = links_.about_for(hello_.version_max);
   }
-  state_ = refusal == Refusal::none ? State::challenge_sent : State::refusing;
+  state_ = rejection == Rejection::none ? State::challenge_sent : State::rejecting;
   encode(challenge_, handshake_out_);
   send_block(kChallengeBytes);
-  if (refusal == Refusal::twin) links_.log_twin(*peer, from());
+  if (rejection == Rejection::twin) links_.log_twin(*peer, from());
   return Errc::ok;
 }
 
@@ -99,7 +99,7 @@ void Links::Channel::close(Errc reason) {
 void Links::Channel::on_closed(Errc reason) {
   for (const Held& held : held_) links_.env_.transport.release(held.loan);
   held_.clear();
-  end_lane();
+  end_datagram();
   if (close_reason_ != Errc::ok) reason = close_reason_;
   state_ = State::free;
   sending_ = false;
@@ -117,7 +117,7 @@ Nanos Links::Channel::deadline() const {
     case State::connecting:
     case State::hello_sent:
     case State::challenge_sent:
-    case State::refusing:
+    case State::rejecting:
     case State::ready: return deadline_;
   }
   ESC_UNREACHABLE("unknown channel state");
@@ -168,24 +168,25 @@ void Links::Channel::handle_challenge() {
   if (!challenge) return fail_handshake("the server at this address is not an escd node");
   challenge_ = *challenge;
   const LinkOptions& options = links_.options_;
-  if (challenge_.refusal != Refusal::none) {
+  if (challenge_.rejection != Rejection::none) {
     ++links_.stats_.handshake_failures;
-    refused_ = true;
+    rejected_ = true;
     std::string detail;
-    if (challenge_.refusal == Refusal::version)
+    if (challenge_.rejection == Rejection::version)
       detail = "the peer supports protocol versions " + std::to_string(challenge_.version_min) + " to " +
                std::to_string(challenge_.version_max);
-    const bool asked = challenge_.refusal == Refusal::direction && !links_.dials(peer_->address.node) &&
+    const bool asked = challenge_.rejection == Rejection::direction && !links_.dials(peer_->address.node) &&
                        challenge_.incarnation != kTwinMark;
     // Who is right to dial is not refused for that, but for a node of the same id that has a link.
-    const Refusal why = challenge_.refusal == Refusal::direction ? Refusal::twin : challenge_.refusal;
-    if (!asked) links_.log_refusal(peer_, peer_->address.node, why, true, detail);
+    const Rejection why =
+        challenge_.rejection == Rejection::direction ? Rejection::twin : challenge_.rejection;
+    if (!asked) links_.log_rejection(peer_, peer_->address.node, why, true, detail);
     return close(Errc::closed);
   }
   if (sending_) return fail_handshake("the peer responded before the Hello message was sent");
   if (challenge_.version < links_.version_min_ || challenge_.version > options.version_max)
-    return refuse(Refusal::version);
-  if (challenge_.cluster_id != options.cluster_id) return refuse(Refusal::cluster);
+    return reject(Rejection::version);
+  if (challenge_.cluster_id != options.cluster_id) return reject(Rejection::cluster);
   const auto proves = [this](const std::string& known) {
     return !known.empty() &&
            equal(challenge_.proof, prove(as_bytes(known), Role::acceptor, hello_, challenge_));
@@ -193,7 +194,7 @@ void Links::Channel::handle_challenge() {
   const ByteView secret = proves(options.secret)            ? as_bytes(options.secret)
                           : proves(options.previous_secret) ? as_bytes(options.previous_secret)
                                                             : ByteView();
-  if (secret.empty()) return refuse(Refusal::secret);
+  if (secret.empty()) return reject(Rejection::secret);
   peer_about_ = challenge_.about;
   encode(Confirm{.proof = prove(secret, Role::dialler, hello_, challenge_),
                  .about = links_.about_for(challenge_.version_max)},
@@ -204,17 +205,17 @@ void Links::Channel::handle_challenge() {
 }
 
 // The dialler does not like the Challenge: it says why and lets the other side close.
-void Links::Channel::refuse(Refusal refusal) {
+void Links::Channel::reject(Rejection rejection) {
   ++links_.stats_.handshake_failures;
-  refused_ = true;
-  challenge_.refusal = refusal;
-  if (refusal == Refusal::secret) {
+  rejected_ = true;
+  challenge_.rejection = rejection;
+  if (rejection == Rejection::secret) {
     take_wrong_secret(peer_->address.node, false);
   } else {
-    links_.log_refusal(peer_, peer_->address.node, refusal, false, {});
+    links_.log_rejection(peer_, peer_->address.node, rejection, false, {});
   }
-  encode(Confirm{.refusal = refusal}, std::span(handshake_out_).first<kConfirmBytes>());
-  state_ = State::refusing;
+  encode(Confirm{.rejection = rejection}, std::span(handshake_out_).first<kConfirmBytes>());
+  state_ = State::rejecting;
   send_block(kConfirmBytes);
 }
 
@@ -222,7 +223,7 @@ void Links::Channel::refuse(Refusal refusal) {
 // next.
 void Links::Channel::take_wrong_secret(NodeId node, bool by_peer) {
   peer_->knows_new_secret = !peer_->knows_new_secret;
-  if (++peer_->wrong_secrets > 1) links_.log_refusal(peer_, node, Refusal::secret, by_peer, {});
+  if (++peer_->wrong_secrets > 1) links_.log_rejection(peer_, node, Rejection::secret, by_peer, {});
 }
 
 // The acceptor's side.
@@ -230,13 +231,13 @@ void Links::Channel::handle_confirm() {
   const auto confirm = decode_confirm(std::span(handshake_in_).first<kConfirmBytes>());
   if (!confirm) return fail_handshake("the last handshake message is malformed");
   const bool proved = equal(confirm->proof, prove(secret_, Role::dialler, hello_, challenge_));
-  if (confirm->refusal != Refusal::none || !proved) {
+  if (confirm->rejection != Rejection::none || !proved) {
     ++links_.stats_.handshake_failures;
-    const bool by_peer = confirm->refusal != Refusal::none;
-    if (confirm->refusal == Refusal::secret) {
+    const bool by_peer = confirm->rejection != Rejection::none;
+    if (confirm->rejection == Rejection::secret) {
       take_wrong_secret(hello_.from, true);
     } else {
-      links_.log_refusal(peer_, hello_.from, by_peer ? confirm->refusal : Refusal::secret, by_peer, {});
+      links_.log_rejection(peer_, hello_.from, by_peer ? confirm->rejection : Rejection::secret, by_peer, {});
     }
     return close(Errc::closed);
   }
@@ -257,7 +258,7 @@ void Links::Channel::go_up() {
   const std::string other_side = links_.env_.transport.peer_address(connection_);
   if (!other_side.starts_with("127.") && !other_side.starts_with("[::1]"))
     links_.env_.transport.allow_zero_copy(connection_);
-  begin_lane();
+  begin_datagram();
   links_.handler_.on_link_up(peer_->address.node);
   if (held_.empty()) return;
   // Moved out: what the handler does now may close this channel.
@@ -320,7 +321,8 @@ void Links::Channel::send(std::span<const Outgoing> messages) {
   links_.stats_.messages_sent += messages.size();
   ++links_.stats_.sends;
   sending_ = true;
-  if (lane_ != nullptr) return send_beside_lane(pieces, static_cast<std::uint32_t>(messages.size()));
+  if (datagram_path_ != nullptr)
+    return send_beside_datagram_path(pieces, static_cast<std::uint32_t>(messages.size()));
   links_.env_.transport.send(connection_, pieces);
 }
 
@@ -382,11 +384,11 @@ ByteView Links::Channel::assemble(ByteView bytes) {
 }
 
 void Links::Channel::deliver(const Header& header, ByteView payload) {
-  if (!is_sound(header, payload) || is_for_lane(header, payload)) return;
+  if (!is_sound(header, payload) || is_for_datagram(header, payload)) return;
   hand_over(header, payload);
-  if (lane_ == nullptr) return;
-  take_parcels();  // those that have overtaken it
-  watch_lane();
+  if (datagram_path_ == nullptr) return;
+  take_path_messages();  // those that have overtaken it
+  watch_datagram();
 }
 
 bool Links::Channel::is_sound(const Header& header, ByteView payload) {
@@ -411,9 +413,9 @@ void Links::Channel::hand_over(const Header& header, ByteView payload) {
 
 void Links::Channel::protocol_error(std::string_view what) {
   ++links_.stats_.protocol_errors;
-  if (lane_ != nullptr) links_.options_.lane.metrics->broken.add();
+  if (datagram_path_ != nullptr) links_.options_.datagram_path.metrics->broken.add();
   links_.log_.log_limited(
-      peer_->refusal_limiter, obs::Level::error, "peer_protocol_error",
+      peer_->rejection_limiter, obs::LogLevel::error, "peer_protocol_error",
       {{"group", links_.options_.group},
        {"peer", peer_->address.node},
        {"cause", what},

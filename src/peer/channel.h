@@ -4,7 +4,7 @@
 //   accepted:                challenge_sent -> ready -> up
 //
 // `ready` is authenticated, but its own last send, or the connection it replaces, is not over yet; bytes
-// that arrive meanwhile are held. `refusing`: a refusal is on its way, the other side closes.
+// that arrive meanwhile are held. `rejecting`: a refusal is on its way, the other side closes.
 #pragma once
 
 #include <array>
@@ -13,9 +13,9 @@
 #include <memory>
 #include <vector>
 
+#include "datagram_path.h"
 #include "esc/io/transport.h"
 #include "esc/peer/links.h"
-#include "lane.h"
 
 namespace esc::peer {
 
@@ -40,7 +40,7 @@ struct Links::Peer {
   bool knows_new_secret = false;    // of two that hold here
   std::uint32_t wrong_secrets = 0;  // in a row
   bool zero_copy_said = false;      // that it is of no use here
-  obs::LogLimiter refusal_limiter{.burst = 1, .interval = 10 * kSecond};
+  obs::LogLimiter rejection_limiter{.burst = 1, .interval = 10 * kSecond};
   obs::LogLimiter twin_limiter{.burst = 1, .interval = 60 * kSecond};
   [[nodiscard]] const PeerAddress& target() const { return elsewhere ? other : address; }
   obs::LogLimiter outage_limiter = kOncePerOutage;
@@ -53,20 +53,20 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
     connecting,
     hello_sent,
     challenge_sent,
-    refusing,
+    rejecting,
     ready,
     up,
     closing
   };
 
   explicit Channel(Links& links) : links_(links) {}
-  ~Channel() override { end_lane(); }
+  ~Channel() override { end_datagram(); }
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;
 
   [[nodiscard]] Errc dial(Peer& peer);
   // `peer` may be null with a refusal.
-  [[nodiscard]] Errc accept(Peer* peer, const Hello& hello, io::AcceptedSocket socket, Refusal refusal);
+  [[nodiscard]] Errc accept(Peer* peer, const Hello& hello, io::AcceptedSocket socket, Rejection rejection);
   void close(Errc reason);
   void go_up();
   // Ready; the connection in whose place it shall come has not ended.
@@ -84,10 +84,11 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   [[nodiscard]] Peer* peer() const { return peer_; }
   [[nodiscard]] bool connecting() const { return state_ == State::connecting; }
   [[nodiscard]] bool dialled() const { return dialled_; }
-  [[nodiscard]] bool refused() const { return refused_; }
+  [[nodiscard]] bool rejected() const { return rejected_; }
   // Nobody was there, or somebody else.
   [[nodiscard]] bool led_astray() const {
-    return !refused_ || challenge_.refusal == Refusal::wrong_node || challenge_.refusal == Refusal::cluster;
+    return !rejected_ || challenge_.rejection == Rejection::wrong_node ||
+           challenge_.rejection == Rejection::cluster;
   }
   [[nodiscard]] std::uint16_t version_max() const {
     return dialled_ ? challenge_.version_max : hello_.version_max;
@@ -106,7 +107,7 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
     io::ReceiveLoan loan;
   };
 
-  enum class LaneNews : std::uint8_t { none, open, silent };
+  enum class DatagramPathState : std::uint8_t { none, open, silent };
 
   void on_connected() override;
   void on_received(ByteView bytes, io::ReceiveLoan loan) override;
@@ -118,7 +119,7 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   [[nodiscard]] ByteView take_handshake(ByteView bytes);
   void handle_challenge();
   void handle_confirm();
-  void refuse(Refusal refusal);
+  void reject(Rejection rejection);
   // The one that the other side knows, as far as is known.
   [[nodiscard]] ByteView secret_for(const Peer& peer) const;
   void take_wrong_secret(NodeId node, bool by_peer);
@@ -136,26 +137,26 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   }
   [[nodiscard]] Nanos now() const { return links_.env_.clock.now(); }
 
-  // channel_lane.cpp
-  void begin_lane();
-  void end_lane();
-  void send_beside_lane(std::span<const struct iovec> pieces, std::uint32_t messages);
-  void pour(std::span<const struct iovec> pieces, std::uint32_t messages);
+  // channel_datagrams.cpp
+  void begin_datagram();
+  void end_datagram();
+  void send_beside_datagram_path(std::span<const struct iovec> pieces, std::uint32_t messages);
+  void resend_by_tcp(std::span<const struct iovec> pieces, std::uint32_t messages);
   void on_own_sent();
   void on_datagram(ByteSpan bytes) override;
-  void take_parcels();
+  void take_path_messages();
   // Of a message by TCP: it is the lane's own, or has come by it before.
-  [[nodiscard]] bool is_for_lane(const Header& header, ByteView payload);
-  void watch_lane();
-  void on_lane_timer();
-  void tell_of_lane();
+  [[nodiscard]] bool is_for_datagram(const Header& header, ByteView payload);
+  void watch_datagram();
+  void on_datagram_timer();
+  void log_datagram_path_state();
 
   Links& links_;
   Peer* peer_ = nullptr;  // null: being refused
   io::ConnectionId connection_;
   State state_ = State::free;
   bool sending_ = false;
-  bool refused_ = false;
+  bool rejected_ = false;
   bool dialled_ = false;
   Errc close_reason_ = Errc::ok;  // set by close()
   Nanos deadline_ = 0;
@@ -173,16 +174,16 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   std::unique_ptr<std::byte[]> assembly_;  // kHeaderBytes + payload_bytes_max
   std::size_t assembled_ = 0;
 
-  std::unique_ptr<Lane> lane_;  // of a link that is up, where this node has a port
-  io::Timer lane_timer_;
-  LaneNews lane_told_ = LaneNews::none;
-  bool sent_by_lane_ = false;  // on_sent is due
+  std::unique_ptr<DatagramPath> datagram_path_;  // of a link that is up, where this node has a port
+  io::Timer datagram_timer_;
+  DatagramPathState datagram_reported_ = DatagramPathState::none;
+  bool sent_by_datagram_ = false;  // on_sent is due
   // TCP carries an offer or late parcels. The handler does not know, and its send waits.
   bool own_send_ = false;
   std::vector<struct iovec> waiting_;
   std::uint32_t waiting_messages_ = 0;
-  std::vector<struct iovec> poured_;
-  std::array<std::byte, kHeaderBytes + LaneOffer::kBytes> own_words_{};  // the offer, or a mark
+  std::vector<struct iovec> resent_;
+  std::array<std::byte, kHeaderBytes + DatagramOffer::kBytes> own_words_{};  // the offer, or a mark
 };
 
 }  // namespace esc::peer

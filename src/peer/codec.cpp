@@ -317,7 +317,7 @@ std::expected<Header, std::string_view> decode(HeaderView bytes, std::uint32_t p
                     .crc = load_le<std::uint32_t>(bytes.data() + kPayloadCrcAt)};
   header.route = {.from = NodeId(load_le<std::uint32_t>(bytes.data() + kFromAt)),
                   .to = NodeId(load_le<std::uint32_t>(bytes.data() + kToAt)),
-                  .group = GroupId(load_le<std::uint32_t>(bytes.data() + kGroupAt))};
+                  .group = RaftGroupId(load_le<std::uint32_t>(bytes.data() + kGroupAt))};
   if (header.payload.bytes > payload_bytes_max) return std::unexpected("the payload exceeds the size limit");
   if (header.payload.bytes == 0 && header.payload.crc != 0)
     return std::unexpected("an empty payload has a checksum");

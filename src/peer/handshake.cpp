@@ -59,9 +59,9 @@ std::optional<About> load_about(ByteView field) {
 }
 
 // Those behind `removed` are never sent.
-std::optional<Refusal> refusal_of(std::uint16_t value) {
-  if (value > static_cast<std::uint16_t>(Refusal::removed)) return std::nullopt;
-  return static_cast<Refusal>(value);
+std::optional<Rejection> rejection_of(std::uint16_t value) {
+  if (value > static_cast<std::uint16_t>(Rejection::removed)) return std::nullopt;
+  return static_cast<Rejection>(value);
 }
 
 Proof hmac(ByteView key, ByteView message) {
@@ -76,48 +76,48 @@ Proof hmac(ByteView key, ByteView message) {
 
 }  // namespace
 
-std::string_view cause(Refusal refusal) {
-  switch (refusal) {
-    case Refusal::none: return "none";
-    case Refusal::version:
+std::string_view cause(Rejection rejection) {
+  switch (rejection) {
+    case Rejection::none: return "none";
+    case Rejection::version:
       return "one of the two nodes runs a release that is too old for the cluster's feature level";
-    case Refusal::cluster: return "the nodes belong to different clusters";
-    case Refusal::secret: return "the nodes have different cluster secrets";
-    case Refusal::unknown_node: return "the connecting node is not a member of the cluster";
-    case Refusal::wrong_node: return "another node was expected at this address";
-    case Refusal::wrong_group: return "the node has not opened this Raft group";
-    case Refusal::direction: return "the node with the lower id must open the connection";
-    case Refusal::busy: return "the node is shutting down or has too many handshakes in progress";
-    case Refusal::removed: return "the connecting node was removed from the cluster";
-    case Refusal::group_count: return "the nodes have different initial numbers of Raft groups";
-    case Refusal::twin: return "another node with the same id is already connected";
+    case Rejection::cluster: return "the nodes belong to different clusters";
+    case Rejection::secret: return "the nodes have different cluster secrets";
+    case Rejection::unknown_node: return "the connecting node is not a member of the cluster";
+    case Rejection::wrong_node: return "another node was expected at this address";
+    case Rejection::wrong_group: return "the node has not opened this Raft group";
+    case Rejection::direction: return "the node with the lower id must open the connection";
+    case Rejection::busy: return "the node is shutting down or has too many handshakes in progress";
+    case Rejection::removed: return "the connecting node was removed from the cluster";
+    case Rejection::group_count: return "the nodes have different initial numbers of Raft groups";
+    case Rejection::twin: return "another node with the same id is already connected";
   }
   return "unknown";
 }
 
-std::string_view fix(Refusal refusal) {
-  switch (refusal) {
-    case Refusal::none: return "nothing";
-    case Refusal::version:
+std::string_view fix(Rejection rejection) {
+  switch (rejection) {
+    case Rejection::none: return "nothing";
+    case Rejection::version:
       return "start the newer release on the older node; a finalized upgrade cannot be rolled back";
-    case Refusal::cluster:
+    case Rejection::cluster:
       return "set the same cluster.id on all nodes, or correct the peer addresses in cluster.nodes";
-    case Refusal::secret:
+    case Rejection::secret:
       return "set the same cluster.secret on all nodes; use cluster.previous_secret_file to rotate it one "
              "node at a time";
-    case Refusal::unknown_node:
+    case Rejection::unknown_node:
       return "add the node with esctl node add; to bootstrap a new cluster, set the same cluster.nodes on "
              "every node";
-    case Refusal::wrong_node: return "correct the peer addresses and ids in cluster.nodes";
-    case Refusal::wrong_group: return "restart that node, so that it opens all Raft groups of the cluster";
-    case Refusal::direction:
+    case Rejection::wrong_node: return "correct the peer addresses and ids in cluster.nodes";
+    case Rejection::wrong_group: return "restart that node, so that it opens all Raft groups of the cluster";
+    case Rejection::direction:
       return "give every node a unique node.id, and use the same ids in cluster.nodes on all nodes";
-    case Refusal::busy: return "no action is needed; the node retries";
-    case Refusal::removed: return "stop the removed node, or add it again with esctl node add";
-    case Refusal::group_count:
+    case Rejection::busy: return "no action is needed; the node retries";
+    case Rejection::removed: return "stop the removed node, or add it again with esctl node add";
+    case Rejection::group_count:
       return "remove raft_groups from the new node's configuration, so that it adopts the cluster's number; "
              "to bootstrap a new cluster, set the same value on all nodes";
-    case Refusal::twin:
+    case Rejection::twin:
       return "stop the node that was cloned from the other's machine or data; to use it as a separate node, "
              "give it a unique node.id and an empty data directory, and run esctl node add";
   }
@@ -143,7 +143,7 @@ std::optional<Hello> decode_hello(std::span<const std::byte, kHelloBytes> bytes)
               .version_max = load_le<std::uint16_t>(bytes.data() + 10),
               .from = NodeId(load_le<std::uint32_t>(bytes.data() + 12)),
               .to = NodeId(load_le<std::uint32_t>(bytes.data() + 16)),
-              .group = GroupId(load_le<std::uint32_t>(bytes.data() + 20)),
+              .group = RaftGroupId(load_le<std::uint32_t>(bytes.data() + 20)),
               .cluster_id = load_le<std::uint64_t>(bytes.data() + 24),
               .incarnation = load_le<std::uint64_t>(bytes.data() + 32)};
   std::ranges::copy(bytes.subspan(kHelloNonceAt, kNonceBytes), hello.nonce.begin());
@@ -153,7 +153,7 @@ std::optional<Hello> decode_hello(std::span<const std::byte, kHelloBytes> bytes)
 
 void encode(const Challenge& challenge, std::span<std::byte, kChallengeBytes> into) {
   std::ranges::fill(into, std::byte{0});
-  store_le(into.data() + 8, static_cast<std::uint16_t>(challenge.refusal));
+  store_le(into.data() + 8, static_cast<std::uint16_t>(challenge.rejection));
   store_le(into.data() + 10, challenge.version);
   store_le(into.data() + 12, challenge.version_min);
   store_le(into.data() + 14, challenge.version_max);
@@ -167,9 +167,9 @@ void encode(const Challenge& challenge, std::span<std::byte, kChallengeBytes> in
 
 std::optional<Challenge> decode_challenge(std::span<const std::byte, kChallengeBytes> bytes) {
   if (!sealed(bytes, kChallengeMagic)) return std::nullopt;
-  const auto refusal = refusal_of(load_le<std::uint16_t>(bytes.data() + 8));
-  if (!refusal) return std::nullopt;
-  Challenge challenge{.refusal = *refusal,
+  const auto rejection = rejection_of(load_le<std::uint16_t>(bytes.data() + 8));
+  if (!rejection) return std::nullopt;
+  Challenge challenge{.rejection = *rejection,
                       .version = load_le<std::uint16_t>(bytes.data() + 10),
                       .version_min = load_le<std::uint16_t>(bytes.data() + 12),
                       .version_max = load_le<std::uint16_t>(bytes.data() + 14),
@@ -185,7 +185,7 @@ std::optional<Challenge> decode_challenge(std::span<const std::byte, kChallengeB
 
 void encode(const Confirm& confirm, std::span<std::byte, kConfirmBytes> into) {
   std::ranges::fill(into, std::byte{0});
-  store_le(into.data() + 8, static_cast<std::uint16_t>(confirm.refusal));
+  store_le(into.data() + 8, static_cast<std::uint16_t>(confirm.rejection));
   store_about(confirm.about, into.data() + kConfirmAboutAt);
   std::ranges::copy(confirm.proof, into.begin() + kConfirmProofAt);
   seal(into, kConfirmMagic);
@@ -193,10 +193,10 @@ void encode(const Confirm& confirm, std::span<std::byte, kConfirmBytes> into) {
 
 std::optional<Confirm> decode_confirm(std::span<const std::byte, kConfirmBytes> bytes) {
   if (!sealed(bytes, kConfirmMagic)) return std::nullopt;
-  const auto refusal = refusal_of(load_le<std::uint16_t>(bytes.data() + 8));
+  const auto rejection = rejection_of(load_le<std::uint16_t>(bytes.data() + 8));
   const auto about = load_about(bytes.subspan(kConfirmAboutAt, kConfirmProofAt - kConfirmAboutAt));
-  if (!refusal || !about) return std::nullopt;
-  Confirm confirm{.refusal = *refusal, .about = *about};
+  if (!rejection || !about) return std::nullopt;
+  Confirm confirm{.rejection = *rejection, .about = *about};
   std::ranges::copy(bytes.subspan(kConfirmProofAt, kProofBytes), confirm.proof.begin());
   return confirm;
 }

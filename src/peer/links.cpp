@@ -20,11 +20,11 @@ constexpr std::uint32_t kDoublingsMax = 16;
 // What passes by itself, or follows from what an operator has done, is no error of this node: a node that
 // joins dials before it is added, and one that was removed goes on asking. Groups that the cluster got later
 // wait for the nodes that have not opened them.
-obs::Level gravity(Refusal refusal) {
-  if (refusal == Refusal::wrong_group) return obs::Level::info;
+obs::LogLevel gravity(Rejection rejection) {
+  if (rejection == Rejection::wrong_group) return obs::LogLevel::info;
   const bool expected =
-      refusal == Refusal::unknown_node || refusal == Refusal::removed || refusal == Refusal::busy;
-  return expected ? obs::Level::warn : obs::Level::error;
+      rejection == Rejection::unknown_node || rejection == Rejection::removed || rejection == Rejection::busy;
+  return expected ? obs::LogLevel::warn : obs::LogLevel::error;
 }
 
 std::string_view cause_of(Errc reason) {
@@ -50,7 +50,7 @@ Links::Links(io::Env env, obs::LogSource log, LinkOptions options, LinkHandler& 
   ESC_ASSERT(options_.retry_min > 0 && options_.retry_min <= options_.retry_max);
   pieces_.reserve(kMessagesPerSend + kPiecesPerSend);
   channels_.reserve(kChannelsMax);
-  stranger_limiter_.burst = 1;  // a node that was removed comes again and again
+  unknown_peer_limiter_.burst = 1;  // a node that was removed comes again and again
 }
 
 Links::~Links() = default;
@@ -124,7 +124,7 @@ void Links::close_channels(Peer& peer, Errc reason) {
 void Links::close(NodeId node, std::string_view why) {
   Peer* const peer = find(node);
   if (peer == nullptr) return;
-  log_.log_limited(peer->refusal_limiter, obs::Level::info, "peer_link_closing",
+  log_.log_limited(peer->rejection_limiter, obs::LogLevel::info, "peer_link_closing",
                    {{"group", options_.group}, {"peer", node}, {"cause", why}});
   close_channels(*peer, Errc::closed);
 }
@@ -159,10 +159,10 @@ void Links::look_elsewhere(Peer& peer) {
 }
 
 // Doubling with jitter; at once slow when the other side has refused, as that needs an operator.
-void Links::dial_later(Peer& peer, bool refused) {
+void Links::dial_later(Peer& peer, bool rejected) {
   const std::uint32_t doublings = std::min(peer.attempts, kDoublingsMax);
   const Nanos step =
-      refused ? options_.retry_max : std::min(options_.retry_max, options_.retry_min << doublings);
+      rejected ? options_.retry_max : std::min(options_.retry_max, options_.retry_min << doublings);
   ++peer.attempts;
   if (!dials(peer.address.node)) {
     peer.retry_at = env_.clock.now() + options_.ask_every;
@@ -212,18 +212,18 @@ Nanos Links::next_deadline() const {
 
 // --- accepting ---
 
-Refusal Links::judge(const Hello& hello) const {
-  if (common_version(hello, version_min_, options_.version_max) == 0) return Refusal::version;
-  if (hello.cluster_id != options_.cluster_id) return Refusal::cluster;
-  if (hello.to != options_.self) return Refusal::wrong_node;
-  if (hello.group != options_.group) return Refusal::wrong_group;
-  if (std::ranges::find(removed_, hello.from) != removed_.end()) return Refusal::removed;
+Rejection Links::evaluate(const Hello& hello) const {
+  if (common_version(hello, version_min_, options_.version_max) == 0) return Rejection::version;
+  if (hello.cluster_id != options_.cluster_id) return Rejection::cluster;
+  if (hello.to != options_.self) return Rejection::wrong_node;
+  if (hello.group != options_.group) return Rejection::wrong_group;
+  if (std::ranges::find(removed_, hello.from) != removed_.end()) return Rejection::removed;
   const Peer* const peer = find(hello.from);
   // One that is not where it was looked for may dial itself. A connection on its way has found somebody.
   const bool sought = peer != nullptr && peer->astray && peer->active == nullptr && peer->next == nullptr &&
                       (peer->dialling == nullptr || peer->dialling->connecting());
-  if (hello.from >= options_.self && !sought) return Refusal::direction;
-  return peer == nullptr ? Refusal::unknown_node : Refusal::none;
+  if (hello.from >= options_.self && !sought) return Rejection::direction;
+  return peer == nullptr ? Rejection::unknown_node : Rejection::none;
 }
 
 // A link whose other side is gone ends within this time, once something was sent.
@@ -245,39 +245,40 @@ bool Links::lives_elsewhere(Peer& peer) {
 
 void Links::accept(const Hello& hello, io::AcceptedSocket socket) {
   if (shut_down_) return discard_->drop(socket);
-  Refusal refusal = judge(hello);
+  Rejection rejection = evaluate(hello);
   Peer* const known = find(hello.from);
-  const bool itself = refusal == Refusal::none || refusal == Refusal::direction;
-  if (known != nullptr && itself && lives_elsewhere(*known)) refusal = Refusal::twin;
+  const bool itself = rejection == Rejection::none || rejection == Rejection::direction;
+  if (known != nullptr && itself && lives_elsewhere(*known)) rejection = Rejection::twin;
   // It asks why nobody dials it; it is dialled now.
-  if (refusal == Refusal::direction && known != nullptr && !connected(*known)) known->retry_at = 0;
-  tell_refusal(known, hello, refusal);
+  if (rejection == Rejection::direction && known != nullptr && !connected(*known)) known->retry_at = 0;
+  report_rejection(known, hello, rejection);
   Channel* const channel = take_channel();
   if (channel == nullptr) {
-    log_refusal(known, hello.from, Refusal::busy, false, {});
+    log_rejection(known, hello.from, Rejection::busy, false, {});
     return discard_->drop(socket);
   }
-  const bool of_peer = refusal == Refusal::none || refusal == Refusal::twin;
+  const bool of_peer = rejection == Rejection::none || rejection == Rejection::twin;
   // The transport is out of slots: it has closed the socket.
-  if (channel->accept(of_peer ? known : nullptr, hello, socket, refusal) != Errc::ok)
-    log_refusal(known, hello.from, Refusal::busy, false, {});
+  if (channel->accept(of_peer ? known : nullptr, hello, socket, rejection) != Errc::ok)
+    log_rejection(known, hello.from, Rejection::busy, false, {});
 }
 
-void Links::tell_refusal(Peer* peer, const Hello& hello, Refusal refusal) {
-  if (refusal == Refusal::none) return;
+void Links::report_rejection(Peer* peer, const Hello& hello, Rejection rejection) {
+  if (rejection == Rejection::none) return;
   ++stats_.handshake_failures;
   // The channel knows where a twin lives.
-  if (refusal == Refusal::twin || (refusal == Refusal::direction && peer != nullptr)) return;
+  if (rejection == Rejection::twin || (rejection == Rejection::direction && peer != nullptr)) return;
   std::string detail;
-  if (refusal == Refusal::version)
+  if (rejection == Rejection::version)
     detail = "the peer supports protocol versions " + std::to_string(hello.version_min) + " to " +
              std::to_string(hello.version_max);
-  if (refusal == Refusal::wrong_node) detail = "the peer expected node " + std::to_string(hello.to.value());
-  if (refusal == Refusal::wrong_group)
+  if (rejection == Rejection::wrong_node)
+    detail = "the peer expected node " + std::to_string(hello.to.value());
+  if (rejection == Rejection::wrong_group)
     detail = "the peer requested Raft group " + std::to_string(hello.group.value());
   // A node that joins asks why nobody dials it, before it is added. One with this node's own id is a mistake.
-  const bool joins = refusal == Refusal::direction && hello.from > options_.self;
-  log_refusal(peer, hello.from, joins ? Refusal::unknown_node : refusal, false, detail);
+  const bool joins = rejection == Rejection::direction && hello.from > options_.self;
+  log_rejection(peer, hello.from, joins ? Rejection::unknown_node : rejection, false, detail);
 }
 
 // --- links ---
@@ -343,9 +344,9 @@ bool Links::agrees(Peer& peer, const About& theirs) {
   const bool adapts =
       settled ? !theirs.settled : theirs.settled && handler_.on_other_group_count(theirs.groups);
   if (!adapts)
-    log_refusal(&peer, peer.address.node, Refusal::group_count, false,
-                "the peer's cluster was bootstrapped with " + std::to_string(theirs.groups) +
-                    ", this node's cluster with " + std::to_string(options_.groups));
+    log_rejection(&peer, peer.address.node, Rejection::group_count, false,
+                  "the peer's cluster was bootstrapped with " + std::to_string(theirs.groups) +
+                      ", this node's cluster with " + std::to_string(options_.groups));
   return false;
 }
 
@@ -355,9 +356,9 @@ void Links::channel_closed(Channel& channel, Errc reason) {
   if (peer->next == &channel) peer->next = nullptr;
   if (peer->dialling == &channel) {
     peer->dialling = nullptr;
-    if (!channel.refused() && !shut_down_ && !peer->removed) log_unreachable(*peer, reason);
+    if (!channel.rejected() && !shut_down_ && !peer->removed) log_unreachable(*peer, reason);
     if (channel.led_astray()) look_elsewhere(*peer);
-    return dial_later(*peer, channel.refused());
+    return dial_later(*peer, channel.rejected());
   }
   if (peer->active != &channel) return;
   peer->active = nullptr;
@@ -419,27 +420,28 @@ bool Links::stopped() const {
 
 // --- log ---
 
-void Links::log_refusal(Peer* peer, NodeId node, Refusal refusal, bool by_peer, const std::string& detail) {
-  log_.log_limited(peer != nullptr ? peer->refusal_limiter : stranger_limiter_, gravity(refusal),
+void Links::log_rejection(Peer* peer, NodeId node, Rejection rejection, bool by_peer,
+                          const std::string& detail) {
+  log_.log_limited(peer != nullptr ? peer->rejection_limiter : unknown_peer_limiter_, gravity(rejection),
                    "peer_refused",
                    {{"group", options_.group},
                     {"peer", node},
                     {"cluster", std::string_view(options_.cluster_name)},
                     {"refused_by", by_peer ? "peer" : "this node"},
-                    {"cause", cause(refusal)},
+                    {"cause", cause(rejection)},
                     {"detail", std::string_view(detail)},
-                    {"fix", fix(refusal)}});
+                    {"fix", fix(rejection)}});
 }
 
 void Links::log_twin(Peer& peer, const std::string& from) {
-  log_.log_limited(peer.twin_limiter, obs::Level::error, "two_nodes_with_one_id",
+  log_.log_limited(peer.twin_limiter, obs::LogLevel::error, "two_nodes_with_one_id",
                    {{"group", options_.group},
                     {"peer", peer.address.node},
                     {"from", std::string_view(from)},
                     {"cause",
                      "two nodes with this id are running; the first stays connected, and the one at this "
                      "address is rejected"},
-                    {"fix", fix(Refusal::twin)}});
+                    {"fix", fix(Rejection::twin)}});
 }
 
 void Links::log_moved(const Peer& peer) {
@@ -457,7 +459,8 @@ void Links::log_moved(const Peer& peer) {
 
 void Links::log_failed_handshake(Peer* peer, NodeId node, std::string_view what) {
   log_.log_limited(
-      peer != nullptr ? peer->refusal_limiter : stranger_limiter_, obs::Level::error, "peer_handshake_failed",
+      peer != nullptr ? peer->rejection_limiter : unknown_peer_limiter_, obs::LogLevel::error,
+      "peer_handshake_failed",
       {{"group", options_.group},
        {"peer", node},
        {"cause", what},
@@ -466,7 +469,7 @@ void Links::log_failed_handshake(Peer* peer, NodeId node, std::string_view what)
 
 // Once for each outage, whoever dials. It is a warning of group 0 only, which every node has.
 void Links::log_unreachable(Peer& peer, Errc reason) {
-  const obs::Level level = options_.group == GroupId(0) ? obs::Level::warn : obs::Level::info;
+  const obs::LogLevel level = options_.group == RaftGroupId(0) ? obs::LogLevel::warn : obs::LogLevel::info;
   log_.log_limited(peer.outage_limiter, level, "peer_unreachable",
                    {{"group", options_.group},
                     {"peer", peer.address.node},

@@ -152,7 +152,7 @@ void Core::persisted(const WriteMark& mark, Effects& effects) {
   if (newer) durable_hard_state_ = seen;
   // A mark of an earlier epoch says nothing about entries: what it covered may have been truncated
   // and even appended again since. The write that truncated brings its own mark.
-  const bool current = mark.epoch == epoch_ || config_.plant == Plant::stale_mark_counted;
+  const bool current = mark.epoch == epoch_ || config_.injected_bug == InjectedBug::stale_mark_counted;
   const Index upto = std::min(mark.index, log_.last_index());
   const bool progressed = current && upto > durable_;
   if (progressed) {
@@ -277,7 +277,7 @@ void Core::update_deadline() {
     next_deadline_ = election_deadline_;
     return;
   }
-  next_deadline_ = peers_.empty() ? kNever : std::min(heartbeat_deadline_, news_deadline_);
+  next_deadline_ = peers_.empty() ? kNever : std::min(heartbeat_deadline_, update_deadline_);
   if (transfer_to_ != NodeId(0)) next_deadline_ = std::min(next_deadline_, transfer_deadline_);
   const Nanos stall = config_.timeouts.disk_stall;
   if (stall != 0 && !peers_.empty() && transfer_to_ == NodeId(0) && durable_ < log_.last_index())

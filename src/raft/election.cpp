@@ -58,7 +58,7 @@ bool Core::hears_leader() const {
 
 // Raft 5.4.1: the voter's log must not be more complete than the candidate's.
 bool Core::log_is_current(Index last_index, Term last_term) const {
-  if (config_.plant == Plant::vote_without_log_check) return true;
+  if (config_.injected_bug == InjectedBug::vote_without_log_check) return true;
   if (last_term != log_.last_term()) return last_term > log_.last_term();
   return last_index >= log_.last_index();
 }
@@ -68,7 +68,7 @@ void Core::start_pre_vote(Effects& effects) {
   const bool knew_leader = leader_ != NodeId(0);
   leader_ = NodeId(0);
   granted_.clear();
-  refused_.clear();
+  rejected_.clear();
   ++pre_vote_rounds_;
   const Nanos interval = config_.timeouts.heartbeat_interval;
   election_timeout_ = prng_.between(interval, 2 * interval);
@@ -93,7 +93,7 @@ void Core::start_campaign(bool transfer, Effects& effects) {
   set_hard_state({hard_state_.term.next(), config_.node}, effects);
   election_timeout_ = 0;
   reset_election_deadline();
-  if (config_.plant == Plant::vote_before_durable) {
+  if (config_.injected_bug == InjectedBug::vote_before_durable) {
     votes_requested_ = true;
     request_votes(false, transfer, effects);
     count_votes(effects);
@@ -120,8 +120,8 @@ void Core::on_vote_request(const Message& message, const VoteRequest& request, E
     // lower id yields; the other refuses, unless it has been refused itself or in a later round.
     const bool rival = role_ == Role::pre_candidate && message.term == hard_state_.term.next();
     const bool log_equal = request.last_index == log_.last_index() && request.last_term == log_.last_term();
-    const bool refused_us = std::find(refused_.begin(), refused_.end(), message.from) != refused_.end();
-    const bool hopeful = pre_vote_rounds_ <= 1 && !refused_us;
+    const bool rejected_us = std::find(rejected_.begin(), rejected_.end(), message.from) != rejected_.end();
+    const bool hopeful = pre_vote_rounds_ <= 1 && !rejected_us;
     if (granted && rival && log_equal && message.from < config_.node && hopeful) granted = false;
     if (granted && rival && (!log_equal || message.from > config_.node)) {
       role_ = Role::follower;
@@ -151,7 +151,8 @@ void Core::on_vote_request(const Message& message, const VoteRequest& request, E
 
 void Core::on_vote_reply(const Message& message, const VoteReply& reply, Effects& effects) {
   if (!reply.granted) {
-    if (reply.pre_vote && role_ == Role::pre_candidate && !refused_.full()) refused_.push_back(message.from);
+    if (reply.pre_vote && role_ == Role::pre_candidate && !rejected_.full())
+      rejected_.push_back(message.from);
     return;
   }
   const bool expected = reply.pre_vote
@@ -165,8 +166,8 @@ void Core::on_vote_reply(const Message& message, const VoteReply& reply, Effects
 
 void Core::count_votes(Effects& effects) {
   const bool pre_vote = role_ == Role::pre_candidate;
-  const bool own_vote =
-      pre_vote || durable_hard_state_ == hard_state_ || config_.plant == Plant::vote_before_durable;
+  const bool own_vote = pre_vote || durable_hard_state_ == hard_state_ ||
+                        config_.injected_bug == InjectedBug::vote_before_durable;
   const std::size_t votes =
       granted_.size() + (own_vote && configurations_.current().is_voter(config_.node) ? 1 : 0);
   if (votes < configurations_.current().majority()) return;
@@ -178,7 +179,8 @@ void Core::count_votes(Effects& effects) {
 // Something of our own became durable while we do not lead: votes may go out or count now.
 void Core::on_own_state_durable(Effects& effects) {
   if (role_ == Role::pre_candidate) return count_votes(effects);
-  const bool vote_durable = durable_hard_state_ == hard_state_ || config_.plant == Plant::vote_before_durable;
+  const bool vote_durable =
+      durable_hard_state_ == hard_state_ || config_.injected_bug == InjectedBug::vote_before_durable;
   if (vote_reply_pending_ != NodeId(0) && vote_durable) {
     ESC_ASSERT(vote_reply_pending_ == hard_state_.vote);
     send(vote_reply_pending_, hard_state_.term, VoteReply{.pre_vote = false, .granted = true}, effects);
@@ -210,7 +212,7 @@ void Core::become_leader(Effects& effects) {
   peers_.clear();
   rebuild_peers();
   heartbeat_deadline_ = now_ + config_.timeouts.heartbeat_interval;
-  news_deadline_ = kNever;
+  update_deadline_ = kNever;
   quorum_check_after_ = now_ + config_.timeouts.election_timeout_max;
   // Raft 8 and 5.4.2: entries of earlier terms are committed through the first one of ours.
   term_start_ = append_own(EntryKind::noop, 1, config_.limits.entry_bytes_estimate, effects);

@@ -21,7 +21,7 @@ void Core::follow(const Message& message, Effects& effects) {
 // What the leader may count: durable here, equal to its log, and with its term on our disk too. A
 // node that could forget the term could also acknowledge an earlier leader after a restart.
 Index Core::durable_for_leader() const {
-  if (config_.plant == Plant::ack_before_durable) return verified_;
+  if (config_.injected_bug == InjectedBug::ack_before_durable) return verified_;
   if (durable_hard_state_.term != hard_state_.term) return Index(0);
   return std::min(durable_, verified_);
 }
@@ -68,7 +68,8 @@ void Core::on_append(const Message& message, const AppendEntries& append, Effect
   // The committed prefix is equal by leader completeness; only what is beyond it needs more than a look.
   if (last <= commit_) return acknowledge(append.round, effects);
   if (append.prev_index < commit_) return accept_entries(message, append, commit_, effects);
-  const bool unchecked = config_.plant == Plant::prefix_unchecked && append.prev_index <= log_.last_index();
+  const bool unchecked =
+      config_.injected_bug == InjectedBug::prefix_unchecked && append.prev_index <= log_.last_index();
   if (!log_.matches(append.prev_index, append.prev_term) && !unchecked) {
     return reject_append(message, append, effects);
   }
@@ -105,7 +106,7 @@ void Core::accept_entries(const Message& message, const AppendEntries& append, I
     have = std::min(last, log_.run_end(have.next()));
   }
   const bool conflict = have < last && have < log_.last_index();
-  if (conflict && config_.plant == Plant::conflict_off_by_one) have = have.next();
+  if (conflict && config_.injected_bug == InjectedBug::conflict_off_by_one) have = have.next();
   if (have < last) {
     if (term < log_.term_at(have)) return;  // nonsense: terms never fall along a log
     if (append.configuration && configurations_.full())
@@ -131,8 +132,8 @@ void Core::accept_entries(const Message& message, const AppendEntries& append, I
   verified_ = std::max(verified_, last);
   commit_to(std::min(append.commit, verified_), effects);
   // What has to be written is acknowledged once it is durable; the heartbeats tell what has arrived.
-  const bool answer_now = have >= last || config_.plant == Plant::ack_before_durable;
-  if (answer_now && message.from == leader_) acknowledge(append.round, effects);
+  const bool respond_now = have >= last || config_.injected_bug == InjectedBug::ack_before_durable;
+  if (respond_now && message.from == leader_) acknowledge(append.round, effects);
 }
 
 void Core::on_heartbeat(const Message& message, const Heartbeat& heartbeat, Effects& effects) {

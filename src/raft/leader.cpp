@@ -16,7 +16,7 @@ constexpr std::uint64_t kSnapshotRepeatRounds = 4;
 constexpr Nanos kSilence = 20 * kMillisecond;
 // Followers hear of a commit with the next entries. When none come for so long, a heartbeat tells them:
 // clients ask any node for a topic that they have just created.
-constexpr Nanos kCommitNews = 2 * kMillisecond;
+constexpr Nanos kCommitUpdate = 2 * kMillisecond;
 
 // The voter to which the leader has sent the most entries; null if no voter is being replicated to.
 const Progress* voter_furthest_ahead(const auto& peers, const Configuration& configuration) {
@@ -44,7 +44,8 @@ void Core::rebuild_peers() {
   for (std::size_t i = peers_.size(); i-- > 0;) {
     const Progress& peer = peers_[i];
     const bool same = configuration.incarnation_of(peer.node) == peer.incarnation;
-    if (!configuration.contains(peer.node) || (!same && config_.plant != Plant::progress_outlives_disk))
+    if (!configuration.contains(peer.node) ||
+        (!same && config_.injected_bug != InjectedBug::progress_outlives_disk))
       peers_.erase_at(i);
   }
   const auto add = [this, &configuration](NodeId node) {
@@ -77,7 +78,7 @@ void Core::leader_tick(Effects& effects) {
   if (now_ >= heartbeat_deadline_) {
     transfer_sent_ = false;  // TimeoutNow may have been lost
     broadcast_heartbeat(effects);
-  } else if (now_ >= news_deadline_) {
+  } else if (now_ >= update_deadline_) {
     send_heartbeats(effects);
   }
   check_disk_stall(effects);
@@ -93,7 +94,7 @@ void Core::broadcast_heartbeat(Effects& effects) {
 
 // Of the present round: what a peer answers says nothing new about messages that were lost.
 void Core::send_heartbeats(Effects& effects) {
-  news_deadline_ = kNever;
+  update_deadline_ = kNever;
   for (const Progress& peer : peers_) {
     send(peer.node, hard_state_.term, Heartbeat{.commit = commit_, .round = round_}, effects);
   }
@@ -244,14 +245,14 @@ void Core::advance_commit(Effects& effects) {
   VoterValues reached;
   for (const NodeId voter : configuration.voters) {
     if (voter == config_.node) {
-      const bool planted = config_.plant == Plant::ack_before_durable;
-      reached.push_back((planted ? log_.last_index() : durable_).value());
+      const bool is_injected = config_.injected_bug == InjectedBug::ack_before_durable;
+      reached.push_back((is_injected ? log_.last_index() : durable_).value());
     } else {
       const Progress* peer = find_peer(voter);
       reached.push_back(peer == nullptr ? 0 : peer->match.value());
     }
   }
-  if (config_.plant == Plant::learner_counted) {
+  if (config_.injected_bug == InjectedBug::learner_counted) {
     for (const NodeId learner : configuration.learners) {
       const Progress* peer = find_peer(learner);
       if (peer != nullptr && !reached.full()) reached.push_back(peer->match.value());
@@ -259,9 +260,9 @@ void Core::advance_commit(Effects& effects) {
   }
   const Index agreed(majority_value(reached));
   if (agreed <= commit_) return;
-  if (agreed < term_start_ && config_.plant != Plant::old_term_commit) return;
+  if (agreed < term_start_ && config_.injected_bug != InjectedBug::old_term_commit) return;
   commit_to(agreed, effects);
-  news_deadline_ = commit_ == log_.last_index() ? now_ + kCommitNews : kNever;
+  update_deadline_ = commit_ == log_.last_index() ? now_ + kCommitUpdate : kNever;
   step_down_if_removed(effects);
 }
 

@@ -28,17 +28,17 @@ CatalogChange Catalog::apply(Index index, ByteView command) {
   applied_ = index;
   std::optional<CatalogCommand> known = decode_catalog_command(command);
   if (!known) return {.unknown = true};
-  return std::visit([this](auto& each) { return carry_out(std::move(each)); }, *known);
+  return std::visit([this](auto& each) { return apply_change(std::move(each)); }, *known);
 }
 
-CatalogChange Catalog::carry_out(CreateTopic command) {
+CatalogChange Catalog::apply_change(CreateTopic command) {
   if (find(command.topic.name) != nullptr || find(command.topic.id) != nullptr) return {};
   CatalogChange change{.topic = command.topic.name};
   add(std::move(command.topic));
   return change;
 }
 
-CatalogChange Catalog::carry_out(const DeleteTopic& command) {
+CatalogChange Catalog::apply_change(const DeleteTopic& command) {
   Topic* const topic = known(command.topic);
   if (topic == nullptr) return {};
   partition_count_ -= topic->partitions.size();
@@ -49,7 +49,7 @@ CatalogChange Catalog::carry_out(const DeleteTopic& command) {
   return change;
 }
 
-CatalogChange Catalog::carry_out(const AddPartitions& command) {
+CatalogChange Catalog::apply_change(const AddPartitions& command) {
   Topic* const topic = known(command.topic);
   if (topic == nullptr) return {};
   for (const PartitionAssignment& assignment : command.added) {
@@ -60,28 +60,29 @@ CatalogChange Catalog::carry_out(const AddPartitions& command) {
   return {.topic = topic->name};
 }
 
-CatalogChange Catalog::carry_out(SetOverrides command) {
+CatalogChange Catalog::apply_change(SetOverrides command) {
   Topic* const topic = known(command.topic);
   if (topic == nullptr) return {};
   topic->overrides = std::move(command.overrides);
   return {.topic = topic->name};
 }
 
-CatalogChange Catalog::carry_out(SetNodes command) {
+CatalogChange Catalog::apply_change(SetNodes command) {
   nodes_ = std::move(command.nodes);
   return {.nodes = true};
 }
 
-CatalogChange Catalog::carry_out(SetLeaderOrder command) {
-  const auto place = std::ranges::lower_bound(leader_orders_, command.order.group, {}, &LeaderOrder::group);
-  if (place != leader_orders_.end() && place->group == command.order.group)
+CatalogChange Catalog::apply_change(SetLeaderPreference command) {
+  const auto place =
+      std::ranges::lower_bound(leader_preferences_, command.order.group, {}, &LeaderPreference::group);
+  if (place != leader_preferences_.end() && place->group == command.order.group)
     *place = std::move(command.order);
   else
-    leader_orders_.insert(place, std::move(command.order));
-  return {.leader_orders = true};
+    leader_preferences_.insert(place, std::move(command.order));
+  return {.leader_preferences = true};
 }
 
-CatalogChange Catalog::carry_out(SetSettings command) {
+CatalogChange Catalog::apply_change(SetSettings command) {
   const bool of_nodes = command.owner.type == SettingsOwner::kNode;
   if (command.settings.empty())
     settings_.erase(command.owner);
@@ -90,42 +91,42 @@ CatalogChange Catalog::carry_out(SetSettings command) {
   return {.node_settings = of_nodes};
 }
 
-CatalogChange Catalog::carry_out(const SetGroupCount& command) {
+CatalogChange Catalog::apply_change(const SetRaftGroupCount& command) {
   groups_ = command.count;
   return {};
 }
 
-CatalogChange Catalog::carry_out(SetUser command) {
+CatalogChange Catalog::apply_change(SetUser command) {
   std::string name = command.user.name;
   CatalogChange change{.users = true, .principals = {principal_of(name)}};
   users_.insert_or_assign(std::move(name), std::move(command.user));
   return change;
 }
 
-CatalogChange Catalog::carry_out(const DeleteUser& command) {
+CatalogChange Catalog::apply_change(const DeleteUser& command) {
   if (users_.erase(command.name) == 0) return {};
   return {.users = true, .principals = {principal_of(command.name)}};
 }
 
-CatalogChange Catalog::carry_out(ChangeRules command) {
+CatalogChange Catalog::apply_change(ChangeAcls command) {
   CatalogChange change;
-  for (const auth::Rule& rule : command.removed) {
+  for (const auth::Acl& rule : command.removed) {
     const auto known = rules_.find(rule.principal);
     if (known == rules_.end() || known->second.erase(rule) == 0) continue;
-    --rule_count_;
+    --acl_count_;
     change.principals.insert(rule.principal);
     if (known->second.empty()) rules_.erase(known);
   }
-  for (auth::Rule& rule : command.added) {
+  for (auth::Acl& rule : command.added) {
     std::string principal = rule.principal;
     if (!rules_[principal].insert(std::move(rule)).second) continue;
-    ++rule_count_;
+    ++acl_count_;
     change.principals.insert(std::move(principal));
   }
   return change;
 }
 
-CatalogChange Catalog::carry_out(SetQuota command) {
+CatalogChange Catalog::apply_change(SetQuota command) {
   if (command.values.empty())
     quotas_.erase(command.entity);
   else
@@ -133,11 +134,11 @@ CatalogChange Catalog::carry_out(SetQuota command) {
   return {.quotas = true};
 }
 
-CatalogChange Catalog::carry_out(SetUserOfLevel4 command) {
-  return carry_out(SetUser{std::move(command.user)});
+CatalogChange Catalog::apply_change(SetUserOfLevel4 command) {
+  return apply_change(SetUser{std::move(command.user)});
 }
 
-CatalogChange Catalog::carry_out(SetLogouts command) {
+CatalogChange Catalog::apply_change(SetLogouts command) {
   std::erase_if(logouts_, [&](const auto& each) { return each.second.is_obsolete(command.expired_before); });
   logouts_.insert_or_assign(std::move(command.user), std::move(command.logouts));
   return {};
@@ -163,7 +164,7 @@ void Catalog::save(std::vector<std::byte>& out) const {
   });
   const bool of_level_3 = !users_.empty() || !rules_.empty() || !quotas_.empty();
   const bool of_level_2 =
-      !leader_orders_.empty() || !settings_.empty() || groups_ != GroupCount() || of_level_3;
+      !leader_preferences_.empty() || !settings_.empty() || groups_ != RaftGroupCount() || of_level_3;
   const bool with_nodes = !nodes_.nodes.empty() || of_level_2;
   writer.number(of_level_4   ? kStateVersionOfLevel4
                 : of_level_3 ? kStateVersionOfLevel3
@@ -176,15 +177,15 @@ void Catalog::save(std::vector<std::byte>& out) const {
   for (const auto& [name, topic] : topics_) write_fields(writer, topic);
   if (with_nodes) write_fields(writer, nodes_);
   if (!of_level_2) return;
-  write_fields(writer, leader_orders_);
+  write_fields(writer, leader_preferences_);
   write_fields(writer, settings_);
   write_fields(writer, groups_);
   if (!of_level_3) return;
   writer.number(static_cast<std::uint32_t>(users_.size()));
   for (const auto& [name, user] : users_) write_fields(writer, user);
-  writer.number(static_cast<std::uint32_t>(rule_count_));
+  writer.number(static_cast<std::uint32_t>(acl_count_));
   for (const auto& [principal, rules] : rules_)
-    for (const auth::Rule& rule : rules) write_fields(writer, rule);
+    for (const auth::Acl& rule : rules) write_fields(writer, rule);
   write_fields(writer, quotas_);
   if (!of_level_4) return;
   for (const auto& [name, user] : users_) {
@@ -204,31 +205,31 @@ Status Catalog::load(ByteView state) {
   topics_.clear();
   names_.clear();
   partition_count_ = 0;
-  groups_used_ = GroupId(0);
+  groups_used_ = RaftGroupId(0);
   applied_ = read_fields<Index>(reader);
   const auto next = read_fields<PartitionId>(reader);
   for (std::uint32_t topics = reader.count(1); topics > 0 && !reader.failed(); --topics)
     add(read_fields<Topic>(reader));
   next_partition_id_ = std::max(next_partition_id_, next);
   nodes_ = {};
-  leader_orders_.clear();
+  leader_preferences_.clear();
   settings_.clear();
   groups_ = {};
   users_.clear();
   logouts_.clear();
   rules_.clear();
-  rule_count_ = 0;
+  acl_count_ = 0;
   quotas_.clear();
   if (version >= kStateVersionWithNodes) nodes_ = read_fields<NodeList>(reader);
   if (version >= kStateVersionOfLevel2) {
-    leader_orders_ = read_fields<std::vector<LeaderOrder>>(reader);
+    leader_preferences_ = read_fields<std::vector<LeaderPreference>>(reader);
     for (auto& each : read_fields<std::vector<std::pair<SettingsOwner, Settings>>>(reader))
       settings_.insert(std::move(each));
-    groups_ = read_fields<GroupCount>(reader);
+    groups_ = read_fields<RaftGroupCount>(reader);
   }
   if (version >= kStateVersionOfLevel3) {
-    for (auto& user : read_fields<std::vector<User>>(reader)) carry_out(SetUser{std::move(user)});
-    carry_out(ChangeRules{.removed = {}, .added = read_fields<std::vector<auth::Rule>>(reader)});
+    for (auto& user : read_fields<std::vector<User>>(reader)) apply_change(SetUser{std::move(user)});
+    apply_change(ChangeAcls{.removed = {}, .added = read_fields<std::vector<auth::Acl>>(reader)});
     for (auto& each : read_fields<std::vector<std::pair<QuotaEntity, QuotaValues>>>(reader))
       quotas_.insert(std::move(each));
   }
@@ -261,8 +262,8 @@ const Logouts& Catalog::logouts_of(std::string_view user) const {
   return found == logouts_.end() ? kNone : found->second;
 }
 
-const std::set<auth::Rule>& Catalog::rules_of(std::string_view principal) const {
-  static const std::set<auth::Rule> kNone;
+const std::set<auth::Acl>& Catalog::rules_of(std::string_view principal) const {
+  static const std::set<auth::Acl> kNone;
   const auto found = rules_.find(principal);
   return found == rules_.end() ? kNone : found->second;
 }

@@ -38,7 +38,7 @@ std::vector<std::byte> encode_log_start(Offset start) {
   return body_of([&](ByteWriter& writer) { writer.number(start.value()); });
 }
 
-std::vector<std::byte> encode_level(Level level) {
+std::vector<std::byte> encode_level(FeatureLevel level) {
   return body_of([&](ByteWriter& writer) { writer.number(level.value()); });
 }
 
@@ -89,8 +89,8 @@ std::optional<Offset> decode_log_start(ByteView body) {
   return start;
 }
 
-Level decode_level(ByteView body) {
-  return Level(ByteReader(body).number<std::uint16_t>());
+FeatureLevel decode_level(ByteView body) {
+  return FeatureLevel(ByteReader(body).number<std::uint16_t>());
 }
 
 std::optional<ProducerBatch> decode_sequence(PartitionId partition, ByteView body) {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "group_parts.h"
+#include "raft_group_parts.h"
 
 namespace esc::replica {
 namespace {
@@ -16,16 +16,16 @@ constexpr std::uint64_t kEntriesBehindMax = 1024;
 }  // namespace
 
 void Leadership::change(const raft::LeadershipChange& change) {
-  GroupContext& context = parts_.context;
+  RaftGroupContext& context = parts_.context;
   // Also a leader whose no-op is not committed yet has an open frame and followers to forget about.
   if (change.stepped_down || (parts_.leading && !change.is_leader)) lose();
   if (change.is_leader) {
     noop_term_ = change.term;
     noop_index_ = change.noop_index;
     balance_at_ = 0;
-    if (context.planted(Plant::leads_before_noop)) parts_.leading = true;
+    if (context.is_injected(InjectedBug::leads_before_noop)) parts_.leading = true;
   }
-  const GroupId group = context.options.id;
+  const RaftGroupId group = context.options.id;
   context.logger.info("group_leader", {{"group", group}, {"term", change.term}, {"leader", change.leader}});
   context.listener.on_leader_changed(group, change.leader, change.term);
 }
@@ -35,8 +35,8 @@ void Leadership::committed(Index index) {
   noop_index_ = Index(0);
   parts_.leading = true;
   parts_.participant.begin_leadership();
-  const GroupContext& context = parts_.context;
-  const GroupId group = context.options.id;
+  const RaftGroupContext& context = parts_.context;
+  const RaftGroupId group = context.options.id;
   context.logger.info("group_leading", {{"group", group}, {"term", noop_term_}, {"commit", index}});
   context.listener.on_leading(group, noop_term_);
 }
@@ -47,18 +47,19 @@ void Leadership::set_catalog_current(bool current) {
 }
 
 void Leadership::lose() {
-  const GroupContext& context = parts_.context;
+  const RaftGroupContext& context = parts_.context;
   parts_.leading = false;
   noop_index_ = Index(0);
   parts_.proposals.lose_leadership();
-  parts_.memories.lose_leadership();
+  parts_.derived_state.lose_leadership();
   parts_.participant.lose_leadership();
   // Uncommitted batches hold no offsets except at a leader.
-  if (!context.planted(Plant::offsets_kept_at_step_down))
-    parts_.tails.take_back(std::max(parts_.machine.next_serial(), parts_.ring.entry_front()));
+  if (!context.is_injected(InjectedBug::offsets_kept_at_step_down))
+    parts_.tail_cache.take_back(std::max(parts_.machine.next_serial(), parts_.ring.entry_front()));
   parts_.log.drop_open();
   if (parts_.peers != nullptr) parts_.peers->forget_entries();
-  parts_.waiters.fail(context.planted(Plant::waiters_done_at_step_down) ? Errc::ok : Errc::not_leader);
+  parts_.waiters.fail(context.is_injected(InjectedBug::waiters_done_at_step_down) ? Errc::ok
+                                                                                  : Errc::not_leader);
   parts_.expiry.lose_leadership();
   for (Partition* partition : parts_.partitions.list()) partition->notify(0, Errc::not_leader);
 }
@@ -82,7 +83,7 @@ NodeId Leadership::preferred() const {
 }
 
 void Leadership::balance(Nanos now) {
-  const GroupOptions& options = parts_.context.options;
+  const RaftGroupOptions& options = parts_.context.options;
   hurried_ = hurried_ && parts_.leading;
   const bool due = options.rebalance_after != 0 || hurried_;
   if (!parts_.leading || parts_.context.shutting_down || !due || handing_over()) return;
@@ -121,8 +122,8 @@ void Leadership::transfer_ended(bool done) {
   balance_pause_ = done ? 0 : std::min(kPauseMax, longer);
 }
 
-void Leadership::judge_fitness(Nanos now) {
-  const GroupContext& context = parts_.context;
+void Leadership::evaluate_fitness(Nanos now) {
+  const RaftGroupContext& context = parts_.context;
   const bool full = parts_.segments.disk_full() || parts_.log.disk_is_short();
   const bool needed = now - parts_.peers->leader_heard_at() >= kFullLeadsAfter;
   // Who is to leave the cluster may still be elected, and hands over at once: it may be the only one that has

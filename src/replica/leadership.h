@@ -13,11 +13,11 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct RaftGroupParts;
 
 class Leadership {
  public:
-  explicit Leadership(GroupParts& parts) : parts_(parts) {}
+  explicit Leadership(RaftGroupParts& parts) : parts_(parts) {}
 
   void change(const raft::LeadershipChange& change);
   void committed(Index index);
@@ -36,7 +36,7 @@ class Leadership {
   void transfer_ended(bool done);
   // A node whose disk is full does not lead as long as somebody else does: producers would be refused. When
   // nobody else can it does, or nothing could be deleted any more.
-  void judge_fitness(Nanos now);
+  void evaluate_fitness(Nanos now);
 
   // --- the end of the process ---------------------------------------------------------------------------
 
@@ -47,7 +47,7 @@ class Leadership {
  private:
   [[nodiscard]] bool stays(NodeId node) const;
 
-  GroupParts& parts_;
+  RaftGroupParts& parts_;
   Term noop_term_;
   Index noop_index_;  // it leads when this is committed
   bool catalog_current_ = true;

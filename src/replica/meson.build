@@ -1,18 +1,18 @@
 module_sources = files(
-    'catalog.cpp', 'catalog_command.cpp', 'commands.cpp', 'group.cpp', 'group_parts.cpp', 'group_state.cpp', 'leadership.cpp', 'proposals.cpp', 'recovery.cpp',
+    'catalog.cpp', 'catalog_command.cpp', 'commands.cpp', 'raft_group.cpp', 'raft_group_parts.cpp', 'raft_group_state.cpp', 'leadership.cpp', 'proposals.cpp', 'recovery.cpp',
     'state_machine.cpp', 'timekeeper.cpp', 'waiters.cpp',
     'log/checkpoint_format.cpp', 'log/checkpointer.cpp', 'log/file_saver.cpp', 'log/frame_ring.cpp', 'log/readable.cpp',
     'log/replicated_log.cpp', 'log/replicated_log_core.cpp', 'log/state_file.cpp', 'log/state_format.cpp', 'log/state_saver.cpp',
     'partitions/compactor.cpp', 'partitions/expiry.cpp', 'partitions/partition.cpp', 'partitions/partition_set.cpp',
-    'partitions/scrub.cpp', 'partitions/segment_writer.cpp', 'partitions/tails.cpp',
-    'memory/deduper.cpp', 'memory/event_ids.cpp', 'memory/id_files.cpp', 'memory/memories.cpp',
+    'partitions/scrub.cpp', 'partitions/segment_writer.cpp', 'partitions/tail_cache.cpp',
+    'memory/deduper.cpp', 'memory/event_ids.cpp', 'memory/id_files.cpp', 'memory/derived_state.cpp',
     'memory/producer_map.cpp', 'memory/producer_state.cpp', 'memory/producer_table.cpp', 'memory/producers.cpp',
-    'members/admission.cpp', 'members/forced_seat.cpp', 'members/incarnation_file.cpp', 'members/membership.cpp',
+    'members/admission.cpp', 'members/forced_reconfiguration.cpp', 'members/incarnation_file.cpp', 'members/membership.cpp',
     'members/payload_parts.cpp', 'members/peer_sender.cpp', 'members/peers.cpp', 'members/quarantine.cpp',
     'members/repair.cpp', 'members/starts.cpp',
     'snapshot/snapshot_fetch.cpp', 'snapshot/snapshot_messages.cpp', 'snapshot/snapshot_source.cpp',
     'snapshot/snapshots.cpp',
-    'transactions/leader_shares.cpp', 'transactions/shares.cpp',
+    'transactions/leader_branches.cpp', 'transactions/branches.cpp',
 )
 module_needs = ['base', 'obs', 'raft', 'wire', 'logfmt', 'dedup', 'auth', 'io', 'wal', 'store', 'peer', 'txn']
 module_deps = [dep_fmt]

@@ -5,13 +5,13 @@
 
 #include "commands.h"
 #include "esc/wire/record_batch.h"
-#include "group_state.h"
 #include "log/checkpointer.h"
+#include "raft_group_state.h"
 
 namespace esc::replica {
 
 Errc Proposals::accepting() const {
-  if (const Errc code = refusal(); code != Errc::ok) return code;
+  if (const Errc code = rejection(); code != Errc::ok) return code;
   if (group_.segments.disk_full()) return Errc::no_space;
   // At its own limit the log waits for the checkpoint that makes room.
   if (group_.log.disk_is_short())
@@ -19,7 +19,7 @@ Errc Proposals::accepting() const {
   return Errc::ok;
 }
 
-Errc Proposals::refusal() const {
+Errc Proposals::rejection() const {
   if (group_.context.failed) return Errc::io_error;
   return group_.leading && !group_.context.shutting_down ? Errc::ok : Errc::not_leader;
 }
@@ -32,43 +32,44 @@ std::expected<Appended, Errc> Proposals::append_batch(Partition& partition, Byte
   if (partition.deleted()) return std::unexpected(Errc::not_found);
   auto sequenced = producer_batch(partition.id(), batch);
   if (sequenced) {
-    const auto repeated = answer_repeated(*sequenced, writer);
+    const auto repeated = respond_to_repeated(*sequenced, writer);
     if (!repeated) return std::unexpected(repeated.error());
     if (*repeated) return **repeated;
   }
   if (const Errc code = waits_for_transaction(partition, ids, writer); code != Errc::ok)
     return std::unexpected(code);
-  const auto share = writer != nullptr ? enter(*writer, *sequenced, ids) : Index(0);
-  if (!share) return std::unexpected(share.error());
+  const auto branch = writer != nullptr ? enter(*writer, *sequenced, ids) : Index(0);
+  if (!branch) return std::unexpected(branch.error());
   confirm_clock(partition, batch, max_timestamp);
-  const auto sifted = group_.memories.ids().sift(partition, batch, ids);
+  const auto sifted = group_.derived_state.ids().sift(partition, batch, ids);
   if (!sifted) return std::unexpected(sifted.error());
-  GroupStats& stats = group_.context.stats;
+  RaftGroupStats& stats = group_.context.stats;
   stats.event_ids_looked_up += ids.ids.size();
   stats.event_ids_seen_before += sifted->duplicates;
   if (sifted->batch.empty()) {
-    auto answer = answer_dropped(partition, *sifted, sequenced ? &*sequenced : nullptr);
-    if (answer) answer->share = *share;
+    auto answer = respond_to_dropped(partition, *sifted, sequenced ? &*sequenced : nullptr);
+    if (answer) answer->branch = *branch;
     return answer;
   }
   if (sifted->batch.data() != batch.data()) max_timestamp.reset();  // that of what is left is in its header
   const auto serial = write(partition, *sifted, ids, max_timestamp);
   if (!serial) {
-    group_.memories.ids().take_back(partition, ids);
+    group_.derived_state.ids().take_back(partition, ids);
     return std::unexpected(serial.error());
   }
   const EntryRecord& record = group_.ring.entry(*serial);
   if (sequenced) {
     place(*sequenced, record);
-    group_.memories.producers().appended(*sequenced);
+    group_.derived_state.producers().appended(*sequenced);
   }
   if (writer != nullptr)
-    group_.participant.wrote(*writer, partition, ids.ids.empty() ? ids.ids : group_.memories.ids().kept());
+    group_.participant.wrote(*writer, partition,
+                             ids.ids.empty() ? ids.ids : group_.derived_state.ids().kept());
   group_.log.count_events(static_cast<std::uint32_t>(record.last_offset.next() - record.base_offset));
   ++stats.batches_appended;
   stats.bytes_appended += sifted->batch.size();
   const WallMs append_time = partition.log_append_time() ? record.max_timestamp : -1;
-  return Appended{record.index, record.base_offset, false, sifted->duplicates, append_time, *share};
+  return Appended{record.index, record.base_offset, false, sifted->duplicates, append_time, *branch};
 }
 
 // An event whose id is in another open transaction is a duplicate only if that one commits.
@@ -77,10 +78,10 @@ Errc Proposals::waits_for_transaction(const Partition& partition, const BatchIds
   if (writer != nullptr && group_.participant.holds_up(*writer)) return Errc::timeout;
   const PartitionIds* const known = partition.memory().ids.get();
   if (known == nullptr || known->undecided.empty()) return Errc::ok;
-  const Index own = writer != nullptr ? group_.participant.share_of(*writer) : Index(0);
+  const Index own = writer != nullptr ? group_.participant.branch_of(*writer) : Index(0);
   const auto is_anothers = [&](dedup::Id id) {
-    const auto share = id.none() ? std::nullopt : known->undecided.find(id);
-    return share && static_cast<std::uint64_t>(share->value()) != own.value();
+    const auto branch = id.none() ? std::nullopt : known->undecided.find(id);
+    return branch && static_cast<std::uint64_t>(branch->value()) != own.value();
   };
   return std::ranges::any_of(ids.ids, is_anothers) ? Errc::already_exists : Errc::ok;
 }
@@ -91,7 +92,7 @@ std::expected<Index, Errc> Proposals::enter(const txn::Writer& writer, const Pro
                                             const BatchIds& ids) {
   const bool in_the_middle = (writer.second_version && batch.batch.first_sequence != 0) ||
                              group_.participant.has_written(writer, batch.key.partition);
-  if (in_the_middle && !group_.memories.producers().knows(batch.key))
+  if (in_the_middle && !group_.derived_state.producers().knows(batch.key))
     return std::unexpected(Errc::out_of_order);
   if (!group_.participant.admits_ids(writer, ids.ids.size())) return std::unexpected(Errc::no_space);
   return group_.participant.enter(writer);
@@ -105,23 +106,23 @@ void Proposals::confirm_clock(const Partition& partition, ByteView batch,
   group_.context.clock.confirm(max_timestamp.value_or(view ? view->max_timestamp() : -1), group_.context.now);
 }
 
-std::expected<std::optional<Appended>, Errc> Proposals::answer_repeated(const ProducerBatch& batch,
-                                                                        const txn::Writer* writer) {
-  const ProducerVerdict verdict = group_.memories.producers().judge(batch);
+std::expected<std::optional<Appended>, Errc> Proposals::respond_to_repeated(const ProducerBatch& batch,
+                                                                            const txn::Writer* writer) {
+  const ProducerVerdict verdict = group_.derived_state.producers().evaluate(batch);
   switch (verdict.code) {
     case Errc::ok: return std::nullopt;
     case Errc::busy: return std::unexpected(Errc::busy);
     case Errc::already_exists: {
       // The original counts only while its share is open.
-      const Index share = writer != nullptr ? group_.participant.share_of(*writer) : Index(0);
-      if (writer != nullptr && (share == Index(0) || verdict.original->index < share))
+      const Index branch = writer != nullptr ? group_.participant.branch_of(*writer) : Index(0);
+      if (writer != nullptr && (branch == Index(0) || verdict.original->index < branch))
         return std::unexpected(Errc::stale_epoch);
       ++group_.context.stats.duplicate_batches;
-      const bool early = group_.context.planted(Plant::duplicate_without_commit);
+      const bool early = group_.context.is_injected(InjectedBug::duplicate_without_commit);
       return Appended{.index = early ? group_.commit : verdict.original->index,
                       .base_offset = verdict.original->base_offset,
                       .duplicate = true,
-                      .share = share};
+                      .branch = branch};
     }
     default: ++group_.context.stats.sequence_errors; return std::unexpected(verdict.code);
   }
@@ -129,12 +130,13 @@ std::expected<std::optional<Appended>, Errc> Proposals::answer_repeated(const Pr
 
 // Every record is a duplicate. An idempotent producer's sequence advances all the same, or its next batch
 // would be out of order.
-std::expected<Appended, Errc> Proposals::answer_dropped(Partition& partition, const Sifted& sifted,
-                                                        const ProducerBatch* sequenced) {
+std::expected<Appended, Errc> Proposals::respond_to_dropped(Partition& partition,
+                                                            const DeduplicatedBatch& sifted,
+                                                            const ProducerBatch* sequenced) {
   Appended answer{group_.commit, sifted.first_original, true, sifted.duplicates};
-  const bool early = group_.context.planted(Plant::event_id_without_commit);
+  const bool early = group_.context.is_injected(InjectedBug::event_id_without_commit);
   if (sifted.newest_original >= partition.high_watermark() && !early)
-    answer.index = group_.tails.entry_of(partition, sifted.newest_original).index;
+    answer.index = group_.tail_cache.entry_of(partition, sifted.newest_original).index;
   if (sequenced == nullptr) return answer;
   ProducerBatch advanced = *sequenced;
   advanced.batch.base_offset = sifted.first_original;
@@ -143,15 +145,15 @@ std::expected<Appended, Errc> Proposals::answer_dropped(Partition& partition, co
   if (!index) return std::unexpected(index.error());
   advanced.batch.index = *index;
   advanced.batch.time = group_.context.time();
-  group_.memories.producers().appended(advanced);
+  group_.derived_state.producers().appended(advanced);
   answer.index = *index;
   return answer;
 }
 
-std::expected<std::uint64_t, Errc> Proposals::write(Partition& partition, const Sifted& sifted,
+std::expected<std::uint64_t, Errc> Proposals::write(Partition& partition, const DeduplicatedBatch& sifted,
                                                     const BatchIds& ids,
                                                     std::optional<WallMs> max_timestamp) {
-  EventIds& event_ids = group_.memories.ids();
+  EventIds& event_ids = group_.derived_state.ids();
   const std::size_t batch_bytes = sifted.batch.size();
   const bool with_ids = !ids.ids.empty();
   const std::size_t body_bytes = with_ids ? event_ids.body_bytes(batch_bytes) : batch_bytes;
@@ -167,13 +169,13 @@ std::expected<std::uint64_t, Errc> Proposals::write(Partition& partition, const 
   if (partition.log_append_time()) wire::stamp_log_append_time(body, group_.context.present());
   group_.log.finish(*allocation, logfmt::EntryKind::batch, partition.id(), entry_bytes);
   if (with_ids) event_ids.write(group_.ring.entry(allocation->serial), sifted, ids.limits);
-  group_.tails.add(partition, allocation->serial);
+  group_.tail_cache.add(partition, allocation->serial);
   return allocation->serial;
 }
 
 std::expected<Index, Errc> Proposals::append_command(logfmt::EntryKind kind, PartitionId partition,
                                                      ByteView body) {
-  if (const Errc code = refusal(); code != Errc::ok) return std::unexpected(code);
+  if (const Errc code = rejection(); code != Errc::ok) return std::unexpected(code);
   if (logfmt::since(kind) > group_.context.level && kind != logfmt::EntryKind::level)
     return std::unexpected(Errc::unsupported);
   return group_.log.append(kind, partition, body);
@@ -184,8 +186,8 @@ std::expected<Index, Errc> Proposals::set_log_start(PartitionId id, Offset start
 }
 
 std::expected<std::int64_t, Errc> Proposals::take_producer_id() {
-  if (const Errc code = refusal(); code != Errc::ok) return std::unexpected(code);
-  Producers& producers = group_.memories.producers();
+  if (const Errc code = rejection(); code != Errc::ok) return std::unexpected(code);
+  Producers& producers = group_.derived_state.producers();
   if (const auto id = producers.take_id()) return *id;
   const auto block = producers.block_to_ask_for();
   if (!block) return std::unexpected(block.error());
@@ -196,8 +198,8 @@ std::expected<std::int64_t, Errc> Proposals::take_producer_id() {
   return std::unexpected(Errc::busy);
 }
 
-void Proposals::raise_level(Level level) {
-  const GroupContext& context = group_.context;
+void Proposals::raise_level(FeatureLevel level) {
+  const RaftGroupContext& context = group_.context;
   ESC_ASSERT(level <= context.options.level_max);
   if (!group_.leading || level <= std::max(context.level, level_proposed_)) return;
   if (append_command(logfmt::EntryKind::level, PartitionId(0), encode_level(level))) level_proposed_ = level;

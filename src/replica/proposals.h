@@ -14,12 +14,12 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 class Checkpointer;
 
 class Proposals {
  public:
-  Proposals(GroupState& group, Checkpointer& checkpointer) : group_(group), checkpointer_(checkpointer) {}
+  Proposals(RaftGroupState& group, Checkpointer& checkpointer) : group_(group), checkpointer_(checkpointer) {}
 
   [[nodiscard]] Errc accepting() const;
   [[nodiscard]] std::expected<Appended, Errc> append_batch(Partition& partition, ByteView batch,
@@ -33,27 +33,28 @@ class Proposals {
                                                           ByteView body);
   [[nodiscard]] std::expected<Index, Errc> set_log_start(PartitionId id, Offset start);
   [[nodiscard]] std::expected<std::int64_t, Errc> take_producer_id();
-  void raise_level(Level level);
-  void lose_leadership() { level_proposed_ = Level(0); }
+  void raise_level(FeatureLevel level);
+  void lose_leadership() { level_proposed_ = FeatureLevel(0); }
 
  private:
-  [[nodiscard]] Errc refusal() const;
+  [[nodiscard]] Errc rejection() const;
   void confirm_clock(const Partition& partition, ByteView batch, std::optional<WallMs> max_timestamp);
   // Nothing: the batch is the next one of its producer.
-  [[nodiscard]] std::expected<std::optional<Appended>, Errc> answer_repeated(const ProducerBatch& batch,
-                                                                             const txn::Writer* writer);
+  [[nodiscard]] std::expected<std::optional<Appended>, Errc> respond_to_repeated(const ProducerBatch& batch,
+                                                                                 const txn::Writer* writer);
   [[nodiscard]] std::expected<Index, Errc> enter(const txn::Writer& writer, const ProducerBatch& batch,
                                                  const BatchIds& ids);
-  [[nodiscard]] std::expected<Appended, Errc> answer_dropped(Partition& partition, const Sifted& sifted,
-                                                             const ProducerBatch* sequenced);
+  [[nodiscard]] std::expected<Appended, Errc> respond_to_dropped(Partition& partition,
+                                                                 const DeduplicatedBatch& sifted,
+                                                                 const ProducerBatch* sequenced);
   // Returns the number of the entry's record in the ring.
-  [[nodiscard]] std::expected<std::uint64_t, Errc> write(Partition& partition, const Sifted& sifted,
-                                                         const BatchIds& ids,
+  [[nodiscard]] std::expected<std::uint64_t, Errc> write(Partition& partition,
+                                                         const DeduplicatedBatch& sifted, const BatchIds& ids,
                                                          std::optional<WallMs> max_timestamp);
 
-  GroupState& group_;
+  RaftGroupState& group_;
   Checkpointer& checkpointer_;
-  Level level_proposed_;  // by this leader; 0: none
+  FeatureLevel level_proposed_;  // by this leader; 0: none
 };
 
 }  // namespace esc::replica

@@ -10,7 +10,7 @@
 namespace esc::replica {
 
 Status Recovery::run() {
-  GroupContext& context = parts_.context;
+  RaftGroupContext& context = parts_.context;
   const Nanos started = context.now = context.env.clock.now();
   const std::string& directory = context.options.data_directory;
   if (Status status = context.env.files.make_directories(directory + "/partitions"); !status) return status;
@@ -26,7 +26,7 @@ Status Recovery::run() {
   if (Status status = open_log(report); !status) return status;
   // Known to be committed when it was written; the rest waits for the leader's word (a sole voter's own
   // no-op).
-  const bool all = context.planted(Plant::replay_applies_uncommitted);
+  const bool all = context.is_injected(InjectedBug::replay_applies_uncommitted);
   if (Status status = commit(all ? last_index_ : std::min(report.commit, last_index_)); !status)
     return status;
   if (Status status = open_membership(report); !status) return status;
@@ -36,7 +36,7 @@ Status Recovery::run() {
     if (Status status = make_room(); !status) return status;
   }
   parts_.partitions.remove_unclaimed_files();
-  if (Status status = parts_.memories.ids().files().remove_strangers(context.env.files); !status)
+  if (Status status = parts_.derived_state.ids().files().remove_orphan_files(context.env.files); !status)
     return status;
   if (Status status = parts_.checkpointer.state().recovered(checkpoint_.state); !status) return status;
   context.recovering = false;
@@ -58,12 +58,12 @@ Status Recovery::run() {
 }
 
 Status Recovery::load_checkpoint() {
-  GroupContext& context = parts_.context;
-  const GroupId group = context.options.id;
+  RaftGroupContext& context = parts_.context;
+  const RaftGroupId group = context.options.id;
   const std::string path = Checkpointer::path(context.options.data_directory);
   auto found = read_checkpoint(context.env.files, path, context.options.level_max);
   if (!found) return std::unexpected(std::move(found.error()));
-  if (!*found) return parts_.memories.ids().load_files();
+  if (!*found) return parts_.derived_state.ids().load_files();
   checkpoint_ = std::move(**found);
   if (checkpoint_.group != group) {
     return fail(Errc::invalid_argument, "checkpoint " + path + " belongs to Raft group " +
@@ -81,16 +81,16 @@ Status Recovery::load_checkpoint() {
     if (!partition) return std::unexpected(partition.error());
     context.listener.on_partition(group, **partition);
   }
-  parts_.memories.producers().learn_ids_given(checkpoint_.producer_ids);
-  if (Status status = parts_.memories.load(checkpoint_, path); !status) return status;
-  return parts_.memories.ids().load_files();
+  parts_.derived_state.producers().learn_ids_given(checkpoint_.producer_ids);
+  if (Status status = parts_.derived_state.load(checkpoint_, path); !status) return status;
+  return parts_.derived_state.ids().load_files();
 }
 
 // --- the log
 // --------------------------------------------------------------------------------------------------
 
 Status Recovery::open_log(wal::RecoveryReport& report) {
-  const GroupContext& context = parts_.context;
+  const RaftGroupContext& context = parts_.context;
   const wal::Options& options = context.options.wal;
   auto opened = wal::Log::open(
       context.env.files, context.env.disk, context.env.clock, options, checkpoint_.through,
@@ -99,7 +99,7 @@ Status Recovery::open_log(wal::RecoveryReport& report) {
     opened.error().message += "; there is no " + Checkpointer::path(context.options.data_directory);
   if (!opened) return std::unexpected(std::move(opened.error()));
   parts_.log.open(std::move(*opened));
-  const GroupId group = context.options.id;
+  const RaftGroupId group = context.options.id;
   if (report.torn_tail) {
     context.logger.warn("wal_torn_tail",
                         {{"group", group},
@@ -115,7 +115,7 @@ Status Recovery::open_log(wal::RecoveryReport& report) {
 }
 
 Status Recovery::replay(const wal::RecoveredFrame& frame) {
-  const GroupOptions& options = parts_.context.options;
+  const RaftGroupOptions& options = parts_.context.options;
   if (frame.kind == wal::RecoveredFrame::Kind::reset) {
     discard();
     last_index_ = std::max(checkpoint_.through, frame.last_index);
@@ -132,7 +132,7 @@ Status Recovery::replay(const wal::RecoveredFrame& frame) {
   while (const auto entry = reader.next()) {
     const Index index(entry->header.index);
     if (!readable(*entry, options.level_max))
-      return fail(Errc::unsupported, refusal_of(*entry, options.id, options.level_max));
+      return fail(Errc::unsupported, rejection_of(*entry, options.id, options.level_max));
     newest_time_ = std::max(newest_time_, entry->header.timestamp_ms);
     if (index <= checkpoint_.through) continue;
     if (runs_.empty() || runs_.back().term != frame.term) runs_.push_back({index, frame.term});
@@ -199,7 +199,7 @@ Status Recovery::make_room_for(const logfmt::EntryView& entry, bool& apart) {
 
 // Lets segment writes finish and drops what is settled by them.
 Status Recovery::make_room() {
-  GroupContext& context = parts_.context;
+  RaftGroupContext& context = parts_.context;
   const auto failed = [] {
     return fail(Errc::io_error, "replaying the write-ahead log failed; see the previous message");
   };
@@ -246,20 +246,20 @@ void Recovery::discard() {
 
 // Whose data these are.
 Status Recovery::open_membership(const wal::RecoveryReport& report) {
-  GroupContext& context = parts_.context;
+  RaftGroupContext& context = parts_.context;
   if (context.options.peers.empty()) return check_never_member();
   parts_.membership = std::make_unique<Membership>(parts_, parts_.peers);
   parts_.admission = std::make_unique<Admission>(parts_, parts_.leadership, parts_.membership, parts_.peers);
   parts_.repair = std::make_unique<Repair>(parts_, parts_.leadership, parts_.snapshots, parts_.peers);
   const bool blank = checkpoint_.through == Index(0) && report.last_index == Index(0) &&
                      report.reset_index == Index(0) && report.hard_state == wal::HardState{};
-  const auto put_aside = count_put_aside(context.env.files, context.options.data_directory);
-  if (!put_aside) return std::unexpected(put_aside.error());
-  context.stats.put_aside = *put_aside;
+  const auto quarantined = count_quarantined(context.env.files, context.options.data_directory);
+  if (!quarantined) return std::unexpected(quarantined.error());
+  context.stats.quarantined = *quarantined;
   return parts_.membership->open(
       {.blank = blank,
        .log_created = report.created,
-       .put_aside = *put_aside > 0,
+       .quarantined = *quarantined > 0,
        .anonymous = configurations_.empty() && checkpoint_.configuration.incarnations.empty(),
        .last_index = last_index_,
        .term = std::max(report.hard_state.term, checkpoint_.through_term)});
@@ -267,7 +267,7 @@ Status Recovery::open_membership(const wal::RecoveryReport& report) {
 
 // A member that forgets the others would be a majority of its own.
 Status Recovery::check_never_member() const {
-  const GroupContext& context = parts_.context;
+  const RaftGroupContext& context = parts_.context;
   const auto exists = context.env.files.exists(context.options.data_directory + "/incarnation");
   if (!exists) return std::unexpected(exists.error());
   if (!*exists) return {};
@@ -290,13 +290,15 @@ void Recovery::start_core(const wal::RecoveryReport& report) {
   restored.configuration =
       checkpoint_.configuration.voters.empty() ? initial_members() : checkpoint_.configuration;
   std::span<const raft::ConfigurationEntry> configurations = configurations_;
-  if (const Seat seat = parts_.membership != nullptr ? parts_.membership->seat() : Seat();
-      seat.state == Seat::State::taken) {
+  if (const ForcedReconfiguration reconfiguration =
+          parts_.membership != nullptr ? parts_.membership->reconfiguration() : ForcedReconfiguration();
+      reconfiguration.state == ForcedReconfiguration::State::taken) {
     // Members that the log named before count no more.
-    while (!configurations.empty() && configurations.front().index <= seat.through)
+    while (!configurations.empty() && configurations.front().index <= reconfiguration.through)
       configurations = configurations.subspan(1);
-    if (checkpoint_.through <= seat.through) restored.configuration = parts_.membership->base();
-    if (restored.hard_state.term < seat.term) restored.hard_state = {seat.term, NodeId(0)};
+    if (checkpoint_.through <= reconfiguration.through) restored.configuration = parts_.membership->base();
+    if (restored.hard_state.term < reconfiguration.term)
+      restored.hard_state = {reconfiguration.term, NodeId(0)};
   }
   restored.configurations = configurations;
   parts_.log.start(restored);
@@ -304,8 +306,8 @@ void Recovery::start_core(const wal::RecoveryReport& report) {
 
 // Before the first entry. A member that came later learns from the log or a snapshot who the others are.
 raft::Configuration Recovery::initial_members() const {
-  const GroupContext& context = parts_.context;
-  if (parts_.membership != nullptr && !context.planted(Plant::blank_disk_is_member))
+  const RaftGroupContext& context = parts_.context;
+  if (parts_.membership != nullptr && !context.is_injected(InjectedBug::blank_disk_is_member))
     return parts_.membership->base();
   if (!context.options.members.voters.empty()) return context.options.members;
   raft::Configuration alone;
@@ -325,7 +327,7 @@ void Recovery::open_links() {
   parts_.peers = std::make_unique<Peers>(parts_);
   parts_.source = std::make_unique<SnapshotSource>(parts_, parts_.checkpointer, parts_.peers);
   // Before the first tick, which may begin a term.
-  parts_.leadership.judge_fitness(parts_.context.env.clock.now());
+  parts_.leadership.evaluate_fitness(parts_.context.env.clock.now());
 }
 
 }  // namespace esc::replica

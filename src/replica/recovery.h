@@ -7,14 +7,14 @@
 #include <functional>
 #include <vector>
 
-#include "group_parts.h"
+#include "raft_group_parts.h"
 
 namespace esc::replica {
 
 class Recovery {
  public:
   // `pump` runs the core's loop once, so that what the replay has begun can finish.
-  Recovery(GroupParts& parts, const std::function<void()>& pump) : parts_(parts), pump_(pump) {}
+  Recovery(RaftGroupParts& parts, const std::function<void()>& pump) : parts_(parts), pump_(pump) {}
 
   [[nodiscard]] Status run();
 
@@ -36,7 +36,7 @@ class Recovery {
   void truncate(Index from);
   void discard();
 
-  GroupParts& parts_;
+  RaftGroupParts& parts_;
   const std::function<void()>& pump_;
   Checkpoint checkpoint_;
   // Of the log, as far as it has been replayed.

@@ -5,7 +5,7 @@
 #include "commands.h"
 #include "esc/base/fields.h"
 #include "esc/wire/record_batch.h"
-#include "group_parts.h"
+#include "raft_group_parts.h"
 
 namespace esc::replica {
 
@@ -24,7 +24,7 @@ void StateMachine::advance(Index index) {
     const EntryRecord& record = parts_.ring.entry(next_serial_);
     if (!record.superseded && record.index > index) break;
     const std::uint64_t serial = next_serial_++;
-    if (!record.superseded) carry_out(serial);
+    if (!record.superseded) apply_change(serial);
     if (parts_.context.failed) return;
   }
   // For the core: batches are visible, their bytes are in the ring or the files.
@@ -38,27 +38,28 @@ void StateMachine::go_on() {
   held_commit_ = Index(0);
 }
 
-void StateMachine::carry_out(std::uint64_t serial) {
+void StateMachine::apply_change(std::uint64_t serial) {
   const EntryRecord& record = parts_.ring.entry(serial);
   const ByteView body(record.body, record.body_bytes);
   const PartitionId partition = record.partition_id;
-  GroupListener& listener = parts_.context.listener;
-  const GroupId group = parts_.context.options.id;
+  RaftGroupObserver& listener = parts_.context.listener;
+  const RaftGroupId group = parts_.context.options.id;
   Status known;
   switch (record.kind) {
     case logfmt::EntryKind::batch: commit_batch(serial); return;  // settled when it is in the segment file
     case logfmt::EntryKind::configuration:                        // in force since it was appended
     case logfmt::EntryKind::none: break;
     case logfmt::EntryKind::noop:
-      if (record.index == Index(1)) begun_at_ = std::max(kLevelFirst, Level(header_of(record).level_max));
+      if (record.index == Index(1))
+        begun_at_ = std::max(kFeatureLevelFirst, FeatureLevel(header_of(record).level_max));
       break;
     case logfmt::EntryKind::level: adopt_level(decode_level(body), header_of(record).timestamp_ms); break;
     case logfmt::EntryKind::partition_config: set_rolling(partition, body); break;
-    case logfmt::EntryKind::sequence: parts_.memories.remember_sequence(record); break;
+    case logfmt::EntryKind::sequence: parts_.derived_state.remember_sequence(record); break;
     case logfmt::EntryKind::producer_ids: {
       const auto block = decode_producer_ids(body);
       ESC_ASSERT_MSG(block.has_value(), "a committed producer_ids entry cannot be decoded");
-      parts_.memories.producers().commit(record.index, *block);
+      parts_.derived_state.producers().commit(record.index, *block);
       break;
     }
     case logfmt::EntryKind::partition_create: create_partition(record.index, partition, body); break;
@@ -70,7 +71,7 @@ void StateMachine::carry_out(std::uint64_t serial) {
     case logfmt::EntryKind::transactional_id:
       known = listener.on_transactional_id(group, record.index, header_of(record).timestamp_ms, body);
       break;
-    case logfmt::EntryKind::share: commit_share(record); break;
+    case logfmt::EntryKind::branch: commit_branch(record); break;
     case logfmt::EntryKind::metadata: known = listener.on_metadata(group, record.index, body); break;
     case logfmt::EntryKind::log_start: move_log_start(partition, body); break;
   }
@@ -83,7 +84,7 @@ void StateMachine::commit_batch(std::uint64_t serial) {
   if (record.settled) return;  // of a deleted partition
   // Readers wait at a leader only, whose batches have their partition.
   const Offset stable = record.partition != nullptr ? record.partition->last_stable_offset() : Offset(0);
-  Status status = parts_.memories.remember_batch(record);
+  Status status = parts_.derived_state.remember_batch(record);
   if (status && record.partition == nullptr) status = take_offsets(serial);
   if (!status) return parts_.context.fail(status.error().message);
   Partition* const partition = record.partition;
@@ -93,14 +94,14 @@ void StateMachine::commit_batch(std::uint64_t serial) {
   if (stable == record.base_offset && partition->memory().transactions.open.empty())
     return partition->notify(record.body_bytes, Errc::ok);
   partition->notify(record.body_bytes, Errc::ok, Readers::of_uncommitted);
-  parts_.memories.shares().tell_stable(*partition, stable);
+  parts_.derived_state.branches().notify_stable(*partition, stable);
 }
 
-void StateMachine::commit_share(const EntryRecord& record) {
+void StateMachine::commit_branch(const EntryRecord& record) {
   ByteReader reader(ByteView(record.body, record.body_bytes));
-  const auto entry = read_fields<ShareEntry>(reader);
+  const auto entry = read_fields<BranchEntry>(reader);
   ESC_ASSERT_MSG(reader.at_end(), "a committed transaction branch entry cannot be decoded");
-  parts_.memories.shares().remember(record.index, header_of(record).timestamp_ms, entry);
+  parts_.derived_state.branches().remember(record.index, header_of(record).timestamp_ms, entry);
   parts_.participant.committed(entry);
 }
 
@@ -115,10 +116,10 @@ Status StateMachine::take_offsets(std::uint64_t serial) {
     return {};
   }
   if (batch && Offset(batch->base_offset()) == partition->next_offset()) {
-    parts_.tails.add(*partition, serial);
+    parts_.tail_cache.add(*partition, serial);
     return {};
   }
-  const GroupOptions& options = parts_.context.options;
+  const RaftGroupOptions& options = parts_.context.options;
   return fail(Errc::corruption,
               "entry " + std::to_string(record.index.value()) + " of Raft group " +
                   std::to_string(options.id.value()) + " for " + partition->identity().topic + "-" +
@@ -129,10 +130,10 @@ Status StateMachine::take_offsets(std::uint64_t serial) {
                   options.data_directory + " or resynchronize this node from its peers");
 }
 
-void StateMachine::adopt_level(Level level, WallMs at_ms) {
-  GroupContext& context = parts_.context;
+void StateMachine::adopt_level(FeatureLevel level, WallMs at_ms) {
+  RaftGroupContext& context = parts_.context;
   if (level <= context.level) return;
-  if (context.level == kLevelFirst) parts_.upgraded_ms = at_ms;
+  if (context.level == kFeatureLevelFirst) parts_.upgraded_ms = at_ms;
   context.level = level;
   if (parts_.peers != nullptr) parts_.peers->set_version_min(level);
   context.logger.info("group_level", {{"group", context.options.id}, {"level", level}});
@@ -148,7 +149,7 @@ void StateMachine::create_partition(Index index, PartitionId id, ByteView body) 
 }
 
 void StateMachine::create_partition(const PartitionIdentity& identity) {
-  GroupContext& context = parts_.context;
+  RaftGroupContext& context = parts_.context;
   if (!context.recovering)
     return context.listener.on_partition(context.options.id, parts_.partitions.create(identity));
   const auto partition = parts_.partitions.open(identity, {});
@@ -161,11 +162,11 @@ void StateMachine::delete_partition(PartitionId id, Index at) {
   if (partition == nullptr) return;
   parts_.checkpointer.state().before_deleting(*partition);
   partition->mark_deleted();
-  parts_.memories.shares().forget(*partition);
-  parts_.memories.producers().forget(id);
+  parts_.derived_state.branches().forget(*partition);
+  parts_.derived_state.producers().forget(id);
   parts_.segments.drop(partition->backlog());
   // What is not committed yet need not be written.
-  parts_.tails.dissolve(*partition, [this](std::uint64_t serial) {
+  parts_.tail_cache.dissolve(*partition, [this](std::uint64_t serial) {
     if (serial >= next_serial_) parts_.ring.settle(serial);
   });
   partition->notify(0, Errc::not_found);

@@ -8,43 +8,43 @@
 #pragma once
 
 #include "esc/replica/frame_ring.h"
-#include "group_context.h"
+#include "raft_group_context.h"
 
 namespace esc::replica {
 
-struct GroupParts;
+struct RaftGroupParts;
 
 class StateMachine {
  public:
-  explicit StateMachine(GroupParts& parts) : parts_(parts) {}
+  explicit StateMachine(RaftGroupParts& parts) : parts_(parts) {}
 
   // The first entry of the ring that is not committed.
   [[nodiscard]] std::uint64_t next_serial() const { return next_serial_; }
   // What the release that began the log could do; 1 when that is not known (any more).
-  [[nodiscard]] Level begun_at() const { return begun_at_; }
+  [[nodiscard]] FeatureLevel begun_at() const { return begun_at_; }
 
   void advance(Index index);
   // What was committed while a snapshot was fetched.
   void go_on();
 
-  void adopt_level(Level level, WallMs at_ms);
+  void adopt_level(FeatureLevel level, WallMs at_ms);
   void create_partition(const PartitionIdentity& identity);
   // `at`: the files go once a checkpoint covers this entry.
   void delete_partition(PartitionId id, Index at);
 
  private:
-  void carry_out(std::uint64_t serial);
+  void apply_change(std::uint64_t serial);
   void commit_batch(std::uint64_t serial);
   [[nodiscard]] Status take_offsets(std::uint64_t serial);
-  void commit_share(const EntryRecord& record);
+  void commit_branch(const EntryRecord& record);
   void create_partition(Index index, PartitionId id, ByteView body);
   void move_log_start(PartitionId id, ByteView body);
   void set_rolling(PartitionId id, ByteView body);
 
-  GroupParts& parts_;
+  RaftGroupParts& parts_;
   Index held_commit_{0};  // committed while a snapshot is being fetched
   std::uint64_t next_serial_ = 0;
-  Level begun_at_ = kLevelFirst;
+  FeatureLevel begun_at_ = kFeatureLevelFirst;
 };
 
 }  // namespace esc::replica

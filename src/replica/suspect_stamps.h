@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "esc/base/level.h"
+#include "esc/base/feature_level.h"
 #include "esc/base/units.h"
 
 namespace esc::replica {
@@ -25,14 +25,14 @@ class SuspectStamps {
 
   // The time from which a batch ages; -1: from its greatest timestamp. The earlier process may have crashed
   // before it saved its verdict, so a replayed batch is suspect if it is much older than its log entry.
-  [[nodiscard]] WallMs append_time(WallMs stamp_ms, WallMs entry_ms, Level level) const {
+  [[nodiscard]] WallMs append_time(WallMs stamp_ms, WallMs entry_ms, FeatureLevel level) const {
     const bool replayed_old = entry_ms <= replayed_through_ && stamp_ms >= 0 && stamp_ms < entry_ms - kLateMs;
     if (replayed_old || entry_ms <= wrong_through_) return level >= kLevelOfUnknownAge ? kUnknown : entry_ms;
     return stamp_ms < 0 ? entry_ms : -1;
   }
 
  private:
-  static constexpr Level kLevelOfUnknownAge{4};
+  static constexpr FeatureLevel kLevelOfUnknownAge{4};
   static constexpr WallMs kUnknown = INT64_MAX;  // Expiry replaces it as soon as the time is known
   static constexpr WallMs kMarginMs = 1000;      // covers the time until the next reading
   static constexpr WallMs kLateMs = 10'000;

@@ -5,52 +5,52 @@
 #include <utility>
 
 #include "esc/base/byte_codec.h"
-#include "group_state.h"
 #include "log/checkpointer.h"
 #include "members/peers.h"
+#include "raft_group_state.h"
 #include "snapshot/snapshot_messages.h"
 
 namespace esc::replica {
 namespace {
 
 constexpr Nanos kLookEvery = 100 * kMillisecond;
-constexpr Nanos kTellEvery = 10 * kSecond;
+constexpr Nanos kReportEvery = 10 * kSecond;
 constexpr WallMs kSetMs = 1000;  // somebody has set the clock: it is not only corrected
 
 }  // namespace
 
 std::uint32_t Timekeeper::do_work(Nanos now) {
-  if (now < next_look_ && to_tell_.empty()) return 0;
+  if (now < next_look_ && to_report_.empty()) return 0;
   next_look_ = now + kLookEvery;
-  GroupContext& context = group_.context;
+  RaftGroupContext& context = group_.context;
   const WallMs wall_ms = context.env.clock.wall_ms();
   const bool alone = context.options.peers.empty();
   if (alone) protect_records(wall_ms, now);
   context.clock.read(wall_ms, now, group_.log.core().configuration().voters, context.options.node);
-  const bool plausible = context.clock.ahead_ms() == 0 && wall_ms >= GroupClock::kEarliestMs;
-  settled_ = !alone || plausible || now - not_behind_at_ >= GroupClock::kBelievedAfter;
+  const bool plausible = context.clock.ahead_ms() == 0 && wall_ms >= RaftGroupClock::kEarliestMs;
+  settled_ = !alone || plausible || now - not_behind_at_ >= RaftGroupClock::kBelievedAfter;
   report(context.clock.ahead_ms());
   context.owner.on_clocks(context.options.id, context.clock.heard());
   const WallMs distance = wall_ms - now / kMillisecond;
-  if (now >= tell_again_at_ || std::abs(distance - told_) > kSetMs) {
-    tell_again_at_ = now + kTellEvery;
-    told_ = distance;
-    to_tell_.clear();
-    for (const peer::PeerAddress& peer : context.options.peers) to_tell_.push_back(peer.node);
+  if (now >= report_again_at_ || std::abs(distance - reported_) > kSetMs) {
+    report_again_at_ = now + kReportEvery;
+    reported_ = distance;
+    to_report_.clear();
+    for (const peer::PeerAddress& peer : context.options.peers) to_report_.push_back(peer.node);
   }
-  return tell(wall_ms);
+  return notify(wall_ms);
 }
 
 // A single node stamps records by its own clock, and so do producers on its machine. If that clock is behind,
 // or is then set forward, these records are younger than their timestamps.
 void Timekeeper::protect_records(WallMs wall_ms, Nanos now) {
-  GroupContext& context = group_.context;
+  RaftGroupContext& context = group_.context;
   const WallMs log_ms = context.clock.time(now);
   const WallMs uptime_ms = context.env.clock.since_boot() / kMillisecond;  // a suspend is real age
   const std::optional<WallMs> boot_ms = std::exchange(boot_ms_, wall_ms - uptime_ms);
   const WallMs step_ms = boot_ms ? wall_ms - std::max(*boot_ms + uptime_ms, log_ms) : 0;
-  const bool stepped = step_ms > GroupClock::kStepMs;
-  const bool behind = wall_ms < std::max(log_ms - GroupClock::kStepMs, GroupClock::kEarliestMs);
+  const bool stepped = step_ms > RaftGroupClock::kStepMs;
+  const bool behind = wall_ms < std::max(log_ms - RaftGroupClock::kStepMs, RaftGroupClock::kEarliestMs);
   if (!behind || !boot_ms) not_behind_at_ = now;
   context.suspect_stamps.note(log_ms, behind || stepped);
   if (!stepped) return;
@@ -59,15 +59,15 @@ void Timekeeper::protect_records(WallMs wall_ms, Nanos now) {
   }
 }
 
-std::uint32_t Timekeeper::tell(WallMs wall_ms) {
-  if (peers_ == nullptr || to_tell_.empty()) return 0;
+std::uint32_t Timekeeper::notify(WallMs wall_ms) {
+  if (peers_ == nullptr || to_report_.empty()) return 0;
   std::vector<std::byte> payload;
   ByteWriter writer(payload);
   writer.number(wall_ms);
   writer.number(group_.context.clock.known_time(group_.context.now));
   std::vector<NodeId> later;
   std::uint32_t work = 0;
-  for (const NodeId peer : std::exchange(to_tell_, {})) {
+  for (const NodeId peer : std::exchange(to_report_, {})) {
     if (!peers_->up(peer)) continue;
     if (peers_->queue_service(peer, {kMemberClock, 0}, payload)) {
       ++work;
@@ -75,11 +75,11 @@ std::uint32_t Timekeeper::tell(WallMs wall_ms) {
       later.push_back(peer);
     }
   }
-  to_tell_ = std::move(later);
+  to_report_ = std::move(later);
   return work;
 }
 
-void Timekeeper::on_told(NodeId from, ByteView payload) {
+void Timekeeper::on_report(NodeId from, ByteView payload) {
   ByteReader reader(payload);
   const auto time = reader.number<WallMs>();
   const auto group_time = reader.number<WallMs>();
@@ -90,13 +90,13 @@ void Timekeeper::on_told(NodeId from, ByteView payload) {
 
 // Once per node: every node has group 0.
 void Timekeeper::report(WallMs ahead_ms) {
-  GroupContext& context = group_.context;
+  RaftGroupContext& context = group_.context;
   const bool alone = peers_ == nullptr;
   const bool was_off = !std::exchange(began_, true) && alone && ahead_ms > 0;
   if (differs_ == (ahead_ms != 0)) return;
   differs_ = ahead_ms != 0;
   if (differs_ && !was_off) ++context.stats.clock_differences;
-  if (context.options.id != GroupId(0)) return;
+  if (context.options.id != RaftGroupId(0)) return;
   if (!differs_) {
     context.logger.info("clock_agrees", {{"what", "this node uses its own clock again"}});
     return;

@@ -13,35 +13,35 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 class Checkpointer;
 class Peers;
 
 class Timekeeper {
  public:
-  Timekeeper(GroupState& group, Checkpointer& checkpointer, const std::unique_ptr<Peers>& peers)
+  Timekeeper(RaftGroupState& group, Checkpointer& checkpointer, const std::unique_ptr<Peers>& peers)
       : group_(group), checkpointer_(checkpointer), peers_(peers) {}
 
   std::uint32_t do_work(Nanos now);
-  void on_link_up(NodeId peer) { to_tell_.push_back(peer); }
+  void on_link_up(NodeId peer) { to_report_.push_back(peer); }
   // Another member's clock.
-  void on_told(NodeId from, ByteView payload);
+  void on_report(NodeId from, ByteView payload);
   // Whether the group's time is good enough to start the age of records whose append time is unknown.
   [[nodiscard]] bool time_is_settled() const { return settled_; }
 
  private:
   void protect_records(WallMs wall_ms, Nanos now);
-  std::uint32_t tell(WallMs wall_ms);
+  std::uint32_t notify(WallMs wall_ms);
   void report(WallMs ahead_ms);
 
-  GroupState& group_;
+  RaftGroupState& group_;
   Checkpointer& checkpointer_;
   const std::unique_ptr<Peers>& peers_;  // null until the group is recovered, and in a group of one
-  std::vector<NodeId> to_tell_;
+  std::vector<NodeId> to_report_;
   Nanos next_look_ = 0;
-  Nanos tell_again_at_ = 0;
-  WallMs told_ = 0;     // as a distance from the monotonic clock
-  bool began_ = false;  // the clock has been looked at since the start
+  Nanos report_again_at_ = 0;
+  WallMs reported_ = 0;  // as a distance from the monotonic clock
+  bool began_ = false;   // the clock has been looked at since the start
   bool differs_ = false;
   bool settled_ = false;
   std::optional<WallMs> boot_ms_;  // when the machine booted, by the last reading of the clock

@@ -1,6 +1,6 @@
 #include "waiters.h"
 
-#include "group_state.h"
+#include "raft_group_state.h"
 
 namespace esc::replica {
 
@@ -42,10 +42,10 @@ void Waiters::confirm_leadership(CommitWaiter& waiter) {
 void Waiters::ask() {
   while (!reads_waiting_.empty()) reads_asked_.push_back(reads_waiting_.pop_front());
   const auto asked = group_.log.read_index(++request_);
-  if (!asked) answer({request_, asked.error(), Index(0)});
+  if (!asked) respond({request_, asked.error(), Index(0)});
 }
 
-void Waiters::answer(const raft::ReadAnswer& answer) {
+void Waiters::respond(const raft::ReadResult& answer) {
   if (answer.request != request_) return;  // failed with the leadership it was asked under
   IntrusiveList<CommitWaiter> answered;
   while (!reads_asked_.empty()) answered.push_back(reads_asked_.pop_front());

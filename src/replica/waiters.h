@@ -10,25 +10,25 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 
 class Waiters {
  public:
-  explicit Waiters(GroupState& group) : group_(group) {}
+  explicit Waiters(RaftGroupState& group) : group_(group) {}
 
   // See Group::wait_committed.
   void wait_committed(CommitWaiter& waiter);
   void committed(Index index);
   // See Group::confirm_leadership.
   void confirm_leadership(CommitWaiter& waiter);
-  void answer(const raft::ReadAnswer& answer);
+  void respond(const raft::ReadResult& answer);
   // All of them.
   void fail(Errc code);
 
  private:
   void ask();
 
-  GroupState& group_;
+  RaftGroupState& group_;
   IntrusiveList<CommitWaiter> commits_;
   // Reads: those the core was asked for, as one request, and those that come with the next one.
   IntrusiveList<CommitWaiter> reads_asked_;

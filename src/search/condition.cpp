@@ -57,10 +57,10 @@ class ConditionReader {
   ConditionReader(std::string_view text, WallMs now) : text_(text), now_(now) { advance(); }
 
   std::expected<Condition, std::string> read() {
-    if (word_.kind == WordKind::end) refuse("the filter is empty");
+    if (word_.kind == WordKind::end) reject("the filter is empty");
     read_either(0);
-    if (word_.kind != WordKind::end) refuse("unmatched closing parenthesis");
-    if (!trouble_.empty()) return std::unexpected(trouble_);
+    if (word_.kind != WordKind::end) reject("unmatched closing parenthesis");
+    if (!failure_.empty()) return std::unexpected(failure_);
     return std::move(condition_);
   }
 
@@ -76,9 +76,9 @@ class ConditionReader {
   static bool is_sign(char c) { return c == '=' || c == '!' || c == '<' || c == '>'; }
   static bool ends_word(char c) { return is_blank(c) || is_sign(c) || c == '(' || c == ')'; }
 
-  void refuse(std::string_view why) { refuse(why, word_.at); }
-  void refuse(std::string_view why, std::size_t at) {
-    if (trouble_.empty()) trouble_ = fmt::format("{} (at character {})", why, at + 1);
+  void reject(std::string_view why) { reject(why, word_.at); }
+  void reject(std::string_view why, std::size_t at) {
+    if (failure_.empty()) failure_ = fmt::format("{} (at character {})", why, at + 1);
     at_ = text_.size();
     word_ = {.at = at};
   }
@@ -109,7 +109,7 @@ class ConditionReader {
         continue;
       }
       std::string inside;
-      if (!take_quoted(c, inside)) return refuse("missing closing quotation mark", begin);
+      if (!take_quoted(c, inside)) return reject("missing closing quotation mark", begin);
       if (word_.text.empty()) {
         word_.text = std::move(inside);
         quoted_end = at_;
@@ -156,7 +156,7 @@ class ConditionReader {
     return left;
   }
   std::size_t read_one(int depth) {
-    if (depth > Condition::kDepthMax) refuse("the filter is nested too deeply");
+    if (depth > Condition::kDepthMax) reject("the filter is nested too deeply");
     if (is_keyword("not")) {
       advance();
       const std::size_t of = read_one(depth + 1);
@@ -166,7 +166,7 @@ class ConditionReader {
       const std::size_t opened = word_.at;
       advance();
       const std::size_t inside = read_either(depth + 1);
-      if (word_.kind != WordKind::closes) refuse("missing closing parenthesis", opened);
+      if (word_.kind != WordKind::closes) reject("missing closing parenthesis", opened);
       advance();
       return inside;
     }
@@ -178,11 +178,11 @@ class ConditionReader {
     const Word subject = word_;
     const std::string raw(raw_);
     if (subject.kind != WordKind::plain && subject.kind != WordKind::quoted) {
-      refuse(subject.kind == WordKind::sign ? "expected a field name before the operator"
+      reject(subject.kind == WordKind::sign ? "expected a field name before the operator"
                                             : "expected a condition");
       return add({});
     }
-    if (is_keyword("and") || is_keyword("or")) refuse("expected a condition before this keyword");
+    if (is_keyword("and") || is_keyword("or")) reject("expected a condition before this keyword");
     advance();
     if (word_.kind != WordKind::sign && !is_keyword("contains"))
       return add({.kind = Kind::has_text, .literal = {.text = subject.text}});
@@ -191,14 +191,14 @@ class ConditionReader {
 
   std::size_t read_comparison(const Word& subject, std::string_view raw) {
     Part part{.kind = Kind::compares};
-    if (!set_subject(part, subject, raw)) refuse("invalid field name", subject.at);
+    if (!set_subject(part, subject, raw)) reject("invalid field name", subject.at);
     const Word sign = word_;
     const auto meaning = sign_of(sign);
-    if (!meaning) refuse("unknown operator: use = != < <= > >= or contains", sign.at);
+    if (!meaning) reject("unknown operator: use = != < <= > >= or contains", sign.at);
     part.sign = meaning.value_or(Sign::equal);
     advance();
     if (word_.kind != WordKind::plain && word_.kind != WordKind::quoted) {
-      refuse("expected a value after " + sign.text, sign.at);
+      reject("expected a value after " + sign.text, sign.at);
       return add({});
     }
     part.literal = Condition::literal_of(word_.text, word_.kind == WordKind::quoted);
@@ -265,14 +265,15 @@ class ConditionReader {
     if (part.about == About::transaction) return check_fate(part);
     const bool counts = part.about != About::value && part.about != About::key && part.about != About::header;
     if (counts && (!part.literal.is_number || part.sign == Sign::contains))
-      refuse("this field can only be compared with a number, a time or a size");
+      reject("this field can only be compared with a number, a time or a size");
   }
   void check_fate(const Part& part) {
-    const auto is = [&](async_client::Fate fate) { return part.literal.text == word_of(fate); };
-    const bool is_fate = part.literal.is_null || is(async_client::Fate::aborted) ||
-                         is(async_client::Fate::undecided) || is(async_client::Fate::unknown);
+    const auto is = [&](async_client::TransactionOutcome fate) { return part.literal.text == word_of(fate); };
+    const bool is_fate = part.literal.is_null || is(async_client::TransactionOutcome::aborted) ||
+                         is(async_client::TransactionOutcome::undecided) ||
+                         is(async_client::TransactionOutcome::unknown);
     if (!is_fate || part.sign != Sign::equal)
-      refuse("@transaction supports only = and != with aborted, undecided, unknown or null");
+      reject("@transaction supports only = and != with aborted, undecided, unknown or null");
   }
 
   std::string_view text_;
@@ -281,7 +282,7 @@ class ConditionReader {
   Word word_;
   std::string_view raw_;  // the last plain or quoted word as it stands there
   Condition condition_;
-  std::string trouble_;
+  std::string failure_;
 };
 
 std::expected<Condition, std::string> Condition::parse(std::string_view text, WallMs now) {
@@ -303,7 +304,7 @@ Condition::Literal Condition::literal_of(std::string_view word, bool quoted) {
   return literal;
 }
 
-bool Condition::holds(std::size_t part, const async_client::EventView& event) const {
+bool Condition::holds(std::size_t part, const async_client::RecordView& event) const {
   const Part& one = parts_[part];
   switch (one.kind) {
     case Kind::both: return holds(one.left, event) && holds(one.right, event);
@@ -315,7 +316,7 @@ bool Condition::holds(std::size_t part, const async_client::EventView& event) co
   return false;
 }
 
-bool Condition::compare(const Part& part, const async_client::EventView& event) {
+bool Condition::compare(const Part& part, const async_client::RecordView& event) {
   switch (part.about) {
     case About::value: return compare_json(part, event.value);
     case About::key: return compare_json(part, event.key);
@@ -336,7 +337,7 @@ bool Condition::compare(const Part& part, const async_client::EventView& event) 
 }
 
 // Of key and value, or of fields within them.
-bool Condition::compare_json(const Part& part, const async_client::EventView::Bytes& json) {
+bool Condition::compare_json(const Part& part, const async_client::RecordView::Bytes& json) {
   const bool wants_null = part.literal.is_null;
   if (!json) return wants_null;
   if (part.path.empty()) return !wants_null && compare_value(part, *json);

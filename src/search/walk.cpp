@@ -10,7 +10,7 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr std::size_t kLanesAtOnce = 8;
+constexpr std::size_t kCursorsAtOnce = 8;
 constexpr std::int64_t kFetchBytesMin = 16 * 1024;
 // An answer takes 17 times as much memory. From 8 MiB on the allocator gives it back at once, and each one
 // begins with page faults.
@@ -24,21 +24,21 @@ constexpr std::chrono::milliseconds kLookAtOnce{50};  // then others have the se
 constexpr Nanos kLeaderWait = 10 * kSecond;
 constexpr Nanos kLeaderLook = 100 * kMillisecond;
 
-std::unexpected<Trouble> cannot_be_read() {
-  return refuse(503, 50302, "some partitions are temporarily unavailable: try again");
+std::unexpected<ApiError> cannot_be_read() {
+  return reject(503, 50302, "some partitions are temporarily unavailable: try again");
 }
 
 std::int32_t fetch_bytes(std::int64_t event_bytes, std::int64_t events) {
   return static_cast<std::int32_t>(std::clamp(events * event_bytes, kFetchBytesMin, kFetchBytesMax));
 }
 
-async_client::EventView::Bytes view_of_bytes(const wire::NullableBytes& bytes) {
+async_client::RecordView::Bytes view_of_bytes(const wire::NullableBytes& bytes) {
   if (!bytes) return std::nullopt;
   return as_text(*bytes);
 }
 
 // But for its partition.
-void take_view(const wire::BatchView& batch, const wire::Record& record, async_client::EventView& event) {
+void take_view(const wire::BatchView& batch, const wire::Record& record, async_client::RecordView& event) {
   event.offset = batch.base_offset() + record.offset_delta;
   event.timestamp =
       batch.log_append_time() ? batch.max_timestamp() : batch.base_timestamp() + record.timestamp_delta;
@@ -53,7 +53,7 @@ void take_view(const wire::BatchView& batch, const wire::Record& record, async_c
 }  // namespace
 
 Walk::Walk(Kafka& kafka, const std::string& topic, const async_client::Offsets& from,
-           const async_client::Offsets& to, const EventFilter& filter, WalkOptions options)
+           const async_client::Offsets& to, const RecordFilter& filter, WalkOptions options)
     : kafka_(kafka),
       topic_(topic),
       filter_(filter),
@@ -63,72 +63,73 @@ Walk::Walk(Kafka& kafka, const std::string& topic, const async_client::Offsets& 
   for (const auto& [spot, end] : to) {
     const auto begin = from.find(spot);
     if (begin == from.end()) continue;
-    lanes_.push_back({.partition = spot.partition,
-                      .first = std::min(begin->second, end),
-                      .last = end,
-                      .part_events = kFirstPartEvents,
-                      .event_bytes = kEventBytesGuessed});
-    way_ += end - lanes_.back().first;
+    cursors_.push_back({.partition = spot.partition,
+                        .first = std::min(begin->second, end),
+                        .last = end,
+                        .part_events = kFirstPartEvents,
+                        .event_bytes = kEventBytesGuessed});
+    way_ += end - cursors_.back().first;
   }
   const std::size_t walks = options_.reader == nullptr ? 1 : options_.reader->count();
-  held_max_ = options_.held_max / walks / std::max<std::size_t>(lanes_.size(), 1);
+  held_max_ = options_.held_max / walks / std::max<std::size_t>(cursors_.size(), 1);
 }
 
 bool Walk::comes_first(std::int64_t time, std::int64_t other) const {
   return options_.newest_first ? time > other : time < other;
 }
 
-Walk::Lane* Walk::lane_of_next() {
-  Lane* next = nullptr;
-  for (Lane& lane : lanes_) {
-    if (lane.found.empty()) continue;
-    if (next == nullptr || comes_first(lane.found.front().timestamp, next->found.front().timestamp))
-      next = &lane;
+Walk::Cursor* Walk::cursor_of_next() {
+  Cursor* next = nullptr;
+  for (Cursor& cursor : cursors_) {
+    if (cursor.found.empty()) continue;
+    if (next == nullptr || comes_first(cursor.found.front().timestamp, next->found.front().timestamp))
+      next = &cursor;
   }
   return next;
 }
 
-std::vector<Walk::Lane*> Walk::unsure(const Lane* next) {
-  std::vector<Lane*> lanes;
-  for (Lane& lane : lanes_) {
-    if (lane.is_read() || !lane.found.empty()) continue;
-    if (next == nullptr || !lane.edge || comes_first(*lane.edge, next->found.front().timestamp))
-      lanes.push_back(&lane);
+std::vector<Walk::Cursor*> Walk::unsure(const Cursor* next) {
+  std::vector<Cursor*> cursors;
+  for (Cursor& cursor : cursors_) {
+    if (cursor.is_read() || !cursor.found.empty()) continue;
+    if (next == nullptr || !cursor.edge || comes_first(*cursor.edge, next->found.front().timestamp))
+      cursors.push_back(&cursor);
   }
-  std::ranges::sort(lanes, [this](const Lane* a, const Lane* b) {
+  std::ranges::sort(cursors, [this](const Cursor* a, const Cursor* b) {
     if (!a->edge || !b->edge) return !a->edge && b->edge;
     return comes_first(*a->edge, *b->edge);
   });
-  return lanes;
+  return cursors;
 }
 
 Task<Outcome<std::optional<Walk::Sight>>> Walk::next(Clock::time_point until) {
   while (true) {
-    Lane* const lane = lane_of_next();
-    std::vector<Lane*> lanes = unsure(lane);
-    if (lanes.empty() && lane == nullptr) co_return std::optional<Sight>();
-    if (lanes.empty()) {
-      Sight sight = std::move(lane->found.front());
-      lane->found.pop_front();
-      lane->held -= sight.bytes;
+    Cursor* const cursor = cursor_of_next();
+    std::vector<Cursor*> cursors = unsure(cursor);
+    if (cursors.empty() && cursor == nullptr) co_return std::optional<Sight>();
+    if (cursors.empty()) {
+      Sight sight = std::move(cursor->found.front());
+      cursor->found.pop_front();
+      cursor->held -= sight.bytes;
       co_return std::optional<Sight>(std::move(sight));
     }
     if (Clock::now() >= until) co_return std::optional<Sight>();
-    const auto read = co_await read_some(std::move(lanes));
+    const auto read = co_await read_some(std::move(cursors));
     if (!read) co_return std::unexpected(read.error());
   }
 }
 
 bool Walk::over() const {
-  return std::ranges::all_of(lanes_, [](const Lane& lane) { return lane.is_read() && lane.found.empty(); });
+  return std::ranges::all_of(cursors_,
+                             [](const Cursor& cursor) { return cursor.is_read() && cursor.found.empty(); });
 }
 
 async_client::Offsets Walk::position() const {
   async_client::Offsets position;
-  for (const Lane& lane : lanes_) {
-    std::int64_t& offset = position[{topic_, lane.partition}];
-    offset = options_.newest_first ? lane.last : lane.first;
-    if (!lane.found.empty()) offset = lane.found.front().offset + (options_.newest_first ? 1 : 0);
+  for (const Cursor& cursor : cursors_) {
+    std::int64_t& offset = position[{topic_, cursor.partition}];
+    offset = options_.newest_first ? cursor.last : cursor.first;
+    if (!cursor.found.empty()) offset = cursor.found.front().offset + (options_.newest_first ? 1 : 0);
   }
   return position;
 }
@@ -136,71 +137,71 @@ async_client::Offsets Walk::position() const {
 Walk::Progress Walk::progress() const {
   Progress progress{.searched = searched_, .bytes = bytes_};
   std::int64_t left = 0;
-  for (const Lane& lane : lanes_) {
-    if (lane.is_read()) continue;
-    left += lane.last - lane.first;
-    if (lane.edge && (progress.reached < 0 || comes_first(*lane.edge, progress.reached)))
-      progress.reached = *lane.edge;
+  for (const Cursor& cursor : cursors_) {
+    if (cursor.is_read()) continue;
+    left += cursor.last - cursor.first;
+    if (cursor.edge && (progress.reached < 0 || comes_first(*cursor.edge, progress.reached)))
+      progress.reached = *cursor.edge;
   }
   if (way_ > 0) progress.share = 1 - static_cast<double>(left) / static_cast<double>(way_);
   return progress;
 }
 
-Task<Outcome<void>> Walk::read_some(std::vector<Lane*> lanes) {
-  if (lanes.size() > kLanesAtOnce) lanes.resize(kLanesAtOnce);
+Task<Outcome<void>> Walk::read_some(std::vector<Cursor*> cursors) {
+  if (cursors.size() > kCursorsAtOnce) cursors.resize(kCursorsAtOnce);
   readers_.clear();
-  trouble_.reset();
-  reading_ = lanes.size();
-  for (Lane* const lane : lanes) readers_.run(read_part(*lane));
+  failure_.reset();
+  reading_ = cursors.size();
+  for (Cursor* const cursor : cursors) readers_.run(read_part(*cursor));
   while (reading_ > 0) co_await read_.wait(kLeaderWait);
-  if (trouble_) co_return std::unexpected(*trouble_);
+  if (failure_) co_return std::unexpected(*failure_);
   co_return Outcome<void>();
 }
 
 // Into the past a part begins before all that is known, and its last event is the next one.
-Task<void> Walk::read_part(Lane& lane) {
-  const Part part = part_at(lane, options_.newest_first ? lane.last : lane.first);
-  lane.part_bytes = 0;
-  lane.part_begins = true;
-  lane.let_go = false;
-  const auto read = co_await read_between(lane, part);
-  if (!read) trouble_ = read.error();
+Task<void> Walk::read_part(Cursor& cursor) {
+  const Part part = part_at(cursor, options_.newest_first ? cursor.last : cursor.first);
+  cursor.part_bytes = 0;
+  cursor.part_begins = true;
+  cursor.let_go = false;
+  const auto read = co_await read_between(cursor, part);
+  if (!read) failure_ = read.error();
   if (!read && options_.newest_first) {
-    lane.found.clear();
-    lane.held = 0;
+    cursor.found.clear();
+    cursor.held = 0;
   }
   if (read && options_.newest_first) {
-    lane.last = lane.let_go ? lane.found.front().offset : part.from;
-    if (lane.let_go) lane.part_events = std::min(lane.part_events, 2 * std::ssize(lane.found));
-    std::reverse(lane.found.begin(), lane.found.end());
+    cursor.last = cursor.let_go ? cursor.found.front().offset : part.from;
+    if (cursor.let_go) cursor.part_events = std::min(cursor.part_events, 2 * std::ssize(cursor.found));
+    std::reverse(cursor.found.begin(), cursor.found.end());
   }
   --reading_;
   read_.ring();
 }
 
-Walk::Part Walk::part_at(const Lane& lane, std::int64_t edge) const {
-  if (!options_.newest_first) return {edge, edge + std::min(lane.part_events, lane.last - edge)};
-  return {edge - std::min(lane.part_events, edge - lane.first), edge};
+Walk::Part Walk::part_at(const Cursor& cursor, std::int64_t edge) const {
+  if (!options_.newest_first) return {edge, edge + std::min(cursor.part_events, cursor.last - edge)};
+  return {edge - std::min(cursor.part_events, edge - cursor.first), edge};
 }
 
 // Long events fill a part sooner.
-void Walk::size_next_part(Lane& lane, std::int64_t events) {
-  lane.event_bytes = lane.part_bytes / std::max<std::int64_t>(events, 1) + 1;
-  lane.part_events =
-      std::clamp(kPartBytes / lane.event_bytes, std::int64_t{1}, lane.part_events * kPartGrows);
+void Walk::size_next_part(Cursor& cursor, std::int64_t events) {
+  cursor.event_bytes = cursor.part_bytes / std::max<std::int64_t>(events, 1) + 1;
+  cursor.part_events =
+      std::clamp(kPartBytes / cursor.event_bytes, std::int64_t{1}, cursor.part_events * kPartGrows);
 }
 
-Task<Outcome<void>> Walk::read_between(Lane& lane, Part part) {
+Task<Outcome<void>> Walk::read_between(Cursor& cursor, Part part) {
   const Part whole = part;
   auto heard = Clock::now();
   while (part.from < part.to) {
     auto began = Clock::now();
-    const auto reply = co_await next_reply(lane, part);
+    const auto reply = co_await next_reply(cursor, part);
     if (!reply) co_return std::unexpected(reply.error());
     const auto& told = reply->told();
     const bool is_gone = told.error_code == ErrorCode::offset_out_of_range;  // by retention
-    if (is_gone) lane.first = std::max(lane.first, told.log_start_offset);
-    const std::int64_t next = is_gone ? told.log_start_offset : measure(lane, reply->batches(), part);
+    if (is_gone) cursor.first = std::max(cursor.first, told.log_start_offset);
+    const std::int64_t next = is_gone ? told.log_start_offset : measure(cursor, reply->batches(), part);
     // Whose quota is used up gets nothing for a while.
     if (!is_gone && next <= part.from && told.high_watermark > part.from) {
       if (began >= heard + std::chrono::nanoseconds(kLeaderWait)) co_return cannot_be_read();
@@ -209,14 +210,14 @@ Task<Outcome<void>> Walk::read_between(Lane& lane, Part part) {
     }
     heard = began;
     const std::int64_t end = next > part.from ? std::min(next, part.to) : part.to;  // else that was all
-    if (end == part.to) size_next_part(lane, whole.to - whole.from);
-    read_ahead(lane, end < part.to ? Part{end, part.to}
-                                   : part_at(lane, options_.newest_first ? whole.from : whole.to));
+    if (end == part.to) size_next_part(cursor, whole.to - whole.from);
+    read_ahead(cursor, end < part.to ? Part{end, part.to}
+                                     : part_at(cursor, options_.newest_first ? whole.from : whole.to));
     while (part.from < end) {
-      part.from = look_at(lane, *reply, {part.from, end});
-      if (!options_.newest_first) lane.first = std::max(lane.first, part.from);
-      if (!options_.newest_first && has_enough(lane)) co_return Outcome<void>();
-      co_await give_way(lane, began);
+      part.from = look_at(cursor, *reply, {part.from, end});
+      if (!options_.newest_first) cursor.first = std::max(cursor.first, part.from);
+      if (!options_.newest_first && has_enough(cursor)) co_return Outcome<void>();
+      co_await give_way(cursor, began);
       began = Clock::now();
     }
   }
@@ -224,30 +225,30 @@ Task<Outcome<void>> Walk::read_between(Lane& lane, Part part) {
 }
 
 // What was read ahead, if it is this.
-Task<Walk::Fetched> Walk::next_reply(const Lane& lane, Part part) {
-  const bool is_ahead = ahead_of_ == &lane && ahead_from_ == part.from;
+Task<Walk::Fetched> Walk::next_reply(const Cursor& cursor, Part part) {
+  const bool is_ahead = ahead_of_ == &cursor && ahead_from_ == part.from;
   if (is_ahead) ahead_of_ = nullptr;
   if (is_ahead) co_return co_await ahead_.take();
-  co_return co_await fetch(lane.partition, part.from, fetch_bytes(lane.event_bytes, part.to - part.from));
+  co_return co_await fetch(cursor.partition, part.from, fetch_bytes(cursor.event_bytes, part.to - part.from));
 }
 
 // Where several partitions are read side by side, one is looked at while the others are on their way. Short
 // walks would seldom need it.
-void Walk::read_ahead(const Lane& lane, Part part) {
+void Walk::read_ahead(const Cursor& cursor, Part part) {
   if (options_.reader == nullptr || reading_ > 1 || part.from >= part.to) return;
-  ahead_of_ = &lane;
+  ahead_of_ = &cursor;
   ahead_from_ = part.from;
-  ahead_.begin(fetch(lane.partition, part.from, fetch_bytes(lane.event_bytes, part.to - part.from)));
+  ahead_.begin(fetch(cursor.partition, part.from, fetch_bytes(cursor.event_bytes, part.to - part.from)));
 }
 
 // While it rests, nothing is on its way for it, either.
-Task<void> Walk::give_way(const Lane& lane, Clock::time_point began) {
+Task<void> Walk::give_way(const Cursor& cursor, Clock::time_point began) {
   const auto rest = [&] {
     const std::chrono::nanoseconds work = Clock::now() - began;
     return options_.reader == nullptr ? Nanos{0} : options_.reader->rest_after(work.count(), reading_);
   };
   const bool rests = rest() > 0;
-  if (rests && ahead_of_ == &lane) co_await ahead_.rest();
+  if (rests && ahead_of_ == &cursor) co_await ahead_.rest();
   co_await kafka_.pause(rest());
 }
 
@@ -305,7 +306,7 @@ Task<Walk::Fetched> Walk::fetch_as(client::Isolation isolation, std::int32_t par
   request.max_bytes = bytes_max;
   request.isolation_level = static_cast<std::int8_t>(isolation);
   request.topics = {&topic, 1};
-  const auto patience = Clock::now() + std::chrono::nanoseconds(kLeaderWait);
+  const auto time_limit = Clock::now() + std::chrono::nanoseconds(kLeaderWait);
   while (true) {
     if (leaders_.empty()) {
       const auto found = co_await find_leaders();
@@ -323,36 +324,37 @@ Task<Walk::Fetched> Walk::fetch_as(client::Isolation isolation, std::int32_t par
           Read read{.reply = std::move(*reply), .is_stable = isolation == client::Isolation::read_committed};
           co_return std::move(read);
         }
-        if (!client::passes(code))
-          co_return std::unexpected(async_client::trouble_of(code, "topic " + topic_));
+        if (!client::passes(code)) co_return std::unexpected(async_client::error_of(code, "topic " + topic_));
       }
     }
     leaders_.clear();
-    if (Clock::now() >= patience) co_return cannot_be_read();
+    if (Clock::now() >= time_limit) co_return cannot_be_read();
     co_await kafka_.pause(kLeaderLook);
   }
 }
 
-std::int64_t Walk::measure(Lane& lane, ByteView bytes, Part part) {
+std::int64_t Walk::measure(Cursor& cursor, ByteView bytes, Part part) {
   std::int64_t next = part.from;
   wire::BatchIterator batches(bytes);
   while (const auto batch = batches.next()) {
     if (batch->base_offset() >= part.to) return part.to;
     next = std::max(next, batch->next_offset());
     bytes_ += static_cast<std::int64_t>(batch->size());
-    lane.part_bytes += static_cast<std::int64_t>(batch->size());
+    cursor.part_bytes += static_cast<std::int64_t>(batch->size());
   }
   return next;
 }
 
-std::int64_t Walk::look_at(Lane& lane, const Read& read, Part part) {
+std::int64_t Walk::look_at(Cursor& cursor, const Read& read, Part part) {
   const auto until = Clock::now() + kLookAtOnce;
   wire::BatchIterator batches(read.batches());
   client::AbortedBatches aborted(read.told());
   while (const auto batch = batches.next()) {
-    event_.fate = aborted.next_is_one(*batch) ? async_client::Fate::aborted : async_client::Fate::counts;
+    event_.fate = aborted.next_is_one(*batch) ? async_client::TransactionOutcome::aborted
+                                              : async_client::TransactionOutcome::counts;
     if (!read.is_stable && batch->transactional())
-      event_.fate = read.aborted_until ? async_client::Fate::aborted : async_client::Fate::undecided;
+      event_.fate = read.aborted_until ? async_client::TransactionOutcome::aborted
+                                       : async_client::TransactionOutcome::undecided;
     if (batch->next_offset() <= part.from || batch->control()) continue;
     if (batch->base_offset() >= part.to) break;
     const auto records = plain_.of(*batch);
@@ -362,9 +364,9 @@ std::int64_t Walk::look_at(Lane& lane, const Read& read, Part part) {
       const std::int64_t offset = batch->base_offset() + record->offset_delta;
       if (offset < part.from || offset >= part.to) continue;
       take_view(*batch, *record, event_);
-      event_.partition = lane.partition;
-      keep(lane, event_);
-      const bool enough = !options_.newest_first && has_enough(lane);
+      event_.partition = cursor.partition;
+      keep(cursor, event_);
+      const bool enough = !options_.newest_first && has_enough(cursor);
       if (enough || Clock::now() >= until) return offset + 1;
     }
   }
@@ -372,23 +374,23 @@ std::int64_t Walk::look_at(Lane& lane, const Read& read, Part part) {
 }
 
 // Of the past the newest ones stay. What is let go is read again when its turn comes.
-void Walk::keep(Lane& lane, const async_client::EventView& event) {
+void Walk::keep(Cursor& cursor, const async_client::RecordView& event) {
   ++searched_;
-  if (lane.part_begins || !options_.newest_first) lane.edge = event.timestamp;
-  lane.part_begins = false;
+  if (cursor.part_begins || !options_.newest_first) cursor.edge = event.timestamp;
+  cursor.part_begins = false;
   if (!filter_.takes(event)) return;
   const std::size_t bytes = kSightOverhead + std::min(event.size(), options_.look.cut);
-  lane.found.push_back({.offset = event.offset,
-                        .timestamp = event.timestamp,
-                        .bytes = bytes,
-                        .json = event_json(event, options_.look)});
-  lane.held += bytes;
-  while (options_.newest_first && lane.found.size() > 1 &&
-         (lane.found.size() > options_.wanted || lane.held > held_max_)) {
-    lane.held -= lane.found.front().bytes;
-    lane.found.pop_front();
-    lane.let_go = true;
-    lane.edge = lane.found.front().timestamp;
+  cursor.found.push_back({.offset = event.offset,
+                          .timestamp = event.timestamp,
+                          .bytes = bytes,
+                          .json = event_json(event, options_.look)});
+  cursor.held += bytes;
+  while (options_.newest_first && cursor.found.size() > 1 &&
+         (cursor.found.size() > options_.wanted || cursor.held > held_max_)) {
+    cursor.held -= cursor.found.front().bytes;
+    cursor.found.pop_front();
+    cursor.let_go = true;
+    cursor.edge = cursor.found.front().timestamp;
   }
 }
 

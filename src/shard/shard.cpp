@@ -8,9 +8,9 @@
 #include <algorithm>
 
 #include "esc/broker/lifecycle.h"
-#include "esc/replica/group_directory.h"
+#include "esc/replica/raft_group_directory.h"
 #include "esc/shard/side_thread.h"
-#include "peer_door.h"
+#include "peer_listener.h"
 
 namespace esc::shard {
 namespace {
@@ -66,10 +66,10 @@ Shard::Shard(const ShardOptions& options, io::Loop& loop, io::Files& files, Mesh
               .previous_secret = options.previous_cluster_secret},
              [this](tls::Step& step) { give_away(control_.link_thread, step); }),
       env_{loop, files_, loop, links_, loop, prng_},
-      put_aside_(
+      quarantined_(
           metrics.gauge("esc_put_aside_directories",
                         "Quarantined directories of damaged Raft groups, counted when the node started.")),
-      lane_metrics_(metrics),
+      datagram_metrics_(metrics),
       broker_(env_of_clients(), log, metrics, options.broker, *this) {
   outbox_.reserve(1024);
 }
@@ -112,12 +112,12 @@ void Shard::reply(broker::Call& call) {
 }
 
 // What strangers cause waits with their handshakes; without TLS they are on this machine.
-void Shard::send_aside(broker::SideCall& call) {
-  const bool apart = call.of_strangers && control_.handshake_thread != nullptr;
-  run_aside(apart ? control_.handshake_thread : control_.side_thread, call);
+void Shard::send_to_side_thread(broker::SideCall& call) {
+  const bool apart = call.unauthenticated && control_.handshake_thread != nullptr;
+  run_on_side_thread(apart ? control_.handshake_thread : control_.side_thread, call);
 }
 
-void Shard::run_aside(SideThread* thread, broker::SideCall& call) {
+void Shard::run_on_side_thread(SideThread* thread, broker::SideCall& call) {
   if (thread != nullptr) return thread->give(options_.core, loop_, call);
   call.run(call);
   call.done(call, broker_);
@@ -165,7 +165,7 @@ void Shard::give_away(SideThread* thread, tls::Step& step) {
     const std::unique_ptr<Handshake> owned(&static_cast<Handshake&>(self));
     owned->step->done();
   };
-  run_aside(thread, *call.release());
+  run_on_side_thread(thread, *call.release());
 }  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): `done` frees the call
 
 void Shard::handle(const Message& message) {
@@ -189,23 +189,23 @@ void Shard::on_accepted(io::AcceptedSocket socket) {
 
 // --- peers ------------------------------------------------------------------------------------------------
 
-void Shard::open_peer_door() {
+void Shard::open_peer_listener() {
   if (options_.core != CoreId(0) || options_.peers.empty()) return;
-  peer_door_ = std::make_unique<PeerDoor>(env_, log_, [this](std::unique_ptr<PeerVisit> visit) {
+  peer_listener_ = std::make_unique<PeerListener>(env_, log_, [this](std::unique_ptr<PeerHandoff> visit) {
     // A group that this node does not have: any other one refuses in its name.
     const std::uint32_t group = visit->hello.group.value() < options_.groups ? visit->hello.group.value() : 0;
     const CoreId target(group % mesh_.cores());
     if (target == options_.core) return receive_peer(visit.release());
     post(target, {.kind = MessageKind::peer, .visit = visit.release()});
   });
-  if (Status status = peer_door_->listen(options_.peer_listen_host, options_.peer_listen_port); !status) {
+  if (Status status = peer_listener_->listen(options_.peer_listen_host, options_.peer_listen_port); !status) {
     control_.fail(status.error().message);
   }
 }
 
-void Shard::receive_peer(PeerVisit* visit) {
-  const std::unique_ptr<PeerVisit> owned(visit);
-  replica::Group* target = groups_.front().get();
+void Shard::receive_peer(PeerHandoff* visit) {
+  const std::unique_ptr<PeerHandoff> owned(visit);
+  replica::RaftGroup* target = groups_.front().get();
   for (const auto& group : groups_) {
     if (group->id() == owned->hello.group) target = group.get();
   }
@@ -215,30 +215,30 @@ void Shard::receive_peer(PeerVisit* visit) {
 // --- the groups' owner -----------------------------------------------------------------------------------
 
 // Once per node: every node has group 0.
-void Shard::on_clocks(GroupId group, std::optional<WallMs> distance) {
-  if (group == GroupId(0))
+void Shard::on_clocks(RaftGroupId group, std::optional<WallMs> distance) {
+  if (group == RaftGroupId(0))
     control_.clocks.store(distance.value_or(NodeControl::kOwnClock), std::memory_order_relaxed);
 }
 
-void Shard::on_failed(GroupId group, const std::string& what) {
+void Shard::on_failed(RaftGroupId group, const std::string& what) {
   log_.error("group_failed", {{"group", group}, {"what", what}});
   control_.fail(what);
 }
 
-void Shard::on_damaged(GroupId group, const std::string& what) {
+void Shard::on_damaged(RaftGroupId group, const std::string& what) {
   log_.error("group_damaged", {{"group", group},
                                {"what", what},
                                {"next",
                                 "the process restarts, quarantines the Raft group's data and resynchronizes "
                                 "it from the other nodes"}});
-  control_.starts_anew.store(true, std::memory_order_relaxed);  // published by fail()
+  control_.restarts.store(true, std::memory_order_relaxed);  // published by fail()
   control_.fail(what);
 }
 
 bool Shard::on_other_group_count(std::uint16_t groups) {
   if (!options_.takes_group_count) return false;
   control_.groups_wanted.store(groups, std::memory_order_relaxed);  // published by fail()
-  control_.starts_anew.store(true, std::memory_order_relaxed);
+  control_.restarts.store(true, std::memory_order_relaxed);
   control_.fail("the cluster was bootstrapped with " + std::to_string(groups) +
                 " Raft groups, so this new node restarts with the same number");
   return true;
@@ -248,11 +248,11 @@ bool Shard::on_other_group_count(std::uint16_t groups) {
 bool Shard::follow_group_count() {
   const auto other = broker::other_groups(broker_);
   if (!other) return true;
-  const replica::GroupCount& count = other->count;
+  const replica::RaftGroupCount& count = other->count;
   control_.groups_wanted.store(count.groups, std::memory_order_relaxed);  // published by fail(), or the end
   control_.later_groups_wanted.store(count.later, std::memory_order_relaxed);
   if (!other->at_once) return true;
-  control_.starts_anew.store(true, std::memory_order_relaxed);
+  control_.restarts.store(true, std::memory_order_relaxed);
   control_.fail("the cluster has " + std::to_string(count.groups) +
                 " Raft groups, but this node has opened " + std::to_string(options_.groups) +
                 "; the node restarts to open all of them");
@@ -260,7 +260,7 @@ bool Shard::follow_group_count() {
 }
 
 Status Shard::open_groups() {
-  std::vector<GroupId> owned;
+  std::vector<RaftGroupId> owned;
   for (std::uint32_t id = options_.core.value(); id < options_.groups; id += mesh_.cores())
     owned.emplace_back(id);
   if (owned.empty()) return {};
@@ -280,7 +280,7 @@ Status Shard::open_groups() {
   loop_.register_memory(arena_);
   resources_ = store::Resources::create(loop_, &files_);
   for (std::size_t i = 0; i < owned.size(); ++i) {
-    replica::GroupOptions group = options_.group;
+    replica::RaftGroupOptions group = options_.group;
     group.id = owned[i];
     const std::string name = "/" + replica::group_directory(owned[i]);
     group.data_directory = options_.data_directory + name;
@@ -290,7 +290,7 @@ Status Shard::open_groups() {
     group.ring_memory = arena_.subspan(i * bytes, bytes);
     group.seed = options_.seed + owned[i].value();
     group.peers = options_.peers;
-    group.lane.metrics = &lane_metrics_;
+    group.datagram_path.metrics = &datagram_metrics_;
     const std::uint32_t first_groups = options_.groups - options_.later_groups;
     group.groups = static_cast<std::uint16_t>(first_groups);
     // The nodes that the cluster has by then found it.
@@ -299,11 +299,11 @@ Status Shard::open_groups() {
     group.cluster_secret = options_.cluster_secret;
     group.previous_cluster_secret = options_.previous_cluster_secret;
     if (Status status = files_.make_directories(group.wal.directory); !status) return status;
-    auto opened = replica::Group::open(env_, log_, group, broker_, *this,
-                                       [this] { loop_.poll(loop_.now() + kMillisecond); });
+    auto opened = replica::RaftGroup::open(env_, log_, group, broker_, *this,
+                                           [this] { loop_.poll(loop_.now() + kMillisecond); });
     if (!opened) return std::unexpected(std::move(opened.error()));
     groups_.push_back(std::move(*opened));
-    put_aside_.add(groups_.back()->stats().put_aside);
+    quarantined_.add(groups_.back()->stats().quarantined);
     broker_.add_group(*groups_.back());
   }
   return {};
@@ -360,7 +360,8 @@ bool Shard::step() {
 
 std::uint32_t Shard::turn(Nanos now) {
   std::uint32_t work = 0;
-  if (std::exchange(last_turn_, now) + broker::RequestDesk::kPause <= now) work += let_groups_work(now);
+  if (std::exchange(last_iteration_, now) + broker::RequestManager::kPause <= now)
+    work += let_groups_work(now);
   work += flush_outbox() + take_side_calls();
   work +=
       mesh_.drain(options_.core, kMeshBudget, [this](CoreId, const Message& message) { handle(message); });
@@ -369,9 +370,9 @@ std::uint32_t Shard::turn(Nanos now) {
   if (phase_ == Phase::stopped) return work;
   work += broker_.do_work(now);
   work += let_groups_work(now);
-  if (peer_door_ != nullptr) work += peer_door_->do_work(now);
+  if (peer_listener_ != nullptr) work += peer_listener_->do_work(now);
   if (options_.core == CoreId(0) && phase_ == Phase::serving) {
-    tell_whether_serving(now);
+    report_whether_serving(now);
     look_for_users();
   }
   watch_disk(now);
@@ -395,7 +396,7 @@ std::uint32_t Shard::advance_phase(Nanos now) {
   if (starts && control_.stop.load(std::memory_order_acquire)) phase_ = Phase::serving;
   switch (phase_) {
     case Phase::recovered:
-      if (peer_door_ == nullptr) open_peer_door();
+      if (peer_listener_ == nullptr) open_peer_listener();
       if (options_.core != CoreId(0)) {
         phase_ = Phase::serving;
       } else if (broker::controller_may_start(broker_)) {
@@ -419,7 +420,7 @@ std::uint32_t Shard::advance_phase(Nanos now) {
         return 0;
       phase_ = Phase::draining;
       if (options_.core == CoreId(0)) loop_.stop_listening();
-      if (peer_door_ != nullptr) peer_door_->shutdown();
+      if (peer_listener_ != nullptr) peer_listener_->shutdown();
       broker_.begin_shutdown();
       drain_deadline_ = now + kDrainTimeout;
       return 1;
@@ -438,7 +439,7 @@ std::uint32_t Shard::advance_phase(Nanos now) {
       if (!std::all_of(groups_.begin(), groups_.end(), [](const auto& group) { return group->stopped(); }))
         return 0;
       if (loop_.disk_ops_in_flight() > 0 || broker_.connection_count() > 0) return 0;
-      if (peer_door_ != nullptr && !peer_door_->stopped()) return 0;
+      if (peer_listener_ != nullptr && !peer_listener_->stopped()) return 0;
       phase_ = Phase::stopped;
       return 1;
     case Phase::stopped: return 0;
@@ -459,7 +460,7 @@ void Shard::begin_serving() {
   }
   open_own_socket();
   phase_ = Phase::serving;
-  tell_whether_serving(loop_.now());
+  report_whether_serving(loop_.now());
   control_.listen_port.store(*port, std::memory_order_release);
   broker::announce_port(broker_, *port);
   control_.wake_main();
@@ -484,10 +485,10 @@ void Shard::look_for_users() {
   if (!present) return;
   looked_for_users_ = true;
   const bool needed =
-      options_.broker.rights == broker::RightsMode::on ||
-      std::ranges::any_of(options_.broker.listener_rules, &broker::ListenerRules::needs_login);
+      options_.broker.authorization == broker::AuthorizationMode::on ||
+      std::ranges::any_of(options_.broker.listener_rules, &broker::ListenerRules::requires_authentication);
   if (!needed || *present || options_.broker.token_may_administer()) return;
-  const bool too_early = broker_.context().cluster().level() < Level(3);
+  const bool too_early = broker_.context().cluster().level() < FeatureLevel(3);
   const std::string fix =
       too_early
           ? "first run esctl cluster upgrade --finalize, which must reach every node without authentication; "
@@ -497,12 +498,13 @@ void Shard::look_for_users() {
   log_.warn("no_users", {{"cause", "authentication is required, but no user exists yet"}, {"fix", fix}});
 }
 
-void Shard::tell_whether_serving(Nanos now) {
+void Shard::report_whether_serving(Nanos now) {
   // That they do not hold is certain only when the catalog is known.
-  const bool rights_hold = broker_.context().options().rights == broker::RightsMode::on;
-  if (rights_hold != control_.rights_hold.load(std::memory_order_relaxed) &&
-      (rights_hold || broker_.context().cluster().current())) {
-    control_.rights_hold.store(rights_hold, std::memory_order_relaxed);
+  const bool authorization_enforced =
+      broker_.context().options().authorization == broker::AuthorizationMode::on;
+  if (authorization_enforced != control_.authorization_enforced.load(std::memory_order_relaxed) &&
+      (authorization_enforced || broker_.context().cluster().current())) {
+    control_.authorization_enforced.store(authorization_enforced, std::memory_order_relaxed);
     control_.wake_main();
   }
   if (broker::serves(broker_)) served_at_ = now;
@@ -538,7 +540,7 @@ void Shard::watch_disk(Nanos now) {
 Nanos Shard::next_deadline(Nanos now) const {
   Nanos deadline = now + kSleepMax;
   for (const auto& group : groups_) deadline = std::min(deadline, group->next_deadline());
-  if (peer_door_ != nullptr) deadline = std::min(deadline, peer_door_->next_deadline());
+  if (peer_listener_ != nullptr) deadline = std::min(deadline, peer_listener_->next_deadline());
   return deadline;
 }
 

@@ -80,7 +80,7 @@ const std::string& FileSystem::path_of(int fd) const {
 
 int FileSystem::open(const std::string& path, io::OpenFlags flags, io::FileHandle& file) {
   const bool direct = flags.direct || flags.direct_dsync;
-  if (direct && refuse_direct_) return EINVAL;
+  if (direct && reject_direct_) return EINVAL;
   auto found = names_.find(path);
   if (found != names_.end() && flags.create && flags.exclusive) return EEXIST;
   if (found == names_.end()) {

@@ -12,7 +12,7 @@ namespace esc::sim {
 namespace {
 
 // Callbacks of one turn; the rest comes in the next.
-constexpr std::size_t kCallbacksPerTurn = 64;
+constexpr std::size_t kCallbacksPerIteration = 64;
 
 std::optional<HostNumber> host_of(const std::string& address) {
   constexpr std::string_view kNet = "10.0.0.";
@@ -104,7 +104,7 @@ void SimLoop::post(Ready ready) {
 std::uint32_t SimLoop::deliver() {
   now_ = std::max(now_, host_clock_.local(clock_.now()));
   std::uint32_t work = 0;
-  for (std::size_t left = std::min(ready_.size(), kCallbacksPerTurn); left > 0 && !dead_; --left) {
+  for (std::size_t left = std::min(ready_.size(), kCallbacksPerIteration); left > 0 && !dead_; --left) {
     const Ready ready = ready_.front();
     ready_.pop_front();
     dispatch(ready);
@@ -198,7 +198,7 @@ void SimLoop::disarm(io::Timer& timer) {
 
 std::uint32_t SimLoop::fire_timers() {
   std::uint32_t fired = 0;
-  while (!timers_.empty() && timers_.begin()->first.first <= now_ && fired < kCallbacksPerTurn) {
+  while (!timers_.empty() && timers_.begin()->first.first <= now_ && fired < kCallbacksPerIteration) {
     io::Timer& timer = *timers_.begin()->second;
     timers_.erase(timers_.begin());
     timer.heap_slot = UINT32_MAX;

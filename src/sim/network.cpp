@@ -82,7 +82,7 @@ void Network::kill(HostNumber host, bool power) {
       if (!end->wire.empty()) end->wire.resize(prng_.below(end->wire.size() + 1));
     } else if (const EndPtr peer = end->peer.lock()) {
       if (prng_.chance(1, 2)) end->wire.clear();
-      answer_reset(peer);
+      respond_with_reset(peer);
     }
     ends_.erase(fd);
   }
@@ -241,7 +241,7 @@ bool Network::deliver_head(const EndPtr& end) {
   const EndPtr peer = end->peer.lock();
   if (peer == nullptr || peer->gone) {
     end->wire.clear();
-    answer_reset(end);
+    respond_with_reset(end);
     return false;
   }
   Segment& head = end->wire.front();
@@ -314,13 +314,13 @@ void Network::check_peer(const EndPtr& end) {
 // --- closing ---
 
 // The connection of `sender` is unknown at the other side.
-void Network::answer_reset(const EndPtr& sender) {
+void Network::respond_with_reset(const EndPtr& sender) {
   clock_.schedule(clock_.now() + latency(), [this, sender, alive = alive_] {
     if (!*alive) return;
     // A reset is lost like anything else; the next retransmission would ask for it again.
     if (blocked(sender->peer_host, sender->host)) {
       clock_.schedule(clock_.now() + options_.retransmit_max, [this, sender, again = alive_] {
-        if (*again && !sender->closing) answer_reset(sender);
+        if (*again && !sender->closing) respond_with_reset(sender);
       });
       return;
     }
@@ -347,7 +347,7 @@ void Network::close(const EndPtr& end) {
   if (peer == nullptr || !end->connected) return;
   if (unread || half_sent) {
     end->wire.clear();
-    answer_reset(peer);
+    respond_with_reset(peer);
   } else {
     put_on_wire(*end, {0, {}, true});
     schedule_pump(end, end->wire.front().at);

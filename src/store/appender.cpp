@@ -99,13 +99,13 @@ void Appender::plan() {
 bool Appender::goes_direct() const {
   return stride_bytes_ >= log_.files.options.direct_bytes_min && stride_bytes_ < kUncachedBytesMin &&
          segment_->tail != nullptr && segment_->tail_end == extent_.bytes &&
-         !log_.files.resources.direct_refused();
+         !log_.files.resources.direct_rejected();
 }
 
 void Appender::opened(Errc error, int os_error) {
   if (error == Errc::ok) return write();
   if (file_->direct && os_error == EINVAL) {
-    log_.files.resources.refuse_direct();
+    log_.files.resources.reject_direct();
     return next();
   }
   finish(log_.files.open_error(*segment_, error, os_error, true));
@@ -271,7 +271,7 @@ void Appender::directory_made() {
 }
 
 void Appender::publish() {
-  SegmentRow& row = log_.row;
+  SegmentList& row = log_.row;
   std::size_t rolled = 0;
   for (const BatchRef& batch : op_->batches) {
     Segment* active = row.active();

@@ -9,7 +9,7 @@
 namespace esc::store {
 namespace {
 
-constexpr std::uint64_t kPackingWeight = 8;  // of unpacking, roughly
+constexpr std::uint64_t kCompressionWeight = 8;  // of unpacking, roughly
 
 }  // namespace
 
@@ -50,7 +50,7 @@ bool BatchCleaner::stays(wire::BatchView batch, const wire::Record& record, Verd
   return true;
 }
 
-std::expected<BatchCleaner::Verdict, Errc> BatchCleaner::judge(wire::BatchView batch, ByteView records) {
+std::expected<BatchCleaner::Verdict, Errc> BatchCleaner::evaluate(wire::BatchView batch, ByteView records) {
   Verdict verdict;
   keep_.clear();
   offsets_.clear();
@@ -83,7 +83,7 @@ Errc BatchCleaner::clean(wire::BatchView batch, bool last) {
   } else {
     const auto records = records_of(batch);
     if (!records) return records.error();
-    const auto verdict = judge(batch, *records);
+    const auto verdict = evaluate(batch, *records);
     if (!verdict) return verdict.error();
     records_kept_ += verdict->kept;
     records_removed_ += count - verdict->kept;
@@ -133,11 +133,11 @@ Errc BatchCleaner::rewrite_part(wire::BatchView batch, ByteView records, std::si
   rewrite.delete_horizon = horizon;
   if (rewrite.last_offset < rewrite.base_offset) return Errc::corruption;
   rewritten_.resize(wire::rewrite_plain_bytes(records.size(), keep.size()));
-  packed_.resize(wire::kBatchHeaderBytes + wire::compressed_bytes_max(batch.codec(), rewritten_.size()));
+  compressed_.resize(wire::kBatchHeaderBytes + wire::compressed_bytes_max(batch.codec(), rewritten_.size()));
   const auto result =
-      wire::rewrite_batch(batch, records, keep, rewrite, {.plain = rewritten_, .out = packed_});
+      wire::rewrite_batch(batch, records, keep, rewrite, {.plain = rewritten_, .out = compressed_});
   if (!result) return result.error();
-  if (batch.codec() != wire::Codec::none) effort_ += kPackingWeight * records.size();
+  if (batch.codec() != wire::Codec::none) effort_ += kCompressionWeight * records.size();
   const bool too_large = result->size() > batch.size() && result->size() > settings_.batch_bytes_max;
   if (!too_large || to - from < 2) {
     add(*result);

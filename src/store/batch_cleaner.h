@@ -76,7 +76,7 @@ class BatchCleaner {
   };
   [[nodiscard]] std::expected<ByteView, Errc> records_of(wire::BatchView batch);
   [[nodiscard]] dedup::Id id_of(ByteView key) const { return dedup::siphash128(settings_.hash_key, key); }
-  [[nodiscard]] std::expected<Verdict, Errc> judge(wire::BatchView batch, ByteView records);
+  [[nodiscard]] std::expected<Verdict, Errc> evaluate(wire::BatchView batch, ByteView records);
   [[nodiscard]] bool stays(wire::BatchView batch, const wire::Record& record, Verdict& verdict) const;
   [[nodiscard]] Errc rewrite(wire::BatchView batch, ByteView records, const Verdict& verdict);
   [[nodiscard]] Errc rewrite_part(wire::BatchView batch, ByteView records, std::size_t from, std::size_t to,
@@ -92,9 +92,9 @@ class BatchCleaner {
   const CleanerSettings settings_;
   KeyMap map_;
   Offset map_end_{std::numeric_limits<std::int64_t>::max()};
-  wire::PlainRecords plain_;          // records of the batch at hand
-  std::vector<std::byte> rewritten_;  // the same, what stays
-  std::vector<std::byte> packed_;     // as a batch
+  wire::PlainRecords plain_;           // records of the batch at hand
+  std::vector<std::byte> rewritten_;   // the same, what stays
+  std::vector<std::byte> compressed_;  // as a batch
   std::vector<std::uint8_t> keep_;
   std::vector<std::int32_t> offsets_;  // deltas of the records at hand
   std::vector<std::byte> pending_;     // the newest survivor; empty: none so far

@@ -20,7 +20,7 @@ BatchRef ref_of(ByteView batch, const BatchHeader& header) {
 
 }  // namespace
 
-bool Compaction::due(const SegmentRow& row, const CompactionRules& rules, WallMs now_ms) {
+bool Compaction::due(const SegmentList& row, const CompactionRules& rules, WallMs now_ms) {
   const Range found = range(row, rules, now_ms);
   if (found.segments == 0) return false;
   if (row.tombstones_until != 0 && row.tombstones_until < now_ms) return true;
@@ -28,7 +28,7 @@ bool Compaction::due(const SegmentRow& row, const CompactionRules& rules, WallMs
   return found.dirty_bytes > 0 && found.dirty_bytes * kPermille >= found.bytes * rules.dirty_permille;
 }
 
-Compaction::Range Compaction::range(const SegmentRow& row, const CompactionRules& rules, WallMs now_ms) {
+Compaction::Range Compaction::range(const SegmentList& row, const CompactionRules& rules, WallMs now_ms) {
   Range range;
   for (const auto& segment : row.segments) {
     const bool dirty = segment->next > row.compacted_until;

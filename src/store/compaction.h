@@ -21,7 +21,7 @@ namespace esc::store {
 class Compaction {
  public:
   // Whether there is enough to do.
-  [[nodiscard]] static bool due(const SegmentRow& row, const CompactionRules& rules, WallMs now_ms);
+  [[nodiscard]] static bool due(const SegmentList& row, const CompactionRules& rules, WallMs now_ms);
   // It lives in `place` until it has ended, which may be inside this call.
   static void start(std::unique_ptr<Compaction>& place, LogParts& log, CompactOp& op);
   ~Compaction();
@@ -40,7 +40,7 @@ class Compaction {
   using Step = void (Compaction::*)();
 
   Compaction(std::unique_ptr<Compaction>& place, LogParts& log, CompactOp& op);
-  [[nodiscard]] static Range range(const SegmentRow& row, const CompactionRules& rules, WallMs now_ms);
+  [[nodiscard]] static Range range(const SegmentList& row, const CompactionRules& rules, WallMs now_ms);
   void begin();
   void begin_phase(Phase phase);
   void next_chunk();

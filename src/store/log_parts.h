@@ -5,7 +5,7 @@
 #include "operations.h"
 #include "remover.h"
 #include "roll_schedule.h"
-#include "segment_row.h"
+#include "segment_list.h"
 
 namespace esc::store {
 
@@ -16,7 +16,7 @@ struct LogParts {
         remover(files) {}
 
   LogFiles files;
-  SegmentRow row;
+  SegmentList row;
   RollSchedule rolling;
   Remover remover;
   Operations operations;

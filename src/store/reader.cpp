@@ -23,7 +23,7 @@ Reader::Reader(LogParts& log) : log_(log) {
 void Reader::read(ReadOp& op) {
   op.bytes = {};
   op.first_batch_bytes = 0;
-  const SegmentRow& row = log_.row;
+  const SegmentList& row = log_.row;
   const bool deleted_too = op.deleted_too && !row.segments.empty();
   const Offset first = deleted_too ? std::min(row.segments.front()->base, row.log_start) : row.log_start;
   if (op.offset < first || op.offset > row.next) {

@@ -28,7 +28,7 @@ void Remover::drop_unnamed(std::unique_ptr<Segment> segment) {
   next();
 }
 
-void Remover::drop_old(SegmentRow& row, bool last_too) {
+void Remover::drop_old(SegmentList& row, bool last_too) {
   std::size_t dropped = 0;
   const std::size_t kept = last_too ? 0 : 1;
   while (dropped + kept < row.segments.size() && row.segments[dropped]->next <= row.log_start) {
@@ -54,7 +54,7 @@ bool Remover::awaits_checkpoint() const {
                      [](const auto& segment) { return !segment->released; });
 }
 
-void Remover::drop_passed(const SegmentRow& row) {
+void Remover::drop_passed(const SegmentList& row) {
   const auto passed = [&row](const SegmentName& name) { return name.base < row.next; };
   for (const SegmentName& name : expected_) {
     const auto same = [&name](const auto& segment) { return segment->file.name == name; };
@@ -67,7 +67,7 @@ void Remover::drop_passed(const SegmentRow& row) {
 void Remover::finish(SyncOp& op) {
   ESC_ASSERT(finish_ == nullptr);
   finish_ = &op;
-  for (auto* names : {&strangers_, &expected_}) {
+  for (auto* names : {&orphans_, &expected_}) {
     for (const SegmentName& name : *names) drop(files_.new_segment(name, 0));
     names->clear();
   }
@@ -119,8 +119,8 @@ void Remover::opened_to_punch() {
 
 void Remover::punch() {
   punched_bytes_ += op_.length;
-  const bool refused = op_.error != Errc::ok;
-  if (refused || punched_bytes_ >= removing_->bytes)
+  const bool rejected = op_.error != Errc::ok;
+  if (rejected || punched_bytes_ >= removing_->bytes)
     return submit<&Remover::remove_log_file>(io::DiskOp::Kind::close);
   op_.offset = punched_bytes_;
   op_.length = files_.options.punch_bytes;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "log_files.h"
-#include "segment_row.h"
+#include "segment_list.h"
 
 namespace esc::store {
 
@@ -27,19 +27,19 @@ class Remover {
   // No checkpoint names it.
   void drop_unnamed(std::unique_ptr<Segment> segment);
   // What is wholly below the row's start; its last segment only if nothing is to be appended to that.
-  void drop_old(SegmentRow& row, bool last_too);
+  void drop_old(SegmentList& row, bool last_too);
 
   // A checkpoint begins, which names nothing that was dropped before.
   void begin_checkpoint();
   void checkpoint_durable();
 
   // Files that open() met and the checkpoint does not name. Nobody knows why they are there:
-  void leave_alone(SegmentName name) { strangers_.push_back(name); }
+  void leave_alone(SegmentName name) { orphans_.push_back(name); }
   // Beyond the end, of an earlier life, whose replay writes them anew:
   void expect(SegmentName name) { expected_.push_back(name); }
   // Drops those that the log has passed without having used them: it has ended its segments elsewhere than in
   // the earlier life, by rules that it learned with a snapshot.
-  void drop_passed(const SegmentRow& row);
+  void drop_passed(const SegmentList& row);
 
   // Removes everything that was dropped, and every file that it knows of; `done` afterwards.
   void finish(SyncOp& op);
@@ -63,7 +63,7 @@ class Remover {
 
   LogFiles& files_;
   std::vector<std::unique_ptr<Segment>> dropped_;
-  std::vector<SegmentName> strangers_;
+  std::vector<SegmentName> orphans_;
   std::vector<SegmentName> expected_;
   Segment* removing_ = nullptr;
   io::DiskOp op_{};

@@ -77,8 +77,8 @@ class CoreResources final : public Resources {
   [[nodiscard]] FileCache& files() { return cache_; }
   [[nodiscard]] DirectBlocks& direct_blocks() { return direct_blocks_; }
   // Some file systems know no O_DIRECT.
-  [[nodiscard]] bool direct_refused() const { return direct_refused_; }
-  void refuse_direct() { direct_refused_ = true; }
+  [[nodiscard]] bool direct_rejected() const { return direct_rejected_; }
+  void reject_direct() { direct_rejected_ = true; }
   [[nodiscard]] ReadPositions& positions() { return positions_; }
   [[nodiscard]] ResourceStats& counters() { return stats_; }
 
@@ -101,7 +101,7 @@ class CoreResources final : public Resources {
   Waiting<ReadOp> reads_;
   std::uint64_t segment_number_ = 0;
   bool compacting_ = false;
-  bool direct_refused_ = false;
+  bool direct_rejected_ = false;
 };
 
 }  // namespace esc::store

@@ -96,7 +96,7 @@ void SegmentedLog::begin_segment(Offset offset) {
 }
 
 void SegmentedLog::set_log_start(Offset offset) {
-  SegmentRow& row = parts_.row;
+  SegmentList& row = parts_.row;
   ESC_ASSERT(offset <= row.next);
   if (offset <= row.log_start) return;
   row.log_start = offset;
@@ -106,7 +106,7 @@ void SegmentedLog::set_log_start(Offset offset) {
 }
 
 void SegmentedLog::skip_to(Offset offset) {
-  SegmentRow& row = parts_.row;
+  SegmentList& row = parts_.row;
   ESC_ASSERT(idle() && offset >= row.next);
   appender_.drop_prepared();
   parts_.remover.drop_all(row.segments);
@@ -179,7 +179,7 @@ void SegmentedLog::destroy(SyncOp& op) {
 }
 
 void SegmentedLog::remove_everything() {
-  SegmentRow& row = parts_.row;
+  SegmentList& row = parts_.row;
   parts_.remover.drop_all(row.segments);
   parts_.remover.drop_all(appender_.prepared());
   keep_new();

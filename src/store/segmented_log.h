@@ -73,8 +73,8 @@ class SegmentedLog final : public PartitionLog {
   TimeFinder time_finder_;
   Syncer syncer_;
   std::unique_ptr<Compaction> compaction_;
-  std::optional<SegmentRow> old_row_;  // what start_over() replaces, until it is sure that it does
-  SyncOp* destroy_ = nullptr;          // waits for the operations in flight
+  std::optional<SegmentList> old_row_;  // what start_over() replaces, until it is sure that it does
+  SyncOp* destroy_ = nullptr;           // waits for the operations in flight
   std::vector<std::string> notes_;
 };
 

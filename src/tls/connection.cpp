@@ -16,7 +16,7 @@ constexpr Nanos kLastWords = kSecond;
 constexpr Nanos kCertificateEvery = 10 * kSecond;  // a client's is looked at again
 
 // The client has looked at the certificate.
-bool certificate_is_refused(int reason) {
+bool certificate_is_rejected(int reason) {
   switch (reason) {
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
@@ -74,7 +74,7 @@ void Connection::on_received(ByteView bytes, io::ReceiveLoan loan) {
   if (!handshake_.is_away() && session_->state() == Session::State::open) return receive(bytes, loan);
   if (std::exchange(is_new_, false) && bytes.front() != kHandshakeRecord) {
     net_.inner_.release(loan);
-    refuse("the client sent plaintext to a TLS listener",
+    reject("the client sent plaintext to a TLS listener",
            "set security.protocol=SSL in the client, or connect it to a listener without TLS");
     closing_ = true;
     // An alert would be the length of an answer to it: Java asks for 336 MB of memory then.
@@ -90,7 +90,7 @@ void Connection::on_step() {
   push();
   if (session_->state() == Session::State::open) return begin_records();
   if (handshake_.go_on() || session_->state() == Session::State::shakes_hands) return;
-  refuse_failed();
+  reject_failed();
 }
 
 // The first request may have come together with the end of the handshake.
@@ -124,7 +124,7 @@ void Connection::watch_certificate() {
         std::min<WallMs>(certificate_ends_ - now, kCertificateEvery / kMillisecond) * kMillisecond;
     return net_.clock_.arm(timer_, net_.clock_.now() + left);
   }
-  refuse("the client's certificate has expired or is no longer trusted",
+  reject("the client's certificate has expired or is no longer trusted",
          "give the client a new certificate from a CA in tls.client_ca_file or the listener's own "
          "client_ca_file");
   part();
@@ -145,7 +145,7 @@ void Connection::receive(ByteView bytes, io::ReceiveLoan loan) {
     handler_->on_received(found, loan);
   }
   if (goes_on || closing_) return;
-  if (session_->state() == Session::State::failed) return refuse_failed();
+  if (session_->state() == Session::State::failed) return reject_failed();
   part();
 }
 
@@ -184,34 +184,34 @@ void Connection::on_sent() {
 
 // --- the end ---
 
-void Connection::refuse(std::string_view reason, std::string_view fix) {
+void Connection::reject(std::string_view reason, std::string_view fix) {
   const std::string client = client_address_ ? *client_address_ : net_.inner_.peer_address(inner_);
-  net_.log_.log_limited(net_.limiter_, obs::Level::warn, "client_closed",
+  net_.log_.log_limited(net_.limiter_, obs::LogLevel::warn, "client_closed",
                         {{"reason", reason}, {"client", client}, {"fix", fix}});
 }
 
-void Connection::refuse_failed() {
+void Connection::reject_failed() {
   log_failure();
   part();
 }
 
 void Connection::log_failure() {
   const Session::Failure& failure = session_->failure();
-  if (certificate_is_refused(failure.reason)) {
-    refuse("the client rejected the certificate of this node: " + std::string(failure.text),
+  if (certificate_is_rejected(failure.reason)) {
+    reject("the client rejected the certificate of this node: " + std::string(failure.text),
            "configure the client to trust the certificate's CA (ssl.ca.location, ssl.truststore.location) "
            "and to connect to a host name that the certificate lists");
   } else if (failure.reason == SSL_R_CERTIFICATE_VERIFY_FAILED ||
              failure.reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) {
-    refuse("the client's certificate was rejected: " + std::string(failure.text),
+    reject("the client's certificate was rejected: " + std::string(failure.text),
            "give the client a key and a certificate from a CA in tls.client_ca_file or the listener's own "
            "client_ca_file");
   } else if (failure.reason == SSL_R_UNSUPPORTED_PROTOCOL &&
              credentials_->min_version() == Version::tls_1_3) {
-    refuse("the client does not offer TLS 1.3, which tls.min_version requires",
+    reject("the client does not offer TLS 1.3, which tls.min_version requires",
            "enable TLS 1.3 in the client (Java: ssl.enabled.protocols), or set tls.min_version to 1.2");
   } else {
-    refuse("TLS failed: " + std::string(failure.text),
+    reject("TLS failed: " + std::string(failure.text),
            "clients need TLS 1.2 or 1.3 with AES-GCM or ChaCha20");
   }
 }

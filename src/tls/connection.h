@@ -47,8 +47,8 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   void watch_certificate();
   void receive(ByteView bytes, io::ReceiveLoan loan);
   void push();
-  void refuse(std::string_view reason, std::string_view fix);
-  void refuse_failed();
+  void reject(std::string_view reason, std::string_view fix);
+  void reject_failed();
   void log_failure();
   void part();
   void finish_after_step();

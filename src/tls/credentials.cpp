@@ -15,7 +15,7 @@ namespace {
 // TLS 1.3 has no others.
 constexpr const char* kCiphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
-std::unexpected<Error> refuse(const std::string& what) {
+std::unexpected<Error> reject(const std::string& what) {
   const unsigned long code = ERR_peek_last_error();
   const char* const why = code == 0 ? nullptr : ERR_reason_error_string(code);
   ERR_clear_error();
@@ -49,7 +49,7 @@ Status Credentials::use(const pki::Identity& identity, const pki::Certificates& 
   const int oldest = min_version_ == Version::tls_1_3 ? TLS1_3_VERSION : TLS1_2_VERSION;
   if (context == nullptr || SSL_CTX_set_min_proto_version(context.get(), oldest) != 1 ||
       SSL_CTX_set_cipher_list(context.get(), kCiphers) != 1)
-    return refuse("the installed OpenSSL does not support TLS 1.2 with AES-GCM");
+    return reject("the installed OpenSSL does not support TLS 1.2 with AES-GCM");
   SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET |
                                          SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
   SSL_CTX_set_num_tickets(context.get(), 0);
@@ -60,7 +60,7 @@ Status Credentials::use(const pki::Identity& identity, const pki::Certificates& 
   if (Status status = pki::use_identity(context.get(), identity); !status) return status;
   if (Status status = pki::trust(context.get(), client_cas); !status) return status;
   for (const pki::Certificate& ca : client_cas) {
-    if (SSL_CTX_add_client_CA(context.get(), ca.get()) != 1) return refuse("a client CA cannot be used");
+    if (SSL_CTX_add_client_CA(context.get(), ca.get()) != 1) return reject("a client CA cannot be used");
   }
   if (node_keys_ != nullptr) node_keys_->accept_in(context.get());
   ends_.store(end_of(SSL_CTX_get0_certificate(context.get())), std::memory_order_relaxed);

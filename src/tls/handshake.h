@@ -29,7 +29,7 @@ class Handshake final : public Step {
     io::ReceiveLoan loan;
   };
 
-  Handshake(io::Streams& inner, const GiveAway& give_away, Owner& owner)
+  Handshake(io::Streams& inner, const StepExecutor& give_away, Owner& owner)
       : inner_(inner), give_away_(give_away), owner_(owner) {}
   Handshake(const Handshake&) = delete;
   Handshake& operator=(const Handshake&) = delete;
@@ -57,7 +57,7 @@ class Handshake final : public Step {
   void release(std::vector<Arrived>& pieces);
 
   io::Streams& inner_;
-  const GiveAway& give_away_;
+  const StepExecutor& give_away_;
   Owner& owner_;
   io::ConnectionId connection_;
   Session* session_ = nullptr;

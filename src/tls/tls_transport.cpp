@@ -15,9 +15,9 @@ constexpr Nanos kFindingHolds = 10 * kSecond;
 }  // namespace
 
 // New connections are marked as such: what their first byte is has to be seen.
-class TlsTransport::Door final : public io::AcceptHandler {
+class TlsTransport::Acceptor final : public io::AcceptHandler {
  public:
-  explicit Door(io::AcceptHandler& owner) : owner_(owner) {}
+  explicit Acceptor(io::AcceptHandler& owner) : owner_(owner) {}
   void on_accepted(io::AcceptedSocket socket) override {
     auto handover = std::make_unique<Handover>();
     handover->inner = socket;
@@ -30,7 +30,7 @@ class TlsTransport::Door final : public io::AcceptHandler {
 };
 
 TlsTransport::TlsTransport(io::Transport& inner, io::Clock& clock, obs::LogSource log,
-                           const LinkSecurity& security, GiveAway give_away)
+                           const LinkSecurity& security, StepExecutor give_away)
     : inner_(inner),
       clock_(clock),
       log_(log),
@@ -43,8 +43,8 @@ TlsTransport::~TlsTransport() = default;
 
 Result<std::uint16_t> TlsTransport::listen(const std::string& host, std::uint16_t port,
                                            io::AcceptHandler& handler) {
-  doors_.push_back(std::make_unique<Door>(handler));
-  return inner_.listen(host, port, *doors_.back());
+  acceptors_.push_back(std::make_unique<Acceptor>(handler));
+  return inner_.listen(host, port, *acceptors_.back());
 }
 
 std::expected<io::ConnectionId, Errc> TlsTransport::adopt(io::AcceptedSocket socket,
@@ -147,7 +147,7 @@ void TlsTransport::forget(const std::string& host, std::uint16_t port) {
 
 void TlsTransport::complain(std::string_view cause, std::string_view detail, std::string_view peer,
                             std::string_view fix) {
-  log_.log_limited(limiter_, obs::Level::warn, "peer_tls_failed",
+  log_.log_limited(limiter_, obs::LogLevel::warn, "peer_tls_failed",
                    {{"address", peer}, {"cause", cause}, {"detail", detail}, {"fix", fix}});
 }
 

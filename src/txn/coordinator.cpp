@@ -71,7 +71,7 @@ bool Coordinator::committed(Index index, WallMs timestamp, ByteView command) {
     Unconfirmed& decided = unconfirmed_.at(*done->end);
     decided.committed = true;
     decided.sent = now_;
-    for (const GroupId group : decided.end.groups)
+    for (const RaftGroupId group : decided.end.groups)
       if (group != group_) ready_.messages.push_back(message_of(decided, group));
   }
   return true;
@@ -83,7 +83,7 @@ void Coordinator::became_leader() {
   for (const auto& [index, stored] : state_.by_use()) {
     const Record& record = stored.record;
     if (record.open()) note_open(record);
-    if (options_.plant == Plant::ends_not_resent) continue;
+    if (options_.injected_bug == InjectedBug::ends_not_resent) continue;
     for (const End& end : record.ends)
       send(unconfirmed_[{end.owner.producer, end.number}] = {.id = record.id, .end = end, .committed = true});
   }
@@ -101,7 +101,7 @@ void Coordinator::lost_leadership() {
     ready_.answers.push_back({token, wire::ErrorCode::not_coordinator});
   };
   while (const auto completion = ledger_.give_up())
-    for (const Answer& answer : completion->answers) give_up(answer.token);
+    for (const Response& answer : completion->answers) give_up(answer.token);
   for (const Held& held : held_) give_up(held.request.token);
   held_.clear();
   proposed_.clear();

@@ -36,15 +36,17 @@ void Coordinator::join(const Message& message) {
        at != unconfirmed_.end() && at->first.first == owner.producer; ++at) {
     const End& end = at->second.end;
     const bool on_its_way = end.owner == owner && std::ranges::binary_search(end.groups, message.group);
-    if (on_its_way && options_.plant != Plant::over_instead_of_end) return;  // and it is the answer
+    if (on_its_way && options_.injected_bug != InjectedBug::over_instead_of_end)
+      return;  // and it is the answer
   }
   const Record* const known = find(owner.producer);
   Message reply{.kind = Message::Kind::joined, .group = message.group, .writer = message.writer};
-  reply.share = message.share;
+  reply.branch = message.branch;
   reply.term = message.term;
   reply.question = message.question;
   reply.code = why_over(known, message);
-  if (reply.code == wire::ErrorCode::invalid_producer_epoch && options_.plant == Plant::old_epoch_joins)
+  if (reply.code == wire::ErrorCode::invalid_producer_epoch &&
+      options_.injected_bug == InjectedBug::old_epoch_joins)
     reply.code = wire::ErrorCode::none;
   if (reply.code != wire::ErrorCode::none) {
     reply.kind = Message::Kind::over;
@@ -56,9 +58,9 @@ void Coordinator::join(const Message& message) {
   settled().messages.push_back(std::move(reply));
 }
 
-void Coordinator::widen(const Record& known, const std::vector<GroupId>& groups) {
+void Coordinator::widen(const Record& known, const std::vector<RaftGroupId>& groups) {
   Record next = known;
-  for (const GroupId group : groups) {
+  for (const RaftGroupId group : groups) {
     const auto at = std::ranges::lower_bound(next.groups, group);
     if (at == next.groups.end() || *at != group) next.groups.insert(at, group);
   }
@@ -106,11 +108,11 @@ Coordinator::Completion* Coordinator::impose_abort(const Record& known) {
 
 void Coordinator::send(Unconfirmed& unconfirmed) {
   unconfirmed.sent = now_;
-  for (const GroupId group : unconfirmed.end.groups)
+  for (const RaftGroupId group : unconfirmed.end.groups)
     ready_.messages.push_back(message_of(unconfirmed, group));
 }
 
-Message Coordinator::message_of(const Unconfirmed& unconfirmed, GroupId group) {
+Message Coordinator::message_of(const Unconfirmed& unconfirmed, RaftGroupId group) {
   return {.kind = Message::Kind::end,
           .group = group,
           .writer = {.owner = unconfirmed.end.owner, .id = hash_of(unconfirmed.id)},

@@ -43,11 +43,11 @@ Result<OpenSegment> open_segment(io::Files& files, const SegmentPath& path) {
 }
 
 // Follows the frames of one segment as far as they chain, to tell the present ones from the stale.
-class FrameJudge {
+class FrameClassifier {
  public:
-  explicit FrameJudge(const DumpedSegment& segment) : segment_(segment) {}
+  explicit FrameClassifier(const DumpedSegment& segment) : segment_(segment) {}
 
-  DumpedFrame judge(const logfmt::FoundFrame& found) {
+  DumpedFrame evaluate(const logfmt::FoundFrame& found) {
     DumpedFrame frame{
         .segment = &segment_, .position = found.position, .header = found.header, .problem = {}};
     const logfmt::FrameHeader& h = found.header;
@@ -130,12 +130,12 @@ class Superseded final : public DumpVisitor {
 Status scan_segment(const OpenSegment& opened, DumpVisitor& visitor, const Superseded* superseded) {
   visitor.on_segment(opened.segment);
   logfmt::SegmentReader reader(*opened.source, opened.segment.bytes);
-  FrameJudge judge(opened.segment);
+  FrameClassifier evaluate(opened.segment);
   for (;;) {
     auto found = reader.next();
     if (!found) return std::unexpected(found.error());
     if (!found->has_value()) return {};
-    DumpedFrame frame = judge.judge(**found);
+    DumpedFrame frame = evaluate.evaluate(**found);
     if (superseded != nullptr) frame.superseded_from = superseded->from(frame);
     visitor.on_frame(frame);
     if (!(*found)->payload_ok || frame.header.kind != logfmt::FrameKind::entries) continue;

@@ -191,10 +191,10 @@ void LogFile::append(logfmt::FrameHeader& header, std::byte* bytes, FrameWrite* 
   header.voted_for = hard_state_.voted_for.value();
   header.previous_crc = previous_crc_;
   header.commit_index = commit_to_record().value();
-  if (options_.plant == Plant::vote_not_repeated && header.kind != logfmt::FrameKind::hard_state)
+  if (options_.injected_bug == InjectedBug::vote_not_repeated && header.kind != logfmt::FrameKind::hard_state)
     header.voted_for = 0;
-  if (options_.plant == Plant::watermark_early) header.durable_lsn = next_lsn_ - 1;
-  if (options_.plant == Plant::commit_recorded_early) header.commit_index = last_index_.value();
+  if (options_.injected_bug == InjectedBug::watermark_early) header.durable_lsn = next_lsn_ - 1;
+  if (options_.injected_bug == InjectedBug::commit_recorded_early) header.commit_index = last_index_.value();
   logfmt::seal_frame(bytes, header);
 
   Slot& slot = slot_of(header.lsn);
@@ -413,13 +413,13 @@ bool LogFile::fail_waiting() {
 }
 
 std::uint32_t LogFile::do_work(Nanos now) {
-  const std::uint32_t refused = finish_refused();
-  if (failed()) return refused + (fail_waiting() ? 1U : 0U);
+  const std::uint32_t rejected = finish_rejected();
+  if (failed()) return rejected + (fail_waiting() ? 1U : 0U);
   recycle();
   const Segment& active = live_.back();
   const bool next_one_soon = waiting_bytes_ > 0 || active.used_bytes >= active.bytes / 2;
   pool_.expect(waiting_bytes_);
-  std::uint32_t work = refused + pool_.do_work(now, next_one_soon, Lsn{durable_lsn_});
+  std::uint32_t work = rejected + pool_.do_work(now, next_one_soon, Lsn{durable_lsn_});
   if (pool_.failed() && !failed()) failure_ = pool_.failure();
   try_control();
   work += pass_small_spare() + write_idle_watermark(now);

@@ -114,8 +114,8 @@ class LogFile final : public Log {
   bool fail_waiting();
   std::uint32_t write_idle_watermark(Nanos now);
   [[nodiscard]] Index last_of(std::uint64_t position) const;
-  void refuse(EntryRead& read, Errc why);
-  std::uint32_t finish_refused();
+  void reject(EntryRead& read, Errc why);
+  std::uint32_t finish_rejected();
   static void on_read_done(io::DiskOp& op);
   void finish_read(EntryRead& read);
   bool take_frame(EntryRead& read, std::uint64_t position, std::size_t& begin);
@@ -155,7 +155,7 @@ class LogFile final : public Log {
   Index recorded_commit_;              // highest in any sealed frame
   Index covered_commit_;               // highest in a durable frame
   std::uint32_t reads_ = 0;            // reads not answered yet
-  EntryRead* refused_ = nullptr;       // of those, the ones without I/O
+  EntryRead* rejected_ = nullptr;      // of those, the ones without I/O
   // Of the frame for which the last answer of can_write() was no because the rest of the active segment is
   // too small: however little of that is used, the next one is needed now. 0: there is none.
   mutable std::uint64_t waiting_bytes_ = 0;

@@ -58,7 +58,7 @@ void LogFile::read(EntryRead& read) {
   read.detail.clear();
   read.entries = {};
   if (!has(read.first)) {
-    refuse(read, Errc::not_found);
+    reject(read, Errc::not_found);
     return;
   }
   const std::uint64_t from = index_.find(read.first);
@@ -78,7 +78,7 @@ void LogFile::read(EntryRead& read) {
     read.detail = fmt::format("{}: a frame of {} bytes does not fit the buffer of {} bytes",
                               place(first.generation, std::uint64_t{first.block} * kBlockBytes),
                               logfmt::frame_bytes(first.payload_bytes), read.buffer.size());
-    refuse(read, Errc::too_large);
+    reject(read, Errc::too_large);
     return;
   }
   Segment* segment = live_.find(first.generation);
@@ -98,16 +98,16 @@ void LogFile::read(EntryRead& read) {
 }
 
 // `done` never runs inside read(): do_work answers.
-void LogFile::refuse(EntryRead& read, Errc why) {
+void LogFile::reject(EntryRead& read, Errc why) {
   read.op.error = why;
-  read.next = refused_;
-  refused_ = &read;
+  read.next = rejected_;
+  rejected_ = &read;
   clock_.arm(timer_, clock_.now());
 }
 
-std::uint32_t LogFile::finish_refused() {
+std::uint32_t LogFile::finish_rejected() {
   std::uint32_t count = 0;
-  EntryRead* read = std::exchange(refused_, nullptr);
+  EntryRead* read = std::exchange(rejected_, nullptr);
   while (read != nullptr) {
     EntryRead* next = read->next;
     --reads_;

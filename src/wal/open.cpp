@@ -16,20 +16,20 @@ namespace {
 constexpr std::uint32_t kFirstSegments = 2;
 
 Status check_options(const Options& options) {
-  const auto refuse = [](std::string message) { return fail(Errc::invalid_argument, std::move(message)); };
-  if (options.directory.empty()) return refuse("the directory of the write-ahead log is not set");
+  const auto reject = [](std::string message) { return fail(Errc::invalid_argument, std::move(message)); };
+  if (options.directory.empty()) return reject("the directory of the write-ahead log is not set");
   if (options.depth < 1 || options.depth > kDepthMax)
-    return refuse(fmt::format("write-ahead log: depth {} is not in 1..{}", options.depth, kDepthMax));
+    return reject(fmt::format("write-ahead log: depth {} is not in 1..{}", options.depth, kDepthMax));
   for (const std::uint64_t bytes : {options.segment_bytes, options.initial_segment_bytes})
     if (bytes < kSegmentBytesMin || !is_aligned(bytes, kBlockBytes) || bytes > kSegmentBytesMax)
-      return refuse(fmt::format(
+      return reject(fmt::format(
           "write-ahead log: segments of {} bytes are not supported; use a multiple of {} from {} to {}",
           bytes, kBlockBytes, kSegmentBytesMin, kSegmentBytesMax));
   if (options.bytes_max < 2 * options.segment_bytes)
-    return refuse(fmt::format("write-ahead log: bytes_max {} is less than two segments of {} bytes",
+    return reject(fmt::format("write-ahead log: bytes_max {} is less than two segments of {} bytes",
                               options.bytes_max, options.segment_bytes));
   if (options.spares_min < 1 || options.spares_min > kSpareSegmentsMax)
-    return refuse(
+    return reject(
         fmt::format("write-ahead log: spares_min {} is not in 1..{}", options.spares_min, kSpareSegmentsMax));
   return {};
 }
@@ -268,7 +268,7 @@ Status Opener::recover(const DirectoryListing& listing, Index after,
       [&](const logfmt::FrameHeader& header, ByteView payload) {
         return see_frame(header, payload, on_frame);
       },
-      &damage, options_.plant == Plant::damage_taken_for_tail);
+      &damage, options_.injected_bug == InjectedBug::damage_taken_for_tail);
   if (damage)
     report_.damage = Damage{.segment = inputs[damage->file].name,
                             .position = damage->position,
@@ -367,7 +367,9 @@ Status Opener::check_files(const DirectoryListing& listing, const ListedFiles& l
 
 // So does one whose newest file was put back from a copy that is older.
 Status Opener::check_progress(const ListedFiles& listed) const {
-  if (start_.last.lsn >= listed.durable.value() || options_.plant == Plant::damage_taken_for_tail) return {};
+  if (start_.last.lsn >= listed.durable.value() ||
+      options_.injected_bug == InjectedBug::damage_taken_for_tail)
+    return {};
   const Segment& newest = start_.live.back();
   return fail(
       Errc::corruption,

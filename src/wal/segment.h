@@ -23,7 +23,7 @@ struct Segment {
   std::uint32_t readers = 0;  // reads in flight: it must not be recycled
   [[nodiscard]] std::uint64_t room() const { return bytes - used_bytes; }
   // When it is used again.
-  [[nodiscard]] bool fits_anew(std::uint64_t frame_bytes) const {
+  [[nodiscard]] bool fits_after_reuse(std::uint64_t frame_bytes) const {
     return bytes - logfmt::kSegmentHeaderBytes >= frame_bytes;
   }
 };

@@ -154,7 +154,8 @@ bool SegmentPool::begin(Nanos now, bool next_one_soon) {
   const std::uint64_t largest_bytes = std::max(longest_bytes_, expected_bytes_);
   const bool lacks_large = largest_bytes > 0 && !has_spare_for(largest_bytes);
   if (!released_.empty()) {
-    const bool fits = released_.front().fits_anew(largest_bytes) && (in_use || is_usual(released_.front()));
+    const bool fits =
+        released_.front().fits_after_reuse(largest_bytes) && (in_use || is_usual(released_.front()));
     if ((in_use || spares_.size() <= wanted) && fits) {
       begin_recycle();
     } else {

@@ -146,7 +146,9 @@ LZ4F_preferences_t lz4_preferences() {
 // Kafka's usual level is the fast algorithm, every other one the thorough one, which begins at 3 here.
 int lz4_level(int level) {
   constexpr int kThoroughMin = 3;
-  return level == Packing::kLz4Level ? 0 : std::clamp(level, kThoroughMin, LZ4F_compressionLevel_max());
+  return level == CompressionSettings::kLz4Level
+             ? 0
+             : std::clamp(level, kThoroughMin, LZ4F_compressionLevel_max());
 }
 
 Outcome lz4_compress(int level, ByteView from, ByteSpan out) {
@@ -210,13 +212,13 @@ Outcome copy(ByteView from, ByteSpan out) {
 
 }  // namespace
 
-Outcome compress(const Packing& packing, ByteView from, ByteSpan out) {
-  switch (packing.codec) {
+Outcome compress(const CompressionSettings& compression, ByteView from, ByteSpan out) {
+  switch (compression.codec) {
     case Codec::none: return copy(from, out);
-    case Codec::gzip: return gzip_compress(packing.level, from, out);
+    case Codec::gzip: return gzip_compress(compression.level, from, out);
     case Codec::snappy: return snappy_compress_blocks(from, out);
-    case Codec::lz4: return lz4_compress(packing.level, from, out);
-    case Codec::zstd: return zstd_compress(packing.level, from, out);
+    case Codec::lz4: return lz4_compress(compression.level, from, out);
+    case Codec::zstd: return zstd_compress(compression.level, from, out);
   }
   return std::unexpected(Errc::unsupported);
 }
@@ -250,22 +252,23 @@ std::size_t compressed_bytes_max(Codec codec, std::size_t bytes) {
   return bytes;
 }
 
-Outcome pack_batch(const Packing& packing, BatchView batch, ByteView records, ByteSpan out) {
+Outcome compress_batch_into(const CompressionSettings& compression, BatchView batch, ByteView records,
+                            ByteSpan out) {
   if (out.size() < kBatchHeaderBytes) return std::unexpected(Errc::too_large);
-  const auto payload = compress(packing, records, out.subspan(kBatchHeaderBytes));
+  const auto payload = compress(compression, records, out.subspan(kBatchHeaderBytes));
   if (!payload.has_value()) return payload;
   const ByteSpan whole = out.first(kBatchHeaderBytes + payload->size());
   std::memcpy(whole.data(), batch.bytes().data(), kBatchHeaderBytes);
   store_be<std::int32_t>(whole.data() + 8, static_cast<std::int32_t>(whole.size() - kBatchLengthEnd));
   const int others = batch.attributes() & ~kAttributeCodecMask;
-  store_be(whole.data() + 21, static_cast<std::int16_t>(others | static_cast<int>(packing.codec)));
+  store_be(whole.data() + 21, static_cast<std::int16_t>(others | static_cast<int>(compression.codec)));
   stamp_crc(whole);
   return whole;
 }
 
 Outcome compress_batch(Codec codec, BatchView batch, ByteSpan out) {
   if (batch.codec() != Codec::none) return std::unexpected(Errc::invalid_argument);
-  return pack_batch(Packing::usual(codec), batch, batch.payload(), out);
+  return compress_batch_into(CompressionSettings::usual(codec), batch, batch.payload(), out);
 }
 
 Outcome batch_records(BatchView batch, ByteSpan scratch) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "repack.h"
+#include "batch_rebuilder.h"
 
 namespace esc::wire {
 namespace {
@@ -43,12 +43,12 @@ bool read_event_id(const Record& record, const EventIdRule& rule, NullableBytes&
 std::expected<ByteView, Errc> remove_records(BatchView batch, ByteView records, std::span<const bool> drop,
                                              const RewriteBuffers& buffers) {
   if (buffers.out.size() < kBatchHeaderBytes) return std::unexpected(Errc::too_large);
-  const Repack repack(batch, buffers);
-  const auto kept = copy_kept(records, drop, repack.records());
+  const BatchRebuilder rebuilder(batch, buffers);
+  const auto kept = copy_kept(records, drop, rebuilder.records());
   if (!kept) return std::unexpected(kept.error());
-  const auto packed = repack.finish(kept->bytes);
-  if (!packed) return std::unexpected(packed.error());
-  const ByteSpan result = *packed;
+  const auto compressed = rebuilder.finish(kept->bytes);
+  if (!compressed) return std::unexpected(compressed.error());
+  const ByteSpan result = *compressed;
   store_be(result.data() + 23, kept->records - 1);
   store_be(result.data() + 35, batch.base_timestamp() + kept->max_timestamp_delta);
   store_be(result.data() + 57, kept->records);

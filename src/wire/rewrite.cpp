@@ -4,8 +4,8 @@
 #include <cstring>
 #include <limits>
 
+#include "batch_rebuilder.h"
 #include "esc/base/assert.h"
-#include "repack.h"
 
 namespace esc::wire {
 namespace {
@@ -61,12 +61,12 @@ std::expected<ByteView, Errc> rewrite_batch(BatchView batch, ByteView records,
   const std::int64_t base_timestamp = rewrite.delete_horizon.value_or(batch.base_timestamp());
   const Shift shift{difference(batch.base_timestamp(), base_timestamp),
                     batch.base_offset() - rewrite.base_offset, span};
-  const Repack repack(batch, buffers);
-  const auto kept = copy_shifted(records, keep, shift, repack.records());
+  const BatchRebuilder rebuilder(batch, buffers);
+  const auto kept = copy_shifted(records, keep, shift, rebuilder.records());
   if (!kept) return std::unexpected(kept.error());
-  const auto packed = repack.finish(kept->bytes);
-  if (!packed) return std::unexpected(packed.error());
-  const ByteSpan result = *packed;
+  const auto compressed = rebuilder.finish(kept->bytes);
+  if (!compressed) return std::unexpected(compressed.error());
+  const ByteSpan result = *compressed;
   store_be(result.data(), rewrite.base_offset);
   if (rewrite.delete_horizon.has_value()) {
     store_be(result.data() + 21, static_cast<std::int16_t>(batch.attributes() | kAttributeDeleteHorizon));

@@ -7,12 +7,12 @@
 #include <filesystem>
 #include <stdexcept>
 
-#include "../../src/app/lane.h"
-#include "../../src/app/logins.h"
+#include "../../src/app/authentication.h"
+#include "../../src/app/datagram_path.h"
 #include "../../src/app/module_options.h"
 #include "../../src/broker/admin/user_change.h"
 #include "../../src/broker/groups/coordinators.h"
-#include "../../src/broker/requests/login.h"
+#include "../../src/broker/requests/authentication.h"
 #include "../../src/broker/transactions/transactions.h"
 #include "auth/der.h"
 #include "auth/issuer.h"
@@ -66,12 +66,12 @@ const broker::BrokerOptions& broker_of(TestNode& node) {
 }
 
 const coord::Options& coordinator_of(TestNode& node) {
-  const GroupId group = node.group().id();
+  const RaftGroupId group = node.group().id();
   return node.broker().coordinators().of(group).options();
 }
 
 const txn::Options& transactions_of(TestNode& node) {
-  const GroupId group = node.group().id();
+  const RaftGroupId group = node.group().id();
   return node.broker().transactions().of(group).options();
 }
 
@@ -82,7 +82,7 @@ const peer::LinkOptions& links_of(TestNode& node) {
 }
 
 io::DatagramAddress lane_of(TestNode& node) {
-  if (node.loop().port == nullptr || links_of(node).lane.port != node.loop().port)
+  if (node.loop().port == nullptr || links_of(node).datagram_path.port != node.loop().port)
     throw std::runtime_error("the loop and the links do not share a datagram port:\n" + node.log());
   return node.loop().port->address();
 }
@@ -177,14 +177,14 @@ Observed observe_handshake(TestNode& node) {
 Observed observe_listener(TestNode& node) {
   const broker::MoreListener::Address advertised = broker_of(node).more_listeners.at(0).addresses.at(0);
   const broker::ListenerRules rules = broker_of(node).rules_of(ListenerId(1));
-  return {advertised.host, advertised.port, rules.needs_login, rules.takes_certificates,
+  return {advertised.host, advertised.port, rules.requires_authentication, rules.takes_certificates,
           observe_handshake(node).text};
 }
 
 // The user for a client certificate with the subject CN=a and the URI urn:b, on the last listener.
 Observed observe_principal(TestNode& node) {
   const ListenerId listener(static_cast<std::uint32_t>(node.config().kafka.listeners.size()));
-  const auto claim = node.broker().logins().examine_certificate(
+  const auto claim = node.broker().authenticator().examine_certificate(
       listener, auth::test::subject_of("a"), auth::test::alternatives(auth::test::uri_name("urn:b")));
   return claim ? claim->name : claim.error().message;
 }
@@ -200,7 +200,7 @@ Observed observe_token(TestNode& node) {
       "ES256", R"({"iss":"joe","aud":"events","exp":1800000600,"sub":"ann","email":"ann@example.org",)"
                R"("roles":["ops"]})");
   if (broker_of(node).tokens == nullptr) return "no validator";
-  const auto found = broker_of(node).tokens->judge(token, 1'800'000'000'000);
+  const auto found = broker_of(node).tokens->validate(token, 1'800'000'000'000);
   if (!found) return found.error().message;
   return found->groups.empty() ? found->user : found->groups.front();
 }
@@ -224,7 +224,7 @@ Observed observe_partition_count(TestNode& node) {
 // AF_XDP needs privileges and an Ethernet card, so the test supplies the card.
 Observed observe_lane_zero_copy(TestNode& node) {
   const io::PortsWanted found{.card = {.name = "eth0", .index = 2, .is_up = true, .is_ethernet = true}};
-  return plan_lane_on(found, node.config().tuning.net, node.parts().plan).ports.zero_copy;
+  return plan_datagram_on(found, node.config().tuning.net, node.parts().plan).ports.zero_copy;
 }
 
 // --- the checks ---------------------------------------------------------------------------------------
@@ -256,8 +256,8 @@ Checks identity_checks() {
       {"node.cluster_id", "second", "second", ESC_OBSERVE(broker_of(node).cluster_id)},
       {"log.level",
        "debug",
-       {true, obs::Level::debug},
-       ESC_OBSERVE(node.parts().log.enabled(obs::Level::debug), broker_of(node).log_level)},
+       {true, obs::LogLevel::debug},
+       ESC_OBSERVE(node.parts().log.enabled(obs::LogLevel::debug), broker_of(node).log_level)},
       {"log.format", "json", true, ESC_OBSERVE(ready_line_has(node, R"("event":"ready")"))},
       {"audit.log",
        "true",
@@ -322,7 +322,8 @@ Checks listener_checks() {
       {"kafka.require_authentication",
        "true",
        {true, 401},
-       ESC_OBSERVE(broker_of(node).rules_of(ListenerId(0)).needs_login, http_status(node, "/metrics")),
+       ESC_OBSERVE(broker_of(node).rules_of(ListenerId(0)).requires_authentication,
+                   http_status(node, "/metrics")),
        with_http()},
       {"kafka.listeners",
        "s=127.0.0.1:{port0}/broker.example:19093/tls/login/certificates=accept",
@@ -401,8 +402,8 @@ Checks listener_security_checks() {
   return {
       {"kafka.authorization",
        "on",
-       {broker::RightsMode::on, 401},
-       ESC_OBSERVE(broker_of(node).rights, http_status(node, "/metrics")),
+       {broker::AuthorizationMode::on, 401},
+       ESC_OBSERVE(broker_of(node).authorization, http_status(node, "/metrics")),
        with_http()},
       {"kafka.administrators", "Group:ops", true,
        ESC_OBSERVE(broker::is_administrator(broker_of(node), {.groups = {"ops"}}))},
@@ -501,7 +502,7 @@ Checks core_checks() {
       {"tuning.memory.budget_bytes",
        "86MiB",
        64 * kMiB,
-       ESC_OBSERVE(node.broker().desk().request_pool().capacity()),
+       ESC_OBSERVE(node.broker().request_manager().request_pool().capacity()),
        {{"tuning.memory.request_bytes", "64MiB"}}},
       {"tuning.memory.frame_arena_bytes", "3MiB", 3 * kMiB, ESC_OBSERVE(node.group().ring().capacity())},
       {"tuning.memory.receive_buffer_bytes", "12KiB", 12 * kKiB,
@@ -511,9 +512,9 @@ Checks core_checks() {
        {16, 16},
        ESC_OBSERVE(node.loop().receive_buffers, broker_of(node).receive_buffers)},
       {"tuning.memory.request_bytes", "4MiB", 4 * kMiB,
-       ESC_OBSERVE(node.broker().desk().request_pool().capacity())},
+       ESC_OBSERVE(node.broker().request_manager().request_pool().capacity())},
       {"tuning.memory.fetch_bytes", "4MiB", 4 * kMiB,
-       ESC_OBSERVE(node.broker().desk().response_pool().capacity())},
+       ESC_OBSERVE(node.broker().request_manager().response_pool().capacity())},
   };
 }
 
@@ -545,7 +546,7 @@ Checks raft_group_checks() {
       {"tuning.raft.election_max_ms",
        "7s",
        {7 * kSecond, 14 * kSecond},
-       ESC_OBSERVE(node.group().core().timeouts().election_timeout_max, broker_of(node).leader_patience)},
+       ESC_OBSERVE(node.group().core().timeouts().election_timeout_max, broker_of(node).leader_timeout)},
       {"tuning.raft.disk_stall_ms", "7s", 7 * kSecond,
        ESC_OBSERVE(node.group().core().timeouts().disk_stall)},
   };

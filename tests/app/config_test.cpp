@@ -31,7 +31,7 @@ ConfigSources with(std::vector<Override> overrides) {
   return {.overrides = std::move(overrides)};
 }
 
-std::string refusal_of(const ConfigSources& sources) {
+std::string rejection_of(const ConfigSources& sources) {
   const auto config = load_config(sources);
   EXPECT_FALSE(config.has_value());
   return config ? std::string() : config.error().message;
@@ -240,7 +240,7 @@ TEST(ConfigLoad, defaults_need_only_a_data_directory) {
   EXPECT_EQ(config->wal_dir, "/tmp/x");
   EXPECT_EQ(config->kafka.listen, (HostPort{"127.0.0.1", 9092}));
   EXPECT_EQ(config->profile, "laptop");
-  EXPECT_TRUE(contains(refusal_of({}), "data_dir is not set: pass --data DIR"));
+  EXPECT_TRUE(contains(rejection_of({}), "data_dir is not set: pass --data DIR"));
 }
 
 TEST(ConfigLoad, every_built_in_profile_is_valid) {
@@ -257,7 +257,7 @@ TEST(ConfigLoad, every_built_in_profile_is_valid) {
 TEST(ConfigLoad, an_unknown_profile_lists_the_known_ones) {
   auto sources = with({});
   sources.profile = "fast";
-  EXPECT_TRUE(contains(refusal_of(sources), "accepted: laptop, ci, throughput, latency, or a path"));
+  EXPECT_TRUE(contains(rejection_of(sources), "accepted: laptop, ci, throughput, latency, or a path"));
 }
 
 TEST_F(ConfigFile, command_line_beats_file_beats_profile) {
@@ -284,28 +284,28 @@ TEST_F(ConfigFile, a_profile_may_be_a_file_but_may_only_tune) {
   sources.profile = write("mine.toml", "[tuning]\ncores = 1\n");
   ASSERT_TRUE(load_config(sources).has_value());
   sources.profile = write("sneaky.toml", "[kafka]\nlisten = \"0.0.0.0:1\"\n");
-  EXPECT_TRUE(contains(refusal_of(sources), "kafka.listen cannot be set by a profile"));
+  EXPECT_TRUE(contains(rejection_of(sources), "kafka.listen cannot be set by a profile"));
 }
 
 TEST_F(ConfigFile, a_directory_in_its_place_is_named) {
-  EXPECT_TRUE(contains(refusal_of({.config_file = directory_}), "Is a directory"));
-  EXPECT_TRUE(contains(refusal_of({.profile = directory_ + "/"}), "Is a directory"));
+  EXPECT_TRUE(contains(rejection_of({.config_file = directory_}), "Is a directory"));
+  EXPECT_TRUE(contains(rejection_of({.profile = directory_ + "/"}), "Is a directory"));
 }
 
 TEST_F(ConfigFile, a_missing_file_is_named) {
-  EXPECT_TRUE(contains(refusal_of({.config_file = directory_ + "/none.toml"}),
+  EXPECT_TRUE(contains(rejection_of({.config_file = directory_ + "/none.toml"}),
                        "none.toml cannot be read: No such file"));
 }
 
 TEST(ConfigLoad, overrides_name_the_option) {
   EXPECT_TRUE(
-      contains(refusal_of(with({{"tuning.cores", "many", "--cores"}})),
+      contains(rejection_of(with({{"tuning.cores", "many", "--cores"}})),
                "--cores (tuning.cores) = \"many\": invalid value; accepted: an integer from 0 to 64"));
-  EXPECT_TRUE(contains(refusal_of(with({{"tuning.coers", "1", "--set"}})), "did you mean tuning.cores?"));
+  EXPECT_TRUE(contains(rejection_of(with({{"tuning.coers", "1", "--set"}})), "did you mean tuning.cores?"));
 }
 
 TEST(ConfigLoad, memory_that_does_not_add_up_is_refused_with_the_arithmetic) {
-  const std::string message = refusal_of(with({{"tuning.memory.fetch_bytes", "64MiB", "--set"}}));
+  const std::string message = rejection_of(with({{"tuning.memory.fetch_bytes", "64MiB", "--set"}}));
   EXPECT_TRUE(contains(
       message, "24MiB + receive buffers 64 x 64KiB + request_bytes 16MiB + fetch_bytes 64MiB = 108MiB"))
       << message;
@@ -314,20 +314,21 @@ TEST(ConfigLoad, memory_that_does_not_add_up_is_refused_with_the_arithmetic) {
 
 TEST(ConfigLoad, impossible_combinations_are_refused) {
   EXPECT_TRUE(
-      contains(refusal_of(with({{"kafka.listen", "0.0.0.0:9092", "--kafka"}})), "set kafka.advertise"));
-  EXPECT_TRUE(contains(refusal_of(with({{"topics.segment_bytes", "1MiB", "--set"},
-                                        {"topics.max_message_bytes", "2MiB", "--set"}})),
+      contains(rejection_of(with({{"kafka.listen", "0.0.0.0:9092", "--kafka"}})), "set kafka.advertise"));
+  EXPECT_TRUE(contains(rejection_of(with({{"topics.segment_bytes", "1MiB", "--set"},
+                                          {"topics.max_message_bytes", "2MiB", "--set"}})),
                        "must fit in topics.segment_bytes"));
-  EXPECT_TRUE(contains(refusal_of(with({{"tuning.wal.bytes_max", "16MiB", "--set"}})),
+  EXPECT_TRUE(contains(rejection_of(with({{"tuning.wal.bytes_max", "16MiB", "--set"}})),
                        "tuning.wal.bytes_max = 16MiB"));
   EXPECT_TRUE(
-      contains(refusal_of(with({{"tuning.wal.segment_bytes", "16777217", "--set"}})), "use 16781312"));
+      contains(rejection_of(with({{"tuning.wal.segment_bytes", "16777217", "--set"}})), "use 16781312"));
+  EXPECT_TRUE(contains(rejection_of(with({{"tuning.memory.receive_buffer_count", "100", "--set"}})),
+                       "use 64 or 128"));
   EXPECT_TRUE(
-      contains(refusal_of(with({{"tuning.memory.receive_buffer_count", "100", "--set"}})), "use 64 or 128"));
-  EXPECT_TRUE(contains(refusal_of(with({{"tuning.idle", "spin", "--idle"}, {"tuning.pin", "off", "--pin"}})),
-                       "needs a dedicated CPU"));
+      contains(rejection_of(with({{"tuning.idle", "spin", "--idle"}, {"tuning.pin", "off", "--pin"}})),
+               "needs a dedicated CPU"));
   EXPECT_TRUE(
-      contains(refusal_of(with({{"tuning.cpu_list", "1", "--set"}, {"tuning.cores", "2", "--cores"}})),
+      contains(rejection_of(with({{"tuning.cpu_list", "1", "--set"}, {"tuning.cores", "2", "--cores"}})),
                "names only 1"));
 }
 
@@ -406,32 +407,33 @@ TEST(ConfigCluster, nodes_in_one_line_equal_nodes_in_tables) {
 }
 
 TEST(ConfigCluster, what_is_missing_is_named) {
-  const std::string message = refusal_of(with({{"cluster.id", "a", "--set"}}));
+  const std::string message = rejection_of(with({{"cluster.id", "a", "--set"}}));
   EXPECT_TRUE(contains(message, "cluster.secret is not set")) << message;
   EXPECT_TRUE(contains(message, "cluster.nodes is not set")) << message;
-  EXPECT_TRUE(
-      contains(refusal_of(with({{"cluster.secret", "0123456789abcdef", "--set"}})), "cluster.id is not set"));
+  EXPECT_TRUE(contains(rejection_of(with({{"cluster.secret", "0123456789abcdef", "--set"}})),
+                       "cluster.id is not set"));
 }
 
 TEST(ConfigCluster, a_node_must_be_in_its_own_list) {
-  EXPECT_TRUE(contains(refusal_of(cluster_with({{"node.id", "4", "--node-id"}})),
+  EXPECT_TRUE(contains(rejection_of(cluster_with({{"node.id", "4", "--node-id"}})),
                        "node.id = 4 is not in cluster.nodes (ids 1, 2, 3)"));
 }
 
 TEST(ConfigCluster, ids_and_addresses_are_unique_and_usable) {
-  const auto refusal = [](std::string nodes) {
-    return refusal_of(cluster_with({{"cluster.nodes", std::move(nodes), "--set"}}));
+  const auto rejection = [](std::string nodes) {
+    return rejection_of(cluster_with({{"cluster.nodes", std::move(nodes), "--set"}}));
   };
-  EXPECT_TRUE(contains(refusal("1=a:1/a:2,1=b:1/b:2"), "id = 1 appears twice"));
-  EXPECT_TRUE(contains(refusal("1=a:1/a:2,2=a:1/b:2"), "peer of node 1 and peer of node 2 are both \"a:1\""));
-  EXPECT_TRUE(contains(refusal("1=a:1/a:1,2=b:1/b:2"), "peer of node 1 and kafka of node 1 are both"));
-  EXPECT_TRUE(contains(refusal("1=a:0/a:2"), "port 0 cannot be advertised"));
-  EXPECT_TRUE(contains(refusal("1=0.0.0.0:1/a:2"), "a wildcard address cannot be advertised"));
-  EXPECT_TRUE(contains(refusal("-1=a:1/a:2"), "id = -1 is not a valid node id"));
-  EXPECT_TRUE(contains(refusal("1=a:1"), "is not ID=PEER/KAFKA; accepted: tables such as"));
-  EXPECT_TRUE(contains(refusal("1=a/b:2"), "node 1: peer = \"a\""));
+  EXPECT_TRUE(contains(rejection("1=a:1/a:2,1=b:1/b:2"), "id = 1 appears twice"));
   EXPECT_TRUE(
-      contains(refusal("1=a:1/a:2,2=b:1/b:2,3=c:1/c:2,4=d:1/d:2,5=e:1/e:2,6=f:1/f:2,7=g:1/g:2,8=h:1/h:2"),
+      contains(rejection("1=a:1/a:2,2=a:1/b:2"), "peer of node 1 and peer of node 2 are both \"a:1\""));
+  EXPECT_TRUE(contains(rejection("1=a:1/a:1,2=b:1/b:2"), "peer of node 1 and kafka of node 1 are both"));
+  EXPECT_TRUE(contains(rejection("1=a:0/a:2"), "port 0 cannot be advertised"));
+  EXPECT_TRUE(contains(rejection("1=0.0.0.0:1/a:2"), "a wildcard address cannot be advertised"));
+  EXPECT_TRUE(contains(rejection("-1=a:1/a:2"), "id = -1 is not a valid node id"));
+  EXPECT_TRUE(contains(rejection("1=a:1"), "is not ID=PEER/KAFKA; accepted: tables such as"));
+  EXPECT_TRUE(contains(rejection("1=a/b:2"), "node 1: peer = \"a\""));
+  EXPECT_TRUE(
+      contains(rejection("1=a:1/a:2,2=b:1/b:2,3=c:1/c:2,4=d:1/d:2,5=e:1/e:2,6=f:1/f:2,7=g:1/g:2,8=h:1/h:2"),
                "lists 8 nodes: at most 7"));
 }
 
@@ -460,17 +462,17 @@ TEST(ConfigCluster, a_node_that_joins_needs_somebody_to_join) {
   ASSERT_TRUE(joins.has_value()) << joins.error().message;
   EXPECT_TRUE(joins->cluster.join);
   EXPECT_FALSE(load_config(cluster_with({}))->cluster.join);
-  EXPECT_TRUE(contains(
-      refusal_of(cluster_with({{"cluster.nodes", "1=a:1/a:2", "--set"}, {"cluster.join", "true", "--set"}})),
-      "lists this node only"));
+  EXPECT_TRUE(contains(rejection_of(cluster_with(
+                           {{"cluster.nodes", "1=a:1/a:2", "--set"}, {"cluster.join", "true", "--set"}})),
+                       "lists this node only"));
 }
 
 TEST(ConfigCluster, clients_are_sent_where_the_node_listens) {
-  EXPECT_TRUE(contains(refusal_of(cluster_with({{"kafka.listen", "10.0.0.1:9999", "--kafka"}})),
+  EXPECT_TRUE(contains(rejection_of(cluster_with({{"kafka.listen", "10.0.0.1:9999", "--kafka"}})),
                        "differs from the advertised address \"10.0.0.1:9092\""));
-  EXPECT_TRUE(contains(refusal_of(cluster_with({{"kafka.advertise", "10.0.0.9:9092", "--advertise"}})),
+  EXPECT_TRUE(contains(rejection_of(cluster_with({{"kafka.advertise", "10.0.0.9:9092", "--advertise"}})),
                        "the other nodes advertise \"10.0.0.1:9092\""));
-  EXPECT_TRUE(contains(refusal_of(cluster_with({{"kafka.listen", "10.0.0.1:9192", "--kafka"}})),
+  EXPECT_TRUE(contains(rejection_of(cluster_with({{"kafka.listen", "10.0.0.1:9192", "--kafka"}})),
                        "is the peer address of this node"));
   // Every address, with the right port; and a port that is forwarded.
   EXPECT_TRUE(load_config(cluster_with({{"kafka.listen", "0.0.0.0:9092", "--kafka"},
@@ -482,7 +484,7 @@ TEST(ConfigCluster, clients_are_sent_where_the_node_listens) {
 }
 
 TEST(Config, nobody_is_told_to_connect_to_every_address) {
-  EXPECT_TRUE(contains(refusal_of(with({{"kafka.advertise", "0.0.0.0:9092", "--advertise"}})),
+  EXPECT_TRUE(contains(rejection_of(with({{"kafka.advertise", "0.0.0.0:9092", "--advertise"}})),
                        "is a wildcard address, and"));
   // The node tells one of its own, and warns.
   EXPECT_TRUE(load_config(with({{"kafka.listen", "0.0.0.0:9092", "--kafka"},
@@ -499,7 +501,7 @@ TEST_F(ConfigFile, the_secret_of_before_comes_from_a_file_too) {
   EXPECT_EQ(config->cluster.previous_secret, "the-old-one");
   EXPECT_FALSE(contains(format_config(*config), "the-old-one"));
   sources.overrides.push_back({"cluster.previous_secret_file", write("empty", "\n"), "--set"});
-  EXPECT_TRUE(contains(refusal_of(sources), "cluster.previous_secret_file"));
+  EXPECT_TRUE(contains(rejection_of(sources), "cluster.previous_secret_file"));
 }
 
 TEST_F(ConfigFile, the_secret_comes_from_the_file_and_is_never_printed) {
@@ -512,9 +514,9 @@ TEST_F(ConfigFile, the_secret_comes_from_the_file_and_is_never_printed) {
   const auto inline_secret = load_config(cluster_with({}));
   EXPECT_FALSE(contains(format_config(*inline_secret), "0123456789abcdef"));
   EXPECT_TRUE(
-      contains(refusal_of(cluster_with({{"cluster.secret_file", "/none", "--set"}})), "are both set"));
+      contains(rejection_of(cluster_with({{"cluster.secret_file", "/none", "--set"}})), "are both set"));
   sources.overrides.push_back({"cluster.secret_file", directory_ + "/none", "--set"});
-  EXPECT_TRUE(contains(refusal_of(sources), "none cannot be read"));
+  EXPECT_TRUE(contains(rejection_of(sources), "none cannot be read"));
 }
 
 constexpr std::string_view kSecure = R"([kafka]
@@ -588,7 +590,7 @@ TEST_F(ConfigFile, wrong_security_settings_name_their_listener) {
            {"principal_from=email", "a: principal_from: unknown source"},
            {"principal_rules=CN", "a: principal_rules: expected RULE: or DEFAULT"}}) {
     const std::string found =
-        refusal_of(with({{"kafka.listeners", "a=192.0.2.1:9093/" + settings, "--set"}}));
+        rejection_of(with({{"kafka.listeners", "a=192.0.2.1:9093/" + settings, "--set"}}));
     EXPECT_TRUE(contains(found, problem)) << found;
   }
 }
@@ -613,16 +615,16 @@ principal_rules = 'RULE:^CN=([^,]+),.*$/$1/L, DEFAULT'
   EXPECT_EQ(again->kafka.listeners, whole->kafka.listeners);
   EXPECT_EQ(again->tls.principal_rules, whole->tls.principal_rules);
 
-  const auto refusal = [this](const std::string& text) {
-    return refusal_of({.config_file = write("wrong.toml", text)});
+  const auto rejection = [this](const std::string& text) {
+    return rejection_of({.config_file = write("wrong.toml", text)});
   };
-  EXPECT_TRUE(contains(refusal(std::string(kBegin)), "tls.client_ca_file"));
+  EXPECT_TRUE(contains(rejection(std::string(kBegin)), "tls.client_ca_file"));
   EXPECT_TRUE(
-      contains(refusal(std::string(kBegin) + "client_ca_file = \"/ca.pem\"\nprincipal_rules = \"CN\"\n"),
+      contains(rejection(std::string(kBegin) + "client_ca_file = \"/ca.pem\"\nprincipal_rules = \"CN\"\n"),
                "tls.principal_rules: expected RULE: or DEFAULT"));
   EXPECT_TRUE(contains(
-      refusal("data_dir = \"/d\"\n[kafka]\nlisteners = [{ name = \"a\", listen = \"127.0.0.1:9093\", "
-              "certificates = \"maybe\" }]\n"),
+      rejection("data_dir = \"/d\"\n[kafka]\nlisteners = [{ name = \"a\", listen = \"127.0.0.1:9093\", "
+                "certificates = \"maybe\" }]\n"),
       "off, accept or require"));
 }
 
@@ -680,25 +682,25 @@ TEST(Config, tokens_count_only_with_their_issuer_their_purpose_and_one_source_of
     EXPECT_TRUE(load_config(by_address(url)).has_value()) << url;
   for (const char* const url : {"http://id.example/keys", "https://", "https://id.example:x/", "https://a b/",
                                 "https://me@id.example/", "id.example"})
-    EXPECT_TRUE(contains(refusal_of(by_address(url)), "the form https://HOST[:PORT]/PATH")) << url;
-  EXPECT_TRUE(contains(refusal_of(with_tokens({file})), "oauth.issuer and oauth.audience are both needed"));
+    EXPECT_TRUE(contains(rejection_of(by_address(url)), "the form https://HOST[:PORT]/PATH")) << url;
+  EXPECT_TRUE(contains(rejection_of(with_tokens({file})), "oauth.issuer and oauth.audience are both needed"));
   EXPECT_TRUE(load_config(with_tokens({audience})).value().oauth.needs_discovery());
 }
 
 TEST(Config, a_listener_that_clients_could_not_use_is_refused_with_the_fix) {
-  const auto refusal = [](std::string listeners) {
-    return refusal_of(with({{"kafka.listeners", std::move(listeners), "--set"}}));
+  const auto rejection = [](std::string listeners) {
+    return rejection_of(with({{"kafka.listeners", std::move(listeners), "--set"}}));
   };
-  EXPECT_TRUE(contains(refusal("a=127.0.0.1:9093/tls"), "tls.certificate_file and tls.key_file"));
-  EXPECT_TRUE(contains(refusal_of(with({{"admin.tls", "true", "--set"}})),
+  EXPECT_TRUE(contains(rejection("a=127.0.0.1:9093/tls"), "tls.certificate_file and tls.key_file"));
+  EXPECT_TRUE(contains(rejection_of(with({{"admin.tls", "true", "--set"}})),
                        "admin.tls = true requires a certificate"));
-  EXPECT_TRUE(contains(refusal("a=0.0.0.0:9093"), "must be exactly one address"));
-  EXPECT_TRUE(contains(refusal("a=127.0.0.1:9093/0.0.0.0:9093"), "cannot connect to a wildcard address"));
-  EXPECT_TRUE(contains(refusal("a=127.0.0.1:0"), "set a fixed port"));
-  EXPECT_TRUE(contains(refusal("a=127.0.0.1:9092"), "give each its own port"));
-  EXPECT_TRUE(contains(refusal("a=127.0.0.1:9093,a=127.0.0.1:9094"), "a appears twice"));
-  EXPECT_TRUE(contains(refusal("a b=127.0.0.1:9093"), "letters, digits"));
-  EXPECT_TRUE(contains(refusal("a=127.0.0.1"), "the port is missing"));
+  EXPECT_TRUE(contains(rejection("a=0.0.0.0:9093"), "must be exactly one address"));
+  EXPECT_TRUE(contains(rejection("a=127.0.0.1:9093/0.0.0.0:9093"), "cannot connect to a wildcard address"));
+  EXPECT_TRUE(contains(rejection("a=127.0.0.1:0"), "set a fixed port"));
+  EXPECT_TRUE(contains(rejection("a=127.0.0.1:9092"), "give each its own port"));
+  EXPECT_TRUE(contains(rejection("a=127.0.0.1:9093,a=127.0.0.1:9094"), "a appears twice"));
+  EXPECT_TRUE(contains(rejection("a b=127.0.0.1:9093"), "letters, digits"));
+  EXPECT_TRUE(contains(rejection("a=127.0.0.1"), "the port is missing"));
   EXPECT_TRUE(
       contains(refusal_of_text("[kafka]\nlisteners = [{ name = \"a\", listen = \"a:1\", tsl = true }]\n"),
                "entry 1: unknown key tsl"));
@@ -708,8 +710,8 @@ TEST(ConfigCluster, a_listener_names_each_node_so_that_its_clients_find_them) {
   const auto with_listener = [](std::string listener) {
     return cluster_with({{"kafka.listeners", std::move(listener), "--set"}});
   };
-  EXPECT_TRUE(contains(refusal_of(with_listener("a=0.0.0.0:9093/1@a:9093/2@b:9093")), "node 3 is missing"));
-  EXPECT_TRUE(contains(refusal_of(with_listener("a=0.0.0.0:9093/a:9093")), "node 1 is missing"));
+  EXPECT_TRUE(contains(rejection_of(with_listener("a=0.0.0.0:9093/1@a:9093/2@b:9093")), "node 3 is missing"));
+  EXPECT_TRUE(contains(rejection_of(with_listener("a=0.0.0.0:9093/a:9093")), "node 1 is missing"));
   const auto config = load_config(with_listener("a=0.0.0.0:9093/2@b:9093/1@a:9093/3@c:9093"));
   ASSERT_TRUE(config.has_value()) << config.error().message;
   EXPECT_TRUE(
@@ -717,22 +719,22 @@ TEST(ConfigCluster, a_listener_names_each_node_so_that_its_clients_find_them) {
 }
 
 TEST(ConfigCluster, a_short_secret_is_refused_without_showing_it) {
-  const std::string message = refusal_of(cluster_with({{"cluster.secret", "hunter2", "--set"}}));
+  const std::string message = rejection_of(cluster_with({{"cluster.secret", "hunter2", "--set"}}));
   EXPECT_TRUE(contains(message, "cluster.secret has 7 characters: at least 16")) << message;
   EXPECT_FALSE(contains(message, "hunter2")) << message;
   EXPECT_FALSE(contains(refusal_of_text("[cluster]\nsecret = 12345\n"), "12345"));
 }
 
 TEST(ConfigCluster, election_timeouts_that_elect_for_nothing_are_refused) {
-  EXPECT_TRUE(contains(refusal_of(with({{"tuning.raft.heartbeat_ms", "100", "--set"}})),
+  EXPECT_TRUE(contains(rejection_of(with({{"tuning.raft.heartbeat_ms", "100", "--set"}})),
                        "tuning.raft.election_min_ms = 250: must be at least 3 x heartbeat"));
   EXPECT_TRUE(contains(
-      refusal_of(with({{"tuning.raft.election_max_ms", "260", "--set"}})),
+      rejection_of(with({{"tuning.raft.election_max_ms", "260", "--set"}})),
       "tuning.raft.election_max_ms = 260: must be at least election_min_ms 250 + heartbeat_ms 50 = 300"));
 }
 
 TEST(ConfigConsumerGroups, a_session_outlasts_heartbeats_that_are_late) {
-  EXPECT_TRUE(contains(refusal_of(with({{"tuning.consumer_groups.session_timeout_ms", "1s", "--set"}})),
+  EXPECT_TRUE(contains(rejection_of(with({{"tuning.consumer_groups.session_timeout_ms", "1s", "--set"}})),
                        "tuning.consumer_groups.session_timeout_ms = 1000: must be at least 3 x heartbeat"));
 }
 

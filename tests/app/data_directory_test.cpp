@@ -35,7 +35,7 @@ class DataDirectoryTest : public ::testing::Test {
     return config;
   }
   // The message of the refusal; empty when the directory opens.
-  static std::string refusal(const Config& config) {
+  static std::string rejection(const Config& config) {
     const auto opened = DataDirectory::open(config, 3);
     return opened ? std::string() : opened.error().message;
   }
@@ -57,24 +57,24 @@ TEST_F(DataDirectoryTest, the_next_start_knows_whether_clients_need_rights) {
     {
       const auto directory = DataDirectory::open(single(), 3);
       ASSERT_TRUE(directory) << directory.error().message;
-      directory->note_rights(hold);
+      directory->save_authorization_state(hold);
     }
     const auto again = DataDirectory::open(single(), 3);
     ASSERT_TRUE(again) << again.error().message;
-    EXPECT_EQ(again->rights_held(), hold);
+    EXPECT_EQ(again->authorization_was_enforced(), hold);
   }
 }
 
 TEST_F(DataDirectoryTest, a_socket_that_a_killed_process_has_left_is_no_obstacle) {
   Config config = single();
-  ASSERT_EQ(refusal(config), "");
+  ASSERT_EQ(rejection(config), "");
   const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
   own_socket(config).copy(address.sun_path, sizeof address.sun_path - 1);
   ASSERT_EQ(::bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
   ::close(fd);
   EXPECT_TRUE(std::filesystem::is_socket(directory_ + "/data/admin.sock"));
-  EXPECT_EQ(refusal(config), "");
+  EXPECT_EQ(rejection(config), "");
   config.data_dir = "data";
   EXPECT_EQ(own_socket(config), std::filesystem::current_path() / "data/admin.sock");
 }
@@ -107,44 +107,44 @@ TEST_F(DataDirectoryTest, says_whether_anything_was_there) {
 TEST_F(DataDirectoryTest, one_process_at_a_time) {
   const auto first = DataDirectory::open(single(), 1);
   ASSERT_TRUE(first.has_value());
-  EXPECT_NE(refusal(single()).find("in use by another escd"), std::string::npos);
+  EXPECT_NE(rejection(single()).find("in use by another escd"), std::string::npos);
 }
 
 TEST_F(DataDirectoryTest, a_wrong_id_can_be_corrected_as_long_as_nothing_is_stored) {
-  EXPECT_EQ(refusal(member(1)), "");
-  EXPECT_EQ(refusal(member(2)), "");
+  EXPECT_EQ(rejection(member(1)), "");
+  EXPECT_EQ(rejection(member(2)), "");
   EXPECT_NE(identity().find("node_id = 2"), std::string::npos) << identity();
   make_groups(3);
-  EXPECT_NE(refusal(member(1)).find("belongs to node 2"), std::string::npos);
+  EXPECT_NE(rejection(member(1)).find("belongs to node 2"), std::string::npos);
 }
 
 TEST_F(DataDirectoryTest, the_directory_of_another_node_or_cluster_is_refused) {
-  EXPECT_EQ(refusal(member(2)), "");
+  EXPECT_EQ(rejection(member(2)), "");
   make_groups(3);
-  EXPECT_NE(refusal(member(3)).find("belongs to node 2, but the configuration has node.id = 3"),
+  EXPECT_NE(rejection(member(3)).find("belongs to node 2, but the configuration has node.id = 3"),
             std::string::npos);
-  EXPECT_NE(
-      refusal(member(2, "test")).find("belongs to cluster prod, but the configuration has cluster.id = test"),
-      std::string::npos);
+  EXPECT_NE(rejection(member(2, "test"))
+                .find("belongs to cluster prod, but the configuration has cluster.id = test"),
+            std::string::npos);
 }
 
 // Alone it would commit what needs a majority.
 TEST_F(DataDirectoryTest, a_member_of_a_cluster_never_runs_alone) {
-  EXPECT_EQ(refusal(member(1)), "");
-  EXPECT_NE(refusal(single()).find("but the configuration has no [cluster]"), std::string::npos);
+  EXPECT_EQ(rejection(member(1)), "");
+  EXPECT_NE(rejection(single()).find("but the configuration has no [cluster]"), std::string::npos);
 }
 
 TEST_F(DataDirectoryTest, a_single_nodes_directory_becomes_a_clusters_when_that_has_its_id) {
   Config alone = single();
   alone.node.cluster_id = "mine";
-  EXPECT_EQ(refusal(alone), "");
-  EXPECT_NE(refusal(member(1)).find("belongs to a single node"), std::string::npos);
-  EXPECT_NE(refusal(member(1)).find("cluster.id = \"mine\""), std::string::npos) << refusal(member(1));
+  EXPECT_EQ(rejection(alone), "");
+  EXPECT_NE(rejection(member(1)).find("belongs to a single node"), std::string::npos);
+  EXPECT_NE(rejection(member(1)).find("cluster.id = \"mine\""), std::string::npos) << rejection(member(1));
   Config joining = member(1, "mine");
   joining.cluster.join = true;
-  EXPECT_NE(refusal(joining).find("remove the key here"), std::string::npos) << refusal(joining);
-  EXPECT_NE(refusal(member(2, "mine")).find("belongs to node 1"), std::string::npos);
-  EXPECT_EQ(refusal(alone), "") << "a refusal changes nothing";
+  EXPECT_NE(rejection(joining).find("remove the key here"), std::string::npos) << rejection(joining);
+  EXPECT_NE(rejection(member(2, "mine")).find("belongs to node 1"), std::string::npos);
+  EXPECT_EQ(rejection(alone), "") << "a refusal changes nothing";
   {
     const auto grown = DataDirectory::open(member(1, "mine"), 3);
     ASSERT_TRUE(grown.has_value()) << grown.error().message;
@@ -152,7 +152,7 @@ TEST_F(DataDirectoryTest, a_single_nodes_directory_becomes_a_clusters_when_that_
     EXPECT_EQ(grown->identity().groups, 3u);
   }
   EXPECT_TRUE(DataDirectory::open(member(1, "mine"), 3)->identity().began_alone) << "also later";
-  EXPECT_NE(refusal(alone).find("but the configuration has no [cluster]"), std::string::npos)
+  EXPECT_NE(rejection(alone).find("but the configuration has no [cluster]"), std::string::npos)
       << "there is no way back";
 }
 
@@ -162,10 +162,10 @@ TEST_F(DataDirectoryTest, a_cluster_of_several_did_not_begin_alone) {
 }
 
 TEST_F(DataDirectoryTest, the_configuration_does_not_change_the_number_of_groups) {
-  EXPECT_EQ(refusal(member(1)), "");
+  EXPECT_EQ(rejection(member(1)), "");
   Config more = member(1);
   more.groups = 4;
-  EXPECT_NE(refusal(more).find("raft_groups = 4, but the data directory has 3"), std::string::npos);
+  EXPECT_NE(rejection(more).find("raft_groups = 4, but the data directory has 3"), std::string::npos);
 }
 
 TEST_F(DataDirectoryTest, a_new_node_takes_the_number_of_groups_that_its_cluster_has) {
@@ -191,11 +191,11 @@ TEST_F(DataDirectoryTest, a_cluster_that_got_more_groups_takes_the_configuration
     EXPECT_EQ(directory->identity().later_groups, 2u);
   }
   config.groups = 4;
-  EXPECT_NE(refusal(config).find("raft_groups = 4, but the data directory has 5"), std::string::npos);
+  EXPECT_NE(rejection(config).find("raft_groups = 4, but the data directory has 5"), std::string::npos);
 }
 
 TEST_F(DataDirectoryTest, a_flipped_bit_of_the_identity_is_found) {
-  EXPECT_EQ(refusal(member(1)), "");
+  EXPECT_EQ(rejection(member(1)), "");
   const std::string whole = identity();
   for (std::size_t i = 0; i < whole.size(); ++i) {
     std::string flipped = whole;
@@ -216,14 +216,14 @@ TEST_F(DataDirectoryTest, a_flipped_bit_of_the_identity_is_found) {
 TEST_F(DataDirectoryTest, a_node_alone_misses_the_directory_of_a_group) {
   Config alone = single();
   alone.groups = 3;
-  EXPECT_EQ(refusal(alone), "");
+  EXPECT_EQ(rejection(alone), "");
   make_groups(1);
-  EXPECT_EQ(refusal(alone), "") << "its first start was cut short";
+  EXPECT_EQ(rejection(alone), "") << "its first start was cut short";
   make_groups(3);
   std::ofstream(directory_ + "/data/group-0/checkpoint") << "x";
-  EXPECT_EQ(refusal(alone), "");
+  EXPECT_EQ(rejection(alone), "");
   std::filesystem::remove(directory_ + "/data/group-1");
-  EXPECT_NE(refusal(alone).find("group-1 is missing"), std::string::npos) << refusal(alone);
+  EXPECT_NE(rejection(alone).find("group-1 is missing"), std::string::npos) << rejection(alone);
 }
 
 constexpr const char* kOfRelease010 =
@@ -242,18 +242,18 @@ TEST_F(DataDirectoryTest, an_identity_without_a_checksum_has_to_fit_the_groups_b
   for (const std::uint32_t groups : {3U, 5U}) {
     make_groups(groups);
     write_identity_text(kOfRelease010);
-    EXPECT_NE(refusal(member(1)).find("has groups = 4, but the number of Raft group directories is " +
-                                      std::to_string(groups) + ":"),
+    EXPECT_NE(rejection(member(1)).find("has groups = 4, but the number of Raft group directories is " +
+                                        std::to_string(groups) + ":"),
               std::string::npos)
-        << refusal(member(1));
+        << rejection(member(1));
   }
 }
 
 TEST_F(DataDirectoryTest, a_lost_identity_is_written_again_where_the_configuration_has_the_cluster) {
-  EXPECT_EQ(refusal(member(1)), "");
+  EXPECT_EQ(rejection(member(1)), "");
   make_groups(5);
   std::filesystem::remove(path());
-  EXPECT_NE(refusal(single()).find("node.toml is missing"), std::string::npos) << refusal(single());
+  EXPECT_NE(rejection(single()).find("node.toml is missing"), std::string::npos) << rejection(single());
   EXPECT_EQ(DataDirectory::open(member(1), 3)->identity().groups, 5u);
 }
 

@@ -15,7 +15,7 @@ namespace {
 // A machine that lacks nothing.
 MachineFacts good_machine() {
   return {.kernel = "6.1.0-18-amd64",
-          .io_uring_trouble = "",
+          .io_uring_error = "",
           .open_files_max = 1'048'576,
           .locked_bytes_max = std::numeric_limits<std::uint64_t>::max(),
           .memory_bytes = 16 * kGiB,
@@ -26,7 +26,7 @@ MachineFacts good_machine() {
 
 // The one finding that is not good; a failure of the test when there are others.
 Finding only_trouble(const MachineFacts& facts, std::size_t cores = 2) {
-  std::vector<Finding> findings = judge_machine(Config(), cores, facts);
+  std::vector<Finding> findings = evaluate_machine(Config(), cores, facts);
   std::erase_if(findings, [](const Finding& finding) { return finding.grade == Grade::good; });
   EXPECT_EQ(findings.size(), 1u);
   if (findings.size() != 1) return {};
@@ -36,7 +36,7 @@ Finding only_trouble(const MachineFacts& facts, std::size_t cores = 2) {
 }
 
 TEST(Requirements, a_good_machine_has_no_trouble) {
-  for (const Finding& finding : judge_machine(Config(), 2, good_machine()))
+  for (const Finding& finding : evaluate_machine(Config(), 2, good_machine()))
     EXPECT_EQ(finding.grade, Grade::good) << finding.says;
 }
 
@@ -45,7 +45,7 @@ TEST(Requirements, old_kernels_and_forbidden_rings_are_failures) {
   facts.kernel = "5.10.0-28-amd64";
   EXPECT_EQ(only_trouble(facts).grade, Grade::failure);
   facts = good_machine();
-  facts.io_uring_trouble =
+  facts.io_uring_error =
       "io_uring is forbidden (Operation not permitted): set sysctl kernel.io_uring_disabled=0";
   EXPECT_EQ(only_trouble(facts).fix, "set sysctl kernel.io_uring_disabled=0");
 }
@@ -144,7 +144,7 @@ TEST(Requirements, limits_are_compared_with_what_the_configuration_takes) {
   facts = good_machine();
   facts.cgroup_memory_bytes = 256 * kMiB;
   EXPECT_EQ(only_trouble(facts, 8).event, "little_memory");
-  for (const Finding& finding : judge_machine(Config(), 1, facts))
+  for (const Finding& finding : evaluate_machine(Config(), 1, facts))
     EXPECT_EQ(finding.grade, Grade::good) << "one core fits: " << finding.says;
 }
 
@@ -153,7 +153,7 @@ TEST(Requirements, a_clock_that_runs_free_is_told_and_one_that_may_not_be_asked_
   facts.clock = ClockState::free;
   EXPECT_EQ(only_trouble(facts).grade, Grade::advice);
   facts.clock = ClockState::unknown;
-  for (const Finding& finding : judge_machine(Config(), 1, facts))
+  for (const Finding& finding : evaluate_machine(Config(), 1, facts))
     EXPECT_EQ(finding.grade, Grade::good) << finding.says;
 }
 

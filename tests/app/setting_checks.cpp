@@ -40,7 +40,7 @@ const broker::BrokerOptions& current_options(TestNode& node) {
 
 coord::ConsumerTimes consumer_times_of(TestNode& node) {
   node.serve();
-  return node.broker().coordinators().of(GroupId(0)).options().own_consumer_times(kCheckedName);
+  return node.broker().coordinators().of(RaftGroupId(0)).options().own_consumer_times(kCheckedName);
 }
 
 // The produce path reads these settings for each batch.
@@ -55,8 +55,8 @@ store::CompactionRules compaction_of(TestNode& node) {
 
 // How the node compresses a batch that arrives uncompressed.
 Observed observe_compression(TestNode& node) {
-  const auto packing = broker::packing_of(topic_of(node), wire::Codec::none);
-  return packing ? Observed(packing->codec, packing->level) : Observed("unchanged");
+  const auto compression = broker::compression_of(topic_of(node), wire::Codec::none);
+  return compression ? Observed(compression->codec, compression->level) : Observed("unchanged");
 }
 
 }  // namespace
@@ -96,8 +96,9 @@ std::vector<WiringCheck> node_setting_checks() {
       {"auto.create.topics.enable", "false", false, ESC_OBSERVE(current_options(node).auto_create_topics)},
       {"connections.max.idle.ms", "77000", 77 * kSecond, ESC_OBSERVE(current_options(node).connection_idle)},
       {"kafka.cut_off", "serve", true, ESC_OBSERVE(current_options(node).serves_cut_off)},
-      {"kafka.rights", "observe", broker::RightsMode::observe, ESC_OBSERVE(current_options(node).rights)},
-      {"log.level", "debug", true, ESC_OBSERVE(node.parts().log.enabled(obs::Level::debug))},
+      {"kafka.rights", "observe", broker::AuthorizationMode::observe,
+       ESC_OBSERVE(current_options(node).authorization)},
+      {"log.level", "debug", true, ESC_OBSERVE(node.parts().log.enabled(obs::LogLevel::debug))},
       {"num.partitions", "77", 77, ESC_OBSERVE(current_options(node).default_partitions)},
       {"tuning.limits.partitions_max", "77", 77, ESC_OBSERVE(current_options(node).partitions_max)},
       {"tuning.limits.topics_max", "77", 77, ESC_OBSERVE(current_options(node).topics_max)},
@@ -120,7 +121,10 @@ std::vector<WiringCheck> topic_setting_checks() {
        "compact",
        {true, -1},
        ESC_OBSERVE(checked_partition(node).compaction().has_value(), checked_partition(node).retention().ms)},
-      {"compression.type", "lz4", {wire::Codec::lz4, int{wire::Packing::kLz4Level}}, observe_compression},
+      {"compression.type",
+       "lz4",
+       {wire::Codec::lz4, int{wire::CompressionSettings::kLz4Level}},
+       observe_compression},
       {"compression.gzip.level",
        "7",
        {wire::Codec::gzip, 7},
@@ -149,7 +153,7 @@ std::vector<WiringCheck> topic_setting_checks() {
       {"min.compaction.lag.ms", "77000", 77'000, ESC_OBSERVE(compaction_of(node).min_lag_ms), compacted},
       {"min.cleanable.dirty.ratio", "0.25", 250, ESC_OBSERVE(compaction_of(node).dirty_permille), compacted},
       {"max.decompressed.message.bytes", "77000", 77'000,
-       ESC_OBSERVE(topic_of(node).unpacked_record_bytes_max)},
+       ESC_OBSERVE(topic_of(node).decompressed_record_bytes_max)},
       {"max.message.bytes", "77000", 77'000, ESC_OBSERVE(topic_of(node).max_message_bytes)},
       {"message.timestamp.after.max.ms", "77000", 77'000, ESC_OBSERVE(topic_of(node).timestamp_after_max_ms)},
       {"message.timestamp.before.max.ms", "77000", 77'000,

@@ -137,7 +137,7 @@ std::string TestNode::log() {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-replica::Group& TestNode::group() {
+replica::RaftGroup& TestNode::group() {
   if (!recovered_ && !shard().start()) throw std::runtime_error(parts().control.failure());
   recovered_ = true;
   return *shard().groups().front();

@@ -66,7 +66,7 @@ class TestNode {
   [[nodiscard]] std::string log();
 
   // Raft group 0, after recovery.
-  [[nodiscard]] replica::Group& group();
+  [[nodiscard]] replica::RaftGroup& group();
 
   // Steps core 0 until the condition holds. False: it did not hold within half a minute.
   [[nodiscard]] bool run_until(const std::function<bool()>& condition);

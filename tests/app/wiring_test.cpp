@@ -79,7 +79,7 @@ const KeyTable& node_table() {
 }
 
 const KeyTable& consumer_group_table() {
-  static const KeyTable table{names_in(broker::group_keys(), &broker::GroupKey::name),
+  static const KeyTable table{names_in(broker::group_keys(), &broker::ConsumerGroupKey::name),
                               consumer_group_setting_checks(),
                               "consumer_group_setting_checks() in tests/app/setting_checks.cpp"};
   return table;

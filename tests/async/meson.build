@@ -1,1 +1,1 @@
-test_sources = files('task_test.cpp', 'turns_test.cpp')
+test_sources = files('task_test.cpp', 'semaphore_test.cpp')

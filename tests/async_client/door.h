@@ -35,7 +35,7 @@ using wire::ErrorCode;
 
 inline constexpr std::string_view kSecret = "the secret of this cluster";
 
-class Door {
+class Acceptor {
  public:
   struct User {
     std::string password{};
@@ -45,13 +45,13 @@ class Door {
 
   // `handshake`: how a login is answered; nothing: logins are not offered.
   // With `credentials`, the port has TLS.
-  explicit Door(std::string_view secret, std::optional<ErrorCode> handshake = ErrorCode::none,
-                const tls::Credentials* credentials = nullptr)
+  explicit Acceptor(std::string_view secret, std::optional<ErrorCode> handshake = ErrorCode::none,
+                    const tls::Credentials* credentials = nullptr)
       : node_(auth::node_access(secret)), handshake_(handshake), credentials_(credentials) {
     port_.listen();
     thread_ = std::thread([this] { accept(); });
   }
-  ~Door() {
+  ~Acceptor() {
     ::shutdown(port_.fd(), SHUT_RDWR);
     thread_.join();
     for (auto& [fd, thread] : connections_) {
@@ -60,8 +60,8 @@ class Door {
       ::close(fd);
     }
   }
-  Door(const Door&) = delete;
-  Door& operator=(const Door&) = delete;
+  Acceptor(const Acceptor&) = delete;
+  Acceptor& operator=(const Acceptor&) = delete;
 
   void set_user(const std::string& name, User user) {
     const std::scoped_lock lock(mutex_);
@@ -72,7 +72,8 @@ class Door {
   [[nodiscard]] int logins_of(std::string_view prefix) {
     const std::scoped_lock lock(mutex_);
     int count = 0;
-    for (const auto& [asker, logins] : logins_) count += asker.starts_with(prefix) ? logins : 0;
+    for (const auto& [asker, authenticator] : authenticator_)
+      count += asker.starts_with(prefix) ? authenticator : 0;
     return count;
   }
   [[nodiscard]] int node_logins() { return logins_of(auth::kNodeUserPrefix); }
@@ -177,7 +178,7 @@ class Door {
       return conversation.scram.challenge(credential, "nonce");
     }
     auto last = conversation.scram.finish(word);
-    if (last) ++logins_[conversation.asker];
+    if (last) ++authenticator_[conversation.asker];
     return last;
   }
 
@@ -198,7 +199,7 @@ class Door {
   std::atomic<int> accepted_ = 0;
   std::mutex mutex_;  // of what follows
   std::map<std::string, User> users_;
-  std::map<std::string, int> logins_;
+  std::map<std::string, int> authenticator_;
   std::string acted_for_;
   client::test::Port port_;
   std::list<std::pair<int, std::thread>> connections_;  // of the thread that accepts

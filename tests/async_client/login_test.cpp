@@ -13,7 +13,7 @@
 namespace esc::async_client {
 namespace {
 
-using test::Door;
+using test::Acceptor;
 using test::kSecret;
 using wire::ErrorCode;
 
@@ -25,7 +25,7 @@ Task<void> knock(Kafka& kafka, std::string address, std::string& outcome) {
 }
 
 // "open", or why not.
-std::string outcome_at(const Door& door, Connector& connector, const Caller& caller = {}) {
+std::string outcome_at(const Acceptor& door, Connector& connector, const Caller& caller = {}) {
   Kafka kafka(connector, caller);
   std::string outcome;
   Tasks tasks;
@@ -39,7 +39,8 @@ ConnectorOptions node_with(std::string_view secret, std::string_view previous = 
   return {.secret = std::string(secret), .previous_secret = std::string(previous), .tls = tls};
 }
 
-std::string outcome_at(const Door& door, const ConnectorOptions& options, const std::string& acts_for = {}) {
+std::string outcome_at(const Acceptor& door, const ConnectorOptions& options,
+                       const std::string& acts_for = {}) {
   boost::asio::io_context context;
   Connector connector(context, options);
   return outcome_at(door, connector, {.user = acts_for});
@@ -54,21 +55,21 @@ std::unique_ptr<tls::Credentials> credentials_with(std::string_view secret,
   return credentials;
 }
 
-TEST(Login, a_connection_comes_in_by_the_secret_of_the_cluster) {
-  Door door(kSecret);
+TEST(Authentication, a_connection_comes_in_by_the_secret_of_the_cluster) {
+  Acceptor door(kSecret);
   EXPECT_EQ(outcome_at(door, node_with(kSecret)), "open");
   EXPECT_EQ(door.node_logins(), 1);
 }
 
-TEST(Login, a_node_says_for_whom_it_acts) {
-  Door door(kSecret);
+TEST(Authentication, a_node_says_for_whom_it_acts) {
+  Acceptor door(kSecret);
   EXPECT_EQ(outcome_at(door, node_with(kSecret), "ann"), "open");
   EXPECT_EQ(door.acted_for(), "ann");
   EXPECT_EQ(door.node_logins(), 1);
 }
 
-TEST(Login, a_connection_is_reused_only_for_the_same_user_and_address) {
-  Door door(kSecret);
+TEST(Authentication, a_connection_is_reused_only_for_the_same_user_and_address) {
+  Acceptor door(kSecret);
   boost::asio::io_context context;
   const auto pool = std::make_shared<LinkPool>();
   Connector connector(context, node_with(kSecret));
@@ -89,35 +90,35 @@ TEST(Login, a_connection_is_reused_only_for_the_same_user_and_address) {
   EXPECT_EQ(logins_after("ann", "10.0.0.1"), 4);
 }
 
-TEST(Login, another_secret_is_refused_and_named_as_the_cause) {
-  Door door(kOtherSecret);
+TEST(Authentication, another_secret_is_refused_and_named_as_the_cause) {
+  Acceptor door(kOtherSecret);
   const std::string outcome = outcome_at(door, node_with(kSecret));
   EXPECT_NE(outcome.find(door.address()), std::string::npos) << outcome;
   EXPECT_NE(outcome.find("the same cluster.secret"), std::string::npos) << outcome;
   EXPECT_EQ(door.node_logins(), 0);
 }
 
-TEST(Login, while_the_secret_changes_a_node_with_the_one_before_lets_in) {
-  Door door(kOtherSecret);
+TEST(Authentication, while_the_secret_changes_a_node_with_the_one_before_lets_in) {
+  Acceptor door(kOtherSecret);
   EXPECT_EQ(outcome_at(door, node_with(kSecret, kOtherSecret)), "open");
   EXPECT_EQ(door.node_logins(), 1);
 }
 
-TEST(Login, nodes_of_older_releases_need_none) {
+TEST(Authentication, nodes_of_older_releases_need_none) {
   for (const std::optional<ErrorCode> answer :
        {std::optional(ErrorCode::illegal_sasl_state), std::optional(ErrorCode::unsupported_sasl_mechanism),
         std::optional<ErrorCode>()}) {
-    Door door(kSecret, answer);
+    Acceptor door(kSecret, answer);
     EXPECT_EQ(outcome_at(door, node_with(kSecret)), "open");
     EXPECT_EQ(door.node_logins(), 0);
   }
 }
 
-TEST(Login, nodes_connect_whether_or_not_each_has_tls_and_declare_plaintext) {
+TEST(Authentication, nodes_connect_whether_or_not_each_has_tls_and_declare_plaintext) {
   const auto credentials = credentials_with(kSecret);
   for (const bool server_tls : {false, true}) {
     for (const bool client_tls : {false, true}) {
-      Door door(kSecret, ErrorCode::none, server_tls ? credentials.get() : nullptr);
+      Acceptor door(kSecret, ErrorCode::none, server_tls ? credentials.get() : nullptr);
       boost::asio::io_context context;
       Connector connector(context, node_with(kSecret, {}, client_tls));
       for (int i = 0; i < 3; ++i) EXPECT_EQ(outcome_at(door, connector), "open");
@@ -128,17 +129,17 @@ TEST(Login, nodes_connect_whether_or_not_each_has_tls_and_declare_plaintext) {
   }
 }
 
-TEST(Login, tls_falls_back_to_the_previous_secret) {
+TEST(Authentication, tls_falls_back_to_the_previous_secret) {
   const auto credentials = credentials_with(kOtherSecret);
-  Door door(kOtherSecret, ErrorCode::none, credentials.get());
+  Acceptor door(kOtherSecret, ErrorCode::none, credentials.get());
   EXPECT_EQ(outcome_at(door, node_with(kSecret, kOtherSecret, true)), "open");
   EXPECT_EQ(door.node_logins(), 1);
 }
 
-TEST(Login, a_tls_server_without_the_key_gets_no_request) {
+TEST(Authentication, a_tls_server_without_the_key_gets_no_request) {
   for (const auto& credentials :
        {credentials_with(kOtherSecret), credentials_with(kSecret, tls::KeyUse::peer_links)}) {
-    Door door(kSecret, ErrorCode::none, credentials.get());
+    Acceptor door(kSecret, ErrorCode::none, credentials.get());
     const std::string outcome = outcome_at(door, node_with(kSecret, {}, true));
     EXPECT_NE(outcome.find("the same cluster.secret"), std::string::npos) << outcome;
     EXPECT_EQ(door.node_logins(), 0);
@@ -146,8 +147,8 @@ TEST(Login, a_tls_server_without_the_key_gets_no_request) {
   }
 }
 
-TEST(Login, a_node_with_tls_rejects_a_plaintext_server_that_skips_scram) {
-  Door door(kOtherSecret, std::nullopt);
+TEST(Authentication, a_node_with_tls_rejects_a_plaintext_server_that_skips_scram) {
+  Acceptor door(kOtherSecret, std::nullopt);
   const std::string outcome = outcome_at(door, node_with(kSecret, {}, true));
   EXPECT_NE(outcome.find("does not offer SCRAM"), std::string::npos) << outcome;
 }

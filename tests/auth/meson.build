@@ -1,1 +1,1 @@
-test_sources = files('certificate_name_test.cpp', 'certificate_user_test.cpp', 'credential_test.cpp', 'mechanism_test.cpp', 'plain_test.cpp', 'principal_rules_test.cpp', 'rights_test.cpp', 'rule_test.cpp', 'scram_test.cpp', 'token_test.cpp', 'user_group_test.cpp')
+test_sources = files('certificate_name_test.cpp', 'certificate_user_test.cpp', 'credential_test.cpp', 'mechanism_test.cpp', 'plain_test.cpp', 'principal_rules_test.cpp', 'authorizer_test.cpp', 'acl_test.cpp', 'scram_test.cpp', 'token_test.cpp', 'user_group_test.cpp')

@@ -38,7 +38,7 @@ Talk talk(ScramClient client, const Credential& credential, std::string& problem
     return said;
   }
   said.challenge = server.challenge(credential, kServerNonce);
-  const auto answer = client.answer(said.challenge);
+  const auto answer = client.respond(said.challenge);
   if (!answer) {
     problem = answer.error().message;
     return said;
@@ -109,7 +109,7 @@ TEST(Scram, names_may_have_commas_and_equals_signs) {
   ASSERT_TRUE(asker.has_value());
   EXPECT_EQ(asker->user, "a,b=c,");
   EXPECT_EQ(asker->acts_for, "=,d");
-  const auto answer = client.answer(server.challenge(pencil(), kServerNonce));
+  const auto answer = client.respond(server.challenge(pencil(), kServerNonce));
   ASSERT_TRUE(answer.has_value());
   EXPECT_TRUE(server.finish(*answer).has_value());
 }
@@ -142,10 +142,10 @@ TEST(Scram, an_answer_counts_once_and_for_its_own_challenge) {
 
   // The nonce of the server alone is not enough, nor is that of the client.
   for (ScramServer other : {challenging("n,,n=user,r=another"), challenging(kFirst, "another")}) {
-    const auto refused = other.finish(said.client_final);
-    ASSERT_FALSE(refused.has_value());
-    EXPECT_NE(refused.error().message.find("does not match the challenge"), std::string::npos)
-        << refused.error().message;
+    const auto rejected = other.finish(said.client_final);
+    ASSERT_FALSE(rejected.has_value());
+    EXPECT_NE(rejected.error().message.find("does not match the challenge"), std::string::npos)
+        << rejected.error().message;
   }
   ScramServer early;
   ASSERT_TRUE(early.begin(kFirst).has_value());
@@ -233,9 +233,9 @@ TEST(Scram, a_client_recognises_a_false_server) {
         "r=nonce1,s=c2FsdB==,i=4096", "r=nonce1,s=c2Fs\ndA==,i=4096",
         "r=nonce1,i=4096,s=c2FsdA==", "r=nonce1,s=c2FsdA==,i=", "r=nonce1,s=c2FsdA==,i=4096x",
         "r=nonce1,s=c2FsdA==,i=4095", "r=nonce1,s=c2FsdA==,i=16385", "r=nonce1,s=c2FsdA==,i=99999999999"}) {
-    EXPECT_FALSE(client.answer(challenge).has_value()) << challenge;
+    EXPECT_FALSE(client.respond(challenge).has_value()) << challenge;
   }
-  ASSERT_TRUE(client.answer("r=nonce1,s=c2FsdA==,i=4096").has_value());
+  ASSERT_TRUE(client.respond("r=nonce1,s=c2FsdA==,i=4096").has_value());
   for (const char* const last : {"", "v=", "e=other-error", "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="})
     EXPECT_FALSE(client.verify(last).has_value()) << last;
 }
@@ -246,7 +246,7 @@ TEST(ScramServer, takes_a_former_password_beside_the_new_one) {
     ScramServer server;
     ScramClient client(Hash::sha_256, "user", std::string(password), kClientNonce);
     ASSERT_TRUE(server.begin(client.first()).has_value());
-    const auto answer = client.answer(server.challenge(pencil(), kServerNonce, crayon()));
+    const auto answer = client.respond(server.challenge(pencil(), kServerNonce, crayon()));
     ASSERT_TRUE(answer.has_value());
     const auto proof = server.finish(*answer);
     ASSERT_EQ(proof.has_value(), password != "chalk");

@@ -32,7 +32,7 @@ TokenKeys keys_of(const std::string& jwk) {
   return keys.value_or(TokenKeys());
 }
 
-Errc refusal(const std::string& token, const TokenKeys& keys, WallMs now = kNow) {
+Errc rejection(const std::string& token, const TokenKeys& keys, WallMs now = kNow) {
   const auto found = check_token(token, keys, kRules, now);
   return found ? Errc::ok : found.error().code;
 }
@@ -54,10 +54,10 @@ TEST(Token, says_whose_it_is_by_each_algorithm) {
       ASSERT_TRUE(found.has_value()) << found.error().message;
       EXPECT_EQ(found->user, "ann");
       EXPECT_EQ(found->ends, 1'800'000'600'000);
-      EXPECT_EQ(refusal(token, keys_of(other.jwk())), Errc::invalid_argument) << "another key of this name";
+      EXPECT_EQ(rejection(token, keys_of(other.jwk())), Errc::invalid_argument) << "another key of this name";
       const std::string changed =
           token.substr(0, token.find('.') + 1) + to_base64url(claims("bob")) + token.substr(token.rfind('.'));
-      EXPECT_EQ(refusal(changed, keys_of(key.jwk())), Errc::invalid_argument) << "signed for somebody else";
+      EXPECT_EQ(rejection(changed, keys_of(key.jwk())), Errc::invalid_argument) << "signed for somebody else";
     }
   }
 }
@@ -78,27 +78,27 @@ TEST(Token, is_proved_as_the_standard_shows) {  // RFC 7515, A.3
 
 TEST(Token, of_another_issuer_time_or_purpose_is_refused) {
   const TokenKeys keys = keys_of(rsa().jwk());
-  const auto refused = [&](const std::string& said) {
-    return refusal(rsa().token("RS256", said), keys) == Errc::invalid_argument;
+  const auto rejected = [&](const std::string& said) {
+    return rejection(rsa().token("RS256", said), keys) == Errc::invalid_argument;
   };
-  EXPECT_EQ(refusal(rsa().token("RS256", claims()), keys), Errc::ok);
+  EXPECT_EQ(rejection(rsa().token("RS256", claims()), keys), Errc::ok);
   const std::string usual = R"("aud":"events","exp":1800000600,"sub":"ann")";
-  EXPECT_TRUE(refused("{" + usual + "}")) << "no issuer";
-  EXPECT_TRUE(refused(R"({"iss":"https://id.example.org",)" + usual + "}"));
-  EXPECT_TRUE(refused(R"({"iss":["https://id.example"],)" + usual + "}"));
+  EXPECT_TRUE(rejected("{" + usual + "}")) << "no issuer";
+  EXPECT_TRUE(rejected(R"({"iss":"https://id.example.org",)" + usual + "}"));
+  EXPECT_TRUE(rejected(R"({"iss":["https://id.example"],)" + usual + "}"));
   const std::string ours = R"({"iss":"https://id.example",)";
-  EXPECT_TRUE(refused(ours + R"("exp":1800000600,"sub":"ann"})")) << "for nobody";
-  EXPECT_TRUE(refused(ours + R"("aud":"mail","exp":1800000600,"sub":"ann"})"));
-  EXPECT_TRUE(refused(ours + R"("aud":["mail"],"exp":1800000600,"sub":"ann"})"));
-  EXPECT_TRUE(refused(ours + R"("aud":"events","sub":"ann"})")) << "it never ends";
-  EXPECT_TRUE(refused(ours + R"("aud":"events","exp":"1800000600","sub":"ann"})"));
-  EXPECT_TRUE(refused(ours + R"("aud":"events","exp":-1,"sub":"ann"})"));
-  EXPECT_TRUE(refused(ours + R"("aud":"events","exp":1800000600})")) << "of nobody";
-  EXPECT_TRUE(refused(ours + R"("aud":"events","exp":1800000600,"sub":7})"));
-  EXPECT_TRUE(refused(claims(std::string(300, 'n'))));
-  EXPECT_TRUE(refused(claims("ann", R"(,"nbf":1800000031)"))) << "it does not hold yet";
-  EXPECT_TRUE(refused(claims("ann", R"(,"nbf":"soon")")));
-  EXPECT_FALSE(refused(claims("ann", R"(,"nbf":1800000030)"))) << "clocks differ";
+  EXPECT_TRUE(rejected(ours + R"("exp":1800000600,"sub":"ann"})")) << "for nobody";
+  EXPECT_TRUE(rejected(ours + R"("aud":"mail","exp":1800000600,"sub":"ann"})"));
+  EXPECT_TRUE(rejected(ours + R"("aud":["mail"],"exp":1800000600,"sub":"ann"})"));
+  EXPECT_TRUE(rejected(ours + R"("aud":"events","sub":"ann"})")) << "it never ends";
+  EXPECT_TRUE(rejected(ours + R"("aud":"events","exp":"1800000600","sub":"ann"})"));
+  EXPECT_TRUE(rejected(ours + R"("aud":"events","exp":-1,"sub":"ann"})"));
+  EXPECT_TRUE(rejected(ours + R"("aud":"events","exp":1800000600})")) << "of nobody";
+  EXPECT_TRUE(rejected(ours + R"("aud":"events","exp":1800000600,"sub":7})"));
+  EXPECT_TRUE(rejected(claims(std::string(300, 'n'))));
+  EXPECT_TRUE(rejected(claims("ann", R"(,"nbf":1800000031)"))) << "it does not hold yet";
+  EXPECT_TRUE(rejected(claims("ann", R"(,"nbf":"soon")")));
+  EXPECT_FALSE(rejected(claims("ann", R"(,"nbf":1800000030)"))) << "clocks differ";
 }
 
 TEST(Token, holds_for_half_a_minute_more_as_clocks_differ) {
@@ -110,7 +110,7 @@ TEST(Token, holds_for_half_a_minute_more_as_clocks_differ) {
     ASSERT_TRUE(found.has_value());
     EXPECT_GT(found->ends, now);
   }
-  EXPECT_EQ(refusal(token, keys, kEnd + kTokenSkewMs), Errc::invalid_argument);
+  EXPECT_EQ(rejection(token, keys, kEnd + kTokenSkewMs), Errc::invalid_argument);
 }
 
 TEST(Token, may_be_for_several_and_name_its_user_in_any_claim) {
@@ -128,29 +128,29 @@ TEST(Token, without_a_signature_of_a_key_is_refused) {
   const auto with = [&](const std::string& header, const std::string& signature) {
     return to_base64url(header) + "." + said + "." + to_base64url(signature);
   };
-  EXPECT_EQ(refusal(with(R"({"alg":"none"})", ""), keys), Errc::invalid_argument);
-  EXPECT_EQ(refusal(with(R"({"kid":"k"})", "x"), keys), Errc::invalid_argument);
+  EXPECT_EQ(rejection(with(R"({"alg":"none"})", ""), keys), Errc::invalid_argument);
+  EXPECT_EQ(rejection(with(R"({"kid":"k"})", "x"), keys), Errc::invalid_argument);
   const std::string header = R"({"alg":"HS256","kid":"k"})";
   const std::string by_public_key = hmac(Hash::sha_256, rsa().jwk(), to_base64url(header) + "." + said);
-  EXPECT_EQ(refusal(with(header, by_public_key), keys), Errc::invalid_argument) << "everybody has that key";
-  EXPECT_EQ(refusal(with(R"({"alg":"RS256","kid":"k"})", ""), keys), Errc::invalid_argument);
-  EXPECT_EQ(refusal(rsa().token("RS256", claims(), R"({"alg":"RS256","kid":"k","crit":["b64"]})"), keys),
+  EXPECT_EQ(rejection(with(header, by_public_key), keys), Errc::invalid_argument) << "everybody has that key";
+  EXPECT_EQ(rejection(with(R"({"alg":"RS256","kid":"k"})", ""), keys), Errc::invalid_argument);
+  EXPECT_EQ(rejection(rsa().token("RS256", claims(), R"({"alg":"RS256","kid":"k","crit":["b64"]})"), keys),
             Errc::invalid_argument);
   const std::string good = rsa().token("RS256", claims());
   for (const std::string& text : {""s, "."s, ".."s, "a.b"s, good + ".", good + "=", "." + good,
                                   good.substr(0, good.size() - 4), std::string(kTokenBytesMax + 1, 'a')})
-    EXPECT_EQ(refusal(text, keys), Errc::invalid_argument) << text.size();
+    EXPECT_EQ(rejection(text, keys), Errc::invalid_argument) << text.size();
 }
 
 TEST(Token, by_a_key_that_is_not_known_may_be_good_later) {
   const SigningKey next("P-256", "next");
   const std::string token = next.token("ES256", claims());
-  EXPECT_EQ(refusal(token, {}), Errc::not_found);
-  EXPECT_EQ(refusal(token, keys_of(rsa().jwk())), Errc::not_found);
-  EXPECT_EQ(refusal(token, keys_of(rsa().jwk() + "," + next.jwk())), Errc::ok);
+  EXPECT_EQ(rejection(token, {}), Errc::not_found);
+  EXPECT_EQ(rejection(token, keys_of(rsa().jwk())), Errc::not_found);
+  EXPECT_EQ(rejection(token, keys_of(rsa().jwk() + "," + next.jwk())), Errc::ok);
   const std::string nameless = next.token("ES256", claims(), R"({"alg":"ES256"})");
-  EXPECT_EQ(refusal(nameless, keys_of(rsa().jwk() + "," + next.jwk())), Errc::ok);
-  EXPECT_EQ(refusal(nameless, keys_of(SigningKey("P-256").jwk())), Errc::not_found);
+  EXPECT_EQ(rejection(nameless, keys_of(rsa().jwk() + "," + next.jwk())), Errc::ok);
+  EXPECT_EQ(rejection(nameless, keys_of(SigningKey("P-256").jwk())), Errc::not_found);
 }
 
 TEST(TokenKeys, are_those_that_prove_tokens) {
@@ -162,8 +162,8 @@ TEST(TokenKeys, are_those_that_prove_tokens) {
                                   jwks_of(rsa().jwk()) + "x", std::string(kTokenKeysBytesMax + 1, ' ')})
     EXPECT_FALSE(parse_token_keys(text).has_value()) << text.substr(0, 50);
   const TokenKeys only = keys_of(rsa().jwk(R"(,"alg":"RS256")"));
-  EXPECT_EQ(refusal(rsa().token("RS256", claims()), only), Errc::ok);
-  EXPECT_EQ(refusal(rsa().token("PS256", claims()), only), Errc::not_found);
+  EXPECT_EQ(rejection(rsa().token("RS256", claims()), only), Errc::ok);
+  EXPECT_EQ(rejection(rsa().token("PS256", claims()), only), Errc::not_found);
 }
 
 TEST(TokenKeys, that_are_skipped_are_reported_unless_they_encrypt) {
@@ -188,9 +188,9 @@ TEST(TokenKeys, may_have_padded_base64_and_numbers_of_any_length) {
   SigningKey curve("P-521");
   while (!curve.jwk().contains(R"("x":"AA)")) curve = SigningKey("P-521");  // x begins with a zero byte
   for (const std::size_t zeros : {0u, 1u, 2u}) {
-    EXPECT_EQ(refusal(rsa().token("RS256", claims()), keys_of(rewritten(rsa().jwk(), R"("n":")", zeros))),
+    EXPECT_EQ(rejection(rsa().token("RS256", claims()), keys_of(rewritten(rsa().jwk(), R"("n":")", zeros))),
               Errc::ok);
-    EXPECT_EQ(refusal(curve.token("ES512", claims()), keys_of(rewritten(curve.jwk(), R"("x":")", zeros))),
+    EXPECT_EQ(rejection(curve.token("ES512", claims()), keys_of(rewritten(curve.jwk(), R"("x":")", zeros))),
               Errc::ok);
   }
 }

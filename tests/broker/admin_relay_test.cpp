@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "../../src/broker/admin/rights_lease.h"
+#include "../../src/broker/admin/authorization_lease.h"
 #include "esc/base/prng.h"
 #include "esc/broker/services.h"
 
@@ -31,7 +31,7 @@ struct RelayNode {
                    },
                .linked = [this](NodeId) { return linked; },
                .sure = [this](NodeId) { return sure; },
-               .carry_out = [this](AdminCall& call) { here.push_back(&call); },
+               .apply_change = [this](AdminCall& call) { here.push_back(&call); },
                .reply = [this](AdminCall& call) { replied.push_back(&call); },
                .allowed = [this](const AdminCall&) { return allowed; }},
               tags_from) {}
@@ -53,44 +53,44 @@ struct RelayNode {
   AdminRelay relay;
 };
 
-CatalogOrder retention(std::string topic, std::string value = "60000") {
+CatalogRequest retention(std::string topic, std::string value = "60000") {
   return {ConfigureTopic{.topic = std::move(topic),
                          .wanted = {{{Operation::set, "retention.ms", std::move(value)},
                                      {Operation::append, "cleanup.policy", "compact"}}}}};
 }
 
-CatalogOrder creation(std::string topic) {
+CatalogRequest creation(std::string topic) {
   return {CreateTopic{.topic = std::move(topic), .partitions = 7, .settings = {{"retention.bytes", "1000"}}}};
 }
 
 // Outlives every relay that has it.
-AdminCall* call_of(std::vector<CatalogOrder> orders) {
+AdminCall* call_of(std::vector<CatalogRequest> admin_requests) {
   static std::vector<std::unique_ptr<AdminCall>> kept;
   kept.push_back(std::make_unique<AdminCall>());
-  kept.back()->orders = std::move(orders);
+  kept.back()->admin_requests = std::move(admin_requests);
   return kept.back().get();
 }
 
 // A client asks for these at the node, which has had its first turn with them.
-AdminCall* ask(RelayNode& node, std::vector<CatalogOrder> orders) {
-  AdminCall* const call = call_of(std::move(orders));
+AdminCall* ask(RelayNode& node, std::vector<CatalogRequest> admin_requests) {
+  AdminCall* const call = call_of(std::move(admin_requests));
   node.relay.take(*call, node.view.now);
   node.turn();
   return call;
 }
 
 // Lets `leader` carry out what `asker` has sent last, all with `code`, and brings the answer back.
-void carry_out(RelayNode& asker, RelayNode& leader, ErrorCode code, Index index) {
+void apply_change(RelayNode& asker, RelayNode& leader, ErrorCode code, Index index) {
   ASSERT_FALSE(asker.sent.empty());
   const Sent asked = asker.sent.back();
   ASSERT_EQ(asked.service.kind, kServiceAdmin);
   const auto call = leader.relay.accept(NodeId(1), asked.service.tag, asked.payload);
   ASSERT_NE(call, nullptr);
-  for (CatalogOrder& order : call->orders) {
-    order.refuse(code, code != ErrorCode::none ? "for a reason" : "");
+  for (CatalogRequest& admin_request : call->admin_requests) {
+    admin_request.reject(code, code != ErrorCode::none ? "for a reason" : "");
   }
   call->last_index = index;
-  leader.relay.answer(*call);
+  leader.relay.respond(*call);
   leader.turn();
   ASSERT_FALSE(leader.sent.empty());
   const Sent answer = leader.sent.back();
@@ -111,9 +111,9 @@ TEST(AdminRelay, a_call_arrives_at_the_leader_with_all_its_orders) {
   const auto got = leader.relay.accept(NodeId(1), 5, node.sent[0].payload);
   ASSERT_NE(got, nullptr);
   EXPECT_TRUE(got->validate_only);
-  ASSERT_EQ(got->orders.size(), 2u);
-  EXPECT_EQ(got->orders[0].asked, call->orders[0].asked);
-  EXPECT_EQ(got->orders[1].asked, call->orders[1].asked);
+  ASSERT_EQ(got->admin_requests.size(), 2u);
+  EXPECT_EQ(got->admin_requests[0].asked, call->admin_requests[0].asked);
+  EXPECT_EQ(got->admin_requests[1].asked, call->admin_requests[1].asked);
 }
 
 TEST(AdminRelay, who_has_lost_the_right_while_nobody_led_is_refused) {
@@ -127,20 +127,20 @@ TEST(AdminRelay, who_has_lost_the_right_while_nobody_led_is_refused) {
   node.turn();
   EXPECT_TRUE(node.sent.empty());
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::not_controller);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::not_controller);
 }
 
 TEST(AdminRelay, the_answer_leaves_when_this_node_knows_the_change) {
   RelayNode node;
   RelayNode leader;
   AdminCall* const call = ask(node, {retention("orders")});
-  carry_out(node, leader, ErrorCode::none, Index(9));
+  apply_change(node, leader, ErrorCode::none, Index(9));
   node.turn();
   EXPECT_TRUE(node.replied.empty());
   node.view.known = Index(9);
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::none);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::none);
   EXPECT_EQ(node.sent.size(), 1u) << "asked once";
 }
 
@@ -148,11 +148,11 @@ TEST(AdminRelay, a_refusal_of_the_leader_is_the_answer) {
   RelayNode node;
   RelayNode leader;
   AdminCall* const call = ask(node, {retention("orders", "soon")});
-  carry_out(node, leader, ErrorCode::invalid_config, Index(0));
+  apply_change(node, leader, ErrorCode::invalid_config, Index(0));
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::invalid_config);
-  EXPECT_EQ(call->orders[0].outcome.message, "for a reason");
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::invalid_config);
+  EXPECT_EQ(call->admin_requests[0].outcome.message, "for a reason");
 }
 
 TEST(AdminRelay, a_change_of_a_configuration_is_asked_of_the_next_leader_when_the_answer_is_lost) {
@@ -165,14 +165,14 @@ TEST(AdminRelay, a_change_of_a_configuration_is_asked_of_the_next_leader_when_th
   // The first answer comes late: it is nobody's any more.
   RelayNode leader;
   std::swap(node.sent[0], node.sent[1]);
-  carry_out(node, leader, ErrorCode::unknown_topic_or_partition, Index(0));
+  apply_change(node, leader, ErrorCode::unknown_topic_or_partition, Index(0));
   node.turn();
   EXPECT_TRUE(node.replied.empty());
   std::swap(node.sent[0], node.sent[1]);
-  carry_out(node, leader, ErrorCode::none, Index(0));
+  apply_change(node, leader, ErrorCode::none, Index(0));
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::none);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::none);
 }
 
 TEST(AdminRelay, a_creation_whose_answer_is_lost_is_not_made_twice) {
@@ -182,7 +182,7 @@ TEST(AdminRelay, a_creation_whose_answer_is_lost_is_not_made_twice) {
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
   EXPECT_EQ(node.sent.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::request_timed_out);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::request_timed_out);
 }
 
 TEST(AdminRelay, what_a_leader_has_not_done_when_it_loses_its_office_is_asked_of_the_next) {
@@ -194,14 +194,14 @@ TEST(AdminRelay, what_a_leader_has_not_done_when_it_loses_its_office_is_asked_of
   node.turn();
   EXPECT_EQ(node.sent.size(), 1u) << "the first one still answers";
   EXPECT_TRUE(node.replied.empty());
-  carry_out(node, leader, ErrorCode::not_controller, Index(0));
+  apply_change(node, leader, ErrorCode::not_controller, Index(0));
   node.turn(AdminRelay::kAskAgainAfter);
   ASSERT_EQ(node.sent.size(), 2u);
   EXPECT_EQ(node.sent[1].to, NodeId(3));
-  carry_out(node, leader, ErrorCode::none, Index(0));
+  apply_change(node, leader, ErrorCode::none, Index(0));
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::none);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::none);
 }
 
 TEST(AdminRelay, a_leader_that_has_worked_for_long_leaves_the_time_to_find_the_next) {
@@ -210,17 +210,17 @@ TEST(AdminRelay, a_leader_that_has_worked_for_long_leaves_the_time_to_find_the_n
   node.sure = true;
   AdminCall* const call = ask(node, {creation("new")});
   node.turn(5 * kSecond);
-  carry_out(node, leader, ErrorCode::not_controller, Index(0));
+  apply_change(node, leader, ErrorCode::not_controller, Index(0));
   node.turn(AdminRelay::kAskAgainAfter);
   EXPECT_TRUE(node.replied.empty());
   ASSERT_EQ(node.sent.size(), 2u);
   // But one that only refuses is not asked for ever.
   for (int i = 0; i < 200 && node.replied.empty(); ++i) {
-    carry_out(node, leader, ErrorCode::not_controller, Index(0));
+    apply_change(node, leader, ErrorCode::not_controller, Index(0));
     node.turn(AdminRelay::kAskAgainAfter);
   }
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::not_controller);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::not_controller);
 }
 
 TEST(AdminRelay, an_old_leader_that_stands_still_is_not_waited_for_for_ever) {
@@ -232,46 +232,46 @@ TEST(AdminRelay, an_old_leader_that_stands_still_is_not_waited_for_for_ever) {
   node.turn();
   ASSERT_EQ(node.sent.size(), 3u) << "what may be done twice is asked of the next one at once";
   EXPECT_EQ(node.sent[2].to, NodeId(3));
-  EXPECT_FALSE(changes->orders[0].settled);
-  node.turn(AdminRelay::kLastWordPatience);
+  EXPECT_FALSE(changes->admin_requests[0].settled);
+  node.turn(AdminRelay::kFinalResponseTimeout);
   ASSERT_EQ(node.replied, std::vector<AdminCall*>{creates});
-  EXPECT_EQ(creates->orders[0].outcome.code, ErrorCode::request_timed_out);
+  EXPECT_EQ(creates->admin_requests[0].outcome.code, ErrorCode::request_timed_out);
 }
 
 TEST(AdminRelay, an_old_leader_has_the_time_to_outwait_leases_when_it_has_locked_a_user) {
   RelayNode node;
   RelayNode leader;
   node.sure = true;
-  AdminCall* const call = ask(node, {{ChangeUser{.name = "mallory", .locked = Wish::yes}}});
+  AdminCall* const call = ask(node, {{ChangeUser{.name = "mallory", .locked = FlagChange::yes}}});
   node.view.leader = NodeId(3);
   node.turn();
-  node.turn(RightsLease::kOver);
+  node.turn(AuthorizationLease::kOver);
   EXPECT_TRUE(node.replied.empty());
-  carry_out(node, leader, ErrorCode::none, Index(0));
+  apply_change(node, leader, ErrorCode::none, Index(0));
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::none);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::none);
 }
 
 TEST(AdminRelay, release_0_1_does_not_know_whether_a_creation_was_made) {
   RelayNode node;
   RelayNode leader;
   AdminCall* const call = ask(node, {creation("new")});
-  carry_out(node, leader, ErrorCode::not_controller, Index(0));
+  apply_change(node, leader, ErrorCode::not_controller, Index(0));
   node.turn(AdminRelay::kAskAgainAfter);
   ASSERT_EQ(node.replied.size(), 1u);
   EXPECT_EQ(node.sent.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::not_controller);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::not_controller);
 }
 
 TEST(AdminRelay, whoever_leads_no_longer_says_so_and_the_change_is_asked_again) {
   RelayNode node;
   RelayNode leader;
   ask(node, {retention("orders")});
-  carry_out(node, leader, ErrorCode::not_controller, Index(0));
+  apply_change(node, leader, ErrorCode::not_controller, Index(0));
   node.turn(AdminRelay::kAskAgainAfter);
   ASSERT_EQ(node.sent.size(), 2u);
-  carry_out(node, leader, ErrorCode::none, Index(0));
+  apply_change(node, leader, ErrorCode::none, Index(0));
   node.turn();
   EXPECT_EQ(node.replied.size(), 1u);
 }
@@ -293,10 +293,10 @@ TEST(AdminRelay, without_a_leader_the_client_is_told_after_a_while) {
   node.view.leader = NodeId(0);
   AdminCall* const call = ask(node, {retention("orders")});
   EXPECT_TRUE(node.replied.empty());
-  node.turn(AdminRelay::kLeaderPatience);
+  node.turn(AdminRelay::kLeaderTimeout);
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::not_controller);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::not_controller);
 }
 
 TEST(AdminRelay, metadata_do_not_wait_long_for_a_topic_on_first_use) {
@@ -305,19 +305,19 @@ TEST(AdminRelay, metadata_do_not_wait_long_for_a_topic_on_first_use) {
   call->automatic = true;
   node.relay.take(*call, node.view.now);
   node.turn();
-  node.turn(AdminRelay::kLeaderPatience);
+  node.turn(AdminRelay::kLeaderTimeout);
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::request_timed_out);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::request_timed_out);
 }
 
 TEST(AdminRelay, a_leader_that_does_not_answer_is_given_up) {
   RelayNode node;
   AdminCall* const call = ask(node, {retention("orders")});
-  node.turn(AdminRelay::kAnswerPatience);
+  node.turn(AdminRelay::kResponseTimeout);
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::request_timed_out);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::request_timed_out);
 }
 
 TEST(AdminRelay, a_node_that_stops_reports_a_forwarded_creation_as_timed_out) {
@@ -326,7 +326,7 @@ TEST(AdminRelay, a_node_that_stops_reports_a_forwarded_creation_as_timed_out) {
   node.view.shutting_down = true;
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::request_timed_out);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::request_timed_out);
 }
 
 TEST(AdminRelay, a_node_that_stops_keeps_nobody_waiting) {
@@ -335,40 +335,41 @@ TEST(AdminRelay, a_node_that_stops_keeps_nobody_waiting) {
   node.view.shutting_down = true;
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(call->orders[0].outcome.code, ErrorCode::not_controller);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::not_controller);
 }
 
 TEST(AdminRelay, what_was_refused_here_is_not_asked_of_the_leader) {
   RelayNode node;
   AdminCall* const call = call_of({retention("orders"), retention("other")});
-  call->orders[0].outcome.code = ErrorCode::invalid_request;
+  call->admin_requests[0].outcome.code = ErrorCode::invalid_request;
   node.relay.take(*call, node.view.now);
   node.turn();
   ASSERT_EQ(node.sent.size(), 1u);
   RelayNode leader;
   const auto got = leader.relay.accept(NodeId(1), 1, node.sent[0].payload);
   ASSERT_NE(got, nullptr);
-  ASSERT_EQ(got->orders.size(), 1u);
-  EXPECT_EQ(got->orders[0].asked, retention("other").asked);
+  ASSERT_EQ(got->admin_requests.size(), 1u);
+  EXPECT_EQ(got->admin_requests[0].asked, retention("other").asked);
 }
 
 TEST(AdminRelay, more_orders_than_a_message_has_room_for_go_in_several) {
   RelayNode node;
   RelayNode leader;
-  std::vector<CatalogOrder> orders;
-  for (std::size_t i = 0; i <= AdminRelay::kOrdersMax; ++i) orders.push_back(retention(std::to_string(i)));
-  orders.push_back(retention("large", std::string(2'000'000, '1')));
-  AdminCall* const call = ask(node, std::move(orders));
-  carry_out(node, leader, ErrorCode::none, Index(1));
+  std::vector<CatalogRequest> admin_requests;
+  for (std::size_t i = 0; i <= AdminRelay::kAdminRequestsMax; ++i)
+    admin_requests.push_back(retention(std::to_string(i)));
+  admin_requests.push_back(retention("large", std::string(2'000'000, '1')));
+  AdminCall* const call = ask(node, std::move(admin_requests));
+  apply_change(node, leader, ErrorCode::none, Index(1));
   node.turn();
   EXPECT_TRUE(node.replied.empty());
-  carry_out(node, leader, ErrorCode::none, Index(2));
+  apply_change(node, leader, ErrorCode::none, Index(2));
   node.view.known = Index(2);
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
   EXPECT_EQ(node.sent.size(), 2u);
-  EXPECT_EQ(call->orders[AdminRelay::kOrdersMax].outcome.code, ErrorCode::none);
-  EXPECT_EQ(call->orders.back().outcome.code, ErrorCode::not_controller);
+  EXPECT_EQ(call->admin_requests[AdminRelay::kAdminRequestsMax].outcome.code, ErrorCode::none);
+  EXPECT_EQ(call->admin_requests.back().outcome.code, ErrorCode::not_controller);
 }
 
 TEST(AdminRelay, a_link_that_is_busy_is_tried_again) {
@@ -383,7 +384,7 @@ TEST(AdminRelay, a_link_that_is_busy_is_tried_again) {
   leader.link_busy = true;
   const auto got = leader.relay.accept(NodeId(1), 1, node.sent[0].payload);
   ASSERT_NE(got, nullptr);
-  leader.relay.answer(*got);
+  leader.relay.respond(*got);
   leader.turn();
   EXPECT_TRUE(leader.sent.empty());
   leader.link_busy = false;
@@ -407,7 +408,7 @@ TEST(AdminRelay, a_message_that_is_cut_off_or_broken_is_no_call_and_no_answer) {
   RelayNode leader;
   const auto got = leader.relay.accept(NodeId(1), node.sent[0].service.tag, asked);
   ASSERT_NE(got, nullptr);
-  leader.relay.answer(*got);
+  leader.relay.respond(*got);
   leader.turn();
   const std::vector<std::byte> answer = leader.sent[0].payload;
   for (std::size_t bytes = 0; bytes < answer.size(); ++bytes)
@@ -423,8 +424,8 @@ TEST(AdminRelay, a_message_that_is_cut_off_or_broken_is_no_call_and_no_answer) {
     RelayNode fresh;
     const auto decoded = fresh.relay.accept(NodeId(1), 1, broken);
     if (decoded == nullptr) continue;
-    EXPECT_LE(decoded->orders.size(), 2u);
-    fresh.relay.answer(*decoded);
+    EXPECT_LE(decoded->admin_requests.size(), 2u);
+    fresh.relay.respond(*decoded);
   }
 }
 

@@ -123,7 +123,7 @@ class Counter {
 struct AnyNumber : testing::Test {
   AnyNumber() { world.lead(); }
 
-  template <class Request, class Answer>
+  template <class Request, class Reply>
   void ask(const std::vector<std::string>& names) {
     const wire::ApiInfo& api = wire::api_info(Request::kApi);
     std::vector<std::byte> block(kMiB + names.size() * 512);
@@ -135,9 +135,9 @@ struct AnyNumber : testing::Test {
     ASSERT_TRUE(world.turn_until([&] { return world.answered() || world.net.closed.contains(0); }, 3'000'000))
         << api.name << " is not answered";
     ASSERT_FALSE(world.net.closed.contains(0)) << api.name << " ends the connection";
-    const auto answer = world.answer<Answer>(api.max);
+    const auto answer = world.answer<Reply>(api.max);
     Counter counter;
-    Answer::describe(counter, answer);
+    Reply::describe(counter, answer);
     // Answers of one error for all, or of what there is, or in parts.
     static const std::set<wire::ApiKey> kNotCounted = {wire::ApiKey::join_group,
                                                        wire::ApiKey::sync_group,
@@ -164,16 +164,16 @@ struct AnyNumber : testing::Test {
       EXPECT_GE(counter.items, names.size()) << api.name;
     }
     world.turn();
-    EXPECT_EQ(world.broker->desk().request_pool().used(), 0u) << api.name;
-    EXPECT_EQ(world.broker->desk().response_pool().used(), 0u) << api.name;
+    EXPECT_EQ(world.broker->request_manager().request_pool().used(), 0u) << api.name;
+    EXPECT_EQ(world.broker->request_manager().response_pool().used(), 0u) << api.name;
     world.requests.clear();
   }
 
   void ask_every_api(const std::vector<std::string>& names) {
     wire::test::for_each_message([&]<class Request>() {
       if constexpr (Request::kIsRequest) {
-        wire::test::for_each_message([&]<class Answer>() {
-          if constexpr (!Answer::kIsRequest && Answer::kApi == Request::kApi) ask<Request, Answer>(names);
+        wire::test::for_each_message([&]<class Reply>() {
+          if constexpr (!Reply::kIsRequest && Reply::kApi == Request::kApi) ask<Request, Reply>(names);
         });
       }
     });

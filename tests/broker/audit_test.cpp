@@ -1,7 +1,7 @@
 // What the audit says of clients: who did what, from where, whatever else is logged.
 #include "esc/broker/audit.h"
 
-#include "../../src/broker/admin/order_audit.h"
+#include "../../src/broker/admin/admin_audit.h"
 #include "esc/wire/api/fetch.h"
 #include "esc/wire/record_batch.h"
 #include "world.h"
@@ -76,10 +76,10 @@ TEST(Audit, names_the_operation_and_resource_type_of_an_acl) {
   BrokerOptions options;
   options.audit = true;
   World world(1, options, 8 * kMiB, written.logger.source("core0"));
-  const auth::Rule acl{auth::ResourceType::topic, auth::PatternType::literal, "t", "User:ann", "*",
-                       auth::Operation::read,     auth::Permission::allow};
-  const std::array orders = {CatalogOrder{.asked = ChangeRules{.added = {acl}}}};
-  note_orders(world.broker->context(), {.principal = "User:root"}, orders);
+  const auth::Acl acl{auth::ResourceType::topic, auth::PatternType::literal, "t", "User:ann", "*",
+                      auth::Operation::read,     auth::Permission::allow};
+  const std::array admin_requests = {CatalogRequest{.asked = ChangeAcls{.added = {acl}}}};
+  audit_admin_requests(world.broker->context(), {.principal = "User:root"}, admin_requests);
   EXPECT_EQ(written.count("allow User:ann at * operation Read resource Topic"), 1u) << written.text();
 }
 
@@ -92,8 +92,8 @@ TEST(Audit, says_for_whom_quotas_have_changed) {
       .entity = {.named = replica::QuotaEntity::kUser | replica::QuotaEntity::kClient, .user = "ann"},
       .changes = {{.key = "consumer_byte_rate", .removed = true},
                   {.key = "producer_byte_rate", .value = 5e6}}};
-  const std::array orders = {CatalogOrder{.asked = change}};
-  note_orders(world.broker->context(), {.principal = "User:root"}, orders);
+  const std::array admin_requests = {CatalogRequest{.asked = change}};
+  audit_admin_requests(world.broker->context(), {.principal = "User:root"}, admin_requests);
   EXPECT_EQ(written.count("name=\"user ann client-id *\" detail=\"consumer_byte_rate removed "
                           "producer_byte_rate=5000000\""),
             1u)
@@ -201,7 +201,8 @@ TEST(TopicNamedLikeTheAudits, belongs_to_clients_unless_the_audit_goes_there) {
     };
     EXPECT_EQ(produce(), ErrorCode::none) << "as before the upgrade";
     world.finalize();
-    ASSERT_TRUE(world.turn_until([&] { return world.broker->context().cluster().level() == kLevelMax; }));
+    ASSERT_TRUE(
+        world.turn_until([&] { return world.broker->context().cluster().level() == kFeatureLevelMax; }));
     EXPECT_EQ(produce(), goes_there ? ErrorCode::topic_authorization_failed : ErrorCode::none);
   }
 }

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "../../src/broker/settings/node_settings.h"
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 #include "esc/wire/api/node_status.h"
 #include "world.h"
 
@@ -20,7 +20,7 @@ wire::NodeStatusRequest question(std::int32_t patience_ms = 1000) {
 }
 
 // How many events a group has got.
-std::int64_t canaries(const World& world, GroupId group) {
+std::int64_t canaries(const World& world, RaftGroupId group) {
   std::int64_t count = 0;
   for (const replica::Partition* partition : world.groups[group.value()]->partitions()) {
     if (partition->identity().topic == wire::kCanaryTopic) count += partition->high_watermark().value();
@@ -31,7 +31,7 @@ std::int64_t canaries(const World& world, GroupId group) {
 void expect_stored(const Status& status) {
   ASSERT_EQ(status.groups.size(), kGroups);
   for (const Status::Group& group : status.groups) {
-    EXPECT_EQ(group.canary_error, ErrorCode::none) << group.canary_trouble;
+    EXPECT_EQ(group.canary_error, ErrorCode::none) << group.canary_message;
     EXPECT_GE(group.canary_us, 0);
   }
 }
@@ -44,7 +44,7 @@ TEST(Canaries, are_written_when_somebody_asks_for_them) {
   EXPECT_EQ(world.broker->context().cluster().find(wire::kCanaryTopic), nullptr);
   status = world.call<Status>(question(), 0);
   expect_stored(status);
-  for (const GroupId group : {GroupId(0), GroupId(1)}) EXPECT_EQ(canaries(world, group), 1);
+  for (const RaftGroupId group : {RaftGroupId(0), RaftGroupId(1)}) EXPECT_EQ(canaries(world, group), 1);
   EXPECT_EQ(status.topics, 1) << "without that of the canaries";
   EXPECT_EQ(status.groups[0].topic_partitions + status.groups[1].topic_partitions, 3);
 }
@@ -61,8 +61,8 @@ TEST(Canaries, are_shared_by_all_who_ask_at_the_same_time) {
   }
   ASSERT_TRUE(world.turn_until([&] { return world.answered(); }));
   expect_stored(world.answer<Status>(0));
-  ASSERT_TRUE(world.turn_until([&] { return world.broker->desk().quiet(); }));
-  for (const GroupId group : {GroupId(0), GroupId(1)}) EXPECT_EQ(canaries(world, group), 2);
+  ASSERT_TRUE(world.turn_until([&] { return world.broker->request_manager().quiet(); }));
+  for (const RaftGroupId group : {RaftGroupId(0), RaftGroupId(1)}) EXPECT_EQ(canaries(world, group), 2);
 }
 
 TEST(Canaries, that_do_not_commit_are_told_in_time_and_stay_alone) {
@@ -80,7 +80,7 @@ TEST(Canaries, that_do_not_commit_are_told_in_time_and_stay_alone) {
     }
   }
   expect_stored(world.call<Status>(question(5000), 0));
-  for (const GroupId group : {GroupId(0), GroupId(1)}) EXPECT_EQ(canaries(world, group), 2);
+  for (const RaftGroupId group : {RaftGroupId(0), RaftGroupId(1)}) EXPECT_EQ(canaries(world, group), 2);
 }
 
 TEST(Canaries, are_for_the_node_that_leads) {
@@ -97,7 +97,7 @@ TEST(Canaries, get_a_partition_in_a_group_that_lacks_one) {
   World world(1);
   world.lead_with_topic(wire::kCanaryTopic, 1);
   expect_stored(world.call<Status>(question(), 0));
-  for (const GroupId group : {GroupId(0), GroupId(1)}) EXPECT_EQ(canaries(world, group), 1);
+  for (const RaftGroupId group : {RaftGroupId(0), RaftGroupId(1)}) EXPECT_EQ(canaries(world, group), 1);
   EXPECT_EQ(world.broker->context().cluster().find(wire::kCanaryTopic)->topic->partitions.size(), kGroups);
 }
 
@@ -107,8 +107,8 @@ TEST(Canaries, say_why_there_is_no_place_for_them) {
   const auto status = world.call<Status>(question(), 0);
   for (const Status::Group& group : status.groups) {
     EXPECT_EQ(group.canary_error, ErrorCode::invalid_topic);
-    EXPECT_NE(group.canary_trouble.find("collides with existing topic"), std::string::npos)
-        << group.canary_trouble;
+    EXPECT_NE(group.canary_message.find("collides with existing topic"), std::string::npos)
+        << group.canary_message;
   }
 }
 
@@ -117,28 +117,28 @@ TEST(Canaries, tell_nothing_to_who_has_lost_the_right_meanwhile) {
   world.lead();
   world.finalize();
   const CoreContext& context = world.broker->context();
-  ASSERT_TRUE(world.turn_until([&] { return context.cluster().level() == kLevelMax; }));
+  ASSERT_TRUE(world.turn_until([&] { return context.cluster().level() == kFeatureLevelMax; }));
   expect_stored(world.call<Status>(question(), 0));
-  const auth::Rule right{.type = auth::ResourceType::cluster,
-                         .pattern = auth::PatternType::literal,
-                         .resource = std::string(auth::kClusterName),
-                         .principal = "User:ANONYMOUS",
-                         .host = "*",
-                         .operation = auth::Operation::describe,
-                         .permission = auth::Permission::allow};
+  const auth::Acl right{.type = auth::ResourceType::cluster,
+                        .pattern = auth::PatternType::literal,
+                        .resource = std::string(auth::kClusterName),
+                        .principal = "User:ANONYMOUS",
+                        .host = "*",
+                        .operation = auth::Operation::describe,
+                        .permission = auth::Permission::allow};
   world.apply_metadata(replica::SetSettings{settings_of_all_nodes(), {{"kafka.rights", "on"}}});
-  world.apply_metadata(replica::ChangeRules{.removed = {}, .added = {right}});
-  ASSERT_TRUE(world.turn_until([&] { return context.knows_rights(); }));
+  world.apply_metadata(replica::ChangeAcls{.removed = {}, .added = {right}});
+  ASSERT_TRUE(world.turn_until([&] { return context.knows_authorization(); }));
   expect_stored(world.call<Status>(question(), 0));
   world.disk.stall_until(world.clock.now() + kSecond);
   world.ask(question(5000), 0);
   world.turn_for(10 * kMillisecond);
   ASSERT_FALSE(world.answered());
-  world.apply_metadata(replica::ChangeRules{.removed = {right}, .added = {}});
+  world.apply_metadata(replica::ChangeAcls{.removed = {right}, .added = {}});
   ASSERT_TRUE(world.turn_until([&] { return world.answered(); }));
-  const auto refused = world.answer<Status>(0);
-  EXPECT_EQ(refused.error_code, ErrorCode::cluster_authorization_failed);
-  EXPECT_TRUE(refused.groups.empty());
+  const auto rejected = world.answer<Status>(0);
+  EXPECT_EQ(rejected.error_code, ErrorCode::cluster_authorization_failed);
+  EXPECT_TRUE(rejected.groups.empty());
 }
 
 TEST(Canaries, of_groups_that_do_not_exist_are_not_waited_for) {

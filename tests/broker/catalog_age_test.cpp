@@ -1,5 +1,5 @@
 #include "../../src/broker/admin/catalog_age.h"
-#include "../../src/broker/admin/catalog_news.h"
+#include "../../src/broker/admin/catalog_progress.h"
 
 #include <gtest/gtest.h>
 
@@ -11,14 +11,14 @@ using Look = CatalogAge::Look;
 TEST(CatalogAge, is_current_when_every_core_has_what_was_committed_before_it_had_caught_up) {
   CatalogAge age;
   EXPECT_FALSE(age.look(
-      {.now = 1, .leader_known = false, .caught_up = false, .carried_out = Index(5), .known = Index(5)}));
+      {.now = 1, .leader_known = false, .caught_up = false, .was_applied = Index(5), .known = Index(5)}));
   EXPECT_FALSE(age.look(
-      {.now = 2, .leader_known = true, .caught_up = false, .carried_out = Index(5), .known = Index(5)}));
+      {.now = 2, .leader_known = true, .caught_up = false, .was_applied = Index(5), .known = Index(5)}));
   EXPECT_FALSE(age.current()) << "the leader may know more";
   EXPECT_FALSE(age.look(
-      {.now = 3, .leader_known = true, .caught_up = true, .carried_out = Index(9), .known = Index(5)}));
+      {.now = 3, .leader_known = true, .caught_up = true, .was_applied = Index(9), .known = Index(5)}));
   EXPECT_TRUE(age.look(
-      {.now = 4, .leader_known = true, .caught_up = false, .carried_out = Index(12), .known = Index(9)}));
+      {.now = 4, .leader_known = true, .caught_up = false, .was_applied = Index(12), .known = Index(9)}));
   EXPECT_TRUE(age.current());
 }
 
@@ -28,7 +28,7 @@ TEST(CatalogAge, an_election_changes_nothing_and_a_second_without_a_leader_does)
     age.look({.now = now,
               .leader_known = leader,
               .caught_up = caught_up,
-              .carried_out = Index(1),
+              .was_applied = Index(1),
               .known = Index(1)});
     return age.current();
   };
@@ -41,12 +41,12 @@ TEST(CatalogAge, an_election_changes_nothing_and_a_second_without_a_leader_does)
   EXPECT_TRUE(look(11 * kSecond, true, true));
 }
 
-TEST(CatalogNews, a_node_that_does_not_speak_is_waited_for_once) {
-  CatalogNews news;
+TEST(CatalogProgress, a_node_that_does_not_speak_is_waited_for_once) {
+  CatalogProgress news;
   news.hear(NodeId(2), Index(4));
   EXPECT_TRUE(news.has(NodeId(2), Index(4), kSecond, kSecond));
   EXPECT_FALSE(news.has(NodeId(2), Index(5), kSecond, kSecond));
-  EXPECT_TRUE(news.has(NodeId(2), Index(5), kSecond, kSecond + CatalogNews::kPatience));
+  EXPECT_TRUE(news.has(NodeId(2), Index(5), kSecond, kSecond + CatalogProgress::kTimeout));
   EXPECT_TRUE(news.has(NodeId(2), Index(6), 2 * kSecond, 2 * kSecond)) << "it has had its chance";
   news.hear(NodeId(2), Index(6));
   EXPECT_FALSE(news.has(NodeId(2), Index(7), 3 * kSecond, 3 * kSecond));

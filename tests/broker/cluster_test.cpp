@@ -86,14 +86,14 @@ TEST(Follower, metadata_names_all_nodes_and_says_that_no_leader_is_known) {
 TEST(Follower, metadata_follows_what_the_groups_say_about_leaders) {
   World world(3);
   world.apply_topic("orders", {1});
-  world.broker->on_leader_changed(GroupId(0), NodeId(3), Term(4));
-  world.broker->on_leader_changed(GroupId(1), NodeId(2), Term(9));
+  world.broker->on_leader_changed(RaftGroupId(0), NodeId(3), Term(4));
+  world.broker->on_leader_changed(RaftGroupId(1), NodeId(2), Term(9));
   const auto answer = metadata_of(world, "orders");
   EXPECT_EQ(answer.controller_id, 3);
   EXPECT_EQ(answer.topics[0].partitions[0].leader_id, 2);
   EXPECT_EQ(answer.topics[0].partitions[0].leader_epoch, 9);
   EXPECT_EQ(answer.topics[0].partitions[0].error_code, ErrorCode::none);
-  world.broker->on_leader_changed(GroupId(1), NodeId(0), Term(9));
+  world.broker->on_leader_changed(RaftGroupId(1), NodeId(0), Term(9));
   EXPECT_EQ(metadata_of(world, "orders").topics[0].partitions[0].leader_id, -1);
 }
 
@@ -117,17 +117,17 @@ TEST(Leader, metadata_name_those_that_follow) {
   world.apply_topic("orders", {1});
   world.turn_for(200 * kMillisecond);
   EXPECT_EQ(in_sync(world), (std::vector<std::int32_t>{1})) << "the others are no members of its groups";
-  world.broker->context().cluster().set_in_sync(GroupId(1), {NodeId(1), NodeId(3)});
+  world.broker->context().cluster().set_in_sync(RaftGroupId(1), {NodeId(1), NodeId(3)});
   EXPECT_EQ(in_sync(world), (std::vector<std::int32_t>{1, 3}));
-  world.broker->context().cluster().set_in_sync(GroupId(0), {NodeId(2)});
+  world.broker->context().cluster().set_in_sync(RaftGroupId(0), {NodeId(2)});
   EXPECT_EQ(in_sync(world), (std::vector<std::int32_t>{1, 3})) << "another group's";
 }
 
 TEST(Follower, metadata_do_not_name_a_node_that_is_gone) {
   World world(3);
   world.apply_topic("orders", {1});
-  world.broker->on_leader_changed(GroupId(0), NodeId(3), Term(4));
-  world.broker->on_leader_changed(GroupId(1), NodeId(3), Term(9));
+  world.broker->on_leader_changed(RaftGroupId(0), NodeId(3), Term(4));
+  world.broker->on_leader_changed(RaftGroupId(1), NodeId(3), Term(9));
   world.broker->context().cluster().set_gone({NodeId(3)});
   const auto answer = metadata_of(world, "orders");
   ASSERT_EQ(answer.brokers.size(), 2u);
@@ -143,7 +143,7 @@ TEST(Follower, metadata_do_not_name_a_node_that_is_gone) {
   EXPECT_EQ(partition.isr_nodes[1], 2);
   ASSERT_EQ(partition.offline_replicas.size(), 1u);
   EXPECT_EQ(partition.offline_replicas[0], 3);
-  world.broker->on_leader_changed(GroupId(1), NodeId(2), Term(10));
+  world.broker->on_leader_changed(RaftGroupId(1), NodeId(2), Term(10));
   EXPECT_EQ(metadata_of(world, "orders").topics[0].partitions[0].leader_id, 2);
   world.broker->context().cluster().set_gone({});
   const auto back = metadata_of(world, "orders");
@@ -154,8 +154,8 @@ TEST(Follower, metadata_do_not_name_a_node_that_is_gone) {
 
 TEST(Follower, describe_cluster_and_find_coordinator_do_not_name_a_node_that_is_gone) {
   World world(3);
-  world.broker->on_leader_changed(GroupId(0), NodeId(3), Term(4));
-  world.broker->on_leader_changed(GroupId(1), NodeId(3), Term(4));
+  world.broker->on_leader_changed(RaftGroupId(0), NodeId(3), Term(4));
+  world.broker->on_leader_changed(RaftGroupId(1), NodeId(3), Term(4));
   const std::array<wire::String, 2> keys = {"orders", "audit"};
   wire::FindCoordinatorRequest find;
   find.coordinator_keys = keys;
@@ -193,10 +193,10 @@ TEST(Follower, who_looks_for_leaders_in_vain_is_sent_elsewhere) {
   }
   EXPECT_TRUE(world.net.closed.empty()) << "an election may take so long";
   // It learns of a leader: the search is over, the next one begins anew.
-  world.broker->on_leader_changed(GroupId(0), NodeId(3), Term(4));
+  world.broker->on_leader_changed(RaftGroupId(0), NodeId(3), Term(4));
   world.turn_for(200 * kMillisecond);
   EXPECT_EQ(metadata_of(world, "orders").topics[0].partitions[0].leader_id, -1) << "another group's";
-  world.broker->on_leader_changed(GroupId(0), NodeId(0), Term(4));
+  world.broker->on_leader_changed(RaftGroupId(0), NodeId(0), Term(4));
   metadata_of(world, "orders");
   world.turn_for(900 * kMillisecond);
   metadata_of(world, "orders");
@@ -311,7 +311,7 @@ TEST(Leader, answers_parked_fetches_when_the_node_stops) {
   ASSERT_TRUE(world.turn_until([&] { return world.answered(); }));
   EXPECT_LT(world.clock.now() - before, 10 * kMillisecond);
   EXPECT_EQ(world.answer<wire::FetchResponse>(12).responses[0].partitions[0].error_code, ErrorCode::none);
-  ASSERT_TRUE(world.turn_until([&] { return world.broker->desk().quiet(); }));
+  ASSERT_TRUE(world.turn_until([&] { return world.broker->request_manager().quiet(); }));
 }
 
 TEST(NodeStatus, tells_role_indexes_and_who_led_before) {

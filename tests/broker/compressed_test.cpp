@@ -23,11 +23,11 @@ std::vector<std::byte> batch_of(World& world, Codec codec, std::size_t value_byt
     for (std::byte& byte : value) byte = static_cast<std::byte>(world.prng.next());
   EXPECT_TRUE(builder.append(world.clock.wall_ms(), {}, wire::NullableBytes(value)));
   const wire::BatchView plain = *wire::BatchView::parse(builder.finish());
-  std::vector<std::byte> packed(wire::compressed_bytes_max(codec, plain.size()) + 1024);
-  const auto batch = wire::compress_batch(codec, plain, packed);
+  std::vector<std::byte> compressed(wire::compressed_bytes_max(codec, plain.size()) + 1024);
+  const auto batch = wire::compress_batch(codec, plain, compressed);
   EXPECT_TRUE(batch.has_value());
-  packed.resize(batch->size());
-  return packed;
+  compressed.resize(batch->size());
+  return compressed;
 }
 
 void damage(std::vector<std::byte>& batch) {
@@ -101,11 +101,11 @@ TEST_F(Compressed, every_record_without_a_key_is_named) {
         ASSERT_TRUE(builder.append(world.clock.wall_ms(), key, wire::NullableBytes(value)));
       }
       const wire::BatchView plain = *wire::BatchView::parse(builder.finish());
-      std::vector<std::byte> packed(wire::compressed_bytes_max(Codec::zstd, plain.size()) + 1024);
+      std::vector<std::byte> compressed(wire::compressed_bytes_max(Codec::zstd, plain.size()) + 1024);
       if (codec == Codec::none) {
         world.ask_produce(builder.finish());
       } else {
-        world.ask_produce(*wire::compress_batch(codec, plain, packed));
+        world.ask_produce(*wire::compress_batch(codec, plain, compressed));
       }
       const auto answer = world.produced();
       EXPECT_EQ(answer.error_code, ErrorCode::invalid_record);

@@ -115,9 +115,9 @@ TEST(ConsumerGroups, give_the_only_member_all_partitions_by_the_id_of_the_topic)
   const auto again = heartbeat(world, 1);
   EXPECT_EQ(again.error_code, ErrorCode::none);
   EXPECT_FALSE(again.assignment.has_value()) << "as before";
-  const auto refused = heartbeat(world, 7);
-  EXPECT_EQ(refused.error_code, ErrorCode::fenced_member_epoch);
-  EXPECT_TRUE(refused.error_message.has_value());
+  const auto rejected = heartbeat(world, 7);
+  EXPECT_EQ(rejected.error_code, ErrorCode::fenced_member_epoch);
+  EXPECT_TRUE(rejected.error_message.has_value());
   EXPECT_EQ(heartbeat(world, 0, "a(b").error_code, ErrorCode::invalid_regular_expression);
 }
 

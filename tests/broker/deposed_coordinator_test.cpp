@@ -12,9 +12,9 @@ using wire::ErrorCode;
 // `code_of` finds the error code in a response.
 template <class Response, class Request>
 void expect_no_answer_of_the_deposed(const Request& request, std::int16_t version, auto code_of) {
-  const auto answer_with = [&](Plant plant) {
+  const auto answer_with = [&](InjectedBug injected_bug) {
     BrokerOptions options;
-    options.plant = plant;
+    options.injected_bug = injected_bug;
     World world(1, options);
     world.lead_with_topic("orders", 2);
     world.finalize();
@@ -29,8 +29,9 @@ void expect_no_answer_of_the_deposed(const Request& request, std::int16_t versio
     EXPECT_TRUE(world.turn_until([&] { return world.answered(); }));
     return code_of(world.answer<Response>(version));
   };
-  EXPECT_EQ(answer_with(Plant::none), ErrorCode::not_coordinator);
-  EXPECT_EQ(answer_with(Plant::deposed_coordinator_answers), ErrorCode::none) << "the test misses the moment";
+  EXPECT_EQ(answer_with(InjectedBug::none), ErrorCode::not_coordinator);
+  EXPECT_EQ(answer_with(InjectedBug::deposed_coordinator_responds), ErrorCode::none)
+      << "the test misses the moment";
 }
 
 TEST(DeposedCoordinator, gives_no_epoch_for_what_is_committed_before_its_next_turn) {

@@ -87,9 +87,10 @@ class FetchProgress : public testing::Test {
       ASSERT_TRUE(builder.append(world.clock.wall_ms(), as_bytes(key), ByteView(value)));
     }
     ByteView batch = builder.finish();
-    std::vector<std::byte> packed(2 * buffer.size());
+    std::vector<std::byte> compressed(2 * buffer.size());
     if (value_bytes < 1000 && random.next() % 4 == 0)
-      batch = wire::compress_batch(wire::Codec::lz4, wire::BatchView::parse(batch).value(), packed).value();
+      batch =
+          wire::compress_batch(wire::Codec::lz4, wire::BatchView::parse(batch).value(), compressed).value();
     const std::array partitions = {wire::ProduceRequest::Partition{.index = partition, .records = batch}};
     const std::array topics = {wire::ProduceRequest::Topic{.name = "orders", .partition_data = partitions}};
     wire::ProduceRequest request{.acks = -1, .timeout_ms = 5000, .topic_data = topics};
@@ -165,7 +166,7 @@ class FetchProgress : public testing::Test {
     for (std::int64_t from = 0; from <= written.rbegin()->first; ++from)
       ASSERT_NO_FATAL_FAILURE(check_fetch(from, limit(), limit(), random.next() % 3 != 0));
     world.turn_for(10 * kMillisecond);
-    EXPECT_EQ(world.broker->desk().response_pool().used(), 0U) << "a search has kept its buffer";
+    EXPECT_EQ(world.broker->request_manager().response_pool().used(), 0U) << "a search has kept its buffer";
   }
 
   static std::uint64_t seed() {

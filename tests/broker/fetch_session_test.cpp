@@ -225,7 +225,7 @@ TEST_F(FetchSessionTest, min_bytes_counts_over_all_partitions) {
     const std::vector<std::byte> batch(builder.finish().begin(), builder.finish().end());
     const auto& home =
         world.broker->context().cluster().find("orders")->topic->partitions[static_cast<std::size_t>(i)];
-    replica::Group& group = *world.groups[home.group.value()];
+    replica::RaftGroup& group = *world.groups[home.group.value()];
     ASSERT_TRUE(group.append_batch(*group.find(home.id), batch, {}, std::nullopt));
     world.turn_for(100 * kMillisecond);
   }
@@ -269,8 +269,8 @@ TEST_F(FetchSessionTest, ten_thousand_topics_are_named_once) {
   for (std::uint32_t i = 0; i < 9'999; ++i) next.forgotten.push_back({"topic-" + std::to_string(i), 0});
   EXPECT_EQ(fetch(world, next).parts.size(), 1u) << "its partition does not exist";
   world.turn_for(kMillisecond);
-  EXPECT_EQ(world.broker->desk().request_pool().used(), 0u);
-  EXPECT_EQ(world.broker->desk().response_pool().used(), 0u);
+  EXPECT_EQ(world.broker->request_manager().request_pool().used(), 0u);
+  EXPECT_EQ(world.broker->request_manager().response_pool().used(), 0u);
 }
 
 // Beside what the network of this test takes, which any request costs.
@@ -400,7 +400,7 @@ class Twins {
   void compare(int step) {
     SessionRequest ask{.session = session_, .epoch = session_ == 0 ? 0 : epoch_};
     if (session_ == 0) {
-      told_.clear();
+      reported_.clear();
       ask.offsets = wanted_;
     } else {
       for (const auto& [key, offset] : wanted_) {
@@ -410,21 +410,21 @@ class Twins {
       for (const auto& [key, offset] : asked_) {
         if (wanted_.contains(key)) continue;
         ask.forgotten.push_back(key);
-        told_.erase(key);
+        reported_.erase(key);
       }
     }
     asked_ = wanted_;
     const SessionResponse answer = fetch(world_, ask);
     const SessionResponse whole = fetch(world_, {.offsets = wanted_});
     ASSERT_EQ(answer.code, ErrorCode::none) << step;
-    for (const auto& [key, part] : answer.parts) told_[key] = part.seen;
+    for (const auto& [key, part] : answer.parts) reported_[key] = part.seen;
     for (const auto& [key, part] : whole.parts) {
-      EXPECT_EQ(told_[key], part.seen) << step << ": " << key.first << "/" << key.second;
+      EXPECT_EQ(reported_[key], part.seen) << step << ": " << key.first << "/" << key.second;
       const auto sent = answer.parts.find(key);
       EXPECT_EQ(sent == answer.parts.end() ? std::vector<std::byte>() : sent->second.records, part.records)
           << step << ": " << key.first << "/" << key.second;
     }
-    EXPECT_EQ(told_.size(), wanted_.size()) << step;
+    EXPECT_EQ(reported_.size(), wanted_.size()) << step;
     quiet_ += answer.parts.size() < wanted_.size() ? 1 : 0;
     session_ = answer.session;
     epoch_ = ask.epoch + 1;
@@ -434,7 +434,7 @@ class Twins {
   World world_{1};
   std::map<Key, std::int64_t> wanted_;
   std::map<Key, std::int64_t> asked_;  // as the session knows it
-  std::map<Key, Seen> told_;
+  std::map<Key, Seen> reported_;
   std::int32_t session_ = 0;
   std::int32_t epoch_ = 0;
   int quiet_ = 0;

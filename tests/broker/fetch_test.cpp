@@ -122,7 +122,7 @@ TEST(FetchFromTwoCores, ends_when_the_own_core_has_records_and_the_other_has_non
   World world(1);
   world.lead_with_topic("orders", 2);
   const auto& partitions = world.broker->context().cluster().find("orders")->topic->partitions;
-  const std::int32_t own = partitions[0].group == GroupId(0) ? 0 : 1;
+  const std::int32_t own = partitions[0].group == RaftGroupId(0) ? 0 : 1;
   ASSERT_NE(partitions[0].group, partitions[1].group);
   ASSERT_NO_FATAL_FAILURE(produce_at(world, own, 0));
   world.core_count = 2;
@@ -164,7 +164,7 @@ class DamagedFiles : public Fetch {
     }
     FAIL() << "orders-0 has no directory";
   }
-  replica::Group* owner = nullptr;
+  replica::RaftGroup* owner = nullptr;
 };
 
 TEST_F(DamagedFiles, are_not_served_and_reported_by_a_fetch) {

@@ -192,7 +192,7 @@ void produce_records(World& world, std::size_t records) {
 
 // Elected, but its first entry is not committed.
 void elect_coordinator(World& world) {
-  const replica::Group& group = *world.groups[crc32c(as_bytes(kGroup)) % kGroups];
+  const replica::RaftGroup& group = *world.groups[crc32c(as_bytes(kGroup)) % kGroups];
   ASSERT_TRUE(world.turn_until([&] { return group.core().is_leader(); }));
   ASSERT_FALSE(group.leading());
 }

@@ -16,7 +16,7 @@ std::vector<std::byte> message(const Ids& nodes) {
   return bytes;
 }
 
-Ids heard(const HeardInSync& all, std::uint32_t leader, std::uint64_t term) {
+Ids heard(const ReportedInSync& all, std::uint32_t leader, std::uint64_t term) {
   const auto nodes = all.of(NodeId(leader), Term(term));
   return {nodes.begin(), nodes.end()};
 }
@@ -27,8 +27,8 @@ TEST(InSyncMessage, is_what_the_protocol_says) {
   EXPECT_TRUE(std::ranges::equal(bytes, kGolden, {}, [](std::byte b) { return std::to_integer<int>(b); }));
 }
 
-TEST(HeardInSync, what_the_leader_of_this_term_said_counts) {
-  HeardInSync all;
+TEST(ReportedInSync, what_the_leader_of_this_term_said_counts) {
+  ReportedInSync all;
   EXPECT_EQ(heard(all, 2, 7), Ids{});
   all.take(NodeId(2), 7, message({NodeId(1), NodeId(2)}));
   EXPECT_EQ(heard(all, 2, 7), (Ids{NodeId(1), NodeId(2)}));
@@ -36,17 +36,17 @@ TEST(HeardInSync, what_the_leader_of_this_term_said_counts) {
   EXPECT_EQ(heard(all, 2, 7), Ids{NodeId(2)}) << "the newest";
 }
 
-TEST(HeardInSync, what_another_node_or_another_term_said_does_not) {
-  HeardInSync all;
+TEST(ReportedInSync, what_another_node_or_another_term_said_does_not) {
+  ReportedInSync all;
   all.take(NodeId(2), 7, message({NodeId(1), NodeId(2)}));
   EXPECT_EQ(heard(all, 3, 7), Ids{});
   EXPECT_EQ(heard(all, 2, 8), Ids{});
   EXPECT_EQ(heard(all, 0, 7), Ids{}) << "nobody leads";
-  EXPECT_EQ(heard(HeardInSync(), 0, 0), Ids{}) << "nobody leads, nobody has spoken";
+  EXPECT_EQ(heard(ReportedInSync(), 0, 0), Ids{}) << "nobody leads, nobody has spoken";
 }
 
-TEST(HeardInSync, what_does_not_decode_is_ignored) {
-  HeardInSync all;
+TEST(ReportedInSync, what_does_not_decode_is_ignored) {
+  ReportedInSync all;
   all.take(NodeId(2), 7, message({NodeId(1)}));
   std::vector<Ids> wrong = {{}, {NodeId(0), NodeId(1)}, {NodeId(2), NodeId(1)}, {NodeId(2), NodeId(2)}, {}};
   for (std::uint32_t id = 1; id <= 12; ++id) wrong.back().push_back(NodeId(id));

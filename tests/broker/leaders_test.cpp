@@ -16,8 +16,8 @@ using Reassign = wire::AlterPartitionReassignmentsRequest;
 struct Leaders : testing::Test {
   Leaders() {
     world.apply_topic("orders", {1});
-    world.broker->on_leader_changed(GroupId(0), NodeId(1), Term(1));
-    world.broker->on_leader_changed(GroupId(1), NodeId(3), Term(1));
+    world.broker->on_leader_changed(RaftGroupId(0), NodeId(1), Term(1));
+    world.broker->on_leader_changed(RaftGroupId(1), NodeId(3), Term(1));
   }
   void ask(std::int8_t type, std::int32_t timeout_ms) {
     const std::array topics = {Elect::Topic{.topic = "orders", .partitions = indexes}};
@@ -47,7 +47,7 @@ TEST_F(Leaders, an_election_ends_when_the_preferred_node_leads) {
   ask(0, 5000);
   world.turn_for(100 * kMillisecond);
   EXPECT_FALSE(world.answered());
-  world.broker->on_leader_changed(GroupId(1), NodeId(2), Term(2));
+  world.broker->on_leader_changed(RaftGroupId(1), NodeId(2), Term(2));
   EXPECT_EQ(outcomes(), (std::vector{ErrorCode::none, ErrorCode::unknown_topic_or_partition}));
   ask(0, 5000);
   EXPECT_EQ(outcomes()[0], ErrorCode::election_not_needed);
@@ -63,7 +63,7 @@ TEST_F(Leaders, an_election_that_comes_to_nothing_says_so_in_time) {
 TEST_F(Leaders, an_unclean_election_is_never_held) {
   ask(1, 300);
   EXPECT_EQ(outcomes()[0], ErrorCode::election_not_needed);
-  world.broker->on_leader_changed(GroupId(1), NodeId(0), Term(2));
+  world.broker->on_leader_changed(RaftGroupId(1), NodeId(0), Term(2));
   ask(1, 300);
   EXPECT_EQ(outcomes()[0], ErrorCode::eligible_leaders_not_available);
 }
@@ -73,7 +73,7 @@ TEST_F(Leaders, of_all_partitions_only_those_in_need_are_named) {
   request.timeout_ms = 5000;
   world.ask(request, 2);
   world.turn_for(50 * kMillisecond);
-  world.broker->on_leader_changed(GroupId(1), NodeId(2), Term(2));
+  world.broker->on_leader_changed(RaftGroupId(1), NodeId(2), Term(2));
   EXPECT_EQ(outcomes(), (std::vector{ErrorCode::none}));
   world.ask(request, 2);
   EXPECT_EQ(outcomes(), std::vector<ErrorCode>{});
@@ -109,7 +109,7 @@ TEST(Reassignments, choose_who_leads) {
   const auto group_of = [&](std::size_t index) {
     return world.broker->context().cluster().find("orders")->topic->partitions[index].group;
   };
-  const std::size_t first = group_of(0) == GroupId(0) ? 0 : 1;  // in group 0
+  const std::size_t first = group_of(0) == RaftGroupId(0) ? 0 : 1;  // in group 0
   EXPECT_EQ(replicas_of(world, first), (Nodes{1, 2, 3})) << "groups take turns";
   EXPECT_EQ(replicas_of(world, 1 - first), (Nodes{2, 3, 1}));
   const auto index = static_cast<std::int32_t>(first);
@@ -118,11 +118,12 @@ TEST(Reassignments, choose_who_leads) {
   EXPECT_NE(early.message.find("--finalize"), std::string::npos);
   EXPECT_EQ(reassign(world, "orders", index, Nodes{1, 2, 3}).code, ErrorCode::none) << "it is so";
   world.finalize();
-  ASSERT_TRUE(world.turn_until([&] { return world.broker->context().cluster().level() == kLevelMax; }));
+  ASSERT_TRUE(
+      world.turn_until([&] { return world.broker->context().cluster().level() == kFeatureLevelMax; }));
   EXPECT_EQ(reassign(world, "orders", index, Nodes{3, 1, 2}).code, ErrorCode::none);
   EXPECT_EQ(replicas_of(world, first), (Nodes{3, 1, 2}));
   EXPECT_EQ(replicas_of(world, 1 - first), (Nodes{2, 3, 1})) << "another group";
-  EXPECT_EQ(world.broker->context().cluster().chosen_leader(GroupId(0)), NodeId(3));
+  EXPECT_EQ(world.broker->context().cluster().chosen_leader(RaftGroupId(0)), NodeId(3));
 }
 
 TEST(Reassignments, that_cannot_be_are_refused) {
@@ -131,9 +132,9 @@ TEST(Reassignments, that_cannot_be_are_refused) {
   world.lead_with_topic("orders", 1);
   for (const Nodes& nodes :
        {Nodes{1}, Nodes{1, 2}, Nodes{1, 2, 2}, Nodes{1, 2, 4}, Nodes{1, 2, 3, 3}, Nodes{}}) {
-    const Outcome refused = reassign(world, "orders", 0, nodes);
-    EXPECT_EQ(refused.code, ErrorCode::invalid_replica_assignment);
-    EXPECT_NE(refused.message.find("on all nodes"), std::string::npos);
+    const Outcome rejected = reassign(world, "orders", 0, nodes);
+    EXPECT_EQ(rejected.code, ErrorCode::invalid_replica_assignment);
+    EXPECT_NE(rejected.message.find("on all nodes"), std::string::npos);
   }
   EXPECT_EQ(reassign(world, "orders", 9, Nodes{1, 2, 3}).code, ErrorCode::unknown_topic_or_partition);
   EXPECT_EQ(reassign(world, "orders", 0, std::nullopt).code, ErrorCode::no_reassignment_in_progress);

@@ -44,7 +44,7 @@ TEST_F(Listeners, each_names_its_own_addresses) {
 }
 
 TEST_F(Listeners, a_leader_without_an_address_there_is_not_named) {
-  const GroupId group = world.broker->context().cluster().find("orders")->topic->partitions[0].group;
+  const RaftGroupId group = world.broker->context().cluster().find("orders")->topic->partitions[0].group;
   world.broker->on_leader_changed(group, NodeId(3), Term(99));
   EXPECT_EQ(where(0).topics[0].partitions[0].leader_id, 3);
   const auto secure = where(1);

@@ -36,11 +36,11 @@ replica::User user(std::string_view name, std::string_view password = kPassword)
 BrokerOptions with_logins() {
   BrokerOptions options;
   options.listener_rules = {{.accepts_plaintext_nodes = true},
-                            {.needs_login = true},
-                            {.needs_login = true, .is_private = true},
+                            {.requires_authentication = true},
+                            {.requires_authentication = true, .is_private = true},
                             {.is_private = true, .of_administrators = true},
-                            {.needs_login = true, .is_private = true, .takes_certificates = true},
-                            {.needs_login = true,
+                            {.requires_authentication = true, .is_private = true, .takes_certificates = true},
+                            {.requires_authentication = true,
                              .is_private = true,
                              .takes_certificates = true,
                              .mechanisms = *auth::MechanismSet::parse("PLAIN")}};
@@ -64,11 +64,11 @@ struct LoggingIn : ::testing::Test {
     connection = static_cast<std::uint32_t>(world.net.connections() - 1);
     world.net.collected = connection;
   }
-  template <class Answer, class Message>
-  Answer call(const Message& message, std::int16_t version) {
+  template <class Reply, class Message>
+  Reply call(const Message& message, std::int16_t version) {
     world.ask(message, version, connection);
     EXPECT_TRUE(world.turn_until([&] { return world.answered(); }));
-    return world.answer<Answer>(version);
+    return world.answer<Reply>(version);
   }
   wire::SaslHandshakeResponse choose(std::string_view mechanism, std::int16_t version = 1) {
     return call<wire::SaslHandshakeResponse>(wire::SaslHandshakeRequest{.mechanism = mechanism}, version);
@@ -93,7 +93,7 @@ struct LoggingIn : ::testing::Test {
     const std::string first = client.first();
     const auto challenge = send(first);
     if (challenge.error_code != ErrorCode::none) return challenge.error_code;
-    const auto answer = client.answer(as_text(challenge.auth_bytes));
+    const auto answer = client.respond(as_text(challenge.auth_bytes));
     EXPECT_TRUE(answer.has_value());
     const auto last = send(*answer);
     if (last.error_code == ErrorCode::none) {
@@ -263,9 +263,9 @@ TEST_F(LoggingIn, who_leaves_while_his_password_is_checked_leaves_nothing_behind
   world.ask(wire::SaslAuthenticateRequest{.auth_bytes = as_bytes(message)}, 2, connection);
   ASSERT_EQ(world.aside.size(), 1u);
   world.net.handler(connection).on_closed(Errc::closed);
-  EXPECT_FALSE(world.broker->desk().quiet());
+  EXPECT_FALSE(world.broker->request_manager().quiet());
   world.turn();
-  EXPECT_TRUE(world.broker->desk().quiet());
+  EXPECT_TRUE(world.broker->request_manager().quiet());
 }
 
 TEST_F(LoggingIn, comes_before_everything_but_the_versions) {
@@ -284,9 +284,9 @@ TEST_F(LoggingIn, who_has_not_gets_no_memory_for_long_requests) {
     store_be(begin.data(), size);
     store_be(begin.data() + 4, static_cast<std::int16_t>(wire::ApiKey::produce));
     world.turn();
-    ASSERT_EQ(world.broker->desk().request_pool().used(), 0u);
+    ASSERT_EQ(world.broker->request_manager().request_pool().used(), 0u);
     world.net.receive(begin, connection);
-    EXPECT_EQ(world.broker->desk().request_pool().used(), 0u);
+    EXPECT_EQ(world.broker->request_manager().request_pool().used(), 0u);
     EXPECT_TRUE(closed());
   }
 }
@@ -297,7 +297,7 @@ TEST_F(LoggingIn, works_with_bare_tokens_after_handshake_0) {
       dial(listener);
       EXPECT_EQ(choose(auth::mechanism_name(hash), 0).error_code, ErrorCode::none);
       auth::ScramClient scram(hash, "ann", std::string(kPassword), "nonce");
-      const auto proof = scram.answer(world.exchange_bare_token(scram.first()).value_or(""));
+      const auto proof = scram.respond(world.exchange_bare_token(scram.first()).value_or(""));
       ASSERT_TRUE(proof.has_value());
       EXPECT_TRUE(scram.verify(world.exchange_bare_token(*proof).value_or("")).has_value());
       EXPECT_EQ(client().principal, "User:ann");
@@ -323,7 +323,7 @@ TEST_F(LoggingIn, a_bad_bare_token_closes_the_connection) {
     EXPECT_EQ(world.exchange_bare_token(token), std::nullopt);
     EXPECT_TRUE(closed());
   }
-  EXPECT_EQ(world.broker->context().metrics().login_failures.value(), 1u);
+  EXPECT_EQ(world.broker->context().metrics().authentication_failures.value(), 1u);
 }
 
 TEST_F(LoggingIn, a_failure_is_sent_completely_before_the_connection_closes) {
@@ -355,7 +355,7 @@ TEST(ScramNonces, differ_between_starts_with_the_same_seed) {
   const auto first_nonce = [](std::string_view entropy) {
     BrokerOptions options;
     options.nonce_entropy = entropy;
-    return World(1, options).broker->logins().new_nonce();
+    return World(1, options).broker->authenticator().new_nonce();
   };
   EXPECT_EQ(first_nonce(""), first_nonce("")) << "the simulator repeats its runs";
   EXPECT_NE(first_nonce("one"), first_nonce("two"));
@@ -541,7 +541,8 @@ TEST_F(LoggingIn, fails_for_certificates_that_stand_for_nobody) {
     world.turn();
     world.net.handler(connection).on_closed(Errc::closed);
   }
-  EXPECT_EQ(world.broker->context().metrics().login_failures.value(), 5u) << "only those without a password";
+  EXPECT_EQ(world.broker->context().metrics().authentication_failures.value(), 5u)
+      << "only those without a password";
 }
 
 TEST_F(LoggingIn, uses_the_principal_mapping_of_the_listener) {

@@ -52,7 +52,7 @@ struct LongProduce : testing::Test {
       world.net.receive(fragment);
       // Paused: the rest waits in the socket.
       ASSERT_TRUE(world.turn_until([&] { return !world.net.paused; }));
-      ASSERT_FALSE(world.broker->desk().request_pool().in_debt());
+      ASSERT_FALSE(world.broker->request_manager().request_pool().in_debt());
     }
   }
   wire::ProduceResponse answer() {
@@ -61,8 +61,8 @@ struct LongProduce : testing::Test {
   }
   void expect_no_memory_held() {
     world.turn();
-    EXPECT_EQ(world.broker->desk().request_pool().used(), 0u);
-    EXPECT_EQ(world.broker->desk().response_pool().used(), 0u);
+    EXPECT_EQ(world.broker->request_manager().request_pool().used(), 0u);
+    EXPECT_EQ(world.broker->request_manager().response_pool().used(), 0u);
   }
 
   static constexpr std::int32_t kPartitions = 300;
@@ -76,7 +76,7 @@ TEST_F(LongProduce, goes_through_memory_that_is_a_fraction_of_it) {
   std::iota(all.begin(), all.end(), 0);
   for (const std::size_t fragment_bytes : {std::size_t{1'000}, std::size_t{64 * kKiB}}) {
     const std::vector<std::byte> frame = frame_of(all, 100'000);
-    ASSERT_GT(frame.size(), 3 * world.broker->desk().request_pool().capacity());
+    ASSERT_GT(frame.size(), 3 * world.broker->request_manager().request_pool().capacity());
     receive(frame, fragment_bytes);
     const wire::ProduceResponse response = answer();
     ASSERT_EQ(response.responses.size(), 1u);

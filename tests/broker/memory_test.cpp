@@ -78,7 +78,7 @@ class Memory : public testing::Test {
   }
 
   World world{1};
-  const Nanos patience = BrokerOptions{}.stall_timeout;
+  const Nanos time_limit = BrokerOptions{}.stall_timeout;
   std::array<wire::FetchRequest::Partition, 1> asked;
   std::array<wire::FetchRequest::Topic, 1> asked_topics;
 };
@@ -91,10 +91,10 @@ TEST_F(Memory, requests_that_are_cut_off_stop_nobody) {
   produce_event();
   EXPECT_TRUE(world.net.closed.empty()) << "a short request needs nothing of what they hold";
   // A long one gets the memory of those that have not gone on for the longest time...
-  EXPECT_LT(produce_long_event(), 2 * patience);
+  EXPECT_LT(produce_long_event(), 2 * time_limit);
   EXPECT_LT(world.net.closed.size(), kCrowd / 4);
   // ...and from then on has its part, whatever the crowd holds.
-  for (int i = 0; i < 20; ++i) EXPECT_LT(produce_long_event(), patience / 10) << i;
+  for (int i = 0; i < 20; ++i) EXPECT_LT(produce_long_event(), time_limit / 10) << i;
   EXPECT_LT(world.net.closed.size(), kCrowd / 2);
   EXPECT_FALSE(world.net.closed.contains(0));
 }
@@ -105,7 +105,7 @@ TEST_F(Memory, beginnings_of_one_byte_cost_next_to_nothing) {
   adopt_crowd(3000);
   crowd_sends(beginning);
   produce_event();
-  EXPECT_LT(produce_long_event(), 2 * patience);
+  EXPECT_LT(produce_long_event(), 2 * time_limit);
   EXPECT_FALSE(world.net.closed.contains(0));
 }
 
@@ -134,12 +134,12 @@ TEST_F(Memory, readers_that_read_nothing_stop_nobody) {
   world.net.silent_from = 1;
   for (int i = 0; i < 20; ++i) crowd_sends(frame);
   world.turn_for(200 * kMillisecond);
-  EXPECT_LE(world.broker->desk().response_pool().used(),
-            world.broker->desk().response_pool().capacity() / 16 * 15);
+  EXPECT_LE(world.broker->request_manager().response_pool().used(),
+            world.broker->request_manager().response_pool().capacity() / 16 * 15);
   const Nanos before = world.clock.now();
   produce_event();
   produce_long_event();
-  EXPECT_LT(world.clock.now() - before, patience / 10) << "producers need nothing of what they hold";
+  EXPECT_LT(world.clock.now() - before, time_limit / 10) << "producers need nothing of what they hold";
   // Nor do readers, once it is known who does not read.
   const auto read = [&] {
     const Nanos began = world.clock.now();
@@ -147,9 +147,9 @@ TEST_F(Memory, readers_that_read_nothing_stop_nobody) {
     EXPECT_GE(answer.responses[0].partitions[0].records.bytes.size(), kLongEvent);
     return world.clock.now() - began;
   };
-  EXPECT_LT(read(), 2 * patience);
+  EXPECT_LT(read(), 2 * time_limit);
   EXPECT_LT(world.net.closed.size(), kCrowd / 4);
-  for (int i = 0; i < 20; ++i) EXPECT_LT(read(), patience / 10) << i;
+  for (int i = 0; i < 20; ++i) EXPECT_LT(read(), time_limit / 10) << i;
   EXPECT_FALSE(world.net.closed.contains(0));
 }
 
@@ -160,7 +160,7 @@ TEST_F(Memory, clients_that_ask_and_never_read_stop_nobody) {
   for (int i = 0; i < 60; ++i) crowd_sends(frame);
   const Nanos before = world.clock.now();
   produce_event();
-  EXPECT_LT(world.clock.now() - before, patience / 10);
+  EXPECT_LT(world.clock.now() - before, time_limit / 10);
   EXPECT_FALSE(world.net.closed.contains(0));
 }
 
@@ -170,8 +170,8 @@ TEST_F(Memory, thousands_that_wait_for_events_stop_nobody) {
   crowd_sends(frame);
   const Nanos before = world.clock.now();
   produce_event();
-  EXPECT_LT(world.clock.now() - before, patience);
-  EXPECT_LT(produce_long_event(), 2 * patience);
+  EXPECT_LT(world.clock.now() - before, time_limit);
+  EXPECT_LT(produce_long_event(), 2 * time_limit);
   EXPECT_TRUE(world.net.closed.empty());
 }
 
@@ -181,7 +181,7 @@ TEST_F(Memory, a_large_request_gets_what_it_needs) {
   store_be(half.data() + 4, static_cast<std::int16_t>(wire::ApiKey::create_topics));
   world.broker->adopt({});
   world.net.receive(half, 1);
-  EXPECT_GE(world.broker->desk().request_pool().used(), 3 * kMiB);
+  EXPECT_GE(world.broker->request_manager().request_pool().used(), 3 * kMiB);
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ enum Source : std::int8_t {
   kOfGroup = 8
 };
 
-struct Answer {
+struct Response {
   ErrorCode code;
   std::string message;
 };
@@ -54,8 +54,8 @@ class NodeSettings : public testing::Test {
   }
 
   // Without a value the key is put back.
-  Answer alter(std::int8_t type, std::string_view name, std::string_view key, wire::NullableString value,
-               bool validate_only = false) {
+  Response alter(std::int8_t type, std::string_view name, std::string_view key, wire::NullableString value,
+                 bool validate_only = false) {
     const std::array configs = {Alter::Resource::Config{
         .name = key, .config_operation = static_cast<std::int8_t>(value ? 0 : 1), .value = value}};
     const std::array resources = {
@@ -169,7 +169,7 @@ TEST_F(NodeSettings, a_shorter_idle_time_holds_for_connections_that_are_open) {
 TEST_F(NodeSettings, of_another_node_leave_this_one_alone) {
   EXPECT_EQ(alter(kNodeResource, "2", "num.partitions", "7").code, ErrorCode::none);
   EXPECT_EQ(world.broker->context().options().default_partitions, 1);
-  const Answer nobody = alter(kNodeResource, "9", "num.partitions", "7");
+  const Response nobody = alter(kNodeResource, "9", "num.partitions", "7");
   EXPECT_EQ(nobody.code, ErrorCode::invalid_request);
   EXPECT_EQ(nobody.message, "there is no node 9");
 }
@@ -193,7 +193,7 @@ TEST_F(NodeSettings, what_cannot_be_changed_is_refused_with_a_sentence) {
        "connections.max.idle.ms = 5: the value must be -1, or a whole number from 1000 to 31536000000"},
   };
   for (const auto& [setting, sentence] : sentences) {
-    const Answer answer = alter(kNodeResource, "", setting.first, std::string_view(setting.second));
+    const Response answer = alter(kNodeResource, "", setting.first, std::string_view(setting.second));
     EXPECT_EQ(answer.code, ErrorCode::invalid_config) << setting.first;
     EXPECT_EQ(answer.message, sentence);
   }

@@ -93,7 +93,7 @@ TEST(Idempotence, a_repeated_batch_is_answered_with_the_original_offset_and_stor
 TEST(Idempotence, a_repeated_batch_waits_for_the_original) {
   World world(1);
   world.lead_with_topic("orders", 1);
-  replica::Group& group =
+  replica::RaftGroup& group =
       *world.groups[world.broker->context().cluster().find("orders")->topic->partitions[0].group.value()];
   replica::Partition& partition = *group.partitions().front();
   const auto original = group.append_batch(partition, batch_of(7, 0, 0));

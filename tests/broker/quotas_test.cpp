@@ -66,7 +66,8 @@ struct WithQuotas : testing::Test {
   void SetUp() override {
     world.lead_with_topic("orders", 1);
     world.finalize();
-    ASSERT_TRUE(world.turn_until([&] { return world.broker->context().cluster().level() == kLevelMax; }));
+    ASSERT_TRUE(
+        world.turn_until([&] { return world.broker->context().cluster().level() == kFeatureLevelMax; }));
   }
 
   ErrorCode alter(const Entity& entity, std::string_view key, double value, bool remove = false) {
@@ -289,9 +290,9 @@ TEST_F(WithQuotas, partitions_over_the_quota_are_refused_where_clients_understan
 TEST_F(WithQuotas, an_address_that_connects_too_often_is_turned_away_a_while_later) {
   set(kAnyAddress, "connection_creation_rate", 1);
   const std::string next = "192.0.2." + std::to_string(world.net.connections());
-  for (int i = 0; i < 11; ++i) EXPECT_EQ(quotas().refuse_connection(next), 0) << i;
-  EXPECT_GT(quotas().refuse_connection(next), 0);
-  EXPECT_EQ(quotas().refuse_connection("192.0.2.200"), 0) << "others come in";
+  for (int i = 0; i < 11; ++i) EXPECT_EQ(quotas().reject_connection(next), 0) << i;
+  EXPECT_GT(quotas().reject_connection(next), 0);
+  EXPECT_EQ(quotas().reject_connection("192.0.2.200"), 0) << "others come in";
   const auto slot = static_cast<std::uint32_t>(world.net.connections());
   world.broker->adopt({});
   world.turn_for(500 * kMillisecond);
@@ -347,9 +348,9 @@ TEST_F(WithQuotas, filters_find_names_defaults_and_all) {
   const std::array unknown = {Describe::Component{.entity_type = "group", .match_type = kAny}};
   Describe request;
   request.components = unknown;
-  const auto refused = world.call<wire::DescribeClientQuotasResponse>(request, 1);
-  EXPECT_EQ(refused.error_code, ErrorCode::unsupported_version);
-  EXPECT_FALSE(refused.entries.has_value());
+  const auto rejected = world.call<wire::DescribeClientQuotasResponse>(request, 1);
+  EXPECT_EQ(rejected.error_code, ErrorCode::unsupported_version);
+  EXPECT_FALSE(rejected.entries.has_value());
 }
 
 TEST(Quotas, wait_for_the_level_that_knows_them) {

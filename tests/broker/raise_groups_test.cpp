@@ -41,10 +41,10 @@ TEST_F(RaiseGroups, never_lowers_the_number_nor_takes_an_absurd_one) {
   EXPECT_EQ(raise(65), ErrorCode::invalid_request);
   EXPECT_NE(said.find("64 Raft groups at most"), std::string::npos) << said;
   EXPECT_EQ(world.broker->context().cluster().catalog().groups(),
-            (replica::GroupCount{.groups = 4, .later = 2}));
+            (replica::RaftGroupCount{.groups = 4, .later = 2}));
   ASSERT_EQ(raise(7), ErrorCode::none) << said;
   EXPECT_EQ(world.broker->context().cluster().catalog().groups(),
-            (replica::GroupCount{.groups = 7, .later = 5}));
+            (replica::RaftGroupCount{.groups = 7, .later = 5}));
 }
 
 TEST_F(RaiseGroups, a_node_that_serves_opens_them_at_its_next_start) {
@@ -53,7 +53,7 @@ TEST_F(RaiseGroups, a_node_that_serves_opens_them_at_its_next_start) {
   ASSERT_EQ(raise(4), ErrorCode::none) << said;
   const auto other = other_groups(*world.broker);
   ASSERT_TRUE(other.has_value());
-  EXPECT_EQ(other->count, (replica::GroupCount{.groups = 4, .later = 2}));
+  EXPECT_EQ(other->count, (replica::RaftGroupCount{.groups = 4, .later = 2}));
   EXPECT_FALSE(other->at_once);
   const auto status = world.call<wire::NodeStatusResponse>(wire::NodeStatusRequest{}, 0);
   EXPECT_EQ(status.cluster_groups, 4);
@@ -65,9 +65,9 @@ TEST_F(RaiseGroups, a_node_without_the_group_of_a_partition_begins_again) {
   ASSERT_EQ(raise(4), ErrorCode::none) << said;
   replica::Topic elsewhere;
   elsewhere.name = "elsewhere";
-  elsewhere.partitions = {{PartitionId(900), GroupId(3)}};
+  elsewhere.partitions = {{PartitionId(900), RaftGroupId(3)}};
   const auto command = replica::encode(replica::CreateTopic{elsewhere});
-  ASSERT_TRUE(world.broker->on_metadata(GroupId(0), Index(1000), command).has_value());
+  ASSERT_TRUE(world.broker->on_metadata(RaftGroupId(0), Index(1000), command).has_value());
   ASSERT_TRUE(other_groups(*world.broker).has_value());
   EXPECT_TRUE(other_groups(*world.broker)->at_once);
 }
@@ -75,9 +75,9 @@ TEST_F(RaiseGroups, a_node_without_the_group_of_a_partition_begins_again) {
 // Nobody has ever led here: the node has just been started.
 TEST(RaiseGroupsAtTheStart, a_node_that_has_not_caught_up_begins_again) {
   World world(3);
-  world.apply_metadata(replica::SetGroupCount{{.groups = 2, .later = 0}});
+  world.apply_metadata(replica::SetRaftGroupCount{{.groups = 2, .later = 0}});
   EXPECT_FALSE(other_groups(*world.broker).has_value()) << "it has them";
-  world.apply_metadata(replica::SetGroupCount{{.groups = 3, .later = 1}});
+  world.apply_metadata(replica::SetRaftGroupCount{{.groups = 3, .later = 1}});
   ASSERT_TRUE(other_groups(*world.broker).has_value());
   EXPECT_TRUE(other_groups(*world.broker)->at_once);
 }
@@ -85,9 +85,9 @@ TEST(RaiseGroupsAtTheStart, a_node_that_has_not_caught_up_begins_again) {
 // It has counted the directories, because its own file was lost.
 TEST(RaiseGroupsAtTheStart, a_node_that_takes_later_groups_for_first_ones_begins_again) {
   World world(3);
-  world.apply_metadata(replica::SetGroupCount{{.groups = 2, .later = 1}});
+  world.apply_metadata(replica::SetRaftGroupCount{{.groups = 2, .later = 1}});
   ASSERT_TRUE(other_groups(*world.broker).has_value());
-  EXPECT_EQ(other_groups(*world.broker)->count, (replica::GroupCount{.groups = 2, .later = 1}));
+  EXPECT_EQ(other_groups(*world.broker)->count, (replica::RaftGroupCount{.groups = 2, .later = 1}));
 }
 
 struct LaterGroup : testing::Test {
@@ -115,11 +115,11 @@ struct LaterGroup : testing::Test {
 };
 
 TEST_F(LaterGroup, gets_partitions_once_somebody_leads_it) {
-  const GroupView led = world.broker->context().cluster().group(GroupId(1));
-  world.broker->context().cluster().set_group(GroupId(1), GroupView{});
+  const RaftGroupView led = world.broker->context().cluster().group(RaftGroupId(1));
+  world.broker->context().cluster().set_group(RaftGroupId(1), RaftGroupView{});
   ASSERT_EQ(world.create_topic("before", -1, 4), ErrorCode::none);
   EXPECT_EQ(groups_of("before"), (std::vector<std::uint32_t>{0, 0, 0, 0}));
-  world.broker->context().cluster().set_group(GroupId(1), led);
+  world.broker->context().cluster().set_group(RaftGroupId(1), led);
   ASSERT_EQ(world.create_topic("after", -1, 4), ErrorCode::none);
   EXPECT_EQ(groups_of("after"), (std::vector<std::uint32_t>{0, 0, 1, 1}));
   add_partitions("before", 7);
@@ -129,7 +129,7 @@ TEST_F(LaterGroup, gets_partitions_once_somebody_leads_it) {
 
 TEST_F(LaterGroup, has_no_consumer_groups) {
   for (const std::string_view name : {"a", "b", "c", "billing"})
-    EXPECT_EQ(Coordinators::home(name, world.broker->context().options().first_groups()), GroupId(0));
+    EXPECT_EQ(Coordinators::home(name, world.broker->context().options().first_groups()), RaftGroupId(0));
   const auto listed = world.call<wire::ListGroupsResponse>(wire::ListGroupsRequest{}, 4);
   EXPECT_EQ(listed.error_code, ErrorCode::none);
 }

@@ -7,7 +7,7 @@
 // among the cases. Times are ages in ticks, which end at the point from which on they do not matter. That
 // makes the number of states finite, and all are seen.
 //
-// src/broker/admin/rights_lease.h is the same rule for real.
+// src/broker/admin/authorization_lease.h is the same rule for real.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -29,7 +29,7 @@ constexpr u8 small(int value) {
 
 enum class Mistake : u8 {
   none,
-  lease_from_answer,    // it counts from when the answer arrives
+  lease_from_response,  // it counts from when the answer arrives
   lease_unapplied,      // it counts before the node has what the answer tells of
   lease_outlives_node,  // a start goes on with the lease of the process before
   answered_early,       // the change is answered when it is committed
@@ -103,7 +103,7 @@ class Search {
     const bool wrong = std::ranges::any_of(state.nodes, [&](const Node& node) {
       return state.answered == 1 && node.lease > 0 && node.knows == 0;
     });
-    if (wrong && failure_.empty()) failure_ = tell(states_.size() - 1);
+    if (wrong && failure_.empty()) failure_ = notify(states_.size() - 1);
   }
 
   // States that differ only in that are one.
@@ -112,11 +112,11 @@ class Search {
     for (Node& node : state.nodes) {
       if (state.answered == 1) node.told = node.heard = 0;
       const bool late = node.asked != kNone && node.asked >= bounds_.lease;
-      if (late && bounds_.mistake != Mistake::lease_from_answer) node.asked = node.newest = kNone;
+      if (late && bounds_.mistake != Mistake::lease_from_response) node.asked = node.newest = kNone;
     }
   }
 
-  [[nodiscard]] std::string tell(std::size_t at) const {
+  [[nodiscard]] std::string notify(std::size_t at) const {
     std::string way;
     for (; at != 0; at = states_[at].before) way = std::string(states_[at].event) + "\n" + way;
     return way;
@@ -201,7 +201,8 @@ class Search {
     const bool applied = node.newest <= node.knows || bounds_.mistake == Mistake::lease_unapplied;
     if (node.newest != kNone && applied) {
       go("the node gets its lease", [this](Node& to) {
-        const int age = bounds_.mistake == Mistake::lease_from_answer ? 0 : std::min(to.asked, bounds_.lease);
+        const int age =
+            bounds_.mistake == Mistake::lease_from_response ? 0 : std::min(to.asked, bounds_.lease);
         to.lease = std::max(to.lease, small(bounds_.lease - age));
         to.asked = to.newest = kNone;
       });
@@ -238,7 +239,7 @@ TEST(RevocationModel, a_node_that_is_cut_off_does_not_keep_the_answer_for_ever) 
 
 TEST(RevocationModel, each_mistake_is_found) {
   for (const Mistake mistake :
-       {Mistake::lease_from_answer, Mistake::lease_unapplied, Mistake::lease_outlives_node,
+       {Mistake::lease_from_response, Mistake::lease_unapplied, Mistake::lease_outlives_node,
         Mistake::answered_early, Mistake::same_clocks, Mistake::new_leader_forgets}) {
     const Search search({.nodes = 1, .lease = 3, .mistake = mistake});
     EXPECT_NE(search.failure(), "") << "mistake " << static_cast<int>(mistake);

@@ -1,14 +1,14 @@
 // The configuration file turns authorization on.
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/metadata.h"
-#include "with_rights.h"
+#include "with_authorization.h"
 
 namespace esc::broker::test {
 namespace {
 
-BrokerOptions with_rights_in_file(RightsMode mode) {
+BrokerOptions with_rights_in_file(AuthorizationMode mode) {
   BrokerOptions options;
-  options.rights = mode;
+  options.authorization = mode;
   return options;
 }
 
@@ -18,10 +18,10 @@ void store_rights(World& world, std::string value) {
 }
 
 TEST(RightsInFile, the_stricter_value_applies_and_is_described) {
-  World world(1, with_rights_in_file(RightsMode::observe));
+  World world(1, with_rights_in_file(AuthorizationMode::observe));
   world.lead();
   store_rights(world, "off");
-  EXPECT_EQ(world.broker->context().options().rights, RightsMode::observe);
+  EXPECT_EQ(world.broker->context().options().authorization, AuthorizationMode::observe);
   const wire::String key = "kafka.rights";
   const wire::DescribeConfigsRequest::Resource resource{
       .resource_type = kNodeSettings,
@@ -33,17 +33,17 @@ TEST(RightsInFile, the_stricter_value_applies_and_is_described) {
   EXPECT_EQ(described.results[0].configs[0].value, "observe");
   EXPECT_EQ(described.results[0].configs[0].config_source, 4) << "STATIC_BROKER_CONFIG";
   store_rights(world, "on");
-  EXPECT_EQ(world.broker->context().options().rights, RightsMode::on);
+  EXPECT_EQ(world.broker->context().options().authorization, AuthorizationMode::on);
 }
 
 TEST(RightsInFile, clients_wait_until_the_node_knows_the_acls) {
-  World world(1, with_rights_in_file(RightsMode::on));
+  World world(1, with_rights_in_file(AuthorizationMode::on));
   world.broker->context().set_catalog_current(false);
-  EXPECT_FALSE(world.broker->context().knows_rights()) << "a denial would be final for the client";
+  EXPECT_FALSE(world.broker->context().knows_authorization()) << "a denial would be final for the client";
 }
 
 TEST(RightsInFile, a_cluster_without_acls_denies_everything) {
-  World world(1, with_rights_in_file(RightsMode::on));
+  World world(1, with_rights_in_file(AuthorizationMode::on));
   world.lead();
   const std::array topics = {wire::MetadataRequest::Topic{.name = "orders"}};
   wire::MetadataRequest request;

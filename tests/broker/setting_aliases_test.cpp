@@ -3,7 +3,7 @@
 
 #include "esc/wire/api/alter_configs.h"
 #include "esc/wire/api/describe_configs.h"
-#include "with_rights.h"
+#include "with_authorization.h"
 
 namespace esc::broker::test {
 namespace {
@@ -89,7 +89,7 @@ TEST_F(StandardNames, appear_in_errors) {
 
 TEST(StandardNamesDescribed, only_if_the_request_lists_them) {
   BrokerOptions options;
-  options.rights = RightsMode::observe;
+  options.authorization = AuthorizationMode::observe;
   options.file_settings = {{.key = "groups", .value = "6", .unless_set = "0"}};
   World world(1, options);
   world.lead();

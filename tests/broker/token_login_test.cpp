@@ -1,7 +1,7 @@
 // Clients that log in by a token, as they see it: with a good one, with others, and when it ends.
 #include "../../src/broker/requests/connection.h"
 #include "auth/issuer.h"
-#include "esc/broker/token_judge.h"
+#include "esc/broker/token_validator.h"
 #include "esc/wire/api/metadata.h"
 #include "esc/wire/api/sasl_authenticate.h"
 #include "esc/wire/api/sasl_handshake.h"
@@ -19,8 +19,8 @@ constexpr std::string_view kInvalid = R"({"status":"invalid_token"})";
 const std::string kConfirmed = "\1";
 
 // The issuer's keys as a test wants them.
-struct Judge final : TokenJudge {
-  Result<auth::Token> judge(std::string_view token, WallMs time) override {
+struct FakeValidator final : TokenValidator {
+  Result<auth::Token> validate(std::string_view token, WallMs time) override {
     ++asked;
     return auth::check_token(token, keys, {.issuer = "joe", .audience = "events"}, time);
   }
@@ -32,15 +32,16 @@ struct Judge final : TokenJudge {
 
 struct LoggingInByToken : ::testing::Test {
   LoggingInByToken() {
-    judge.keys = auth::parse_token_keys(auth::test::jwks_of(key.jwk())).value();
+    validate.keys = auth::parse_token_keys(auth::test::jwks_of(key.jwk())).value();
     world.lead_with_topic("orders", 1);
   }
 
-  static BrokerOptions with_tokens(TokenJudge& judge) {
+  static BrokerOptions with_tokens(TokenValidator& validate) {
     BrokerOptions options;
-    options.listener_rules = {{}, {.needs_login = true}, {.needs_login = true, .is_private = true}};
+    options.listener_rules = {
+        {}, {.requires_authentication = true}, {.requires_authentication = true, .is_private = true}};
     options.more_listeners.resize(2);
-    options.tokens = &judge;
+    options.tokens = &validate;
     return options;
   }
 
@@ -50,11 +51,11 @@ struct LoggingInByToken : ::testing::Test {
     connection = static_cast<std::uint32_t>(world.net.connections() - 1);
     world.net.collected = connection;
   }
-  template <class Answer, class Message>
-  Answer call(const Message& message, std::int16_t version) {
+  template <class Reply, class Message>
+  Reply call(const Message& message, std::int16_t version) {
     world.ask(message, version, connection);
     EXPECT_TRUE(world.turn_until([&] { return world.answered(); }));
-    return world.answer<Answer>(version);
+    return world.answer<Reply>(version);
   }
   ErrorCode choose(std::string_view mechanism = "OAUTHBEARER") {
     return call<wire::SaslHandshakeResponse>(wire::SaslHandshakeRequest{.mechanism = mechanism}, 1)
@@ -92,8 +93,8 @@ struct LoggingInByToken : ::testing::Test {
   [[nodiscard]] bool closed() const { return world.net.closed.contains(connection); }
 
   const SigningKey key{"P-256"};
-  Judge judge;
-  World world{1, with_tokens(judge)};
+  FakeValidator validate;
+  World world{1, with_tokens(validate)};
   std::uint32_t connection = 0;
   std::int64_t lifetime_ms = 0;
 };
@@ -183,8 +184,8 @@ TEST_F(LoggingInByToken, works_with_bare_tokens_after_handshake_0) {
 }
 
 TEST_F(LoggingInByToken, fails_if_the_issuer_lacks_the_key) {
-  judge.keys.clear();
-  judge.reaches_issuer = true;
+  validate.keys.clear();
+  validate.reaches_issuer = true;
   dial(kPrivateListener);
   EXPECT_EQ(choose(), ErrorCode::none);
   ask_to_log_in(bringing(token("ann", 60)));
@@ -192,11 +193,11 @@ TEST_F(LoggingInByToken, fails_if_the_issuer_lacks_the_key) {
   ASSERT_TRUE(world.answered());
   EXPECT_EQ(as_text(world.answer<wire::SaslAuthenticateResponse>(2).auth_bytes), kInvalid);
   EXPECT_EQ(send(kConfirmed).error_code, ErrorCode::sasl_authentication_failed);
-  EXPECT_EQ(world.broker->context().metrics().login_failures.value(), 1u);
+  EXPECT_EQ(world.broker->context().metrics().authentication_failures.value(), 1u);
 }
 
 TEST_F(LoggingInByToken, waits_for_a_new_key_of_the_issuer) {
-  const auth::TokenKeys known = std::exchange(judge.keys, {});
+  const auth::TokenKeys known = std::exchange(validate.keys, {});
   for (const bool learns : {true, false}) {
     dial(kPrivateListener);
     EXPECT_EQ(choose(), ErrorCode::none);
@@ -205,11 +206,11 @@ TEST_F(LoggingInByToken, waits_for_a_new_key_of_the_issuer) {
     world.turn_for(2 * kSecond);
     EXPECT_FALSE(world.answered());
     EXPECT_FALSE(closed());
-    if (learns) judge.keys = known;
+    if (learns) validate.keys = known;
     world.turn_for(5 * kSecond);
     EXPECT_EQ(world.answered(), learns);
     EXPECT_EQ(closed(), !learns) << "it may dial again";
-    judge.keys.clear();
+    validate.keys.clear();
   }
   dial(kPrivateListener);
   EXPECT_EQ(choose(), ErrorCode::none);
@@ -217,8 +218,8 @@ TEST_F(LoggingInByToken, waits_for_a_new_key_of_the_issuer) {
   ask_to_log_in(message);
   world.turn_for(1200 * kMillisecond);
   world.net.handler(connection).on_closed(Errc::closed);
-  EXPECT_TRUE(world.broker->desk().quiet()) << "who leaves meanwhile leaves nothing behind";
-  EXPECT_LT(judge.asked, 30);
+  EXPECT_TRUE(world.broker->request_manager().quiet()) << "who leaves meanwhile leaves nothing behind";
+  EXPECT_LT(validate.asked, 30);
 }
 
 }  // namespace

@@ -267,7 +267,7 @@ TEST(DescribeTopicPartitions, has_each_of_many_topics_once) {
 TEST(DescribeTopicPartitions, tells_what_metadata_do) {
   World world(3);
   world.apply_topic("orders", {1});
-  world.broker->on_leader_changed(GroupId(1), NodeId(2), Term(9));
+  world.broker->on_leader_changed(RaftGroupId(1), NodeId(2), Term(9));
   const auto answer =
       world.call<wire::DescribeTopicPartitionsResponse>(wire::DescribeTopicPartitionsRequest{}, 0);
   ASSERT_EQ(answer.topics.size(), 1u);

@@ -17,7 +17,7 @@ using wire::ErrorCode;
 constexpr std::array kCodecs = {Codec::none, Codec::gzip, Codec::snappy, Codec::lz4, Codec::zstd};
 constexpr std::array<std::string_view, 5> kNames = {"uncompressed", "gzip", "snappy", "lz4", "zstd"};
 
-std::vector<std::byte> packed(Codec codec, ByteView plain) {
+std::vector<std::byte> compressed(Codec codec, ByteView plain) {
   const wire::BatchView batch = *wire::BatchView::parse(plain);
   if (codec == Codec::none) return {plain.begin(), plain.end()};
   std::vector<std::byte> out(wire::compressed_bytes_max(codec, plain.size()) + wire::kBatchHeaderBytes);
@@ -98,7 +98,7 @@ TEST_F(TopicCodec, batches_are_stored_in_it_whatever_they_came_in) {
         SCOPED_TRACE(std::string(kNames[target]) + " from " + std::to_string(static_cast<int>(codec)) + ", " +
                      std::to_string(value_bytes));
         const std::vector<std::byte> plain = plain_batch(world, value_bytes, sequence);
-        const std::vector<std::byte> sent = packed(codec, plain);
+        const std::vector<std::byte> sent = compressed(codec, plain);
         world.ask_produce(sent, {kNames[target]});
         const auto result = world.produced();
         ASSERT_EQ(result.error_code, ErrorCode::none);
@@ -127,7 +127,7 @@ TEST_F(TopicCodec, batches_are_stored_in_it_whatever_they_came_in) {
 TEST_F(TopicCodec, batches_in_it_are_stored_as_they_come) {
   ASSERT_EQ(create(world, "t", {{"compression.type", "gzip"}, {"compression.gzip.level", "9"}}),
             ErrorCode::none);
-  const std::vector<std::byte> sent = packed(Codec::gzip, plain_batch(world, 50'000));
+  const std::vector<std::byte> sent = compressed(Codec::gzip, plain_batch(world, 50'000));
   world.ask_produce(sent, {"t"});
   ASSERT_EQ(world.produced().error_code, ErrorCode::none);
   const std::vector<std::byte> batch = stored(world, "t", 0);
@@ -141,7 +141,7 @@ TEST_F(TopicCodec, a_long_request_is_packed_as_it_arrives) {
   ASSERT_EQ(create(world, names[1], {{"compression.type", "uncompressed"}}), ErrorCode::none);
   ASSERT_EQ(create(world, names[2], {}), ErrorCode::none);
   const std::vector<std::byte> plain = plain_batch(world, 300'000);
-  const std::vector<std::byte> sent = packed(Codec::lz4, plain);
+  const std::vector<std::byte> sent = compressed(Codec::lz4, plain);
   ASSERT_GT(names.size() * sent.size(), kMiB) << "this is no long request";
   world.ask_produce(sent, names);
   ASSERT_EQ(world.produced().error_code, ErrorCode::none);
@@ -180,7 +180,7 @@ TEST_F(TopicCodec, the_longest_messages_are_packed_anew) {
     const std::vector<std::byte> value(static_cast<std::size_t>(megabytes) * kMiB, std::byte{'v'});
     ASSERT_TRUE(builder.append(world.clock.wall_ms(), {}, wire::NullableBytes(value)));
     const ByteView plain = builder.finish();
-    world.ask_produce(packed(Codec::zstd, plain), {"t"});
+    world.ask_produce(compressed(Codec::zstd, plain), {"t"});
     ASSERT_EQ(world.produced().error_code, wanted) << megabytes;
     if (wanted == ErrorCode::none) EXPECT_EQ(records_of(stored(world, "t", 0)), records_of(plain));
   }
@@ -195,7 +195,7 @@ TEST_F(TopicCodec, a_batch_that_is_too_large_in_it_is_refused) {
     wire::BatchBuilder builder(buffer);
     const std::vector<std::byte> value(static_cast<std::size_t>(value_bytes), std::byte{'v'});
     ASSERT_TRUE(builder.append(world.clock.wall_ms(), {}, wire::NullableBytes(value)));
-    const std::vector<std::byte> sent = packed(Codec::zstd, builder.finish());
+    const std::vector<std::byte> sent = compressed(Codec::zstd, builder.finish());
     ASSERT_LT(sent.size(), 1'000u);
     world.ask_produce(sent, {"t"});
     EXPECT_EQ(world.produced().error_code, wanted) << value_bytes;
@@ -212,7 +212,7 @@ TEST_F(TopicCodec, duplicates_are_found_by_their_event_ids) {
     const std::array headers = {wire::Header{"event-id", wire::NullableBytes(as_bytes(id))}};
     wire::BatchBuilder builder(buffer);
     ASSERT_TRUE(builder.append(world.clock.wall_ms(), {}, wire::NullableBytes(value), headers));
-    const std::vector<std::byte> sent = packed(Codec::gzip, builder.finish());
+    const std::vector<std::byte> sent = compressed(Codec::gzip, builder.finish());
     world.ask_produce(sent, {"t"});
     const std::int64_t first = world.produced().base_offset;
     world.ask_produce(sent, {"t"});

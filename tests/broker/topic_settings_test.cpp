@@ -97,9 +97,9 @@ TEST(TopicSettings, messages_are_as_large_as_the_node_takes) {
   EXPECT_EQ(resolve(defaults, *overrides).max_message_bytes, 32 << 20);
   defaults.message_bytes_limit = 8 << 20;
   EXPECT_EQ(resolve(defaults, *overrides).max_message_bytes, 8 << 20) << "the node takes less by now";
-  const auto refused =
+  const auto rejected =
       change_overrides(defaults, {}, {{.key = "max.message.bytes", .value = "33554432"}}, false);
-  EXPECT_NE(refused.error().message.find("topics.max_message_bytes"), std::string::npos);
+  EXPECT_NE(rejected.error().message.find("topics.max_message_bytes"), std::string::npos);
 }
 
 TEST(TopicSettings, topics_keep_the_defaults_under_which_they_were_created) {
@@ -189,10 +189,10 @@ TEST(TopicSettings, a_compacted_topic_rolls_in_time_for_its_largest_lag) {
 TEST(TopicSettings, lags_that_contradict_each_other_are_refused) {
   const TopicSettings defaults;
   const TopicOverrides before = {{"min.compaction.lag.ms", "5000"}};
-  const auto refused =
+  const auto rejected =
       change_overrides(defaults, before, {{.key = "max.compaction.lag.ms", .value = "4999"}}, false);
-  ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().message.find("min.compaction.lag.ms = 5000"), std::string::npos);
+  ASSERT_FALSE(rejected);
+  EXPECT_NE(rejected.error().message.find("min.compaction.lag.ms = 5000"), std::string::npos);
   EXPECT_TRUE(change_overrides(defaults, before, {{.key = "max.compaction.lag.ms", .value = "5000"}}, false));
   EXPECT_TRUE(change_overrides(defaults, before, {{.key = "max.compaction.lag.ms", .value = "4999"}}, true));
 }

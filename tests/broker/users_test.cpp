@@ -88,7 +88,8 @@ struct Users : UsersAtFirst {
   void SetUp() override {
     world.lead();
     world.finalize();
-    ASSERT_TRUE(world.turn_until([&] { return world.broker->context().cluster().level() == kLevelMax; }));
+    ASSERT_TRUE(
+        world.turn_until([&] { return world.broker->context().cluster().level() == kFeatureLevelMax; }));
   }
 };
 

@@ -94,7 +94,7 @@ class FakeNet final : public io::Net {
 inline constexpr std::uint32_t kGroups = 2;
 inline constexpr std::uint64_t kRingBytes = 4 * kMiB;
 
-struct World final : replica::GroupOwner, Router {
+struct World final : replica::RaftGroupOwner, Router {
   // `voters` 1: this node leads; 3: it never does.
   explicit World(std::uint32_t voters, BrokerOptions options = {}, std::uint64_t pool_bytes = 8 * kMiB,
                  const obs::LogSource& log = {})
@@ -114,7 +114,7 @@ struct World final : replica::GroupOwner, Router {
     for (std::uint32_t id = 1; id <= 3; ++id)
       options.nodes.push_back({.node = NodeId(id), .host = "host" + std::to_string(id), .port = 9092});
     broker = std::make_unique<Broker>(env, log, registry.scope(), options, *this);
-    for (std::uint32_t id = 0; id < kGroups; ++id) open_group(GroupId(id), voters);
+    for (std::uint32_t id = 0; id < kGroups; ++id) open_group(RaftGroupId(id), voters);
     start_controller(*broker);
     broker->context().set_catalog_current(true);  // also where nobody leads
     hear_of_older_node();
@@ -135,13 +135,13 @@ struct World final : replica::GroupOwner, Router {
     std::vector<std::byte> told;
     ByteWriter writer(told);
     writer.number(std::uint32_t{3});
-    writer.number(kLevelFirst.value());
+    writer.number(kFeatureLevelFirst.value());
     writer.number(std::int64_t{0});
-    broker->on_service(GroupId(0), NodeId(2), {.kind = kServiceLevels, .tag = 0}, told);
+    broker->on_service(RaftGroupId(0), NodeId(2), {.kind = kServiceLevels, .tag = 0}, told);
   }
 
-  void open_group(GroupId id, std::uint32_t voters) {
-    replica::GroupOptions options;
+  void open_group(RaftGroupId id, std::uint32_t voters) {
+    replica::RaftGroupOptions options;
     const std::string directory = "/group-" + std::to_string(id.value());
     options.id = id;
     for (std::uint32_t node = 1; node <= voters; ++node) options.members.voters.push_back(NodeId(node));
@@ -153,14 +153,14 @@ struct World final : replica::GroupOwner, Router {
     options.store.resources = resources.get();
     options.ring_memory = ByteSpan(memory + id.value() * kRingBytes, kRingBytes);
     ASSERT_TRUE(files.make_directories(options.wal.directory).has_value());
-    auto opened = replica::Group::open(env, {}, options, *broker, *this, [this] { step(); });
+    auto opened = replica::RaftGroup::open(env, {}, options, *broker, *this, [this] { step(); });
     ASSERT_TRUE(opened.has_value()) << opened.error().message;
     groups.push_back(std::move(*opened));
     broker->add_group(*groups.back());
   }
 
-  // replica::GroupOwner
-  void on_failed(GroupId, const std::string& what) override { ADD_FAILURE() << what; }
+  // replica::RaftGroupOwner
+  void on_failed(RaftGroupId, const std::string& what) override { ADD_FAILURE() << what; }
 
   // Router of core 0. A second core is this broker as well, but what it is sent, and its replies, take a
   // turn.
@@ -173,7 +173,7 @@ struct World final : replica::GroupOwner, Router {
     if (call.target == CoreId(0)) return call.done(call, *broker);
     travelling.push_back({&call, call.done});
   }
-  void send_aside(SideCall& call) override { aside.push_back(&call); }
+  void send_to_side_thread(SideCall& call) override { aside.push_back(&call); }
   [[nodiscard]] WallMs time() const override { return clock.wall_ms() + clock_behind_ms; }
   [[nodiscard]] std::uint32_t cores() const override { return core_count; }
   [[nodiscard]] CoreId self() const override { return CoreId(0); }
@@ -237,11 +237,11 @@ struct World final : replica::GroupOwner, Router {
     EXPECT_TRUE(decoded.has_value());
     return *decoded;
   }
-  template <class Answer, class Message>
-  Answer call(const Message& message, std::int16_t version) {
+  template <class Reply, class Message>
+  Reply call(const Message& message, std::int16_t version) {
     ask(message, version);
     EXPECT_TRUE(turn_until([&] { return answered(); }));
-    return answer<Answer>(version);
+    return answer<Reply>(version);
   }
 
   // Sends a SASL token as after SaslHandshake 0. Returns the server's token, or nothing if the connection
@@ -286,8 +286,8 @@ struct World final : replica::GroupOwner, Router {
   }
   // The cluster gets all that this release can do; until then it behaves like one of the release before.
   void finalize() {
-    groups[0]->raise_level(kLevelMax);
-    ASSERT_TRUE(turn_until([&] { return groups[1]->level() == kLevelMax; }));
+    groups[0]->raise_level(kFeatureLevelMax);
+    ASSERT_TRUE(turn_until([&] { return groups[1]->level() == kFeatureLevelMax; }));
   }
   // This node leads, and has the topic.
   void lead_with_topic(std::string_view name, std::int32_t partitions) {
@@ -298,14 +298,14 @@ struct World final : replica::GroupOwner, Router {
   // As if group 0 had committed it.
   void apply_metadata(const replica::CatalogCommand& command) {
     ASSERT_TRUE(
-        broker->on_metadata(GroupId(0), Index(++metadata_index), replica::encode(command)).has_value());
+        broker->on_metadata(RaftGroupId(0), Index(++metadata_index), replica::encode(command)).has_value());
     broker->do_work(clock.now());
   }
   void apply_topic(const std::string& name, std::vector<std::uint32_t> partitions) {
     replica::Topic topic;
     topic.name = name;
     for (std::size_t i = 0; i < name.size() && i < topic.id.size(); ++i) topic.id[i] = std::byte(name[i]);
-    for (const std::uint32_t id : partitions) topic.partitions.push_back({PartitionId(id), GroupId(1)});
+    for (const std::uint32_t id : partitions) topic.partitions.push_back({PartitionId(id), RaftGroupId(1)});
     apply_metadata(replica::CreateTopic{topic});
   }
   void apply_deletion(const std::string& name) {
@@ -324,7 +324,7 @@ struct World final : replica::GroupOwner, Router {
   std::unique_ptr<store::Resources> resources;
   std::byte* memory;
   std::unique_ptr<Broker> broker;
-  std::vector<std::unique_ptr<replica::Group>> groups;
+  std::vector<std::unique_ptr<replica::RaftGroup>> groups;
   std::vector<SideCall*> aside;    // runs in the next turn
   WallMs clock_behind_ms = 0;      // what the other nodes' clocks say of this one's
   wire::NullableString client_id;  // in each request

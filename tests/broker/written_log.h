@@ -12,7 +12,7 @@
 namespace esc::broker::test {
 
 struct Written {
-  explicit Written(obs::Level level = obs::Level::error)
+  explicit Written(obs::LogLevel level = obs::LogLevel::error)
       : fd(::memfd_create("log", 0)), logger({.level = level, .fd = fd}) {}
   ~Written() { ::close(fd); }
   Written(const Written&) = delete;

@@ -20,19 +20,19 @@ Access read(const std::string& text) {
   return access ? *access : Access{};
 }
 
-Login login_in(const std::string& text) {
+SaslCredentials login_in(const std::string& text) {
   const Access access = read(text);
   EXPECT_TRUE(access.login.has_value()) << text;
-  return access.login.value_or(Login{});
+  return access.login.value_or(SaslCredentials{});
 }
 
-std::string refusal(const std::string& text) {
+std::string rejection(const std::string& text) {
   const auto access = parse_access(text);
   return access ? "none" : access.error().message;
 }
 
 bool refuses_with(const std::string& text, const std::string& words) {
-  return refusal(text).find(words) != std::string::npos;
+  return rejection(text).find(words) != std::string::npos;
 }
 
 TEST(Access, is_plain_unless_the_file_says_more) {
@@ -69,7 +69,7 @@ TEST(Access, is_read_from_a_file_of_librdkafka) {
 }
 
 TEST(Access, is_read_as_people_write_properties) {
-  const Login login = login_in(
+  const SaslCredentials login = login_in(
       "\xef\xbb\xbfsecurity.protocol : SASL_PLAINTEXT  \r\n"
       "! a comment\\\r\n"
       "   # another one\r\n"

@@ -20,13 +20,13 @@ using test::Server;
 using Clock = std::chrono::steady_clock;
 
 // The message of an error is the number of its kind.
-std::string kind(Trouble::Kind kind) {
+std::string kind(ClientError::Kind kind) {
   return std::to_string(static_cast<int>(kind));
 }
-constexpr Speaker kTester{"tester", [](const Trouble& trouble) { return kind(trouble.kind); }};
+constexpr ClientProgram kTester{"tester", [](const ClientError& failure) { return kind(failure.kind); }};
 
-Result<BlockingClient> connect(const std::string& address, Clock::duration patience = 10s) {
-  return BlockingClient::connect(address, kTester, Clock::now() + patience, Clock::now() + patience);
+Result<BlockingClient> connect(const std::string& address, Clock::duration time_limit = 10s) {
+  return BlockingClient::connect(address, kTester, Clock::now() + time_limit, Clock::now() + time_limit);
 }
 
 // What the second request of a connection comes to.
@@ -59,20 +59,21 @@ TEST(BlockingClient, does_not_ask_what_the_server_does_not_offer) {
   const auto reply = client->call<wire::ListOffsetsResponse>(wire::ListOffsetsRequest{});
   ASSERT_FALSE(reply.has_value());
   EXPECT_EQ(reply.error().code, Errc::unsupported);
-  EXPECT_EQ(reply.error().message, kind(Trouble::Kind::no_version));
+  EXPECT_EQ(reply.error().message, kind(ClientError::Kind::no_version));
 }
 
 TEST(BlockingClient, tells_bad_answers_apart) {
   const Bytes good = test::answer_to(2, wire::MetadataResponse{}, 5);
   EXPECT_EQ(second_call(good), "answered");
-  EXPECT_EQ(second_call({good.begin(), good.end() - 1}), kind(Trouble::Kind::closed)) << "ends in the middle";
-  EXPECT_EQ(second_call({}), kind(Trouble::Kind::closed)) << "ends before it";
+  EXPECT_EQ(second_call({good.begin(), good.end() - 1}), kind(ClientError::Kind::closed))
+      << "ends in the middle";
+  EXPECT_EQ(second_call({}), kind(ClientError::Kind::closed)) << "ends before it";
   EXPECT_EQ(second_call(test::answer_to(3, wire::MetadataResponse{}, 5)),
-            kind(Trouble::Kind::foreign_answer));
+            kind(ClientError::Kind::foreign_response));
   EXPECT_EQ(second_call(test::answer_to(2, wire::MetadataResponse{}, 1)),
-            kind(Trouble::Kind::malformed_answer));
+            kind(ClientError::Kind::malformed_response));
   const ByteView http = as_bytes("HTTP/1.1 400 Bad Request");
-  EXPECT_EQ(second_call({http.begin(), http.end()}), kind(Trouble::Kind::not_kafka));
+  EXPECT_EQ(second_call({http.begin(), http.end()}), kind(ClientError::Kind::not_kafka));
 }
 
 TEST(BlockingClient, a_failed_call_ends_the_connection) {
@@ -107,14 +108,14 @@ TEST(BlockingClient, waits_until_its_deadline_and_no_longer) {
   const auto mute = connect(port.address(), 50ms);
   ASSERT_FALSE(mute.has_value());
   EXPECT_EQ(mute.error().code, Errc::timeout);
-  EXPECT_EQ(mute.error().message, kind(Trouble::Kind::no_answer));
+  EXPECT_EQ(mute.error().message, kind(ClientError::Kind::no_response));
   EXPECT_GE(Clock::now() - began, 50ms);
 }
 
 TEST(BlockingClient, tells_bad_addresses_apart) {
   for (const char* malformed : {"", "host", ":9092", "host:", "host:kafka"})
     EXPECT_EQ(connect(malformed).error().code, Errc::invalid_argument) << malformed;
-  EXPECT_EQ(connect(Port().address()).error().message, kind(Trouble::Kind::not_connected));
+  EXPECT_EQ(connect(Port().address()).error().message, kind(ClientError::Kind::not_connected));
 }
 
 }  // namespace

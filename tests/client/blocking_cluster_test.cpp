@@ -18,7 +18,7 @@ using test::Server;
 using Clock = std::chrono::steady_clock;
 
 constexpr std::int16_t kVersion = 5;
-constexpr Speaker kAddressTester{"tester", [](const Trouble& trouble) { return trouble.address; }};
+constexpr ClientProgram kAddressTester{"tester", [](const ClientError& failure) { return failure.address; }};
 
 // What a node tells of a topic with one partition; the answer to this request of a connection.
 Bytes told(std::int32_t controller, std::int32_t leader, std::int32_t request = 2) {

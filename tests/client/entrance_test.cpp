@@ -30,10 +30,10 @@ using test::Bytes;
 using test::Port;
 using test::Server;
 
-std::string explain(const Trouble& trouble) {
-  return std::to_string(static_cast<int>(trouble.kind)) + " " + trouble.cause;
+std::string explain(const ClientError& failure) {
+  return std::to_string(static_cast<int>(failure.kind)) + " " + failure.cause;
 }
-std::string kind_prefix(Trouble::Kind kind) {
+std::string kind_prefix(ClientError::Kind kind) {
   return std::to_string(static_cast<int>(kind)) + " ";
 }
 
@@ -93,7 +93,7 @@ struct Identity {
 class TlsServer {
  public:
   TlsServer(const Identity& identity, int version, std::vector<Bytes> answers)
-      : context_(SSL_CTX_new(TLS_server_method())), answers_(std::move(answers)) {
+      : context_(SSL_CTX_new(TLS_server_method())), responses_(std::move(answers)) {
     SSL_CTX_set_min_proto_version(context_, version);
     SSL_CTX_set_max_proto_version(context_, version);
     SSL_CTX_use_certificate(context_, identity.certificate);
@@ -126,12 +126,12 @@ class TlsServer {
     SSL* const ssl = SSL_new(context_);
     SSL_set_fd(ssl, fd);
     bool open = SSL_accept(ssl) == 1;
-    for (const Bytes& answer : answers_) {
+    for (const Bytes& answer : responses_) {
       std::array<std::byte, 4> prefix{};
       if (!open || !read_all(ssl, prefix)) break;
       Bytes request(load_be<std::uint32_t>(prefix.data()));
       // The last response and close_notify arrive together.
-      const int cork = &answer == &answers_.back() ? 1 : 0;
+      const int cork = &answer == &responses_.back() ? 1 : 0;
       ::setsockopt(fd, IPPROTO_TCP, TCP_CORK, &cork, sizeof cork);
       open = read_all(ssl, request) && SSL_write(ssl, answer.data(), static_cast<int>(answer.size())) ==
                                            static_cast<int>(answer.size());
@@ -142,7 +142,7 @@ class TlsServer {
   }
 
   SSL_CTX* context_;
-  std::vector<Bytes> answers_;
+  std::vector<Bytes> responses_;
   Port port_;
   std::thread thread_;
 };
@@ -180,9 +180,9 @@ TEST(Entrance, believes_only_a_certificate_that_is_trusted_and_names_the_host) {
     return outcome(server.address(), access);
   };
   EXPECT_EQ(meets(own, trusting(own)), "in");
-  EXPECT_TRUE(meets(own, trusting(elsewhere)).starts_with(kind_prefix(Trouble::Kind::not_trusted)));
-  EXPECT_TRUE(meets(own, {.tls = true}).starts_with(kind_prefix(Trouble::Kind::not_trusted)));
-  EXPECT_EQ(meets(elsewhere, trusting(elsewhere)), kind_prefix(Trouble::Kind::other_host));
+  EXPECT_TRUE(meets(own, trusting(elsewhere)).starts_with(kind_prefix(ClientError::Kind::not_trusted)));
+  EXPECT_TRUE(meets(own, {.tls = true}).starts_with(kind_prefix(ClientError::Kind::not_trusted)));
+  EXPECT_EQ(meets(elsewhere, trusting(elsewhere)), kind_prefix(ClientError::Kind::other_host));
   Access careless = trusting(elsewhere);
   careless.checks_host = false;
   EXPECT_EQ(meets(elsewhere, careless), "in");
@@ -195,17 +195,17 @@ TEST(Entrance, believes_only_a_certificate_that_is_trusted_and_names_the_host) {
 TEST(Entrance, tells_who_speaks_tls_and_who_does_not) {
   const Identity identity("IP:127.0.0.1");
   const TlsServer secured(identity, TLS1_3_VERSION, {});
-  EXPECT_TRUE(outcome(secured.address(), {}).starts_with(kind_prefix(Trouble::Kind::wants_tls)));
+  EXPECT_TRUE(outcome(secured.address(), {}).starts_with(kind_prefix(ClientError::Kind::wants_tls)));
   const Server silent({});
-  EXPECT_TRUE(outcome(silent.address(), {}).starts_with(kind_prefix(Trouble::Kind::wants_tls)));
+  EXPECT_TRUE(outcome(silent.address(), {}).starts_with(kind_prefix(ClientError::Kind::wants_tls)));
   const Server plain({});
-  EXPECT_EQ(outcome(plain.address(), {.tls = true}), kind_prefix(Trouble::Kind::no_tls));
+  EXPECT_EQ(outcome(plain.address(), {.tls = true}), kind_prefix(ClientError::Kind::no_tls));
 }
 
 TEST(Entrance, needs_certificates_that_can_be_read) {
   const Port port;
   port.listen();
-  const std::string bad = kind_prefix(Trouble::Kind::bad_certificates);
+  const std::string bad = kind_prefix(ClientError::Kind::bad_certificates);
   EXPECT_TRUE(outcome(port.address(), {.tls = true, .certificates = "none"}).starts_with(bad));
   EXPECT_TRUE(outcome(port.address(), {.tls = true, .ca_file = "no-such-file.pem"}).starts_with(bad));
 }
@@ -221,8 +221,8 @@ TEST(Entrance, reads_the_key_store_only_if_the_server_requests_a_certificate) {
 TEST(Entrance, needs_neither_tls_nor_a_login_at_a_path) {
   const std::string path =
       std::filesystem::temp_directory_path() / ("entrance-" + std::to_string(::getpid()) + ".sock");
-  const Access access{.tls = true, .login = Login{.hash = {}, .user = "a", .password = "b"}};
-  EXPECT_TRUE(outcome(path, access).starts_with(kind_prefix(Trouble::Kind::not_connected)));
+  const Access access{.tls = true, .login = SaslCredentials{.hash = {}, .user = "a", .password = "b"}};
+  EXPECT_TRUE(outcome(path, access).starts_with(kind_prefix(ClientError::Kind::not_connected)));
   const int listener = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -283,7 +283,7 @@ class Guarded {
     return test::answer_to(2, response, 1);
   }
   // Nothing: refused.
-  std::optional<std::string> judge(std::string_view token) {
+  std::optional<std::string> evaluate(std::string_view token) {
     if (mechanism_ == "PLAIN") {
       if (token == std::string("\0alice\0", 7) + password_) return "";
       return std::nullopt;
@@ -305,7 +305,7 @@ class Guarded {
     constexpr std::size_t kHeaderBytes = 2 + 2 + 4 + 2 + 6 + 1;  // of the client "tester"
     const std::string_view body = as_text(ByteView(request)).substr(kHeaderBytes);
     const std::size_t length_bytes = (body[0] & 0x80) != 0 ? 2 : 1;
-    const auto answer = judge(body.substr(length_bytes, body.size() - length_bytes - 1));
+    const auto answer = evaluate(body.substr(length_bytes, body.size() - length_bytes - 1));
     wire::SaslAuthenticateResponse response;
     if (!answer) {
       response.error_code = wire::ErrorCode::sasl_authentication_failed;
@@ -340,7 +340,8 @@ class Guarded {
 std::string log_in(const std::string& mechanism, std::optional<auth::Hash> hash,
                    const std::string& password) {
   const Guarded server(mechanism, "open sesame");
-  return outcome(server.address(), {.login = Login{.hash = hash, .user = "alice", .password = password}});
+  return outcome(server.address(),
+                 {.login = SaslCredentials{.hash = hash, .user = "alice", .password = password}});
 }
 
 TEST(Entrance, is_open_to_who_knows_the_password) {
@@ -350,9 +351,10 @@ TEST(Entrance, is_open_to_who_knows_the_password) {
 }
 
 TEST(Entrance, is_refused_in_the_servers_words) {
-  const std::string refused = kind_prefix(Trouble::Kind::login_refused) + "Authentication failed (number 7)";
-  EXPECT_EQ(log_in("PLAIN", std::nullopt, "open"), refused);
-  EXPECT_EQ(log_in("SCRAM-SHA-512", auth::Hash::sha_512, "open"), refused);
+  const std::string rejected =
+      kind_prefix(ClientError::Kind::authentication_failed) + "Authentication failed (number 7)";
+  EXPECT_EQ(log_in("PLAIN", std::nullopt, "open"), rejected);
+  EXPECT_EQ(log_in("SCRAM-SHA-512", auth::Hash::sha_512, "open"), rejected);
 }
 
 }  // namespace

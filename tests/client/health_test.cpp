@@ -67,8 +67,8 @@ class Cluster {
   }
   void set_voters(Numbers voters) { voters_ = std::move(voters); }
 
-  Health judge() {
-    std::vector<NodeWord> words;
+  Health evaluate() {
+    std::vector<NodeReport> words;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
       Node& node = nodes_[i];
       for (std::size_t g = 0; g < node.groups.size(); ++g) {
@@ -80,7 +80,7 @@ class Cluster {
       words.push_back(
           {.id = all_[i], .status = node.answers ? &node.status : nullptr, .heard_ms = 1'000'000});
     }
-    return judge_health(words);
+    return evaluate_health(words);
   }
 
  private:
@@ -106,14 +106,14 @@ std::string text_of(const std::vector<std::string>& lines) {
 }
 
 TEST(Health, of_three_nodes_that_are_well_any_one_may_be_stopped) {
-  const Health health = Cluster().judge();
+  const Health health = Cluster().evaluate();
   EXPECT_EQ(text_of(health.unhealthy) + text_of(health.degraded) + text_of(health.notes), "");
   EXPECT_EQ(health.may_stop, (Numbers{1, 2, 3}));
 }
 
 TEST(Health, one_node_alone_and_two_are_well_and_none_may_be_stopped) {
   for (const std::int32_t nodes : {1, 2}) {
-    const Health health = Cluster(nodes).judge();
+    const Health health = Cluster(nodes).evaluate();
     EXPECT_EQ(text_of(health.degraded), "");
     EXPECT_EQ(health.may_stop, Numbers());
   }
@@ -124,13 +124,13 @@ TEST(Health, a_silent_node_is_the_only_one_that_three_can_spare) {
   cluster.silence(3);
   // It led group 2, where another one leads now.
   cluster.group(1, 2).leader_id = 1;
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.unhealthy), "");
   EXPECT_EQ(text_of(health.degraded), "node 3 is unreachable\n");
   EXPECT_EQ(health.may_stop, Numbers());
   Cluster five(5);
   five.silence(5);
-  EXPECT_EQ(five.judge().may_stop, (Numbers{1, 2, 3, 4}));
+  EXPECT_EQ(five.evaluate().may_stop, (Numbers{1, 2, 3, 4}));
 }
 
 TEST(Health, a_follower_with_a_full_disk_is_no_follower_to_rely_on) {
@@ -138,7 +138,7 @@ TEST(Health, a_follower_with_a_full_disk_is_no_follower_to_rely_on) {
   cluster.group(3, 0).disk = Status::kDiskFull;
   const Status::Disk disk{.directory = "/data", .total_bytes = 1000, .free_bytes = 3};
   cluster.status(3).disks = {&disk, 1};
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.degraded),
             "node 3: its disk is full and cannot store more records (/data has 0 % free)\n");
   EXPECT_EQ(health.may_stop, (Numbers{3}));
@@ -147,14 +147,15 @@ TEST(Health, a_follower_with_a_full_disk_is_no_follower_to_rely_on) {
 TEST(Health, a_disk_that_hangs_is_named) {
   Cluster cluster;
   cluster.group(1, 2).disk = Status::kDiskHangs;
-  EXPECT_EQ(text_of(cluster.judge().degraded), "node 1: its disk is stalled and does not complete writes\n");
+  EXPECT_EQ(text_of(cluster.evaluate().degraded),
+            "node 1: its disk is stalled and does not complete writes\n");
 }
 
 TEST(Health, a_nearly_full_disk_is_worth_a_note_and_nothing_more) {
   Cluster cluster;
   const Status::Disk disk{.directory = "/logs", .total_bytes = 1000, .free_bytes = 40};
   cluster.status(2).disks = {&disk, 1};
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.notes), "node 2: /logs has 4 % free\n");
   EXPECT_EQ(text_of(health.degraded), "");
   EXPECT_EQ(health.may_stop.size(), 3u);
@@ -164,10 +165,10 @@ TEST(Health, a_follower_is_behind_by_time_and_not_by_entries) {
   Cluster cluster;
   cluster.peer(1, 0, 2) = {
       .node_id = 2, .state = 1, .match_index = 100, .last_contact_ms = 5, .behind_ms = 300};
-  EXPECT_EQ(text_of(cluster.judge().degraded), "");
+  EXPECT_EQ(text_of(cluster.evaluate().degraded), "");
   cluster.peer(1, 0, 2).match_index = 998;
   cluster.peer(1, 0, 2).behind_ms = 12'000;
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.degraded), "node 2 is behind in Raft group 0 by 12 s\n");
   EXPECT_EQ(health.may_stop, (Numbers{2}));
 }
@@ -175,7 +176,7 @@ TEST(Health, a_follower_is_behind_by_time_and_not_by_entries) {
 TEST(Health, without_a_link_between_two_nodes_the_third_must_stay) {
   Cluster cluster;
   cluster.cut(1, 2);
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.unhealthy), "");
   EXPECT_EQ(text_of(health.degraded),
             "nodes 1 and 2 cannot reach each other: check the network between them and their server logs\n");
@@ -188,7 +189,7 @@ TEST(Health, a_node_that_runs_and_reaches_nobody_is_told_once) {
   cluster.cut(3, 2);
   cluster.group(1, 2).leader_id = 1;
   cluster.group(3, 2).leader_id = -1;
-  EXPECT_EQ(text_of(cluster.judge().degraded),
+  EXPECT_EQ(text_of(cluster.evaluate().degraded),
             "node 3 is running but cannot reach any other node: see its server log\n");
 }
 
@@ -197,7 +198,7 @@ TEST(Health, a_majority_without_data_is_no_reason_to_start_nodes) {
   cluster.lose_leaders();
   cluster.wipe(1);
   cluster.wipe(2);
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   ASSERT_EQ(health.unhealthy.size(), 1u);
   EXPECT_TRUE(
       health.unhealthy[0].starts_with("Raft groups 0, 1 and 2 have no leader: nodes 1 and 2 are running but "
@@ -210,16 +211,16 @@ TEST(Health, a_majority_without_data_is_no_reason_to_start_nodes) {
 TEST(Health, without_a_leader_the_cause_is_told) {
   Cluster cluster;
   cluster.lose_leaders();
-  EXPECT_EQ(text_of(cluster.judge().unhealthy),
+  EXPECT_EQ(text_of(cluster.evaluate().unhealthy),
             "Raft groups 0, 1 and 2 have no leader: an election is in progress\n");
   cluster.cut(1, 2);
   cluster.cut(1, 3);
   cluster.cut(2, 3);
-  EXPECT_EQ(text_of(cluster.judge().unhealthy),
+  EXPECT_EQ(text_of(cluster.evaluate().unhealthy),
             "Raft groups 0, 1 and 2 have no leader: the voters are running but cannot reach each other\n");
   cluster.silence(2);
   cluster.silence(3);
-  EXPECT_EQ(text_of(cluster.judge().unhealthy),
+  EXPECT_EQ(text_of(cluster.evaluate().unhealthy),
             "Raft groups 0, 1 and 2 have no leader: nodes 2 and 3 are unreachable; start them\n");
 }
 
@@ -228,7 +229,7 @@ TEST(Health, of_a_node_that_learns_the_others_are_needed) {
   cluster.wipe(3);
   cluster.set_voters({1, 2});
   cluster.group(1, 2).leader_id = 1;
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_EQ(
       text_of(health.degraded),
       "node 3 has no data for Raft groups 0, 1 and 2 yet and is resynchronizing from the other nodes\n");
@@ -241,7 +242,7 @@ TEST(Health, three_nodes_of_which_one_votes_are_no_healthy_cluster) {
   for (std::size_t g = 0; g < 3; ++g) {
     for (const std::int32_t node : {1, 2, 3}) cluster.group(node, g).leader_id = 1;
   }
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_EQ(
       text_of(health.degraded),
       "node 1 cannot be stopped safely yet, because some other nodes are not voters in all Raft groups\n");
@@ -251,7 +252,7 @@ TEST(Health, three_nodes_of_which_one_votes_are_no_healthy_cluster) {
 TEST(Health, a_clock_that_is_off_is_told) {
   Cluster cluster;
   cluster.status(2).wall_ms += 3'600'000 * 5;
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.notes), "node 2: its clock is 5 h ahead of the other nodes\n");
   EXPECT_EQ(text_of(health.degraded), "");
 }
@@ -261,7 +262,7 @@ TEST(Health, names_the_listener_whose_certificate_expires) {
   const std::array own = {
       wire::NodeStatusResponse::ListenerCertificate{.listener = "partners", .end_ms = 999'999}};
   cluster.status(2).listener_certificates = own;
-  EXPECT_TRUE(text_of(cluster.judge().degraded)
+  EXPECT_TRUE(text_of(cluster.evaluate().degraded)
                   .starts_with("node 2: the certificate of listener partners has expired"));
 }
 
@@ -271,11 +272,11 @@ TEST(Health, a_certificate_that_ends_is_told_in_time) {
   Cluster cluster;
   cluster.status(1).certificate_end_ms = 1'000'000 + 61 * kDay;
   cluster.status(2).certificate_end_ms = 1'000'000 + 59 * kDay;
-  EXPECT_EQ(text_of(cluster.judge().notes), "node 2: its certificate expires in 59 days" + to_do);
-  EXPECT_EQ(text_of(cluster.judge().degraded), "");
+  EXPECT_EQ(text_of(cluster.evaluate().notes), "node 2: its certificate expires in 59 days" + to_do);
+  EXPECT_EQ(text_of(cluster.evaluate().degraded), "");
   cluster.status(2).certificate_end_ms = 1'000'000 + 6 * kDay;
   cluster.status(3).certificate_end_ms = 999'999;
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.notes), "");
   EXPECT_EQ(text_of(health.degraded),
             "node 2: its certificate expires in 6 days" + to_do +
@@ -287,7 +288,7 @@ TEST(Health, nodes_that_are_open_to_others_are_told) {
   Cluster cluster;
   cluster.status(1).open_addresses = 1;
   cluster.status(3).open_addresses = 2;
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.notes),
             "nodes 1 and 3 accept unauthenticated connections: see \"open_to_others\" in "
             "docs/reference/log-messages.md\n");
@@ -301,14 +302,15 @@ TEST(Health, what_an_earlier_release_does_not_say_is_not_guessed) {
   cluster.status(2).wall_ms = 0;
   for (const std::int32_t follower : {1, 3}) cluster.peer(2, 1, follower).behind_ms = -1;
   cluster.peer(2, 1, 1).match_index = 900;
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.notes),
             "the disk, clock and connection status of node 2 is unknown, because an earlier release does not "
             "report it\n");
   EXPECT_EQ(text_of(health.degraded), "");
   EXPECT_EQ(health.may_stop, (Numbers{1, 2, 3}));
   cluster.peer(2, 1, 1).match_index = 1;
-  EXPECT_EQ(text_of(cluster.judge().degraded), "node 1 is behind in Raft group 1 by 999 Raft log entries\n");
+  EXPECT_EQ(text_of(cluster.evaluate().degraded),
+            "node 1 is behind in Raft group 1 by 999 Raft log entries\n");
 }
 
 TEST(Health, names_exhausted_inodes) {
@@ -316,19 +318,19 @@ TEST(Health, names_exhausted_inodes) {
   std::vector<Status::Disk> disks{
       {.directory = "/d", .total_bytes = 100, .free_bytes = 90, .total_inodes = 200, .free_inodes = 19}};
   cluster.status(1).disks = disks;
-  EXPECT_EQ(text_of(cluster.judge().notes), "node 1: /d has 90 % free and 19 of 200 inodes free\n");
+  EXPECT_EQ(text_of(cluster.evaluate().notes), "node 1: /d has 90 % free and 19 of 200 inodes free\n");
   disks[0].free_bytes = disks[0].free_inodes = 0;
   cluster.group(1, 0).disk = Status::kDiskFull;
-  EXPECT_TRUE(text_of(cluster.judge().degraded).contains("(/d has 0 of 200 inodes free)"));
+  EXPECT_TRUE(text_of(cluster.evaluate().degraded).contains("(/d has 0 of 200 inodes free)"));
 }
 
 TEST(Health, notes_a_configured_lane_that_is_not_in_use) {
   Cluster cluster;
-  cluster.status(1).lane = "udp";
-  cluster.status(1).lane_links = 6;
-  EXPECT_EQ(text_of(cluster.judge().notes), "");
-  cluster.status(1).lane_links = 2;
-  EXPECT_TRUE(text_of(cluster.judge().notes)
+  cluster.status(1).datagram_path = "udp";
+  cluster.status(1).datagram_links = 6;
+  EXPECT_EQ(text_of(cluster.evaluate().notes), "");
+  cluster.status(1).datagram_links = 2;
+  EXPECT_TRUE(text_of(cluster.evaluate().notes)
                   .starts_with("node 1: tuning.net.datagram_path is udp, but 4 of 6 links"));
 }
 
@@ -337,7 +339,7 @@ TEST(Health, names_the_largest_user_of_a_limit) {
   const std::vector<Status::Limit> limits{
       {.name = "partitions", .used = 8, .maximum = 10, .largest = "topic orders"}};
   cluster.status(2).limits = limits;
-  const Health health = cluster.judge();
+  const Health health = cluster.evaluate();
   EXPECT_TRUE(text_of(health.notes)
                   .starts_with("node 2: the limit partitions is nearly reached (8 of 10), and the largest "
                                "user is topic orders"));

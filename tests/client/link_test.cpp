@@ -13,7 +13,7 @@
 namespace esc::client {
 namespace {
 
-constexpr Nanos kPatience = 5 * kSecond;
+constexpr Nanos kTimeout = 5 * kSecond;
 
 // A link and what its server does, on one loop over loopback.
 class LinkTest : public ::testing::Test {
@@ -31,7 +31,7 @@ class LinkTest : public ::testing::Test {
   }
   bool run(const std::function<bool()>& condition) { return io::test::run_until(*loop, condition); }
   // Each call adds a letter to `answers`: its own when it is answered, a minus when it fails.
-  void call(char letter, Nanos timeout = kPatience) {
+  void call(char letter, Nanos timeout = kTimeout) {
     link->call(wire::ApiVersionsRequest{}, 0, timeout,
                [this, letter](const ByteView* body) { answers += body == nullptr ? '-' : letter; });
   }

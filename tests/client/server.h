@@ -49,7 +49,7 @@ class Port {
 // may be anything.
 class Server {
  public:
-  explicit Server(std::vector<Bytes> answers) : answers_(std::move(answers)) {
+  explicit Server(std::vector<Bytes> answers) : responses_(std::move(answers)) {
     port_.listen();
     thread_ = std::thread([this] { serve(); });
   }
@@ -64,7 +64,7 @@ class Server {
  private:
   void serve() const {
     const int fd = ::accept(port_.fd(), nullptr, nullptr);
-    for (const Bytes& answer : answers_) {
+    for (const Bytes& answer : responses_) {
       std::array<std::byte, 4> prefix{};
       if (::recv(fd, prefix.data(), prefix.size(), MSG_WAITALL) != 4) break;
       Bytes request(load_be<std::uint32_t>(prefix.data()));
@@ -78,7 +78,7 @@ class Server {
     ::close(fd);
   }
 
-  std::vector<Bytes> answers_;
+  std::vector<Bytes> responses_;
   Port port_;
   std::thread thread_;
 };

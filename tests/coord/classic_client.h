@@ -84,7 +84,7 @@ struct MixedWorld : ConsumerWorld {
     }
     if (client.joining != 0) {
       if (!answered(client.joining)) return ErrorCode::rebalance_in_progress;
-      const Answer& joined = answer(std::exchange(client.joining, 0));
+      const Response& joined = answer(std::exchange(client.joining, 0));
       if (joined.code == ErrorCode::unknown_member_id) client.id.clear();
       if (joined.code != ErrorCode::none) return joined.code;
       client.id = joined.member_id;
@@ -92,11 +92,11 @@ struct MixedWorld : ConsumerWorld {
       client.syncing = sync("g", client.id, client.generation, deal(joined.members), client.instance);
     }
     if (!answered(client.syncing)) return ErrorCode::rebalance_in_progress;
-    const Answer& synced = answer(std::exchange(client.syncing, 0));
+    const Response& synced = answer(std::exchange(client.syncing, 0));
     if (synced.code == ErrorCode::none) client.owned = read(synced.assignment);
     return synced.code;
   }
-  static std::map<std::string, std::string> deal(const std::vector<Answer::Joined>& members) {
+  static std::map<std::string, std::string> deal(const std::vector<Response::Joined>& members) {
     std::map<std::string, std::string> assigned;
     for (std::size_t m = 0; m < members.size(); ++m) {
       std::vector<std::int32_t> share;

@@ -128,7 +128,7 @@ struct ConsumerWorld : WithTopics, World {
   // Takes in the answer. False: there is none yet.
   bool take(Consumer& consumer, Token asked) {
     if (!answered(asked)) return false;
-    const Answer& result = answer(asked);
+    const Response& result = answer(asked);
     if (result.code == ErrorCode::unknown_member_id || result.code == ErrorCode::fenced_member_epoch) {
       consumer.epoch = 0;
       consumer.owned.clear();

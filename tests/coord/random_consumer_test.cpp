@@ -35,7 +35,7 @@ struct RandomConsumerGroup {
   void act(RandomConsumer& client) {
     if (client.asked != 0) {
       if (!world.answered(client.asked)) return;
-      const Answer& answer = world.answer(std::exchange(client.asked, 0));
+      const Response& answer = world.answer(std::exchange(client.asked, 0));
       if (answer.code == ErrorCode::unknown_member_id || answer.code == ErrorCode::fenced_member_epoch ||
           answer.code == ErrorCode::fenced_instance_id)
         return begin(client, client.instance.value_or(""));

@@ -71,9 +71,9 @@ struct Random {
     ASSERT_GE(stored->generation, client.generation);
   }
 
-  void take_answers(Client& client) {
+  void take_responses(Client& client) {
     if (client.joining != 0 && world.answered(client.joining)) {
-      const Answer& answer = world.answer(client.joining);
+      const Response& answer = world.answer(client.joining);
       client.joining = 0;
       if (answer.code == ErrorCode::member_id_required) {
         client.member = answer.member_id;
@@ -90,7 +90,7 @@ struct Random {
       return sync(client);
     }
     if (client.syncing != 0 && world.answered(client.syncing)) {
-      const Answer& answer = world.answer(client.syncing);
+      const Response& answer = world.answer(client.syncing);
       client.syncing = 0;
       if (answer.code == ErrorCode::none)
         return own(client, std::string(as_text(ByteView(answer.assignment))));
@@ -162,7 +162,7 @@ struct Random {
       case 5: commit_some(); break;
       default: act(client);
     }
-    for (Client& each : clients) take_answers(each);
+    for (Client& each : clients) take_responses(each);
   }
 
   void run(int steps) {

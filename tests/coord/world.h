@@ -56,7 +56,7 @@ struct World {
     coordinator.committed(Index(committed), times[committed - 1], log[committed - 1], now);
   }
   void collect() {
-    for (Answer& answer : coordinator.take_answers()) {
+    for (Response& answer : coordinator.take_responses()) {
       EXPECT_FALSE(answers.contains(answer.token)) << "answered twice";
       answers[answer.token] = std::move(answer);
     }
@@ -184,7 +184,7 @@ struct World {
   [[nodiscard]] ErrorCode code(Token asked) const {
     return answered(asked) ? answers.at(asked).code : ErrorCode::unknown_server_error;
   }
-  [[nodiscard]] const Answer& answer(Token asked) const { return answers.at(asked); }
+  [[nodiscard]] const Response& answer(Token asked) const { return answers.at(asked); }
   [[nodiscard]] std::string assignment(Token asked) const {
     const auto& bytes = answers.at(asked).assignment;
     return std::string(as_text(ByteView(bytes)));
@@ -216,7 +216,7 @@ struct World {
   std::vector<WallMs> times;
   std::size_t committed = 0;
   bool held = false;  // commits wait
-  std::map<Token, Answer> answers;
+  std::map<Token, Response> answers;
   Nanos now = kSecond;
   WallMs wall_ms = 1'700'000'000'000;
   Token token = 0;

@@ -8,7 +8,7 @@ namespace {
 constexpr auto kImportAllow = auth::Permission::allow;
 constexpr auto kImportDeny = auth::Permission::deny;
 
-auth::Rule source_acl(auth::Permission permission, const char* host, const char* principal = "User:ann") {
+auth::Acl source_acl(auth::Permission permission, const char* host, const char* principal = "User:ann") {
   return {auth::ResourceType::topic,
           auth::PatternType::literal,
           "salaries",
@@ -19,7 +19,7 @@ auth::Rule source_acl(auth::Permission permission, const char* host, const char*
 }
 
 // The host with which the ACL is imported, "left out" or "failed".
-std::string import_result(const auth::Rule& rule, HostMatching matching = HostMatching::text_and_ranges) {
+std::string import_result(const auth::Acl& rule, HostMatching matching = HostMatching::text_and_ranges) {
   const auto plan = plan_acl_import({rule}, matching);
   if (!plan) return "failed";
   EXPECT_EQ(plan->rules.size() + plan->left_out.size(), 1u);
@@ -48,10 +48,10 @@ TEST(AclImport, fails_if_a_deny_cannot_be_enforced) {
   EXPECT_EQ(import_result(source_acl(kImportDeny, "*", "Group:interns")), "failed");
   EXPECT_EQ(import_result(source_acl(kImportDeny, "010.0.0.0/8")), "failed");
   EXPECT_EQ(import_result(source_acl(kImportDeny, "fe80::%eth0/64")), "failed");
-  auth::Rule long_name = source_acl(kImportDeny, "*");
+  auth::Acl long_name = source_acl(kImportDeny, "*");
   long_name.resource.assign(auth::kResourceBytesMax + 1, 'a');
   EXPECT_EQ(import_result(long_name), "failed");
-  auth::Rule unknown = source_acl(kImportDeny, "*");
+  auth::Acl unknown = source_acl(kImportDeny, "*");
   unknown.operation = static_cast<auth::Operation>(40);
   EXPECT_EQ(import_result(unknown), "failed");
 }

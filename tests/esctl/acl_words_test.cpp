@@ -7,12 +7,12 @@ namespace {
 
 // "read topic orders, write topic orders", or why not.
 std::string taken(const AclWords& words) {
-  const auto rules = rules_in(words, auth::Permission::allow);
+  const auto rules = acls_in(words, auth::Permission::allow);
   if (!rules) return rules.error().message;
   std::string text;
-  for (const auth::Rule& rule : *rules) {
+  for (const auth::Acl& acl : *rules) {
     if (!text.empty()) text += ", ";
-    text += operation_text(rule.operation) + " " + resource_text({rule.type, rule.pattern, rule.resource});
+    text += operation_text(acl.operation) + " " + resource_text({acl.type, acl.pattern, acl.resource});
   }
   return text;
 }
@@ -66,29 +66,29 @@ TEST(AclWords, end_in_a_star_for_all_names_that_begin_so) {
 }
 
 TEST(AclWords, are_for_a_user_at_a_host) {
-  const auto rules = rules_in({.user = "*", .operations = {"read"}, .topics = {"t"}, .host = "2001:DB8::0:1"},
-                              auth::Permission::deny);
+  const auto rules = acls_in({.user = "*", .operations = {"read"}, .topics = {"t"}, .host = "2001:DB8::0:1"},
+                             auth::Permission::deny);
   ASSERT_TRUE(rules.has_value()) << rules.error().message;
-  EXPECT_EQ(*rules, (std::set<auth::Rule>{{.type = auth::ResourceType::topic,
-                                           .pattern = auth::PatternType::literal,
-                                           .resource = "t",
-                                           .principal = "User:*",
-                                           .host = "2001:db8::1",
-                                           .operation = auth::Operation::read,
-                                           .permission = auth::Permission::deny}}));
+  EXPECT_EQ(*rules, (std::set<auth::Acl>{{.type = auth::ResourceType::topic,
+                                          .pattern = auth::PatternType::literal,
+                                          .resource = "t",
+                                          .principal = "User:*",
+                                          .host = "2001:db8::1",
+                                          .operation = auth::Operation::read,
+                                          .permission = auth::Permission::deny}}));
 }
 
 TEST(AclWords, that_say_nothing_are_refused_with_what_would) {
-  const auto refused = [](const AclWords& words, const std::string& part) {
+  const auto rejected = [](const AclWords& words, const std::string& part) {
     EXPECT_NE(taken(words).find(part), std::string::npos) << taken(words);
   };
-  refused({.user = "a", .operations = {"raed"}, .topics = {"t"}}, "did you mean read?");
-  refused({.user = "a", .operations = {"xyzxyzxyz"}, .topics = {"t"}}, "valid operations are read, write");
-  refused({.user = "a", .operations = {"read"}}, "--topic");
-  refused({.user = "Group:*", .operations = {"read"}, .topics = {"t"}}, "User:* means all users");
-  refused({.user = "", .operations = {"read"}, .topics = {"t"}}, "User:NAME");
-  refused({.user = "a", .operations = {"read"}, .topics = {""}}, "needs a resource name");
-  refused({.user = "a", .operations = {"read"}, .topics = {"t"}, .host = "web-1"}, "IP address");
+  rejected({.user = "a", .operations = {"raed"}, .topics = {"t"}}, "did you mean read?");
+  rejected({.user = "a", .operations = {"xyzxyzxyz"}, .topics = {"t"}}, "valid operations are read, write");
+  rejected({.user = "a", .operations = {"read"}}, "--topic");
+  rejected({.user = "Group:*", .operations = {"read"}, .topics = {"t"}}, "User:* means all users");
+  rejected({.user = "", .operations = {"read"}, .topics = {"t"}}, "User:NAME");
+  rejected({.user = "a", .operations = {"read"}, .topics = {""}}, "needs a resource name");
+  rejected({.user = "a", .operations = {"read"}, .topics = {"t"}, .host = "web-1"}, "IP address");
 }
 
 TEST(AclWords, a_printed_principal_reads_back_as_itself) {

@@ -38,8 +38,8 @@ escsim::Scenario scenario_for(const ClusterOptions& options) {
 // Memory and files stay as small as escsim makes them. Every timing is the default of escd.
 void use_default_timings(shard::ShardOptions& options) {
   const app::TuningConfig tuning;
-  const replica::GroupOptions defaults;
-  replica::GroupOptions& group = options.group;
+  const replica::RaftGroupOptions defaults;
+  replica::RaftGroupOptions& group = options.group;
   group.timeouts = {.heartbeat_interval = tuning.raft.heartbeat_ms * kMillisecond,
                     .election_timeout_min = tuning.raft.election_min_ms * kMillisecond,
                     .election_timeout_max = tuning.raft.election_max_ms * kMillisecond,
@@ -50,8 +50,8 @@ void use_default_timings(shard::ShardOptions& options) {
   group.retention_interval = tuning.retention_check_interval_ms * kMillisecond;
   group.rebalance_after = defaults.rebalance_after;
   group.recovery_bytes_per_second = defaults.recovery_bytes_per_second;
-  options.broker.leader_patience =
-      std::max(options.broker.leader_patience, 2 * group.timeouts.election_timeout_max);
+  options.broker.leader_timeout =
+      std::max(options.broker.leader_timeout, 2 * group.timeouts.election_timeout_max);
 }
 
 }  // namespace
@@ -95,10 +95,10 @@ Host& Cluster::add_outsider(std::uint32_t number) {
   return *outsiders_.emplace_back(std::make_unique<Host>(outsiders_world_, number, prng_.fork(100 + number)));
 }
 
-Host* Cluster::leader(GroupId group) const {
+Host* Cluster::leader(RaftGroupId group) const {
   Host* found = nullptr;
   for (const auto& host : hosts_) {
-    const replica::Group* const replica = host->group(group);
+    const replica::RaftGroup* const replica = host->group(group);
     if (replica == nullptr || !replica->leading()) continue;
     if (found == nullptr || replica->term() > found->group(group)->term()) found = host.get();
   }
@@ -109,11 +109,11 @@ bool Cluster::healthy() const {
   for (const auto& host : hosts_) {
     if (!host->serving()) return false;
   }
-  for (GroupId group(0); group < GroupId(scenario_.groups); ++group) {
+  for (RaftGroupId group(0); group < RaftGroupId(scenario_.groups); ++group) {
     const Host* const leading = leader(group);
     if (leading == nullptr) return false;
     for (const auto& host : hosts_) {
-      const replica::Group& replica = *host->group(group);
+      const replica::RaftGroup& replica = *host->group(group);
       if (replica.leader() != leading->node()) return false;
       if (replica.commit_index() != leading->group(group)->core().last_index()) return false;
     }

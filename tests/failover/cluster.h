@@ -44,7 +44,7 @@ class Cluster {
   // A machine that is no part of the cluster's history: the model does not compare its data with the others'.
   [[nodiscard]] Host& add_outsider(std::uint32_t number);
   // The node that leads the Raft group in the highest term and accepts records; null if there is none.
-  [[nodiscard]] Host* leader(GroupId group) const;
+  [[nodiscard]] Host* leader(RaftGroupId group) const;
   // Every node serves clients, votes in every Raft group, and has committed as much as the leader.
   [[nodiscard]] bool healthy() const;
 

@@ -64,12 +64,13 @@ class FailoverOfData : public Failover {
     host.allow_quarantine(group());
     host.boot();
     EXPECT_LE(await_healthy(), 2 * kSecond);
-    EXPECT_EQ(host.group(group())->stats().put_aside, ++quarantined_);
+    EXPECT_EQ(host.group(group())->stats().quarantined, ++quarantined_);
     const std::string moved = group_directory(host) + ".damaged-" + std::to_string(before + 1);
     const FileContents kept = read_files(host, moved);
     for (const auto& [path, bytes] : damaged)
       EXPECT_TRUE(kept.contains(moved + path.substr(group_directory(host).size()))) << path;
-    for (GroupId other(0); other < group(); ++other) EXPECT_EQ(host.group(other)->stats().put_aside, 0u);
+    for (RaftGroupId other(0); other < group(); ++other)
+      EXPECT_EQ(host.group(other)->stats().quarantined, 0u);
     producer().await_acknowledgement();
     EXPECT_EQ(producer().failures().size(), 0u);
   }
@@ -117,7 +118,7 @@ class FailoverOfData : public Failover {
     on_quarantine();
     await_healthy();
     EXPECT_LE(cluster().now() - spared_at, 3 * kSecond);
-    EXPECT_EQ(damaged.group(group())->stats().put_aside, 1u);
+    EXPECT_EQ(damaged.group(group())->stats().quarantined, 1u);
     EXPECT_GT(fetch(leader()).offset, 0);
   }
 
@@ -159,7 +160,7 @@ TEST_P(FailoverOfData, a_node_without_its_wal_does_not_start) {
   cluster().configure = {};
   host.boot();
   await_healthy();
-  EXPECT_EQ(host.group(group())->stats().put_aside, 0u);
+  EXPECT_EQ(host.group(group())->stats().quarantined, 0u);
   expect_undisturbed_clients();
 }
 
@@ -178,7 +179,7 @@ TEST_P(FailoverOfData, a_node_that_cannot_read_its_disk_does_not_start_and_chang
   }
   host.boot();
   await_healthy();
-  EXPECT_EQ(host.group(group())->stats().put_aside, 0u);
+  EXPECT_EQ(host.group(group())->stats().quarantined, 0u);
   expect_undisturbed_clients();
 }
 
@@ -221,9 +222,9 @@ TEST_F(FailoverOnce, a_raft_group_whose_majority_has_lost_its_data_stops_and_the
     EXPECT_EQ(fetch(*host).outcome, "NOT_LEADER_OR_FOLLOWER");
     EXPECT_EQ(metadata(*host).outcome, "LEADER_NOT_AVAILABLE");
   }
-  const Host* const other_leader = cluster().leader(GroupId(0));
+  const Host* const other_leader = cluster().leader(RaftGroupId(0));
   ASSERT_NE(other_leader, nullptr);
-  EXPECT_EQ(client().await(client().produce(*other_leader, partition_in(GroupId(0)))).outcome, kSuccess);
+  EXPECT_EQ(client().await(client().produce(*other_leader, partition_in(RaftGroupId(0)))).outcome, kSuccess);
   // The survivor keeps the acknowledged records for the operator's decision.
   EXPECT_EQ(survivor.group(group())->partitions().at(0)->high_watermark().value(), end);
 }
@@ -261,7 +262,7 @@ TEST_P(FailoverTwice, a_node_with_an_older_copy_of_its_data_does_not_vote_and_re
   complete.boot();
   cluster().run_until("the node has resynchronized",
                       [&] { return !restored.rotten() && cluster().healthy(); });
-  EXPECT_EQ(restored.group(group())->stats().put_aside, 1u);
+  EXPECT_EQ(restored.group(group())->stats().quarantined, 1u);
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ TEST_P(FailoverTwice, a_node_with_an_empty_disk_learns_everything_before_it_vote
   start();
   produce_bytes(64 * kKiB, partition());
   Host& replaced = follower(0);
-  const replica::Group& leading = *leader().group(group());
+  const replica::RaftGroup& leading = *leader().group(group());
   const Index committed = leading.commit_index();
   replaced.crash(sim::CrashKind::process);
   replaced.replace_disk();

@@ -3,7 +3,7 @@
 #include <iostream>
 #include <stdexcept>
 
-#include "esc/replica/group_directory.h"
+#include "esc/replica/raft_group_directory.h"
 
 namespace esc::failover {
 
@@ -24,11 +24,11 @@ void ClusterTest::start(const ClusterOptions& options, Configure configure) {
   cluster_ = std::make_unique<Cluster>(options);
   cluster_->configure = std::move(configure);
   client_ = std::make_unique<KafkaClient>(*cluster_);
-  group_ = GroupId(options.groups - 1);
+  group_ = RaftGroupId(options.groups - 1);
   for (const auto& host : cluster_->nodes()) host->boot();
   await_healthy();
   // The leaders would move to the preferred nodes after five seconds, in the middle of a test.
-  for (GroupId id(0); id <= group_; ++id) {
+  for (RaftGroupId id(0); id <= group_; ++id) {
     const Host& preferred = cluster_->node(id.value() % options.nodes + 1);
     cluster_->leader(id)->group(id)->hurry_balance();
     cluster_->run_until("the preferred node leads", [&] { return cluster_->leader(id) == &preferred; });
@@ -59,7 +59,7 @@ void ClusterTest::check_acknowledged_records() {
   KafkaClient reader(*cluster_);
   ASSERT_FALSE(producer_->acknowledgements().empty());
   std::vector<std::int64_t> ends(group_.value() + 1);
-  for (GroupId id(0); id <= group_; ++id) {
+  for (RaftGroupId id(0); id <= group_; ++id) {
     const TopicPartition read = partition_in(id);
     std::int64_t& end = ends[static_cast<std::size_t>(read.index)];
     cluster_->run_until("the Raft group has a leader", [&] { return cluster_->leader(id) != nullptr; });
@@ -75,7 +75,7 @@ void ClusterTest::check_acknowledged_records() {
   EXPECT_EQ(model.failure(), "");
 }
 
-TopicPartition ClusterTest::partition_in(GroupId id) {
+TopicPartition ClusterTest::partition_in(RaftGroupId id) {
   for (const auto& host : cluster_->nodes()) {
     if (!host->running()) continue;
     for (const replica::Partition* stored : host->group(id)->partitions()) {
@@ -126,7 +126,7 @@ Nanos ClusterTest::await_exit(const Host& host) {
 }
 
 void ClusterTest::await_checkpoint(const Host& host) {
-  const replica::GroupStats& stats = host.group(group_)->stats();
+  const replica::RaftGroupStats& stats = host.group(group_)->stats();
   const std::uint64_t before = stats.checkpoints;
   cluster_->run_until("the node writes a checkpoint", [&] { return stats.checkpoints > before; });
 }

@@ -32,9 +32,9 @@ class ClusterTest : public testing::Test {
   [[nodiscard]] Cluster& cluster() { return *cluster_; }
   [[nodiscard]] KafkaClient& client() { return *client_; }
   [[nodiscard]] Producer& producer() { return *producer_; }
-  [[nodiscard]] GroupId group() const { return group_; }
+  [[nodiscard]] RaftGroupId group() const { return group_; }
   [[nodiscard]] TopicPartition partition() const { return partition_; }
-  [[nodiscard]] TopicPartition partition_in(GroupId id);
+  [[nodiscard]] TopicPartition partition_in(RaftGroupId id);
   // These three refer to the observed Raft group, and throw if it has no leader.
   [[nodiscard]] Host& leader();
   [[nodiscard]] Host& follower(std::size_t index);
@@ -69,7 +69,7 @@ class ClusterTest : public testing::Test {
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<KafkaClient> client_;
   std::unique_ptr<Producer> producer_;
-  GroupId group_;
+  RaftGroupId group_;
   TopicPartition partition_;
   Term first_term_;
   bool final_read_ = true;

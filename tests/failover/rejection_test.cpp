@@ -59,7 +59,7 @@ TEST_P(FailoverOfOutsiders, a_node_of_a_release_that_is_too_old_is_rejected) {
   Host& rejected = follower(0);
   rejected.crash(sim::CrashKind::process);
   rejected.replace_disk();
-  rejected.install(Level(1));
+  rejected.install(FeatureLevel(1));
   rejected.boot();
   expect_rejection(rejected, "release that is too old");
 }

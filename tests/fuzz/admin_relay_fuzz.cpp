@@ -27,7 +27,7 @@ struct Node {
                         },
                     .linked = [](NodeId) { return true; },
                     .sure = [](NodeId) { return false; },
-                    .carry_out = [](AdminCall&) {},
+                    .apply_change = [](AdminCall&) {},
                     .reply = [this](AdminCall&) { replied = true; }},
                    0};
 
@@ -43,27 +43,27 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   ByteView rest(reinterpret_cast<const std::byte*>(data), size);
   if (rest.size() < 2) return 0;
   const std::size_t bytes = std::min<std::size_t>(load_le<std::uint16_t>(rest.data()), rest.size() - 2);
-  const ByteView orders = rest.subspan(2, bytes);
+  const ByteView admin_requests = rest.subspan(2, bytes);
   const ByteView outcomes = rest.subspan(2 + bytes);
   Node leader;
-  const auto call = leader.relay.accept(NodeId(1), 7, orders);
+  const auto call = leader.relay.accept(NodeId(1), 7, admin_requests);
   if (call == nullptr) return 0;
   Node asker;
   asker.relay.take(*call, 0);
   asker.turn();
   const std::vector<std::byte> first = asker.sent;
   const auto again = leader.relay.accept(NodeId(1), 8, first);
-  require(again != nullptr && again->orders.size() == call->orders.size());
+  require(again != nullptr && again->admin_requests.size() == call->admin_requests.size());
   Node other;
   other.relay.take(*again, 0);
   other.turn();
   require(other.sent == first);
   asker.relay.on_outcomes(asker.tag, outcomes);
   // What can be done twice is asked again when the other node does not lead any more; all else is settled.
-  const bool none = std::ranges::none_of(call->orders, &CatalogOrder::settled);
-  const bool all = std::ranges::all_of(call->orders, &CatalogOrder::settled);
-  require(none || std::ranges::all_of(call->orders, [](const CatalogOrder& order) {
-            return order.settled || order.repeatable();
+  const bool none = std::ranges::none_of(call->admin_requests, &CatalogRequest::settled);
+  const bool all = std::ranges::all_of(call->admin_requests, &CatalogRequest::settled);
+  require(none || std::ranges::all_of(call->admin_requests, [](const CatalogRequest& admin_request) {
+            return admin_request.settled || admin_request.repeatable();
           }));
   asker.turn();
   require(!all || asker.replied);

@@ -7,7 +7,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const esc::ByteView payload(reinterpret_cast<const std::byte*>(data), size);
-  esc::broker::HeardInSync heard;
+  esc::broker::ReportedInSync heard;
   heard.take(esc::NodeId(1), 7, payload);
   const auto nodes = heard.of(esc::NodeId(1), esc::Term(7));
   if (nodes.empty()) return 0;

@@ -31,7 +31,7 @@ void ask_server(std::string_view first, std::string_view last) {
 void answer_client(std::string_view challenge, std::string_view last) {
   ScramClient client(Hash::sha_256, "user", "a password that no seed knows", "rOprNGfwEbeRWgbNEkqO");
   static_cast<void>(client.first());
-  static_cast<void>(client.answer(challenge));
+  static_cast<void>(client.respond(challenge));
   require(!client.verify(last).has_value());
 }
 

@@ -20,7 +20,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   next.key = {partition, 7};
   next.epoch = 1;
   next.batch.index = Index(1);
-  if (judge(table.find(next.key), next).code == Errc::ok) table.apply(next);
+  if (evaluate(table.find(next.key), next).code == Errc::ok) table.apply(next);
   table.forget(partition);
   if (table.size() != 0) std::abort();
   return 0;

@@ -24,7 +24,7 @@ const TokenKeys& issuer_keys() {
   return keys;
 }
 
-void judge(std::string_view token, std::string_view user_info = {}) {
+void validate(std::string_view token, std::string_view user_info = {}) {
   const TokenRules rules{.issuer = "joe", .audience = "events", .groups_claim = "realm.groups"};
   require(!check_token(token, issuer_keys(), rules, kNow).has_value());
   const IdToken id{.text = std::string(token), .nonce = "n", .user_info = std::string(user_info)};
@@ -35,17 +35,17 @@ void judge(std::string_view token, std::string_view user_info = {}) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  judge(text);
+  validate(text);
   // The first line is the header, the second the claims, the rest the signature and the UserInfo response.
   const std::size_t first = text.find('\n');
   const std::size_t second = first == std::string_view::npos ? first : text.find('\n', first + 1);
   if (second != std::string_view::npos) {
-    judge(test::to_base64url(text.substr(0, first)) + "." +
-              test::to_base64url(text.substr(first + 1, second - first - 1)) + "." +
-              test::to_base64url(text.substr(second + 1)),
-          text.substr(second + 1));
+    validate(test::to_base64url(text.substr(0, first)) + "." +
+                 test::to_base64url(text.substr(first + 1, second - first - 1)) + "." +
+                 test::to_base64url(text.substr(second + 1)),
+             text.substr(second + 1));
   }
-  if (const auto bearer = parse_bearer(text)) judge(bearer->token);
+  if (const auto bearer = parse_bearer(text)) validate(bearer->token);
   if (const auto keys = parse_token_keys(text)) {
     for (const TokenKey& key : *keys) require(key.key != nullptr);
   }

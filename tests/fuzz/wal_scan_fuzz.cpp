@@ -88,7 +88,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
   }
   std::uint64_t last_lsn = 0;
-  const auto log = recover(files, {.cluster_id = 7, .log_id = 0, .node = NodeId{1}, .group = GroupId{2}},
+  const auto log = recover(files, {.cluster_id = 7, .log_id = 0, .node = NodeId{1}, .group = RaftGroupId{2}},
                            [&last_lsn](const FrameHeader& header, ByteView payload) -> Status {
                              require(last_lsn == 0 || header.lsn == last_lsn + 1);
                              require(payload_matches(header, payload));

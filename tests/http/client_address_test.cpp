@@ -45,8 +45,8 @@ TEST(ClientAddress, only_a_node_can_name_another_one) {
 TEST(ClientAddress, many_addresses_evict_caches_but_no_request_in_progress) {
   boost::asio::io_context context;
   const SiteOptions options{};
-  House house(context, options);
-  ServicesByUser all(house);
+  SharedServices shared_services(context, options);
+  ServicesByUser all(shared_services);
   const auto busy = *all.of({.user = "ann"}, "10.0.0.1");
   const std::weak_ptr<Services> idle = *all.of({.user = "ann"}, "10.0.0.2");
   for (std::size_t i = 0; i < ServicesByUser::kCallersKept; ++i) {
@@ -61,8 +61,8 @@ TEST(ClientAddress, many_addresses_evict_caches_but_no_request_in_progress) {
 TEST(ServicesByUser, only_active_users_count_towards_the_limit) {
   boost::asio::io_context context;
   const SiteOptions options{};
-  House house(context, options);
-  ServicesByUser all(house);
+  SharedServices shared_services(context, options);
+  ServicesByUser all(shared_services);
   std::vector<std::shared_ptr<Services>> active(ServicesByUser::kUsersMax);
   for (std::size_t i = 0; i < active.size(); ++i) {
     ASSERT_TRUE(all.of({.user = fmt::format("idle-{}", i)}, "::1"));

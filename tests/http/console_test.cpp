@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kFirstLoadBytesMax = 200 * 1000;
 
-std::string unpacked(const ConsoleFile& file) {
+std::string decompressed(const ConsoleFile& file) {
   std::vector<std::byte> room(file.size);
   const auto bytes = wire::decompress(wire::Codec::gzip, std::as_bytes(file.gzip), room);
   return bytes ? std::string(as_text(*bytes)) : std::string();
@@ -25,7 +25,7 @@ TEST(Console, has_a_page_and_everything_that_it_names) {
   const auto files = console_files();
   const auto page = std::ranges::find(files, std::string_view("/"), &ConsoleFile::path);
   ASSERT_NE(page, files.end());
-  const std::string html = unpacked(*page);
+  const std::string html = decompressed(*page);
   EXPECT_NE(html.find("<!doctype html>"), std::string::npos);
   for (std::size_t at = html.find("\"/assets/"); at != std::string::npos;
        at = html.find("\"/assets/", at + 1)) {
@@ -38,7 +38,7 @@ TEST(Console, is_small_and_asks_nobody_else) {
   std::size_t bytes = 0;
   for (const ConsoleFile& file : console_files()) {
     bytes += file.gzip.size();
-    const std::string text = unpacked(file);
+    const std::string text = decompressed(file);
     EXPECT_EQ(text.size(), file.size) << file.path;
     if (!file.path.ends_with(".js")) {  // React names pages of its documentation in messages
       const std::size_t foreign = text.find("https://");

@@ -89,11 +89,11 @@ TEST(Fields, say_in_which_line_of_the_body_something_is_wrong) {
   Fields record = outer.inner(records[1], "records[1]");
   (void)record.any("value");
   (void)record.number("partition", 0, 9);
-  outer.take_trouble(record);
+  outer.take_error(record);
   EXPECT_EQ(trouble_in(outer),
             "records[1].partition must be an integer from 0 to 9, not two (line 5, column 31)");
   Fields later(records[1].alone(), 400, "", {.line = 7, .column = 3});
-  later.refuse_field("value", "is wrong", 40002);
+  later.reject_field("value", "is wrong", 40002);
   later.pass_over({"value", "partition"});
   EXPECT_EQ(trouble_in(later), "value is wrong (line 7, column 13)") << "of a body that came in parts";
   EXPECT_EQ(later.check().error().code, 40002);

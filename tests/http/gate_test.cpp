@@ -1,5 +1,5 @@
 // Who is let in where a login is needed, and for how long.
-#include "../../src/http/auth/gate.h"
+#include "../../src/http/auth/authenticator.h"
 
 #include <gtest/gtest.h>
 
@@ -14,7 +14,7 @@
 namespace esc::http {
 namespace {
 
-using async_client::test::Door;
+using async_client::test::Acceptor;
 using async_client::test::kSecret;
 using wire::ErrorCode;
 
@@ -34,7 +34,7 @@ Task<void> keep(Task<T> task, std::optional<T>& outcome) {
 // One node after the other, with the same broker.
 struct GateTest : testing::Test {
   explicit GateTest(std::optional<ErrorCode> handshake = ErrorCode::none) : door(kSecret, handshake) {
-    options.needs_login = [this] { return needs_login; };
+    options.requires_authentication = [this] { return requires_authentication; };
     options.cluster_id = "orders";
     options.kafka_address = [this] { return door.address(); };
     options.time = [this] { return now; };
@@ -71,14 +71,14 @@ struct GateTest : testing::Test {
                         "theme=dark; " + field->at(0).value.substr(0, field->at(0).value.find(';')));
   }
 
-  bool needs_login = true;
+  bool requires_authentication = true;
   WallMs now = 1'800'000'000'000;
-  Door door;
+  Acceptor door;
   boost::asio::io_context context;
   SiteOptions options;
   async_client::Connector connector{context, {.secret = std::string(kSecret)}};
   std::optional<Kafka> nodes;
-  std::optional<Gate> gate;
+  std::optional<HttpAuthenticator> gate;
 };
 
 TEST_F(GateTest, the_broker_judges_a_password_once) {
@@ -92,7 +92,7 @@ TEST_F(GateTest, the_broker_judges_a_password_once) {
 }
 
 TEST_F(GateTest, nobody_is_asked_where_no_login_is_needed) {
-  needs_login = false;
+  requires_authentication = false;
   EXPECT_EQ(enter(basic("ann", "wrong")), "");
   EXPECT_EQ(door.node_logins(), 0);
 }

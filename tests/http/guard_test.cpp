@@ -99,8 +99,8 @@ TEST(Guard, what_is_closed_says_which_key_opens_it) {
   EXPECT_TRUE(allows(request({{"Host", "10.0.0.1"}}), Effect::reads, {.read = true, .changes = false}));
 }
 
-unsigned status_of(const std::optional<Trouble>& trouble) {
-  return trouble ? trouble->status : 200;
+unsigned status_of(const std::optional<ApiError>& failure) {
+  return failure ? failure->status : 200;
 }
 
 TEST(Guard, where_a_login_is_needed_only_the_login_page_is_open) {
@@ -131,9 +131,9 @@ TEST(Guard, a_cookie_changes_only_what_the_console_changes) {
 TEST(Guard, takes_no_passwords_where_others_can_read_them) {
   const Access access{.read = true, .changes = true, .takes_passwords = false};
   for (const Effect effect : {Effect::enters, Effect::watches, Effect::reads, Effect::changes}) {
-    const auto trouble = login_objection(access, request({}), effect, Proof::field);
-    ASSERT_TRUE(trouble);
-    EXPECT_NE(trouble->message.find("admin.tls"), std::string::npos) << trouble->message;
+    const auto failure = login_objection(access, request({}), effect, Proof::field);
+    ASSERT_TRUE(failure);
+    EXPECT_NE(failure->message.find("admin.tls"), std::string::npos) << failure->message;
   }
   EXPECT_FALSE(login_objection(access, request({}), Effect::none, Proof::none)) << "the page that says so";
 }

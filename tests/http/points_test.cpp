@@ -7,7 +7,7 @@
 #include <string>
 
 #include "../../src/http/parameters.h"
-#include "esc/search/events.h"
+#include "esc/search/records.h"
 
 namespace esc::http {
 namespace {
@@ -23,17 +23,17 @@ TEST(Point, that_is_none_is_refused_by_the_name_of_its_parameter) {
 }
 
 TEST(Partitions, are_a_list_of_numbers_or_all) {
-  const std::set<std::int32_t> refused = {-1};
-  const auto wanted = [&refused](std::string_view text) {
+  const std::set<std::int32_t> rejected = {-1};
+  const auto wanted = [&rejected](std::string_view text) {
     const auto body = json::JsonView::parse(text);
     Fields fields(body.value(), 400);
     const std::set<std::int32_t> partitions = wanted_partitions(fields);
-    return fields.check() ? partitions : refused;
+    return fields.check() ? partitions : rejected;
   };
   EXPECT_EQ(wanted("{}"), std::set<std::int32_t>());
   EXPECT_EQ(wanted(R"({"partitions": [3, 0, 3]})"), (std::set<std::int32_t>{0, 3}));
   for (const char* text : {"7", "[-1]", "[\"a\"]", "[0.5]", "[2147483648]"})
-    EXPECT_EQ(wanted(std::string(R"({"partitions": )") + text + "}"), refused) << text;
+    EXPECT_EQ(wanted(std::string(R"({"partitions": )") + text + "}"), rejected) << text;
 }
 
 TEST(Position, is_what_an_answer_has_named) {

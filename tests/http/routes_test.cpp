@@ -42,15 +42,15 @@ TEST(Routes, are_named_once_and_answer) {
   std::set<std::pair<std::string_view, std::string_view>> seen;
   for (const Route& route : routes()) {
     EXPECT_TRUE(seen.emplace(route.method, route.path).second) << route.path;
-    EXPECT_TRUE(route.answer != nullptr || route.stream != nullptr) << route.path;
+    EXPECT_TRUE(route.handler != nullptr || route.stream != nullptr) << route.path;
     // Events may come one by one in a request that stays open.
-    const bool both = route.answer != nullptr && route.stream != nullptr;
+    const bool both = route.handler != nullptr && route.stream != nullptr;
     EXPECT_EQ(both, route.path == "/v3/clusters/*/topics/*/records") << route.path;
     // What only reads may be asked for by POST, too, where its parameters can be very long.
     const bool acts = route.effect == Effect::changes || route.effect == Effect::enters;
     const Route* const by_address = find_route("GET", route.path).route;
     const bool is_long = route.method == "POST" && by_address != nullptr && by_address->path == route.path &&
-                         by_address->answer == route.answer && by_address->stream == route.stream;
+                         by_address->handler == route.handler && by_address->stream == route.stream;
     EXPECT_TRUE(route.method == "GET" || acts || is_long) << route.path;
     EXPECT_EQ(route.effect == Effect::enters, route.path.starts_with("/api/session") && route.method != "GET")
         << route.path;

@@ -11,7 +11,7 @@
 namespace esc::http {
 namespace {
 
-const Visitor kAnn{.user = "Ann; the 1st.", .mark = "mark", .until = 1'800'000'000'000};
+const AuthenticatedUser kAnn{.user = "Ann; the 1st.", .mark = "mark", .until = 1'800'000'000'000};
 
 ops::HttpRequest page_request_with(const std::string& field, const std::string& value) {
   return {.method = "GET", .target = "/", .fields = {{field, value}}, .body = {}};
@@ -38,7 +38,7 @@ TEST(Session, tells_the_user_and_cannot_be_changed) {
 TEST(Session, needs_the_key_and_the_mark) {
   const std::string sealed = Sessions("key", "orders", false).seal(kAnn);
   EXPECT_FALSE(Sessions("other", "orders", false).is_genuine(sealed, kAnn));
-  Visitor later = kAnn;
+  AuthenticatedUser later = kAnn;
   later.mark = "new";
   EXPECT_FALSE(Sessions("key", "orders", false).is_genuine(sealed, later));
   later.mark = {};
@@ -92,20 +92,20 @@ TEST(Session, behind_a_proxy_is_for_the_page_there_alone_and_needs_its_encryptio
   }
 }
 
-TEST(BasicLogin, has_a_name_and_a_password_with_colons) {
-  const auto login = basic_login(page_request_with("authorization", "basic " + to_base64("ann:a:b")));
+TEST(BasicCredentials, has_a_name_and_a_password_with_colons) {
+  const auto login = basic_credentials(page_request_with("authorization", "basic " + to_base64("ann:a:b")));
   ASSERT_TRUE(login);
   EXPECT_EQ(login->user, "ann");
   EXPECT_EQ(login->password, "a:b");
   for (const std::string& value :
        {std::string(), std::string("Basic"), std::string("Basic !"), "Basic " + to_base64("ann"),
         "Basic " + to_base64(":x"), "Basic " + to_base64("ann:"), "Bearer " + to_base64("a:b")})
-    EXPECT_FALSE(basic_login(page_request_with("Authorization", value))) << value;
+    EXPECT_FALSE(basic_credentials(page_request_with("Authorization", value))) << value;
 }
 
 TEST(Session, seals_the_issuer_and_the_groups) {
   const Sessions sessions("key", "orders", false);
-  const Visitor member{
+  const AuthenticatedUser member{
       .user = "a!b.c", .mark = "mark", .until = 1, .issuer = "https://id", .groups = {"a;b", "c"}};
   const std::string sealed = sessions.seal(member);
   const auto is_accepted = [&](const std::string& text) {

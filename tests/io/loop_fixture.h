@@ -45,9 +45,9 @@ class Patience {
 // Turns the loop until `condition` holds; false after `limit`.
 inline bool run_until(UringLoop& loop, const std::function<bool()>& condition, Nanos limit = 10 * kSecond) {
   loop.poll(0);
-  Patience patience(loop, limit);
+  Patience time_limit(loop, limit);
   while (!condition()) {
-    if (patience.ended()) return false;
+    if (time_limit.ended()) return false;
     loop.poll(loop.now() + 10 * kMillisecond);
   }
   return true;

@@ -1,7 +1,7 @@
 # The tests in calls/ come first: they count open descriptors, and later tests leave threads that resolve names.
 test_sources = files(
   'calls/cards_test.cpp', 'calls/disk_engine_test.cpp', 'calls/disk_space_test.cpp', 'calls/guard_test.cpp',
-  'calls/listen_test.cpp', 'calls/name_book_test.cpp', 'calls/net_engine_test.cpp', 'calls/net_names_test.cpp',
+  'calls/listen_test.cpp', 'calls/name_resolver_test.cpp', 'calls/net_engine_test.cpp', 'calls/net_names_test.cpp',
   'calls/net_send_test.cpp', 'calls/own_addresses_test.cpp', 'calls/posix_files_test.cpp',
   'calls/receive_buffers_test.cpp', 'calls/seam.cpp', 'calls/socket_test.cpp', 'calls/submission_ring_test.cpp',
   'calls/udp_port_test.cpp', 'calls/uring_loop_test.cpp', 'calls/whole_files_test.cpp', 'calls/wrap_libc.cpp',

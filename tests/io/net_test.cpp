@@ -341,7 +341,7 @@ TEST(Net, refuses_connections_beyond_the_limit) {
   ASSERT_FALSE(third);
   EXPECT_EQ(third.error(), Errc::busy);
   EXPECT_TRUE(run_until(*loop, [&] { return peers[2].closed_by_other_side(); }));
-  EXPECT_EQ(loop->stats().connections_refused, 1u);
+  EXPECT_EQ(loop->stats().connections_rejected, 1u);
 }
 
 TEST(Net, connects_and_talks_in_both_directions) {

@@ -89,11 +89,11 @@ TEST(Ethernet, arp_is_answered_for_the_own_address) {
   std::vector<std::byte> packet =
       bytes_of({255, 255, 255, 255, 255, 255, 2, 0,   0,   0, 0,   2, 8, 6, 0, 1, 8, 0,   6,   4, 0,
                 1,   2,   0,   0,   0,   0,   2, 192, 168, 0, 199, 0, 0, 0, 0, 0, 0, 192, 168, 0, 1});
-  EXPECT_FALSE(answer_arp(kThere, packet));
-  ASSERT_TRUE(answer_arp(kHere, packet));
+  EXPECT_FALSE(respond_to_arp(kThere, packet));
+  ASSERT_TRUE(respond_to_arp(kHere, packet));
   EXPECT_EQ(packet, bytes_of({2, 0, 0, 0, 0, 2, 2, 0,   0,   0, 0, 1, 8, 6, 0, 1, 8, 0,   6,   4, 0,
                               2, 2, 0, 0, 0, 0, 1, 192, 168, 0, 1, 2, 0, 0, 0, 0, 2, 192, 168, 0, 199}));
-  EXPECT_FALSE(answer_arp(kThere, packet)) << "an answer is not answered";
+  EXPECT_FALSE(respond_to_arp(kThere, packet)) << "an answer is not answered";
 }
 
 }  // namespace

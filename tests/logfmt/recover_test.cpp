@@ -25,7 +25,7 @@ class MemorySource final : public SegmentSource {
   const std::vector<std::byte>& bytes_;
 };
 
-constexpr LogIdentity kIdentity{.cluster_id = 7, .log_id = 42, .node = NodeId{1}, .group = GroupId{2}};
+constexpr LogIdentity kIdentity{.cluster_id = 7, .log_id = 42, .node = NodeId{1}, .group = RaftGroupId{2}};
 constexpr std::uint64_t kBytes = 16 * kBlockBytes;
 
 // Segments under construction. Frames are one block of payload plus header unless said otherwise.
@@ -329,7 +329,7 @@ TEST(Recover, misdirected_writes_are_recognised) {
   const auto a = f.add_segment(1);
   for (std::uint32_t block = 1; block <= 4; ++block) f.add_frame(a, block);
   LogIdentity other = kIdentity;
-  other.group = GroupId{9};
+  other.group = RaftGroupId{9};
   f.add_frame(a, 2, 1, 200, other);
   const auto foreign = f.recover();
   ASSERT_FALSE(foreign);

@@ -10,7 +10,7 @@ namespace {
 
 using auth::ResourceType;
 
-auth::Rule describe_acl(ResourceType type, const std::string& name) {
+auth::Acl describe_acl(ResourceType type, const std::string& name) {
   return {type,
           auth::PatternType::literal,
           name,
@@ -21,10 +21,10 @@ auth::Rule describe_acl(ResourceType type, const std::string& name) {
 }
 
 TEST(Permissions, a_total_needs_the_wildcard_and_no_denial_at_the_address) {
-  const auth::Rule all = describe_acl(ResourceType::topic, "*");
-  auth::Rule denial{ResourceType::topic,  auth::PatternType::prefixed, "pay", "User:*", "10.0.0.2",
-                    auth::Operation::all, auth::Permission::deny};
-  const auto sees_all = [&](const std::string& host, const auth::Rule& own) {
+  const auth::Acl all = describe_acl(ResourceType::topic, "*");
+  auth::Acl denial{ResourceType::topic,  auth::PatternType::prefixed, "pay", "User:*", "10.0.0.2",
+                   auth::Operation::all, auth::Permission::deny};
+  const auto sees_all = [&](const std::string& host, const auth::Acl& own) {
     return Permissions({"ann", host}, {}, {own, denial}).describes_all(ResourceType::topic);
   };
   EXPECT_TRUE(sees_all("10.0.0.1", all));
@@ -36,7 +36,7 @@ TEST(Permissions, a_total_needs_the_wildcard_and_no_denial_at_the_address) {
 }
 
 TEST(Permissions, a_denial_for_a_group_hides_totals_from_its_members_only) {
-  auth::Rule denial = describe_acl(ResourceType::topic, "salaries");
+  auth::Acl denial = describe_acl(ResourceType::topic, "salaries");
   denial.principal = "Group:interns";
   denial.permission = auth::Permission::deny;
   const std::set acls{describe_acl(ResourceType::topic, "*"), denial};

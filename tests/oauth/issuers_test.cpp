@@ -54,16 +54,16 @@ TEST_F(IssuerKeysTest, are_read_again_when_a_token_is_by_another_one) {
   publish(auth::test::jwks_of(first.jwk()));
   Issuers keys = issuers({config});
   ASSERT_TRUE(keys.start([] {}).has_value());
-  const auto found = keys.judge(token(first), kNow);
+  const auto found = keys.validate(token(first), kNow);
   ASSERT_TRUE(found.has_value()) << found.error().message;
   EXPECT_EQ(found->user, "ann");
-  const auto unknown = keys.judge(token(second), kNow);
+  const auto unknown = keys.validate(token(second), kNow);
   ASSERT_FALSE(unknown.has_value());
   EXPECT_EQ(unknown.error().code, Errc::not_found);
 
   publish(auth::test::jwks_of(first.jwk() + "," + second.jwk()));
-  while (!keys.judge(token(second), kNow)) std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  EXPECT_TRUE(keys.judge(token(first), kNow).has_value());
+  while (!keys.validate(token(second), kNow)) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  EXPECT_TRUE(keys.validate(token(first), kNow).has_value());
 }
 
 TEST_F(IssuerKeysTest, that_cannot_be_read_at_the_start_are_told) {
@@ -85,12 +85,12 @@ TEST_F(IssuerKeysTest, are_kept_for_the_address_that_they_came_from) {
   {
     Issuers keys = issuers({config});
     ASSERT_TRUE(keys.start([] {}).has_value());
-    EXPECT_TRUE(keys.judge(token(key), kNow).has_value()) << "the issuer may be away";
+    EXPECT_TRUE(keys.validate(token(key), kNow).has_value()) << "the issuer may be away";
   }
   config.jwks_url += "/new";
   Issuers keys = issuers({config});
   ASSERT_TRUE(keys.start([] {}).has_value());
-  EXPECT_FALSE(keys.judge(token(key), kNow).has_value()) << "the previous issuer is no longer trusted";
+  EXPECT_FALSE(keys.validate(token(key), kNow).has_value()) << "the previous issuer is no longer trusted";
 }
 
 TEST_F(IssuerKeysTest, of_one_issuer_give_no_name_of_another) {
@@ -110,7 +110,7 @@ TEST_F(IssuerKeysTest, of_one_issuer_give_no_name_of_another) {
   ASSERT_TRUE(keys.open().has_value());
   const auto names = [&](const SigningKey& key, const std::string& claims) {
     const auto found =
-        keys.judge(key.token("ES256", R"({"aud":"events","exp":1800000600,)" + claims + "}"), kNow);
+        keys.validate(key.token("ES256", R"({"aud":"events","exp":1800000600,)" + claims + "}"), kNow);
     return found ? found->user + " " + found->groups.at(0) : "rejected";
   };
   EXPECT_EQ(names(own, R"("iss":"joe","sub":"ann","groups":"ops")"), "ann ops");
@@ -128,7 +128,7 @@ TEST_F(IssuerKeysTest, accept_no_access_token_without_an_audience) {
   config.client_id = std::exchange(config.audience, "");
   Issuers keys = issuers({config});
   ASSERT_TRUE(keys.open().has_value());
-  EXPECT_FALSE(keys.judge(token(key), kNow).has_value());
+  EXPECT_FALSE(keys.validate(token(key), kNow).has_value());
 }
 
 TEST_F(IssuerKeysTest, accept_no_unverified_email_address_if_the_issuer_has_single_sign_on) {
@@ -139,7 +139,7 @@ TEST_F(IssuerKeysTest, accept_no_unverified_email_address_if_the_issuer_has_sing
     Issuers keys = issuers({config});
     EXPECT_TRUE(keys.open().has_value());
     const std::string claims = R"({"iss":"joe","aud":"events","exp":1800000600,"email":"a@b")";
-    return keys.judge(key.token("ES256", claims + verified + "}"), kNow).has_value();
+    return keys.validate(key.token("ES256", claims + verified + "}"), kNow).has_value();
   };
   EXPECT_TRUE(is_accepted(R"(,"email_verified":false)")) << "a released configuration keeps its meaning";
   config.client_id = "console";

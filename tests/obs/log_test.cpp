@@ -37,7 +37,7 @@ class Sink {
 };
 
 LoggerOptions options(const Sink& sink, LogFormat format = LogFormat::text) {
-  return {.level = Level::info,
+  return {.level = LogLevel::info,
           .format = format,
           .fd = sink.fd(),
           .ring_lines = 4,
@@ -52,7 +52,7 @@ std::size_t count_lines(const std::string& text) {
 TEST(Log, has_lines_that_no_level_keeps_back) {
   const Sink sink;
   Logger logger(options(sink));
-  logger.set_level(Level::error);
+  logger.set_level(LogLevel::error);
   logger.source("core0").info("ready");
   logger.source("core0").always("audit", {{"act", "login"}});
   EXPECT_EQ(count_lines(sink.text()), 1u);
@@ -101,7 +101,7 @@ TEST(Log, leaves_out_lines_below_the_level) {
   const LogSource log = logger.source("main");
   log.debug("quiet");
   EXPECT_EQ(sink.text(), "");
-  logger.set_level(Level::debug);
+  logger.set_level(LogLevel::debug);
   log.debug("loud");
   EXPECT_EQ(count_lines(sink.text()), 1u);
 }
@@ -146,7 +146,7 @@ TEST(Log, survives_an_absurd_event_name_and_source) {
 
 TEST(Log, a_default_source_is_silent) {
   const LogSource log;
-  EXPECT_FALSE(log.enabled(Level::error));
+  EXPECT_FALSE(log.enabled(LogLevel::error));
   log.error("nobody_listens");
 }
 
@@ -184,10 +184,10 @@ TEST(Log, limited_call_sites_pass_a_burst_and_report_what_they_suppressed) {
   const LogSource log = logger.source("core0");
   LogLimiter limiter{.burst = 2, .interval = kSecond};
   int passed = 0;
-  for (int i = 0; i < 10; ++i) passed += log.log_limited(limiter, Level::warn, "garbage") ? 1 : 0;
+  for (int i = 0; i < 10; ++i) passed += log.log_limited(limiter, LogLevel::warn, "garbage") ? 1 : 0;
   EXPECT_EQ(passed, 2);
   test_now += kSecond;
-  EXPECT_TRUE(log.log_limited(limiter, Level::warn, "garbage"));
+  EXPECT_TRUE(log.log_limited(limiter, LogLevel::warn, "garbage"));
   EXPECT_NE(sink.text().find("garbage suppressed=8\n"), std::string::npos);
   EXPECT_EQ(count_lines(sink.text()), 3u);
 }

@@ -62,12 +62,12 @@ class HttpClientTest : public EnvironmentTest {
     options.authority = address;
     response.reset();
     http = std::make_unique<HttpClient>(context);
-    http->send(options, std::move(request), [this](Result<HttpAnswer> got) { response = std::move(got); });
+    http->send(options, std::move(request), [this](Result<HttpResponse> got) { response = std::move(got); });
     EXPECT_FALSE(response) << "the callback ran within send()";
     context.restart();
   }
-  Result<HttpAnswer> fetch(const std::string& address,
-                           HttpRequest request = {.method = "GET", .target = "/"}) {
+  Result<HttpResponse> fetch(const std::string& address,
+                             HttpRequest request = {.method = "GET", .target = "/"}) {
     start(address, std::move(request));
     context.run();
     return response.value_or(fail(Errc::busy, "the callback did not run"));
@@ -95,7 +95,7 @@ class HttpClientTest : public EnvironmentTest {
                             .connect_timeout = kNever,
                             .total_timeout = kNever};
   std::unique_ptr<HttpClient> http;
-  std::optional<Result<HttpAnswer>> response;
+  std::optional<Result<HttpResponse>> response;
 };
 
 TEST_F(HttpClientTest, sends_the_target_unchanged_and_adds_no_default_headers) {
@@ -169,7 +169,7 @@ TEST_F(HttpClientTest, returns_a_redirect_and_an_encoded_body_as_they_are) {
   ScriptedServer server({.response = "HTTP/1.1 302 Found\r\nLocation: http://" + other.address() +
                                      "/\r\nContent-Type: a/b; c=d\r\nContent-Encoding: gzip\r\n"
                                      "Content-Length: 3\r\n\r\nraw"});
-  const HttpAnswer got = fetch(server.address()).value_or(HttpAnswer{});
+  const HttpResponse got = fetch(server.address()).value_or(HttpResponse{});
   http.reset();
   EXPECT_EQ(got.status, 302U);
   EXPECT_EQ(got.content_type, "a/b; c=d");
@@ -208,8 +208,8 @@ TEST_F(HttpClientTest, fails_if_the_response_is_incomplete_or_not_http) {
 
 TEST_F(HttpClientTest, reports_whether_the_server_may_have_seen_the_request) {
   const client::test::Port closed;
-  const auto refused = fetch(closed.address());
-  EXPECT_EQ(refused ? "" : refused.error().message, "Connection refused");
+  const auto rejected = fetch(closed.address());
+  EXPECT_EQ(rejected ? "" : rejected.error().message, "Connection refused");
   EXPECT_FALSE(http->connected());
   const auto invalid = fetch("user@" + closed.address());
   EXPECT_TRUE(!invalid && invalid.error().code == Errc::invalid_argument);

@@ -21,14 +21,14 @@ class HttpServerTest : public ::testing::Test {
  protected:
   void serve(HttpLimits limits = {}) {
     std::vector<HttpPage> pages;
-    pages.push_back({.path = "/hello", .meaning = "says hello", .make = [this]() -> HttpAnswer {
+    pages.push_back({.path = "/hello", .meaning = "says hello", .make = [this]() -> HttpResponse {
                        ++made;
                        return {.content_type = "text/plain", .body = "hello\n"};
                      }});
-    pages.push_back({.path = "/busy", .meaning = "is never there", .make = []() -> HttpAnswer {
+    pages.push_back({.path = "/busy", .meaning = "is never there", .make = []() -> HttpResponse {
                        return {.status = 503, .content_type = "application/json", .body = "{}\n"};
                      }});
-    pages.push_back({.path = "/large", .meaning = "is long", .make = []() -> HttpAnswer {
+    pages.push_back({.path = "/large", .meaning = "is long", .make = []() -> HttpResponse {
                        return {.content_type = "text/plain", .body = std::string(kLargeBytes, 'x')};
                      }});
     auto started = HttpServer::start({.host = "127.0.0.1", .port = 0, .limits = limits}, std::move(pages));
@@ -266,7 +266,7 @@ TEST_F(HttpServerTest, prepares_its_thread_before_anything_else) {
   std::atomic<bool> prepared{false};
   std::atomic<bool> prepared_first{false};
   std::vector<HttpPage> pages;
-  pages.push_back({.path = "/p", .meaning = "", .make = [&]() -> HttpAnswer {
+  pages.push_back({.path = "/p", .meaning = "", .make = [&]() -> HttpResponse {
                      prepared_first = prepared.load();
                      return {};
                    }});

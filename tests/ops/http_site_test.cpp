@@ -17,19 +17,19 @@ namespace {
 class EchoSite final : public HttpSite {
  public:
   void begin(boost::asio::io_context&) override {}
-  std::optional<HttpAnswer> refuse(const HttpRequest&) override { return std::nullopt; }
+  std::optional<HttpResponse> reject(const HttpRequest&) override { return std::nullopt; }
   bool streams(const HttpRequest& head) override { return head.target == "/parts"; }
   void serve(std::shared_ptr<HttpExchange> exchange) override {
     const HttpRequest& request = exchange->request();
     if (request.target == "/parts") return collect(exchange, "");
-    exchange->answer({.status = request.target == "/empty" ? 204U : 200U, .body = request.body});
+    exchange->respond({.status = request.target == "/empty" ? 204U : 200U, .body = request.body});
   }
 
  private:
   static void collect(const std::shared_ptr<HttpExchange>& exchange, std::string body) {
     exchange->receive([exchange, body = std::move(body)](const std::optional<std::string>& part) {
       if (part) return collect(exchange, body + *part);
-      exchange->answer({.body = body});
+      exchange->respond({.body = body});
     });
   }
 };

@@ -27,8 +27,8 @@ class TlsClient {
  public:
   explicit TlsClient(std::uint16_t port) : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
     (void)std::signal(SIGPIPE, SIG_IGN);
-    const timeval patience{.tv_sec = 30, .tv_usec = 0};
-    (void)::setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    const timeval time_limit{.tv_sec = 30, .tv_usec = 0};
+    (void)::setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &time_limit, sizeof time_limit);
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_port = htons(port);
@@ -59,7 +59,7 @@ class TlsClient {
     return text;
   }
   // One whole answer with a length, and nothing behind it.
-  std::string take_answer() {
+  std::string take_response() {
     std::string head;
     while (!head.ends_with("\r\n\r\n")) {
       const std::string next = take(1);
@@ -100,12 +100,12 @@ class TlsClient {
 class Teller final : public HttpSite {
  public:
   void begin(boost::asio::io_context&) override {}
-  std::optional<HttpAnswer> refuse(const HttpRequest&) override { return std::nullopt; }
+  std::optional<HttpResponse> reject(const HttpRequest&) override { return std::nullopt; }
   bool streams(const HttpRequest&) override { return false; }
   bool guards(std::string_view path) override { return path == "/guarded"; }
   void serve(std::shared_ptr<HttpExchange> exchange) override {
     if (exchange->request().target == "/guarded")
-      return exchange->answer({.content_type = "text/plain", .body = "by the site\n"});
+      return exchange->respond({.content_type = "text/plain", .body = "by the site\n"});
     if (exchange->request().target == "/stream") {
       return exchange->begin({.content_type = "text/event-stream", .body = {}},
                              [exchange](bool) { exchange->send("data: 1\n\n", [exchange](bool) {}); });
@@ -125,13 +125,13 @@ class HttpsTest : public ::testing::Test {
   void serve(HttpLimits limits = {}) {
     use_certificate("first");
     std::vector<HttpPage> pages;
-    pages.push_back({.path = "/hello", .meaning = "says hello", .make = []() -> HttpAnswer {
+    pages.push_back({.path = "/hello", .meaning = "says hello", .make = []() -> HttpResponse {
                        return {.content_type = "text/plain", .body = "hello\n"};
                      }});
-    pages.push_back({.path = "/long", .meaning = "is long", .make = []() -> HttpAnswer {
+    pages.push_back({.path = "/long", .meaning = "is long", .make = []() -> HttpResponse {
                        return {.content_type = "text/plain", .body = std::string(kLongPageBytes, 'x')};
                      }});
-    pages.push_back({.path = "/guarded", .meaning = "is not for all", .make = []() -> HttpAnswer {
+    pages.push_back({.path = "/guarded", .meaning = "is not for all", .make = []() -> HttpResponse {
                        return {.content_type = "text/plain", .body = "by the page\n"};
                      }});
     auto started =
@@ -155,9 +155,9 @@ TEST_F(HttpsTest, answers_one_request_after_the_other_of_any_length) {
   TlsClient client(server->port());
   for (int i = 0; i < 3; ++i) {
     client.ask("/hello");
-    EXPECT_TRUE(client.take_answer().ends_with("\r\n\r\nhello\n"));
+    EXPECT_TRUE(client.take_response().ends_with("\r\n\r\nhello\n"));
     client.ask("/long");
-    EXPECT_GT(client.take_answer().size(), kLongPageBytes);
+    EXPECT_GT(client.take_response().size(), kLongPageBytes);
   }
 }
 
@@ -165,7 +165,7 @@ TEST_F(HttpsTest, lets_the_site_answer_for_a_page_that_it_guards) {
   serve();
   TlsClient client(server->port());
   client.ask("/guarded");
-  EXPECT_TRUE(client.take_answer().ends_with("\r\n\r\nby the site\n"));
+  EXPECT_TRUE(client.take_response().ends_with("\r\n\r\nby the site\n"));
 }
 
 TEST_F(HttpsTest, tells_who_speaks_plainly_what_to_do) {
@@ -193,7 +193,7 @@ TEST_F(HttpsTest, shows_a_renewed_certificate_to_new_clients) {
   use_certificate("second");
   EXPECT_EQ(TlsClient(server->port()).name_of_server(), "second");
   old.ask("/hello");
-  EXPECT_TRUE(old.take_answer().ends_with("hello\n"));
+  EXPECT_TRUE(old.take_response().ends_with("hello\n"));
 }
 
 TEST_F(HttpsTest, a_stream_that_is_over_ends_with_the_word_that_nothing_is_missing) {
@@ -209,7 +209,7 @@ TEST_F(HttpsTest, knows_whether_a_client_has_taken_its_answer) {
   {
     TlsClient reads(server->port());
     reads.ask("/events");
-    EXPECT_TRUE(reads.take_answer().ends_with("events"));
+    EXPECT_TRUE(reads.take_response().ends_with("events"));
   }
   EXPECT_TRUE(site->taken[0].get_future().get());
   {

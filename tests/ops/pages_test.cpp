@@ -16,13 +16,13 @@ namespace {
 
 class PagesTest : public ::testing::Test {
  protected:
-  HttpAnswer get(std::string_view path) {
+  HttpResponse get(std::string_view path) {
     const auto pages = node_pages(
         registry,
         {.version = "1.2.3", .commit = "abc", .cluster_id = "x", .node = "3", .data_directory = "/"},
         [this] { return state; });
     const auto page = std::ranges::find(pages, path, &HttpPage::path);
-    return page == pages.end() ? HttpAnswer{.status = 404} : page->make();
+    return page == pages.end() ? HttpResponse{.status = 404} : page->make();
   }
   // -1 when there is no such series.
   static double value(const std::string& text, const std::string& series) {
@@ -36,7 +36,7 @@ class PagesTest : public ::testing::Test {
 
 TEST_F(PagesTest, metrics_hold_the_registry_the_process_and_the_build) {
   registry.scope({{"core", "0"}}).counter("c_total", "Things.").add(3);
-  const HttpAnswer answer = get("/metrics");
+  const HttpResponse answer = get("/metrics");
   EXPECT_EQ(answer.status, 200);
   EXPECT_EQ(answer.content_type, "text/plain; version=0.0.4; charset=utf-8");
   EXPECT_EQ(value(answer.body, "c_total{core=\"0\"}"), 3);

@@ -29,7 +29,7 @@ TEST(Allocation, a_link_that_is_up_does_not_allocate) {
   CountingHandler high_handler;
   Links low(env, {}, World::options(1), low_handler);
   Links high(env, {}, World::options(2), high_handler);
-  struct Door : HelloHandler {
+  struct Listener : HelloHandler {
     void on_hello(const Hello& hello, io::AcceptedSocket socket) override { links->accept(hello, socket); }
     Links* links = nullptr;
   } door;

@@ -34,14 +34,14 @@ Hello hello() {
           .version_max = 3,
           .from = NodeId(4),
           .to = NodeId(5),
-          .group = GroupId(6),
+          .group = RaftGroupId(6),
           .cluster_id = 0x1112131415161718,
           .incarnation = 0x2726252423222120,
           .nonce = nonce(40)};
 }
 
 Challenge challenge() {
-  return {.refusal = Refusal::none,
+  return {.rejection = Rejection::none,
           .version = 2,
           .version_min = 2,
           .version_max = 7,
@@ -70,7 +70,7 @@ TEST(Handshake, bytes_are_these) {
             "00000200020007001817161514131211404142434445464748494a4b4c4d4e4f505152535455565758595a5b5c5d5e5f"
             "808182838485868788898a8b8c8d8e8f909192939495969798999a9b9c9d9e9f0000000000000000");
   std::array<std::byte, kConfirmBytes> confirm_bytes;
-  encode(Confirm{.refusal = Refusal::secret, .proof = proof_bytes(128)}, confirm_bytes);
+  encode(Confirm{.rejection = Rejection::secret, .proof = proof_bytes(128)}, confirm_bytes);
   EXPECT_EQ(
       without_checksum(confirm_bytes),
       "4553434b........0300000000000000808182838485868788898a8b8c8d8e8f909192939495969798999a9b9c9d9e9f");
@@ -86,7 +86,7 @@ TEST(Handshake, what_is_decoded_is_what_was_encoded) {
   encode(answer, challenge_bytes);
   EXPECT_EQ(decode_challenge(challenge_bytes), answer);
   std::array<std::byte, kConfirmBytes> confirm_bytes;
-  const Confirm confirm{.refusal = Refusal::none,
+  const Confirm confirm{.rejection = Rejection::none,
                         .proof = proof_bytes(9),
                         .about = {.groups = 3, .payload_blocks_max = 0xfffe}};
   encode(confirm, confirm_bytes);
@@ -154,7 +154,7 @@ TEST(Handshake, a_proof_fits_one_secret_role_and_conversation_only) {
   };
   with_hello([](Hello& h) { h.from = NodeId(9); });
   with_hello([](Hello& h) { h.to = NodeId(9); });
-  with_hello([](Hello& h) { h.group = GroupId(9); });
+  with_hello([](Hello& h) { h.group = RaftGroupId(9); });
   with_hello([](Hello& h) { h.cluster_id = 9; });
   with_hello([](Hello& h) { h.version_max = 9; });
   with_hello([](Hello& h) { h.incarnation = 9; });
@@ -192,9 +192,9 @@ TEST(Handshake, nonces_differ) {
 
 TEST(Handshake, every_refusal_names_cause_and_fix) {
   std::set<std::string_view> causes;
-  for (std::uint16_t code = 0; code <= static_cast<std::uint16_t>(Refusal::busy); ++code) {
-    EXPECT_TRUE(causes.insert(cause(static_cast<Refusal>(code))).second);
-    EXPECT_FALSE(fix(static_cast<Refusal>(code)).empty());
+  for (std::uint16_t code = 0; code <= static_cast<std::uint16_t>(Rejection::busy); ++code) {
+    EXPECT_TRUE(causes.insert(cause(static_cast<Rejection>(code))).second);
+    EXPECT_FALSE(fix(static_cast<Rejection>(code)).empty());
   }
 }
 

@@ -8,7 +8,7 @@
 
 namespace esc::peer::test {
 
-inline constexpr Route kRoute{.from = NodeId(1), .to = NodeId(2), .group = GroupId(3)};
+inline constexpr Route kRoute{.from = NodeId(1), .to = NodeId(2), .group = RaftGroupId(3)};
 
 inline raft::Message message(raft::Payload payload, std::uint64_t term = 7) {
   return {.from = kRoute.from, .to = kRoute.to, .term = Term(term), .payload = payload};

@@ -10,7 +10,7 @@
 namespace esc::peer::test {
 namespace {
 
-struct Refused : testing::Test {
+struct Rejected : testing::Test {
   // Both sides say why, and neither link comes up.
   void expect_refused(const LinkOptions& low_options, const LinkOptions& high_options,
                       const std::string& cause, const std::string& fix) {
@@ -41,7 +41,7 @@ struct Refused : testing::Test {
 };
 
 // Told at the second time: the acceptor may have two, and does not know which one its peer knows.
-TEST_F(Refused, a_wrong_secret) {
+TEST_F(Rejected, a_wrong_secret) {
   LinkOptions other = World::options(2);
   other.secret = "sesamf";
   Node& low = world.add(1);
@@ -56,7 +56,7 @@ TEST_F(Refused, a_wrong_secret) {
 }
 
 // Node by node: first all take both, then all forget the old one. Whoever dials.
-TEST_F(Refused, nobody_while_the_secret_is_changed) {
+TEST_F(Rejected, nobody_while_the_secret_is_changed) {
   struct Secrets {
     std::string secret;
     std::string previous;
@@ -78,13 +78,13 @@ TEST_F(Refused, nobody_while_the_secret_is_changed) {
   }
 }
 
-TEST_F(Refused, a_wrong_cluster) {
+TEST_F(Rejected, a_wrong_cluster) {
   LinkOptions other = World::options(2);
   other.cluster_id = 0xc2;
   expect_refused(World::options(1), other, "different clusters", "cluster.id");
 }
 
-TEST_F(Refused, no_common_version) {
+TEST_F(Rejected, no_common_version) {
   LinkOptions other = World::options(2);
   other.version_min = 2;
   other.version_max = 3;
@@ -93,9 +93,9 @@ TEST_F(Refused, no_common_version) {
   EXPECT_EQ(lines_with({"node2", "supports protocol versions 1 to 1"}), 1u);
 }
 
-TEST_F(Refused, a_wrong_group) {
+TEST_F(Rejected, a_wrong_group) {
   LinkOptions other = World::options(2);
-  other.group = GroupId(4);
+  other.group = RaftGroupId(4);
   expect_refused(World::options(1), other, "has not opened this Raft group", "restart that node");
 }
 
@@ -107,7 +107,7 @@ LinkOptions with_groups(std::uint32_t self, std::uint16_t groups, bool settled) 
   return options;
 }
 
-TEST_F(Refused, another_number_of_groups) {
+TEST_F(Rejected, another_number_of_groups) {
   expect_refused(with_groups(1, 3, false), with_groups(2, 4, false),
                  "different initial numbers of Raft groups", "remove raft_groups");
   EXPECT_EQ(lines_with({"node1", "peer's cluster was bootstrapped with 4, this node's cluster with 3"}), 1u);
@@ -115,7 +115,7 @@ TEST_F(Refused, another_number_of_groups) {
 }
 
 // Whichever of the two dials. Only who cannot adapt complains.
-TEST_F(Refused, who_is_new_hears_how_many_groups_the_cluster_has) {
+TEST_F(Rejected, who_is_new_hears_how_many_groups_the_cluster_has) {
   for (const auto& [new_one_dials, adapts] :
        {std::pair(false, true), std::pair(true, true), std::pair(false, false), std::pair(true, false)}) {
     World both;
@@ -133,13 +133,13 @@ TEST_F(Refused, who_is_new_hears_how_many_groups_the_cluster_has) {
   }
 }
 
-TEST_F(Refused, nobody_for_a_number_of_groups_that_a_release_does_not_say) {
+TEST_F(Rejected, nobody_for_a_number_of_groups_that_a_release_does_not_say) {
   Node& low = world.add(with_groups(1, 3, true));
   Node& high = world.add(2);  // speaks version 1
   EXPECT_TRUE(world.connect(low, high));
 }
 
-TEST_F(Refused, another_node_at_the_address) {
+TEST_F(Rejected, another_node_at_the_address) {
   Node& low = world.add(1);
   Node& high = world.add(3);
   low.links->set_peer({.node = NodeId(2), .host = "127.0.0.1", .port = high.port});
@@ -148,24 +148,24 @@ TEST_F(Refused, another_node_at_the_address) {
   EXPECT_EQ(lines_with({"node1", "another node was expected", "peer addresses"}), 1u);
 }
 
-TEST_F(Refused, a_stranger_and_a_higher_node) {
+TEST_F(Rejected, a_stranger_and_a_higher_node) {
   Node& high = world.add(2);
-  RawDialler stranger(world, high);
-  ASSERT_TRUE(stranger.say_hello());
-  const auto answer = stranger.hear_challenge();
+  RawDialler unrecognized(world, high);
+  ASSERT_TRUE(unrecognized.say_hello());
+  const auto answer = unrecognized.hear_challenge();
   ASSERT_TRUE(answer);
-  EXPECT_EQ(answer->refusal, Refusal::unknown_node);
+  EXPECT_EQ(answer->rejection, Rejection::unknown_node);
   EXPECT_EQ(answer->proof, Proof{}) << "nothing for guessing the secret from";
   RawDialler higher(world, high);
   higher.hello.from = NodeId(7);
   ASSERT_TRUE(higher.say_hello());
   const auto second = higher.hear_challenge();
   ASSERT_TRUE(second);
-  EXPECT_EQ(second->refusal, Refusal::direction);
+  EXPECT_EQ(second->rejection, Rejection::direction);
   EXPECT_EQ(lines_with({" ERROR "}), 0u) << "it may be on its way into the cluster: " << world.log();
 }
 
-TEST_F(Refused, a_node_with_the_same_id_is_an_error_that_names_it) {
+TEST_F(Rejected, a_node_with_the_same_id_is_an_error_that_names_it) {
   Node& low = world.add(1);
   RawDialler twin(world, low);
   twin.hello.from = NodeId(1);
@@ -175,7 +175,7 @@ TEST_F(Refused, a_node_with_the_same_id_is_an_error_that_names_it) {
   EXPECT_EQ(lines_with({" ERROR ", "give every node a unique node.id"}), 1u) << world.log();
 }
 
-TEST_F(Refused, a_removed_node_that_dials_hears_so) {
+TEST_F(Rejected, a_removed_node_that_dials_hears_so) {
   Node& low = world.add(1);
   Node& high = world.add(2);
   low.links->set_peer({.node = NodeId(2), .host = "127.0.0.1", .port = high.port});
@@ -186,7 +186,7 @@ TEST_F(Refused, a_removed_node_that_dials_hears_so) {
   EXPECT_TRUE(low.handler.events.empty());
 }
 
-TEST_F(Refused, a_removed_node_that_nobody_dials_asks_and_hears_so) {
+TEST_F(Rejected, a_removed_node_that_nobody_dials_asks_and_hears_so) {
   LinkOptions options = World::options(2);
   options.ask_after = 50 * kMillisecond;
   Node& low = world.add(1);
@@ -198,7 +198,7 @@ TEST_F(Refused, a_removed_node_that_nobody_dials_asks_and_hears_so) {
 }
 
 // The lower node would dial, but gave up for a while.
-TEST_F(Refused, a_node_that_asks_without_having_been_removed_is_dialled_and_nobody_complains) {
+TEST_F(Rejected, a_node_that_asks_without_having_been_removed_is_dialled_and_nobody_complains) {
   LinkOptions slow = World::options(1);
   slow.retry_min = slow.retry_max = 20 * kSecond;
   LinkOptions asking = World::options(2);
@@ -212,7 +212,7 @@ TEST_F(Refused, a_node_that_asks_without_having_been_removed_is_dialled_and_nobo
 }
 
 // Something was sent on the link, and it lives.
-TEST_F(Refused, a_node_that_asks_although_it_is_linked_is_a_second_one_with_its_id) {
+TEST_F(Rejected, a_node_that_asks_although_it_is_linked_is_a_second_one_with_its_id) {
   LinkOptions options = World::options(1);
   options.silence_timeout_ms = 20;
   Node& low = world.add(options);
@@ -223,7 +223,7 @@ TEST_F(Refused, a_node_that_asks_although_it_is_linked_is_a_second_one_with_its_
     asking.hello.from = NodeId(2);
     if (!asking.say_hello()) return false;
     const auto answer = asking.hear_challenge();
-    return answer && answer->refusal == Refusal::direction &&
+    return answer && answer->rejection == Rejection::direction &&
            lines_with({"two_nodes_with_one_id", "peer=2"}) == 1;
   })) << world.log();
   EXPECT_EQ(low.handler.events, std::vector<std::string>{"up 2"});
@@ -233,7 +233,7 @@ TEST_F(Refused, a_node_that_asks_although_it_is_linked_is_a_second_one_with_its_
 }
 
 // Nobody has told node 1 yet.
-TEST_F(Refused, nobody_who_has_moved_and_dials_itself) {
+TEST_F(Rejected, nobody_who_has_moved_and_dials_itself) {
   LinkOptions moved = World::options(2);
   moved.ask_after = 50 * kMillisecond;
   moved.ask_every = 50 * kMillisecond;
@@ -255,7 +255,7 @@ TEST_F(Refused, nobody_who_has_moved_and_dials_itself) {
 }
 
 // Another node lives at the address that the cluster remembers.
-TEST_F(Refused, nobody_who_is_where_the_configuration_says) {
+TEST_F(Rejected, nobody_who_is_where_the_configuration_says) {
   LinkOptions patient = World::options(2);
   patient.ask_after = 60 * kSecond;
   Node& low = world.add(1);
@@ -269,7 +269,7 @@ TEST_F(Refused, nobody_who_is_where_the_configuration_says) {
 }
 
 // A node with id 2 whose peer 1 is played by hand.
-struct Distrust : Refused {
+struct Distrust : Rejected {
   Distrust() : high(world.add(2)) {
     high.links->set_peer({.node = NodeId(1), .host = "127.0.0.1", .port = 1});
   }
@@ -330,7 +330,7 @@ TEST_F(Distrust, a_hello_in_two_halves_is_a_hello) {
   ASSERT_TRUE(dialler.write(ByteView(hello).subspan(20)));
   const auto challenge = dialler.hear_challenge();
   ASSERT_TRUE(challenge);
-  EXPECT_EQ(challenge->refusal, Refusal::none);
+  EXPECT_EQ(challenge->rejection, Rejection::none);
 }
 
 TEST_F(Distrust, nothing_is_believed_before_the_confirmation) {
@@ -439,7 +439,7 @@ TEST_F(Distrust, a_link_that_talks_nonsense_is_closed_with_the_reason) {
   expect_closed(
       [&](const RawDialler& d) {
         Route route = d.route();
-        route.group = GroupId(9);
+        route.group = RaftGroupId(9);
         return encoded(beat, {}, route);
       },
       "wrong sender, receiver or Raft group");
@@ -516,7 +516,7 @@ TEST_F(Distrust, of_two_nodes_with_one_id_the_first_keeps_its_link_and_a_log_nam
   ASSERT_TRUE(again.say_hello());
   const auto answer = again.hear_challenge();
   ASSERT_TRUE(answer);
-  EXPECT_EQ(answer->refusal, Refusal::direction) << "as release 0.1.0 knows it";
+  EXPECT_EQ(answer->rejection, Rejection::direction) << "as release 0.1.0 knows it";
   EXPECT_EQ(node.handler.events, std::vector<std::string>{"up 1"});
 }
 

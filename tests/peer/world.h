@@ -99,7 +99,7 @@ struct World {
     return {.cluster_id = 0xc1,
             .cluster_name = "test",
             .self = NodeId(self),
-            .group = GroupId(3),
+            .group = RaftGroupId(3),
             .secret = "sesame"};
   }
   Node& add(LinkOptions link_options) {
@@ -123,9 +123,9 @@ struct World {
   }
   bool run_until(const std::function<bool()>& condition, Nanos limit = 10 * kSecond) {
     loop->poll(0);
-    io::test::Patience patience(*loop, limit);
+    io::test::Patience time_limit(*loop, limit);
     while (!condition()) {
-      if (patience.ended()) return false;
+      if (time_limit.ended()) return false;
       turn();
     }
     return true;
@@ -211,7 +211,7 @@ struct RawDialler {
   bool handshake() {
     if (!say_hello()) return false;
     const auto challenge = hear_challenge();
-    return challenge && challenge->refusal == Refusal::none && write(confirmation(*challenge));
+    return challenge && challenge->rejection == Rejection::none && write(confirmation(*challenge));
   }
   bool connect() {
     const std::size_t ups = acceptor.handler.count("up 1");

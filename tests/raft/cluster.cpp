@@ -99,7 +99,7 @@ void Cluster::start(Node& node) {
   config.seed = options_.seed * 1000003 + node.id.value() * 101 + ++node.incarnation;
   config.timeouts = options_.timeouts;
   config.limits = options_.limits;
-  config.plant = options_.plant;
+  config.injected_bug = options_.injected_bug;
   node.core = std::make_unique<Core>(config, restored);
   call(node, [this](Core& core, Effects& effects) { core.tick(now_, effects); });
 }
@@ -139,11 +139,11 @@ void Cluster::call(Node& n, const std::function<void(Core&, Effects&)>& input,
                    const std::vector<Entry>* received) {
   effects_->clear();
   input(*n.core, *effects_);
-  carry_out(n, received);
+  apply_change(n, received);
   while (effects_->more) {
     effects_->clear();
     n.core->tick(now_, *effects_);
-    carry_out(n, nullptr);
+    apply_change(n, nullptr);
   }
   if (options_.instant_disk) finish_writes(n.id);
 }
@@ -317,7 +317,7 @@ void Cluster::collect_writes(Node& n, const std::vector<Entry>* received) {
   n.writes.push_back(std::move(write));
 }
 
-void Cluster::carry_out(Node& n, const std::vector<Entry>* received) {
+void Cluster::apply_change(Node& n, const std::vector<Entry>* received) {
   if (observer) observer(n, *effects_);
   const Effects& effects = *effects_;
   collect_writes(n, received);
@@ -377,7 +377,7 @@ void Cluster::check_commit(Node& n, Index commit) {
 }
 
 void Cluster::check_reads(Node& n) {
-  for (const ReadAnswer& answer : effects_->reads) {
+  for (const ReadResult& answer : effects_->reads) {
     const auto asked = n.reads.find(answer.request);
     if (asked == n.reads.end()) return fail("a read was answered twice");
     if (answer.code == Errc::ok && answer.index < asked->second)

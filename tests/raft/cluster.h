@@ -83,7 +83,7 @@ class Cluster {
     std::uint64_t seed = 1;
     Timeouts timeouts = {};
     Limits limits = {};
-    Plant plant = Plant::none;
+    InjectedBug injected_bug = InjectedBug::none;
     bool instant_disk = false;  // writes are durable as soon as they are given out
   };
   explicit Cluster(const Options& options);
@@ -139,7 +139,7 @@ class Cluster {
   void start(Node& node);
   void call(Node& node, const std::function<void(Core&, Effects&)>& input,
             const std::vector<Entry>* received = nullptr);
-  void carry_out(Node& node, const std::vector<Entry>* received);
+  void apply_change(Node& node, const std::vector<Entry>* received);
   void collect_writes(Node& node, const std::vector<Entry>* received);
   void check_commit(Node& node, Index commit);
   void check_leadership(Node& node, const LeadershipChange& change);

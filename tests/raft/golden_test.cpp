@@ -236,7 +236,7 @@ class Script {
     }
     for (const Message& message : effects.messages) who() << "send " << describe(message) << '\n';
     if (effects.commit) who() << "commit " << effects.commit->value() << '\n';
-    for (const ReadAnswer& read : effects.reads) {
+    for (const ReadResult& read : effects.reads) {
       who() << "read " << read.request << ' ' << esc::to_string(read.code) << " at " << read.index.value()
             << '\n';
     }

@@ -20,7 +20,8 @@ struct Outcome {
 
 class Chaos {
  public:
-  explicit Chaos(std::uint64_t seed, Plant plant) : prng_(seed), cluster_(options(seed, plant, prng_)) {
+  explicit Chaos(std::uint64_t seed, InjectedBug injected_bug)
+      : prng_(seed), cluster_(options(seed, injected_bug, prng_)) {
     cluster_.record_late_marks = true;
     // Swarm: each run leaves out some kinds of faults altogether, so that the others get room.
     loss_ = prng_.chance(1, 2) ? prng_.below(20) : 0;
@@ -49,10 +50,10 @@ class Chaos {
   }
 
  private:
-  static Cluster::Options options(std::uint64_t seed, Plant plant, Prng& prng) {
+  static Cluster::Options options(std::uint64_t seed, InjectedBug injected_bug, Prng& prng) {
     Cluster::Options options;
     options.seed = seed;
-    options.plant = plant;
+    options.injected_bug = injected_bug;
     if (prng.chance(1, 3)) options.voters = {1, 2, 3, 4, 5};
     if (prng.chance(1, 8)) options.voters = {1, 2};
     options.limits.inflight_messages_max = static_cast<std::uint32_t>(1 + prng.below(8));
@@ -248,8 +249,8 @@ class Chaos {
   std::string liveness_;
 };
 
-Outcome run_seed(std::uint64_t seed, Plant plant = Plant::none) {
-  return Chaos(seed, plant).run(4000);
+Outcome run_seed(std::uint64_t seed, InjectedBug injected_bug = InjectedBug::none) {
+  return Chaos(seed, injected_bug).run(4000);
 }
 
 std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
@@ -280,14 +281,14 @@ TEST(RandomCluster, equal_seeds_give_equal_runs) {
 }
 
 // A planted bug must be found, by a checker or by an assertion of the core itself.
-class PlantedBug : public ::testing::TestWithParam<std::pair<Plant, const char*>> {};
+class PlantedBug : public ::testing::TestWithParam<std::pair<InjectedBug, const char*>> {};
 
 constexpr int kFound = 42;
 constexpr std::uint64_t kHuntSeedsMax = 4000;
 
-[[noreturn]] void hunt(Plant plant) {
+[[noreturn]] void hunt(InjectedBug injected_bug) {
   for (std::uint64_t seed = 1; seed <= kHuntSeedsMax; ++seed) {
-    if (!run_seed(seed, plant).failure.empty()) std::_Exit(kFound);
+    if (!run_seed(seed, injected_bug).failure.empty()) std::_Exit(kFound);
   }
   std::_Exit(0);
 }
@@ -301,14 +302,15 @@ TEST_P(PlantedBug, is_found) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Raft, PlantedBug,
-                         ::testing::Values(std::pair(Plant::vote_before_durable, "vote_before_durable"),
-                                           std::pair(Plant::ack_before_durable, "ack_before_durable"),
-                                           std::pair(Plant::stale_mark_counted, "stale_mark_counted"),
-                                           std::pair(Plant::old_term_commit, "old_term_commit"),
-                                           std::pair(Plant::conflict_off_by_one, "conflict_off_by_one"),
-                                           std::pair(Plant::vote_without_log_check, "vote_without_log_check"),
-                                           std::pair(Plant::prefix_unchecked, "prefix_unchecked")),
-                         [](const auto& plant) { return std::string(plant.param.second); });
+                         ::testing::Values(std::pair(InjectedBug::vote_before_durable, "vote_before_durable"),
+                                           std::pair(InjectedBug::ack_before_durable, "ack_before_durable"),
+                                           std::pair(InjectedBug::stale_mark_counted, "stale_mark_counted"),
+                                           std::pair(InjectedBug::old_term_commit, "old_term_commit"),
+                                           std::pair(InjectedBug::conflict_off_by_one, "conflict_off_by_one"),
+                                           std::pair(InjectedBug::vote_without_log_check,
+                                                     "vote_without_log_check"),
+                                           std::pair(InjectedBug::prefix_unchecked, "prefix_unchecked")),
+                         [](const auto& injected_bug) { return std::string(injected_bug.param.second); });
 
 }  // namespace
 }  // namespace esc::raft::testing

@@ -16,7 +16,7 @@ Topic topic(std::uint8_t n, const std::string& name, std::uint32_t first_partiti
   made.id = topic_id(n);
   made.name = name;
   for (std::uint32_t i = 0; i < count; ++i)
-    made.partitions.push_back({PartitionId(first_partition + i), GroupId(i % 2)});
+    made.partitions.push_back({PartitionId(first_partition + i), RaftGroupId(i % 2)});
   made.overrides = {{"retention.ms", "1000"}};
   return made;
 }
@@ -64,7 +64,7 @@ TEST(Catalog, a_saved_catalog_loads_to_the_same_state) {
   Catalog catalog;
   catalog.apply(Index(1), create_command(topic(1, "orders", 1, 3)));
   catalog.apply(Index(2), create_command(topic(2, "bids", 4, 2)));
-  catalog.apply(Index(3), encode(AddPartitions{topic_id(2), {{PartitionId(6), GroupId(0)}}}));
+  catalog.apply(Index(3), encode(AddPartitions{topic_id(2), {{PartitionId(6), RaftGroupId(0)}}}));
   std::vector<std::byte> state;
   catalog.save(state);
   Catalog loaded;
@@ -168,36 +168,37 @@ TEST(Catalog, who_shall_lead_is_as_chosen_last_and_comes_back_from_a_checkpoint)
   catalog.apply(Index(1), create_command(topic(1, "orders", 1, 3)));
   std::vector<std::byte> without;
   catalog.save(without);
-  const std::vector<LeaderOrder> orders = {{.group = GroupId(0), .nodes = {NodeId(2), NodeId(3), NodeId(1)}},
-                                           {.group = GroupId(2), .nodes = {NodeId(3), NodeId(1), NodeId(2)}}};
+  const std::vector<LeaderPreference> orders = {
+      {.group = RaftGroupId(0), .nodes = {NodeId(2), NodeId(3), NodeId(1)}},
+      {.group = RaftGroupId(2), .nodes = {NodeId(3), NodeId(1), NodeId(2)}}};
   Index index(1);
   for (const std::size_t chosen : {1, 0, 0}) {
-    const CatalogChange change = catalog.apply(++index, encode(SetLeaderOrder{orders[chosen]}));
-    EXPECT_TRUE(change.leader_orders);
+    const CatalogChange change = catalog.apply(++index, encode(SetLeaderPreference{orders[chosen]}));
+    EXPECT_TRUE(change.leader_preferences);
     EXPECT_FALSE(change.unknown);
   }
-  EXPECT_EQ(catalog.leader_orders(), orders);
+  EXPECT_EQ(catalog.leader_preferences(), orders);
   std::vector<std::byte> state;
   catalog.save(state);
   Catalog loaded;
   ASSERT_TRUE(loaded.load(state).has_value());
-  EXPECT_EQ(loaded.leader_orders(), orders);
+  EXPECT_EQ(loaded.leader_preferences(), orders);
   EXPECT_EQ(loaded.nodes(), NodeList{});
   EXPECT_NE(loaded.find("orders"), nullptr);
   for (std::size_t bytes = 0; bytes < state.size(); ++bytes)
     EXPECT_FALSE(loaded.load(ByteView(state).first(bytes)).has_value()) << bytes;
   ASSERT_TRUE(loaded.load(without).has_value());
-  EXPECT_TRUE(loaded.leader_orders().empty());
+  EXPECT_TRUE(loaded.leader_preferences().empty());
 }
 
 TEST(Catalog, the_number_of_groups_comes_back_from_a_checkpoint) {
   Catalog catalog;
   catalog.apply(Index(1), create_command(topic(1, "orders", 1, 3)));
-  EXPECT_EQ(catalog.groups(), GroupCount());
+  EXPECT_EQ(catalog.groups(), RaftGroupCount());
   std::vector<std::byte> without;
   catalog.save(without);
-  EXPECT_FALSE(catalog.apply(Index(2), encode(SetGroupCount{{.groups = 5, .later = 2}})).unknown);
-  EXPECT_EQ(catalog.groups(), (GroupCount{.groups = 5, .later = 2}));
+  EXPECT_FALSE(catalog.apply(Index(2), encode(SetRaftGroupCount{{.groups = 5, .later = 2}})).unknown);
+  EXPECT_EQ(catalog.groups(), (RaftGroupCount{.groups = 5, .later = 2}));
   std::vector<std::byte> state;
   catalog.save(state);
   Catalog loaded;
@@ -207,7 +208,7 @@ TEST(Catalog, the_number_of_groups_comes_back_from_a_checkpoint) {
   for (std::size_t bytes = 0; bytes < state.size(); ++bytes)
     EXPECT_FALSE(loaded.load(ByteView(state).first(bytes)).has_value()) << bytes;
   ASSERT_TRUE(loaded.load(without).has_value());
-  EXPECT_EQ(loaded.groups(), GroupCount());
+  EXPECT_EQ(loaded.groups(), RaftGroupCount());
 }
 
 TEST(Catalog, users_are_as_set_last_and_come_back_from_a_checkpoint) {
@@ -250,7 +251,7 @@ TEST(Catalog, users_are_as_set_last_and_come_back_from_a_checkpoint) {
   EXPECT_TRUE(loaded.users().empty());
 }
 
-auth::Rule rule(std::string principal, std::string topic) {
+auth::Acl rule(std::string principal, std::string topic) {
   return {.type = auth::ResourceType::topic,
           .pattern = auth::PatternType::literal,
           .resource = std::move(topic),
@@ -264,9 +265,9 @@ TEST(Catalog, rules_change_together_and_come_back_from_a_checkpoint) {
   Catalog catalog;
   std::vector<std::byte> without;
   catalog.save(without);
-  const auth::Rule old_name = rule("User:a", "old");
-  const auth::Rule new_name = rule("User:a", "new");
-  auto changed = [&, index = Index(0)](const ChangeRules& command) mutable {
+  const auth::Acl old_name = rule("User:a", "old");
+  const auth::Acl new_name = rule("User:a", "new");
+  auto changed = [&, index = Index(0)](const ChangeAcls& command) mutable {
     return catalog.apply(++index, encode(command)).principals;
   };
   using Principals = std::set<std::string, std::less<>>;
@@ -274,14 +275,14 @@ TEST(Catalog, rules_change_together_and_come_back_from_a_checkpoint) {
   EXPECT_EQ(changed({{new_name}, {old_name}}), Principals()) << "one is gone already, the other is there";
   EXPECT_EQ(changed({{old_name}, {new_name}}), Principals{"User:a"});
   EXPECT_EQ(catalog.rules_of("User:a"), std::set{new_name});
-  EXPECT_EQ(catalog.rule_count(), 2u);
+  EXPECT_EQ(catalog.acl_count(), 2u);
   EXPECT_TRUE(catalog.rules_of("User:c").empty());
   std::vector<std::byte> state;
   catalog.save(state);
   Catalog loaded;
   ASSERT_TRUE(loaded.load(state).has_value());
   EXPECT_EQ(loaded.rules(), catalog.rules());
-  EXPECT_EQ(loaded.rule_count(), 2u);
+  EXPECT_EQ(loaded.acl_count(), 2u);
   for (std::size_t bytes = 0; bytes < state.size(); ++bytes)
     EXPECT_FALSE(Catalog().load(ByteView(state).first(bytes)).has_value()) << bytes;
   EXPECT_EQ(changed({{new_name, rule("User:b", "old")}, {}}).size(), 2u);
@@ -352,19 +353,20 @@ TEST(Catalog, quotas_come_and_go_and_come_back_from_a_checkpoint) {
 
 TEST(Catalog, the_highest_group_with_a_partition_is_known) {
   Catalog catalog;
-  EXPECT_EQ(catalog.groups_used(), GroupId(0));
+  EXPECT_EQ(catalog.groups_used(), RaftGroupId(0));
   Topic orders = topic(1, "orders", 1, 1);
-  orders.partitions = {{PartitionId(1), GroupId(1)}};
+  orders.partitions = {{PartitionId(1), RaftGroupId(1)}};
   catalog.apply(Index(1), create_command(orders));
-  EXPECT_EQ(catalog.groups_used(), GroupId(2));
-  catalog.apply(Index(2), encode(AddPartitions{
-                              orders.id, {{PartitionId(2), GroupId(4)}, {PartitionId(3), GroupId(0)}}}));
-  EXPECT_EQ(catalog.groups_used(), GroupId(5));
+  EXPECT_EQ(catalog.groups_used(), RaftGroupId(2));
+  catalog.apply(
+      Index(2),
+      encode(AddPartitions{orders.id, {{PartitionId(2), RaftGroupId(4)}, {PartitionId(3), RaftGroupId(0)}}}));
+  EXPECT_EQ(catalog.groups_used(), RaftGroupId(5));
   std::vector<std::byte> state;
   catalog.save(state);
   Catalog loaded;
   ASSERT_TRUE(loaded.load(state).has_value());
-  EXPECT_EQ(loaded.groups_used(), GroupId(5));
+  EXPECT_EQ(loaded.groups_used(), RaftGroupId(5));
 }
 
 // Little-endian numbers of so many bytes, and texts with their lengths: docs/formats/catalog.md.
@@ -397,16 +399,16 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
       {CreateTopic{topic(1, "t", 7, 2)},
        CatalogBytes()(1, 1).id(1)("t")(4, 2)(4, 7)(4, 0)(4, 8)(4, 1)(4, 1)("retention.ms")("1000")},
       {DeleteTopic{topic_id(1)}, CatalogBytes()(1, 2).id(1)},
-      {AddPartitions{topic_id(1), {{PartitionId(9), GroupId(2)}}},
+      {AddPartitions{topic_id(1), {{PartitionId(9), RaftGroupId(2)}}},
        CatalogBytes()(1, 3).id(1)(4, 1)(4, 9)(4, 2)},
       {SetOverrides{topic_id(1), settings}, CatalogBytes()(1, 4).id(1)(4, 1)("k")("v")},
       {SetNodes{nodes},
        CatalogBytes()(1, 5)(4, 1)(4, 4)("h")(2, 9092)("::1")(2, 9192)("r")(1, 1)(4, 1)(4, 2)},
-      {SetLeaderOrder{{.group = GroupId(2), .nodes = {NodeId(3), NodeId(1)}}},
+      {SetLeaderPreference{{.group = RaftGroupId(2), .nodes = {NodeId(3), NodeId(1)}}},
        CatalogBytes()(1, 6)(4, 2)(4, 2)(4, 3)(4, 1)},
       {SetSettings{{.type = SettingsOwner::kGroup, .name = "g"}, settings},
        CatalogBytes()(1, 7)(1, 32)("g")(4, 1)("k")("v")},
-      {SetGroupCount{{.groups = 5, .later = 2}}, CatalogBytes()(1, 8)(4, 5)(4, 2)},
+      {SetRaftGroupCount{{.groups = 5, .later = 2}}, CatalogBytes()(1, 8)(4, 5)(4, 2)},
       {SetUser{{.name = "u",
                 .administrator = true,
                 .credentials = {{.hash = auth::Hash::sha_256,
@@ -423,7 +425,7 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
        CatalogBytes()(1, 9)("u")(1, 1)(1, 0)(4, 1)(1, 1)(4, 4096)("s")("k")("v")(4, 1)(1, 2)(
            4, 4097)("t")("o")("w")(8, 7)},
       {DeleteUser{"u"}, CatalogBytes()(1, 10)("u")},
-      {ChangeRules{.removed = {rule("User:u", "t")}, .added = {}},
+      {ChangeAcls{.removed = {rule("User:u", "t")}, .added = {}},
        CatalogBytes()(1, 11)(4, 1)(1, 2)(1, 3)("t")("User:u")("*")(1, 3)(1, 3)(4, 0)},
       {SetQuota{{.named = QuotaEntity::kUser | QuotaEntity::kClient, .user = "u"}, {{"k", 1.0}}},
        CatalogBytes()(1, 12)(1, 3)("u")("")("")(4, 1)("k")(8, 0x3ff0'0000'0000'0000)},

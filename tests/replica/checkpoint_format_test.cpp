@@ -12,7 +12,7 @@ namespace {
 
 Checkpoint example() {
   Checkpoint checkpoint;
-  checkpoint.group = GroupId(3);
+  checkpoint.group = RaftGroupId(3);
   checkpoint.through = Index(77);
   checkpoint.through_term = Term(4);
   checkpoint.configuration.voters.push_back(NodeId(1));
@@ -64,14 +64,14 @@ TEST(CheckpointFormat, reads_back_what_was_written) {
 
 TEST(CheckpointFormat, of_level_1_it_is_one_that_release_0_1_0_reads) {
   EXPECT_EQ(load_le<std::uint32_t>(encoded().data() + 8), 5u);
-  const auto decoded = decode_checkpoint(encoded(), "x", Level(1));
+  const auto decoded = decode_checkpoint(encoded(), "x", FeatureLevel(1));
   ASSERT_TRUE(decoded.has_value()) << decoded.error().message;
-  EXPECT_EQ(decoded->level, Level(1));
+  EXPECT_EQ(decoded->level, FeatureLevel(1));
 }
 
 TEST(CheckpointFormat, of_a_later_level_it_is_refused_with_the_fix) {
   Checkpoint checkpoint = example();
-  checkpoint.level = Level(3);
+  checkpoint.level = FeatureLevel(3);
   checkpoint.upgraded_ms = 1'800'000'000'000;
   checkpoint.log_ms = 1'900'000'000'000;
   checkpoint.partitions[0].state.segments[1].appended_ms = 1'800'000'000'001;
@@ -79,15 +79,15 @@ TEST(CheckpointFormat, of_a_later_level_it_is_refused_with_the_fix) {
   encode_checkpoint(checkpoint, bytes);
   const auto decoded = decode_checkpoint(bytes, "x");
   ASSERT_TRUE(decoded.has_value()) << decoded.error().message;
-  EXPECT_EQ(decoded->level, Level(3));
+  EXPECT_EQ(decoded->level, FeatureLevel(3));
   EXPECT_EQ(decoded->upgraded_ms, 1'800'000'000'000);
   EXPECT_EQ(decoded->log_ms, 1'900'000'000'000);
   EXPECT_EQ(decoded->partitions[0].state.segments[1].appended_ms, 1'800'000'000'001);
   EXPECT_EQ(decoded->partitions.size(), 1u);
-  const auto refused = decode_checkpoint(bytes, "x", Level(1));
-  ASSERT_FALSE(refused.has_value());
-  EXPECT_EQ(refused.error().code, Errc::unsupported);
-  EXPECT_NE(refused.error().message.find("start the newer release"), std::string::npos);
+  const auto rejected = decode_checkpoint(bytes, "x", FeatureLevel(1));
+  ASSERT_FALSE(rejected.has_value());
+  EXPECT_EQ(rejected.error().code, Errc::unsupported);
+  EXPECT_NE(rejected.error().message.find("start the newer release"), std::string::npos);
 }
 
 TEST(CheckpointFormat, at_level_4_the_partitions_come_from_state_records) {
@@ -111,7 +111,7 @@ TEST(CheckpointFormat, at_level_4_the_partitions_come_from_state_records) {
   EXPECT_EQ(decoded->partitions[0].state.segments, partition.state.segments);
   EXPECT_EQ(decoded->partitions[0].memory, partition.memory);
   EXPECT_EQ(decoded->partitions[0].memory_through, Index(1'000'000));
-  EXPECT_EQ(decode_checkpoint(bytes, "x", Level(3)).error().code, Errc::unsupported);
+  EXPECT_EQ(decode_checkpoint(bytes, "x", FeatureLevel(3)).error().code, Errc::unsupported);
 }
 
 // The same without producer ids and memory, and members without incarnations.

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "esc/peer/acceptor.h"
-#include "esc/replica/group.h"
+#include "esc/replica/raft_group.h"
 #include "esc/sim/loop.h"
 #include "esc/store/resources.h"
 #include "esc/wire/record_batch.h"
@@ -20,7 +20,7 @@ namespace esc::replica::test {
 inline constexpr std::uint16_t kPort = 9000;
 inline constexpr std::uint64_t kRingBytes = 512 * kKiB;
 
-struct ClusterNode final : GroupListener, GroupOwner, peer::HelloHandler {
+struct ClusterNode final : RaftGroupObserver, RaftGroupOwner, peer::HelloHandler {
   ClusterNode(sim::SimClock& time, sim::Network& net, std::uint32_t id, std::uint32_t nodes,
               std::uint64_t seed)
       : clock(time),
@@ -29,7 +29,7 @@ struct ClusterNode final : GroupListener, GroupOwner, peer::HelloHandler {
         fs(Prng(seed).fork(id)),
         prng(seed * 100 + id),
         memory(static_cast<std::byte*>(std::aligned_alloc(kBlockBytes, kRingBytes))) {
-    options.id = GroupId(0);
+    options.id = RaftGroupId(0);
     options.node = NodeId(id);
     options.seed = seed * 100 + id;
     for (std::uint32_t other = 1; other <= nodes; ++other) {
@@ -69,7 +69,7 @@ struct ClusterNode final : GroupListener, GroupOwner, peer::HelloHandler {
     options.store.resources = resources.get();
     loop->set_blocking(true);
     auto opened =
-        Group::open(env, {}, options, *this, *this, [this] { loop->poll(loop->now() + kMillisecond); });
+        RaftGroup::open(env, {}, options, *this, *this, [this] { loop->poll(loop->now() + kMillisecond); });
     loop->set_blocking(false);
     if (!opened) {
       resources.reset();
@@ -101,17 +101,17 @@ struct ClusterNode final : GroupListener, GroupOwner, peer::HelloHandler {
         std::min({group->next_deadline(), acceptor->next_deadline(), loop->now() + 50 * kMillisecond}));
   }
 
-  Status on_metadata(GroupId, Index, ByteView) override {
+  Status on_metadata(RaftGroupId, Index, ByteView) override {
     return knows_commands ? Status{} : fail(Errc::unsupported, "a command of a later release");
   }
-  void save_metadata(GroupId, std::vector<std::byte>&) override {}
-  Status load_metadata(GroupId, ByteView) override { return {}; }
-  void on_partition(GroupId, Partition&) override {}
-  void on_leader_changed(GroupId, NodeId, Term) override {}
-  void on_service(GroupId, NodeId, peer::Service, ByteView) override {}
-  void on_leading(GroupId, Term) override {}
-  void on_failed(GroupId, const std::string& what) override { failure = what; }
-  void on_damaged(GroupId, const std::string& what) override { damage = what; }
+  void save_metadata(RaftGroupId, std::vector<std::byte>&) override {}
+  Status load_metadata(RaftGroupId, ByteView) override { return {}; }
+  void on_partition(RaftGroupId, Partition&) override {}
+  void on_leader_changed(RaftGroupId, NodeId, Term) override {}
+  void on_service(RaftGroupId, NodeId, peer::Service, ByteView) override {}
+  void on_leading(RaftGroupId, Term) override {}
+  void on_failed(RaftGroupId, const std::string& what) override { failure = what; }
+  void on_damaged(RaftGroupId, const std::string& what) override { damage = what; }
   void on_hello(const peer::Hello& hello, io::AcceptedSocket socket) override {
     group->accept(hello, socket);
   }
@@ -127,12 +127,12 @@ struct ClusterNode final : GroupListener, GroupOwner, peer::HelloHandler {
   sim::FileSystem fs;
   Prng prng;
   std::byte* memory;
-  GroupOptions options;
+  RaftGroupOptions options;
   sim::DiskLatency disk_latency{};
   std::unique_ptr<sim::SimFiles> files;
   std::unique_ptr<sim::SimLoop> loop;
   std::unique_ptr<store::Resources> resources;
-  std::unique_ptr<Group> group;
+  std::unique_ptr<RaftGroup> group;
   std::unique_ptr<peer::Acceptor> acceptor;
   bool knows_commands = true;
   std::string failure;

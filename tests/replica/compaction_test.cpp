@@ -183,7 +183,7 @@ TEST(Compaction, readers_get_what_it_left_though_memory_has_more) {
   ClusterNode* const leader = world.wait_for_leader();
   ASSERT_NE(leader, nullptr);
   ASSERT_NO_FATAL_FAILURE(create_partition(world, 4 * kKiB));
-  Group& group = *leader->group;
+  RaftGroup& group = *leader->group;
   Partition& partition = *group.find(kLogged);
   partition.set_compaction(store::CompactionRules{});
   for (int i = 0; i < 100; ++i) {
@@ -194,12 +194,12 @@ TEST(Compaction, readers_get_what_it_left_though_memory_has_more) {
         partition, store::testing::make_keyed_batch(Offset(0), records, wire::Codec::none, -1).bytes));
     ASSERT_EQ(world.commit_one(*leader, kSecond), Errc::ok);
   }
-  EXPECT_TRUE(group.in_tail(partition, Offset(0)));
+  EXPECT_TRUE(group.in_tail_cache(partition, Offset(0)));
   EXPECT_NE(group.tail_at_time(partition, 1'500'000), nullptr);
   EXPECT_EQ(group.max_timestamp(partition), 2'000'000);
   ASSERT_TRUE(world.run_until([&] { return group.stats().compaction.records_removed > 0; }, 10 * kSecond));
-  EXPECT_FALSE(group.in_tail(partition, Offset(0)));
-  EXPECT_TRUE(group.in_tail(partition, Offset(99)));
+  EXPECT_FALSE(group.in_tail_cache(partition, Offset(0)));
+  EXPECT_TRUE(group.in_tail_cache(partition, Offset(99)));
   EXPECT_EQ(group.tail_at_time(partition, 1'500'000), nullptr);
   EXPECT_EQ(group.max_timestamp(partition), 1'000'099);
   EXPECT_EQ(group.tail_at_time(partition, 1'000'099)->last_offset, Offset(99));

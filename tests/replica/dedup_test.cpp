@@ -8,7 +8,7 @@
 
 #include "esc/base/prng.h"
 #include "esc/dedup/id.h"
-#include "esc/replica/group.h"
+#include "esc/replica/raft_group.h"
 #include "esc/sim/clock.h"
 #include "esc/sim/disk.h"
 #include "esc/sim/file_system.h"
@@ -31,7 +31,7 @@ struct Read {
   WallMs time = 0;
 };
 
-struct DedupWorld final : GroupListener, GroupOwner {
+struct DedupWorld final : RaftGroupObserver, RaftGroupOwner {
   explicit DedupWorld(std::uint64_t seed)
       : prng(seed),
         fs(prng.fork(1)),
@@ -61,19 +61,19 @@ struct DedupWorld final : GroupListener, GroupOwner {
   DedupWorld(const DedupWorld&) = delete;
   DedupWorld& operator=(const DedupWorld&) = delete;
 
-  Status on_metadata(GroupId, Index, ByteView) override { return {}; }
-  void save_metadata(GroupId, std::vector<std::byte>&) override {}
-  Status load_metadata(GroupId, ByteView) override { return {}; }
-  void on_partition(GroupId, Partition&) override {}
-  void on_leader_changed(GroupId, NodeId, Term) override {}
-  void on_service(GroupId, NodeId, peer::Service, ByteView) override {}
-  void on_leading(GroupId, Term) override {}
-  void on_failed(GroupId, const std::string& what) override { ADD_FAILURE() << what; }
+  Status on_metadata(RaftGroupId, Index, ByteView) override { return {}; }
+  void save_metadata(RaftGroupId, std::vector<std::byte>&) override {}
+  Status load_metadata(RaftGroupId, ByteView) override { return {}; }
+  void on_partition(RaftGroupId, Partition&) override {}
+  void on_leader_changed(RaftGroupId, NodeId, Term) override {}
+  void on_service(RaftGroupId, NodeId, peer::Service, ByteView) override {}
+  void on_leading(RaftGroupId, Term) override {}
+  void on_failed(RaftGroupId, const std::string& what) override { ADD_FAILURE() << what; }
 
   void open() {
     resources = store::Resources::create(disk, &files);
     options.store.resources = resources.get();
-    auto opened = Group::open(env, {}, options, *this, *this, [this] { step(); });
+    auto opened = RaftGroup::open(env, {}, options, *this, *this, [this] { step(); });
     ASSERT_TRUE(opened.has_value()) << opened.error().message;
     group = std::move(*opened);
     ASSERT_TRUE(turn_until([&] { return group->leading(); }));
@@ -114,8 +114,8 @@ struct DedupWorld final : GroupListener, GroupOwner {
     }
     const ByteView plain = builder.finish();
     if (codec == wire::Codec::none) return {plain.begin(), plain.end()};
-    Bytes packed(wire::compressed_bytes_max(codec, plain.size()) + wire::kBatchHeaderBytes);
-    const auto result = wire::compress_batch(codec, *wire::BatchView::parse(plain), packed);
+    Bytes compressed(wire::compressed_bytes_max(codec, plain.size()) + wire::kBatchHeaderBytes);
+    const auto result = wire::compress_batch(codec, *wire::BatchView::parse(plain), compressed);
     return {result->begin(), result->end()};
   }
   std::expected<Appended, Errc> try_append(const Numbers& numbers, ByteView batch) {
@@ -171,8 +171,8 @@ struct DedupWorld final : GroupListener, GroupOwner {
     return events;
   }
   Bytes read(Offset offset, Bytes& buffer) {
-    if (group->in_tail(partition(), offset)) {
-      const auto got = group->read_tail(partition(), offset, buffer);
+    if (group->in_tail_cache(partition(), offset)) {
+      const auto got = group->read_tail_cache(partition(), offset, buffer);
       return {buffer.begin(), buffer.begin() + got.bytes};
     }
     bool ended = false;
@@ -195,12 +195,12 @@ struct DedupWorld final : GroupListener, GroupOwner {
   Prng group_prng;
   io::Env env{disk, files, network.net(), network.transport(), clock, group_prng};
   WallMs waited_ms = 0;  // at most, from a record's own time to that of the log, by which windows go
-  GroupOptions options;
+  RaftGroupOptions options;
   std::byte* ring;
   dedup::Limits limits{.window_ms = 8000, .bytes_max = 64 * kMiB};
   std::vector<dedup::Id> ids;
   std::unique_ptr<store::Resources> resources;
-  std::unique_ptr<Group> group;
+  std::unique_ptr<RaftGroup> group;
 };
 
 Numbers numbers_in(const std::map<std::int64_t, Read>& events) {
@@ -353,14 +353,15 @@ TEST(EventIds, each_event_is_there_once_per_window_without_crashes) {
 
 // The node was away for longer than the window: what it replays is as old as the log says.
 TEST(EventIds, a_window_is_measured_in_the_logs_time_and_not_in_that_of_the_replay) {
-  for (const Plant plant : {Plant::none, Plant::event_ids_by_local_clock}) {
+  for (const InjectedBug injected_bug : {InjectedBug::none, InjectedBug::event_ids_by_local_clock}) {
     DedupWorld world(7);
-    world.options.replica_plant = plant;
+    world.options.replica_injected_bug = injected_bug;
     world.commit(world.append({1}));
     world.close(sim::CrashKind::process);
     world.clock.run_for(world.limits.window_ms * kMillisecond + kSecond);
     world.open();
-    EXPECT_EQ(world.append({1}).duplicate, plant != Plant::none) << "the planted bug would be seen";
+    EXPECT_EQ(world.append({1}).duplicate, injected_bug != InjectedBug::none)
+        << "the planted bug would be seen";
   }
 }
 
@@ -393,7 +394,7 @@ TEST(EventIds, a_damaged_file_of_ids_is_named_at_the_start_and_nothing_is_change
   world.files.close(*file);
   world.resources = store::Resources::create(world.disk, &world.files);
   world.options.store.resources = world.resources.get();
-  auto opened = Group::open(world.env, {}, world.options, world, world, [&] { world.step(); });
+  auto opened = RaftGroup::open(world.env, {}, world.options, world, world, [&] { world.step(); });
   ASSERT_FALSE(opened.has_value());
   EXPECT_NE(opened.error().message.find(path), std::string::npos) << opened.error().message;
 }

@@ -85,7 +85,7 @@ TEST(FrameRing, says_beforehand_whether_it_can_take_an_entry) {
   AlignedMemory memory(256 * 1024);
   FrameRing ring(memory.span(), kFrameBytes);
   Prng prng(11);
-  std::uint32_t refused = 0;
+  std::uint32_t rejected = 0;
   for (int step = 0; step < 20'000; ++step) {
     const auto body =
         static_cast<std::uint32_t>(prng.chance(1, 4) ? prng.between(8'000, 60'000) : prng.between(0, 3'000));
@@ -96,13 +96,13 @@ TEST(FrameRing, says_beforehand_whether_it_can_take_an_entry) {
     ASSERT_EQ(taken, expected) << "step " << step << ", body of " << body;
     if (prng.chance(1, 5)) ring.seal();
     if (taken) continue;
-    ++refused;
+    ++rejected;
     settle(ring);
     for (std::int64_t drop = prng.between(1, 8); drop > 0; --drop) {
       (void)ring.reclaim_one(UINT64_MAX, [](EntryRecord&) {});
     }
   }
-  EXPECT_GT(refused, 100u);
+  EXPECT_GT(rejected, 100u);
 }
 
 TEST(FrameRing, a_full_ring_is_back_pressure_and_reclaiming_makes_room) {

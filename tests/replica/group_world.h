@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "esc/base/prng.h"
-#include "esc/replica/group.h"
+#include "esc/replica/raft_group.h"
 #include "esc/sim/clock.h"
 #include "esc/sim/disk.h"
 #include "esc/sim/file_system.h"
@@ -83,8 +83,8 @@ class QuietClock final : public io::Clock {
   sim::SimClock& clock_;
 };
 
-inline GroupOptions small_options() {
-  GroupOptions options;
+inline RaftGroupOptions small_options() {
+  RaftGroupOptions options;
   options.data_directory = "/data";
   options.wal.directory = "/wal";
   options.wal.segment_bytes = 128 * kKiB;
@@ -119,8 +119,8 @@ struct Pending : CommitWaiter {
   Errc code = Errc::ok;
 };
 
-struct World : GroupListener, GroupOwner {
-  explicit World(std::uint64_t seed, const GroupOptions& overrides = small_options(),
+struct World : RaftGroupObserver, RaftGroupOwner {
+  explicit World(std::uint64_t seed, const RaftGroupOptions& overrides = small_options(),
                  std::uint64_t ring_bytes = 512 * kKiB)
       : prng(seed),
         fs(prng.fork(1)),
@@ -141,24 +141,24 @@ struct World : GroupListener, GroupOwner {
   World(const World&) = delete;
   World& operator=(const World&) = delete;
 
-  Status on_metadata(GroupId, Index, ByteView) override { return {}; }
-  void save_metadata(GroupId, std::vector<std::byte>&) override {}
-  Status load_metadata(GroupId, ByteView) override { return {}; }
-  void on_partition(GroupId, Partition& partition) override {
+  Status on_metadata(RaftGroupId, Index, ByteView) override { return {}; }
+  void save_metadata(RaftGroupId, std::vector<std::byte>&) override {}
+  Status load_metadata(RaftGroupId, ByteView) override { return {}; }
+  void on_partition(RaftGroupId, Partition& partition) override {
     if (partition.deleted()) ++partitions_deleted;
   }
-  void on_leader_changed(GroupId, NodeId, Term) override {}
-  void on_service(GroupId, NodeId, peer::Service, ByteView) override {}
-  void on_leading(GroupId, Term) override {
+  void on_leader_changed(RaftGroupId, NodeId, Term) override {}
+  void on_service(RaftGroupId, NodeId, peer::Service, ByteView) override {}
+  void on_leading(RaftGroupId, Term) override {
     ++times_leading;
     commit_when_leading = group->commit_index();
   }
-  void on_failed(GroupId, const std::string& what) override { failures.push_back(what); }
+  void on_failed(RaftGroupId, const std::string& what) override { failures.push_back(what); }
 
   [[nodiscard]] Status open() {
     resources = store::Resources::create(disk, &files);
     options.store.resources = resources.get();
-    auto opened = Group::open(env, {}, options, *this, *this, [this] { step(); });
+    auto opened = RaftGroup::open(env, {}, options, *this, *this, [this] { step(); });
     if (!opened) return std::unexpected(opened.error());
     group = std::move(*opened);
     return {};
@@ -272,8 +272,8 @@ struct World : GroupListener, GroupOwner {
   Bytes read(Partition& partition, Offset offset) {
     Bytes buffer(read_bytes);
     if (offset >= partition.high_watermark()) return {};
-    if (group->in_tail(partition, offset)) {
-      buffer.resize(group->read_tail(partition, offset, buffer).bytes);
+    if (group->in_tail_cache(partition, offset)) {
+      buffer.resize(group->read_tail_cache(partition, offset, buffer).bytes);
       ++tail_reads;
       return buffer;
     }
@@ -350,13 +350,13 @@ struct World : GroupListener, GroupOwner {
   sim::test::IdleNetwork network{clock, fs};
   Prng group_prng;
   io::Env env{disk, files, network.net(), network.transport(), quiet_clock, group_prng};
-  GroupOptions options;
+  RaftGroupOptions options;
   std::byte* ring;
   std::uint64_t partition_segment_bytes = 64 * kKiB;
   std::size_t read_bytes = 64 * kKiB;  // at a time
   std::unique_ptr<store::Resources> resources;
   std::deque<std::unique_ptr<Pending>> pending;
-  std::unique_ptr<Group> group;
+  std::unique_ptr<RaftGroup> group;
   std::map<PartitionId, Model> models;
   std::vector<std::string> failures;
   int times_leading = 0;

@@ -12,8 +12,8 @@ constexpr std::size_t kSeveralPartsBytes = 1300 * kKiB;  // between nodes
 void open_at_newest_level(World& world) {
   world.read_bytes = 2 * kLongBytes;
   ASSERT_NO_FATAL_FAILURE(world.open_and_lead());
-  world.group->raise_level(kLevelMax);
-  ASSERT_TRUE(world.turn_until([&] { return world.group->level() == kLevelMax; }));
+  world.group->raise_level(kFeatureLevelMax);
+  ASSERT_TRUE(world.turn_until([&] { return world.group->level() == kFeatureLevelMax; }));
   ASSERT_NO_FATAL_FAILURE(world.create(kOne));
 }
 
@@ -57,7 +57,7 @@ TEST(LongEntries, are_refused_as_long_as_nodes_may_be_set_back_to_a_release_with
   World world(4);
   ASSERT_NO_FATAL_FAILURE(world.open_and_lead());
   ASSERT_NO_FATAL_FAILURE(world.create(kOne));
-  ASSERT_EQ(world.group->level(), kLevelFirst);
+  ASSERT_EQ(world.group->level(), kFeatureLevelFirst);
   EXPECT_EQ(world.append(kOne, 1, kLongBytes), Errc::too_large);
 }
 
@@ -82,9 +82,9 @@ void boot_at_newest_level(ClusterWorld& world) {
   world.boot_all();
   ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
   ASSERT_TRUE(world.run_until([&] {
-    if (ClusterNode* const leader = world.leader()) leader->group->raise_level(kLevelMax);
+    if (ClusterNode* const leader = world.leader()) leader->group->raise_level(kFeatureLevelMax);
     return std::ranges::all_of(world.nodes,
-                               [](const auto& node) { return node->group->level() == kLevelMax; });
+                               [](const auto& node) { return node->group->level() == kFeatureLevelMax; });
   }));
   ASSERT_NO_FATAL_FAILURE(create_partition(world));
 }

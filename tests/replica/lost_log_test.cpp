@@ -20,9 +20,10 @@ struct LostLog : World {
       EXPECT_TRUE(files.remove("/wal/" + entry.name).has_value());
   }
   void expect_refusal() {
-    const Status refused = open();
-    ASSERT_FALSE(refused.has_value());
-    EXPECT_NE(refused.error().message.find("/wal is missing"), std::string::npos) << refused.error().message;
+    const Status rejected = open();
+    ASSERT_FALSE(rejected.has_value());
+    EXPECT_NE(rejected.error().message.find("/wal is missing"), std::string::npos)
+        << rejected.error().message;
   }
 };
 

@@ -13,42 +13,42 @@ TEST(IncarnationFile, reads_back_what_was_written_and_notices_every_flipped_bit)
   file.incarnation = raft::Incarnation(0x1122334455667788);
   file.pledged.voters.push_back(NodeId(1));
   file.pledged.set_incarnation(NodeId(1), file.incarnation);
-  file.founded = true;
+  file.bootstrapped = true;
   std::vector<std::byte> bytes;
   encode_incarnation_file(file, bytes);
   const auto decoded = decode_incarnation_file(bytes, "x");
   ASSERT_TRUE(decoded.has_value()) << decoded.error().message;
   EXPECT_EQ(decoded->incarnation, file.incarnation);
   EXPECT_EQ(decoded->pledged, file.pledged);
-  EXPECT_TRUE(decoded->founded);
+  EXPECT_TRUE(decoded->bootstrapped);
   for (std::size_t bit = 0; bit < bytes.size() * 8; ++bit) {
     auto bad = bytes;
     bad[bit / 8] ^= static_cast<std::byte>(1 << (bit % 8));
-    const auto refused = decode_incarnation_file(bad, "/data/incarnation");
-    ASSERT_FALSE(refused.has_value()) << bit;
-    EXPECT_NE(refused.error().message.find("/data/incarnation"), std::string::npos);
+    const auto rejected = decode_incarnation_file(bad, "/data/incarnation");
+    ASSERT_FALSE(rejected.has_value()) << bit;
+    EXPECT_NE(rejected.error().message.find("/data/incarnation"), std::string::npos);
   }
 }
 
 TEST(IncarnationFile, a_seat_reads_back_and_needs_a_newer_version) {
   IncarnationFile file;
   file.incarnation = raft::Incarnation(7);
-  file.seat.state = Seat::State::wanted;
+  file.reconfiguration.state = ForcedReconfiguration::State::wanted;
   std::vector<std::byte> bytes;
   encode_incarnation_file(file, bytes);
   EXPECT_EQ(load_le<std::uint32_t>(bytes.data() + 8), 2u);
-  EXPECT_EQ(decode_incarnation_file(bytes, "x")->seat.state, Seat::State::wanted);
-  file.seat = {Seat::State::taken, Index(12), Term(34)};
-  file.founded = true;
+  EXPECT_EQ(decode_incarnation_file(bytes, "x")->reconfiguration.state, ForcedReconfiguration::State::wanted);
+  file.reconfiguration = {ForcedReconfiguration::State::taken, Index(12), Term(34)};
+  file.bootstrapped = true;
   file.pledged.voters.push_back(NodeId(1));
   file.pledged.set_incarnation(NodeId(1), file.incarnation);
   bytes.clear();
   encode_incarnation_file(file, bytes);
   const auto decoded = decode_incarnation_file(bytes, "x");
   ASSERT_TRUE(decoded.has_value()) << decoded.error().message;
-  EXPECT_EQ(decoded->seat.state, Seat::State::taken);
-  EXPECT_EQ(decoded->seat.through, Index(12));
-  EXPECT_EQ(decoded->seat.term, Term(34));
+  EXPECT_EQ(decoded->reconfiguration.state, ForcedReconfiguration::State::taken);
+  EXPECT_EQ(decoded->reconfiguration.through, Index(12));
+  EXPECT_EQ(decoded->reconfiguration.term, Term(34));
   EXPECT_EQ(decoded->pledged, file.pledged);
 }
 
@@ -83,17 +83,17 @@ TEST(Membership, two_of_three_blank_nodes_do_not_begin_without_the_third) {
 // One that its cluster got later: the configuration does not say who founds it.
 TEST(Membership, a_group_without_founders_begins_when_all_who_are_named_know_it) {
   ClusterWorld world(3);
-  const raft::Configuration founders = world.node(1).options.members;
+  const raft::Configuration initial_voters = world.node(1).options.members;
   for (const auto& node : world.nodes) node->options.members = {};
   world.boot_all();
   for (const std::uint32_t told : {1U, 2U, 3U}) {
     world.run_for(3 * kSecond);
     EXPECT_EQ(world.leader(), nullptr) << "before node " << told << " knows";
-    world.node(told).group->set_founders(founders);
+    world.node(told).group->set_initial_voters(initial_voters);
   }
   ASSERT_NE(world.wait_for_leader(), nullptr);
-  EXPECT_EQ(world.leader()->members().voters, founders.voters);
-  world.leader()->group->set_founders({});
+  EXPECT_EQ(world.leader()->members().voters, initial_voters.voters);
+  world.leader()->group->set_initial_voters({});
   EXPECT_EQ(world.commit_one(*world.leader()), Errc::ok) << "a member stays one";
 }
 

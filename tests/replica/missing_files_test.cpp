@@ -111,7 +111,7 @@ TEST(MissingFiles, so_does_one_that_has_learned_from_a_snapshot) {
 
 TEST(MissingFiles, a_node_alone_names_the_file_and_starts_when_it_is_back) {
   std::vector<std::string> paths;
-  int refused = 0;
+  int rejected = 0;
   for (std::size_t i = 0; i == 0 || i < paths.size(); ++i) {
     ClusterWorld world(1, 12);
     ASSERT_NO_FATAL_FAILURE(fill_logs(world));
@@ -126,11 +126,11 @@ TEST(MissingFiles, a_node_alone_names_the_file_and_starts_when_it_is_back) {
       EXPECT_EQ(node.damage, "");
       ASSERT_EQ(node.fs.rename("/away", paths[i]), 0);
       world.boot(1);
-      ++refused;
+      ++rejected;
     }
     EXPECT_EQ(node.group->find(kLogged)->log().next_offset(), Offset(kRecords));
   }
-  EXPECT_GE(refused, 5) << "two of the log, checkpoint, event ids, the newest segment";
+  EXPECT_GE(rejected, 5) << "two of the log, checkpoint, event ids, the newest segment";
 }
 
 }  // namespace

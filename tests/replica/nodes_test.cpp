@@ -6,7 +6,7 @@ namespace {
 
 // Three founders; more nodes come later.
 struct GrowingWorld : ClusterWorld {
-  explicit GrowingWorld(std::uint32_t founders = 3) : ClusterWorld(founders) {}
+  explicit GrowingWorld(std::uint32_t initial_voters = 3) : ClusterWorld(initial_voters) {}
 
   void found() {
     boot_all();
@@ -30,23 +30,23 @@ struct GrowingWorld : ClusterWorld {
     return *nodes.back();
   }
   // As if group 0 had committed it, everywhere.
-  void tell() {
+  void notify() {
     for (const auto& node : nodes)
       if (node->running()) node->group->set_nodes(list);
   }
   void add(std::uint32_t id) {
     list.nodes.push_back(record(id));
     std::erase(list.removed, NodeId(id));
-    tell();
+    notify();
   }
   void leave(std::uint32_t id) {
     for (NodeRecord& each : list.nodes) each.leaving = each.node == NodeId(id);
-    tell();
+    notify();
   }
   void remove(std::uint32_t id) {
     std::erase_if(list.nodes, [id](const NodeRecord& each) { return each.node == NodeId(id); });
     list.removed.emplace_back(id);
-    tell();
+    notify();
   }
   // Every node that is up and listed says the same about a member, committed.
   [[nodiscard]] bool all_say(std::uint32_t id, bool voter) {
@@ -198,7 +198,7 @@ TEST(Nodes, a_removed_node_may_be_added_again_with_the_data_it_has) {
 TEST(Nodes, a_node_whose_old_list_says_that_the_leader_was_removed_follows_it_all_the_same) {
   GrowingWorld world;
   ASSERT_NO_FATAL_FAILURE(world.found());
-  world.tell();
+  world.notify();
   ClusterNode* const leader = world.leader();
   ASSERT_NE(leader, nullptr);
   ClusterNode& stale = world.node(leader->number % 3 + 1);
@@ -221,7 +221,7 @@ TEST(Nodes, a_restart_with_the_old_configuration_goes_on_with_the_nodes_of_the_l
   ASSERT_TRUE(world.run_until([&] { return world.all_say(4, true); }));
   for (std::uint32_t id = 1; id <= 4; ++id) world.node(id).crash();
   for (std::uint32_t id = 1; id <= 4; ++id) world.boot(id);
-  world.tell();
+  world.notify();
   ASSERT_NE(world.wait_for_leader(), nullptr);
   EXPECT_EQ(world.leader()->members().voters.size(), 4u);
   EXPECT_EQ(world.commit_one(*world.leader()), Errc::ok);
@@ -359,9 +359,9 @@ TEST(Nodes, a_grown_node_that_has_lost_its_incarnation_is_refused) {
   world.node(1).crash();
   sim::SimFiles files(world.node(1).fs);
   ASSERT_TRUE(files.remove("/data/incarnation").has_value());
-  const Status refused = world.node(1).boot();
-  ASSERT_FALSE(refused.has_value());
-  EXPECT_NE(refused.error().message.find("is missing"), std::string::npos) << refused.error().message;
+  const Status rejected = world.node(1).boot();
+  ASSERT_FALSE(rejected.has_value());
+  EXPECT_NE(rejected.error().message.find("is missing"), std::string::npos) << rejected.error().message;
 }
 
 TEST(Nodes, a_member_does_not_run_alone_when_its_configuration_forgets_the_others) {
@@ -371,10 +371,10 @@ TEST(Nodes, a_member_does_not_run_alone_when_its_configuration_forgets_the_other
   world.node(1).crash();
   world.node(1).options.peers.clear();
   world.node(1).options.members = {};
-  const Status refused = world.node(1).boot();
-  ASSERT_FALSE(refused.has_value());
-  EXPECT_NE(refused.error().message.find("add the other nodes"), std::string::npos)
-      << refused.error().message;
+  const Status rejected = world.node(1).boot();
+  ASSERT_FALSE(rejected.has_value());
+  EXPECT_NE(rejected.error().message.find("add the other nodes"), std::string::npos)
+      << rejected.error().message;
 }
 
 }  // namespace

@@ -32,49 +32,49 @@ ProducerState after(std::initializer_list<ProducerBatch> batches) {
 }
 
 TEST(ProducerState, an_unknown_producer_may_begin_anywhere) {
-  EXPECT_EQ(judge(nullptr, batch(0, 1)).code, Errc::ok);
-  EXPECT_EQ(judge(nullptr, batch(4711, 1, 9)).code, Errc::ok);
+  EXPECT_EQ(evaluate(nullptr, batch(0, 1)).code, Errc::ok);
+  EXPECT_EQ(evaluate(nullptr, batch(4711, 1, 9)).code, Errc::ok);
 }
 
 TEST(ProducerState, the_next_sequence_follows_the_last_and_nothing_else_does) {
   const ProducerState state = after({batch(0, 10)});
-  EXPECT_EQ(judge(&state, batch(10, 5)).code, Errc::ok);
-  EXPECT_EQ(judge(&state, batch(9, 5)).code, Errc::out_of_order);
-  EXPECT_EQ(judge(&state, batch(11, 5)).code, Errc::out_of_order);
+  EXPECT_EQ(evaluate(&state, batch(10, 5)).code, Errc::ok);
+  EXPECT_EQ(evaluate(&state, batch(9, 5)).code, Errc::out_of_order);
+  EXPECT_EQ(evaluate(&state, batch(11, 5)).code, Errc::out_of_order);
 }
 
 TEST(ProducerState, sequences_wrap_to_zero) {
   const ProducerState full = after({batch(kSequenceMax - 4, 5)});
   EXPECT_EQ(full.batches.back().last_sequence, kSequenceMax);
-  EXPECT_EQ(judge(&full, batch(0, 1)).code, Errc::ok);
-  EXPECT_EQ(judge(&full, batch(1, 1)).code, Errc::out_of_order);
+  EXPECT_EQ(evaluate(&full, batch(0, 1)).code, Errc::ok);
+  EXPECT_EQ(evaluate(&full, batch(1, 1)).code, Errc::out_of_order);
   const ProducerState across = after({batch(kSequenceMax - 4, 8)});
   EXPECT_EQ(across.batches.back().last_sequence, 2);
-  EXPECT_EQ(judge(&across, batch(3, 1)).code, Errc::ok);
+  EXPECT_EQ(evaluate(&across, batch(3, 1)).code, Errc::ok);
 }
 
 TEST(ProducerState, the_newest_five_batches_are_recognised_exactly) {
   const ProducerState state = after({batch(0, 2, 0, 1), batch(2, 2, 0, 2), batch(4, 2, 0, 3),
                                      batch(6, 2, 0, 4), batch(8, 2, 0, 5), batch(10, 2, 0, 6)});
   for (std::int32_t first = 2; first <= 10; first += 2) {
-    const ProducerVerdict verdict = judge(&state, batch(first, 2));
+    const ProducerVerdict verdict = evaluate(&state, batch(first, 2));
     ASSERT_EQ(verdict.code, Errc::already_exists) << first;
     EXPECT_EQ(verdict.original->index, Index(static_cast<std::uint64_t>(first) / 2 + 1));
   }
-  EXPECT_EQ(judge(&state, batch(0, 2)).code, Errc::out_of_order) << "the sixth is forgotten";
-  EXPECT_EQ(judge(&state, batch(8, 1)).code, Errc::out_of_order) << "part of a batch is not the batch";
-  EXPECT_EQ(judge(&state, batch(8, 4)).code, Errc::out_of_order) << "two batches are not one";
+  EXPECT_EQ(evaluate(&state, batch(0, 2)).code, Errc::out_of_order) << "the sixth is forgotten";
+  EXPECT_EQ(evaluate(&state, batch(8, 1)).code, Errc::out_of_order) << "part of a batch is not the batch";
+  EXPECT_EQ(evaluate(&state, batch(8, 4)).code, Errc::out_of_order) << "two batches are not one";
 }
 
 TEST(ProducerState, a_newer_epoch_begins_at_zero_and_an_older_one_is_refused) {
   ProducerState state = after({batch(0, 10, 4)});
-  EXPECT_EQ(judge(&state, batch(10, 1, 3)).code, Errc::stale_epoch);
-  EXPECT_EQ(judge(&state, batch(0, 10, 3)).code, Errc::stale_epoch) << "even when the sequences are known";
-  EXPECT_EQ(judge(&state, batch(10, 1, 5)).code, Errc::out_of_order);
-  EXPECT_EQ(judge(&state, batch(0, 10, 5)).code, Errc::ok);
+  EXPECT_EQ(evaluate(&state, batch(10, 1, 3)).code, Errc::stale_epoch);
+  EXPECT_EQ(evaluate(&state, batch(0, 10, 3)).code, Errc::stale_epoch) << "even when the sequences are known";
+  EXPECT_EQ(evaluate(&state, batch(10, 1, 5)).code, Errc::out_of_order);
+  EXPECT_EQ(evaluate(&state, batch(0, 10, 5)).code, Errc::ok);
   advance(state, batch(0, 3, 5));
   EXPECT_EQ(state.batches.size(), 1u) << "batches of the epoch before mean nothing any more";
-  EXPECT_EQ(judge(&state, batch(3, 1, 5)).code, Errc::ok);
+  EXPECT_EQ(evaluate(&state, batch(3, 1, 5)).code, Errc::ok);
 }
 
 // --- the table against a dumb version -------------------------------------------------------------------
@@ -225,12 +225,12 @@ TEST(ProducerOverlay, appended_batches_count_and_are_gone_when_dropped) {
   ProducerOverlay overlay;
   table.apply(batch(0, 10, 0, 1));
   overlay.add(table, batch(10, 10, 0, 5));
-  EXPECT_EQ(judge(overlay.find(table, batch(0, 1).key), batch(20, 1)).code, Errc::ok);
-  const ProducerVerdict repeated = judge(overlay.find(table, batch(0, 1).key), batch(10, 10));
+  EXPECT_EQ(evaluate(overlay.find(table, batch(0, 1).key), batch(20, 1)).code, Errc::ok);
+  const ProducerVerdict repeated = evaluate(overlay.find(table, batch(0, 1).key), batch(10, 10));
   ASSERT_EQ(repeated.code, Errc::already_exists);
   EXPECT_EQ(repeated.original->index, Index(5)) << "whoever repeats it waits for the original's commit";
   overlay.clear();
-  EXPECT_EQ(judge(overlay.find(table, batch(0, 1).key), batch(10, 10)).code, Errc::ok);
+  EXPECT_EQ(evaluate(overlay.find(table, batch(0, 1).key), batch(10, 10)).code, Errc::ok);
 }
 
 TEST(ProducerOverlay, holds_a_producer_until_its_last_batch_is_committed) {
@@ -248,7 +248,7 @@ TEST(ProducerOverlay, holds_a_producer_until_its_last_batch_is_committed) {
   table.apply(batch(10, 10, 0, 6));
   overlay.committed(batch(0, 1).key, Index(6));
   EXPECT_EQ(overlay.size(), 0u);
-  EXPECT_EQ(judge(overlay.find(table, batch(0, 1).key), batch(10, 10)).code, Errc::already_exists);
+  EXPECT_EQ(evaluate(overlay.find(table, batch(0, 1).key), batch(10, 10)).code, Errc::already_exists);
 }
 
 }  // namespace

@@ -63,7 +63,9 @@ struct Directories {
     for (const char* const path : {"/data/group-0/checkpoint", "/log/group-0/wal/1"})
       EXPECT_TRUE(io::write_file_atomically(files, path, as_bytes(path)).has_value());
   }
-  [[nodiscard]] auto put_aside() { return put_aside_if_marked(files, "/data/group-0", "/log/group-0/wal"); }
+  [[nodiscard]] auto quarantined() {
+    return quarantine_if_marked(files, "/data/group-0", "/log/group-0/wal");
+  }
 
   sim::FileSystem fs{Prng(3)};
   sim::SimFiles files;
@@ -71,18 +73,18 @@ struct Directories {
 
 TEST(Quarantine, without_a_mark_nothing_is_moved) {
   Directories d;
-  const auto moved = d.put_aside();
+  const auto moved = d.quarantined();
   ASSERT_TRUE(moved.has_value());
   EXPECT_FALSE(moved->has_value());
   EXPECT_TRUE(d.fs.exists("/data/group-0/checkpoint"));
-  EXPECT_EQ(count_put_aside(d.files, "/data/group-0"), 0u);
+  EXPECT_EQ(count_quarantined(d.files, "/data/group-0"), 0u);
 }
 
 TEST(Quarantine, everything_of_the_group_is_moved_under_one_free_number_and_the_reason_with_it) {
   Directories d;
   ASSERT_TRUE(d.files.make_directories("/log/group-0/wal.damaged-1").has_value());
   ASSERT_TRUE(mark_damaged(d.files, "/data/group-0", "a bad bit").has_value());
-  const auto moved = d.put_aside();
+  const auto moved = d.quarantined();
   ASSERT_TRUE(moved.has_value()) << moved.error().message;
   ASSERT_TRUE(moved->has_value());
   EXPECT_EQ((*moved)->cause, "a bad bit");
@@ -93,8 +95,8 @@ TEST(Quarantine, everything_of_the_group_is_moved_under_one_free_number_and_the_
   EXPECT_EQ(text_of(d.fs, "/log/group-0/wal.damaged-2/1"), "/log/group-0/wal/1");
   EXPECT_FALSE(d.fs.exists("/data/group-0"));
   EXPECT_FALSE(d.fs.exists("/log/group-0/wal"));
-  EXPECT_EQ(count_put_aside(d.files, "/data/group-0"), 1u);
-  EXPECT_EQ(count_put_aside(d.files, "/data/group-1"), 0u);
+  EXPECT_EQ(count_quarantined(d.files, "/data/group-0"), 1u);
+  EXPECT_EQ(count_quarantined(d.files, "/data/group-1"), 0u);
 }
 
 // Whatever operation is the last one before the power cut: in the end all is aside, nothing in its place.
@@ -103,10 +105,10 @@ TEST(Quarantine, a_crash_in_the_middle_is_made_up_for) {
     Directories d;
     ASSERT_TRUE(mark_damaged(d.files, "/data/group-0", "a bad bit").has_value());
     d.fs.break_after(operations);
-    const bool done = d.put_aside().has_value();
-    d.fs.mend();
+    const bool done = d.quarantined().has_value();
+    d.fs.heal();
     d.fs.crash(sim::CrashKind::power);
-    const auto again = d.put_aside();
+    const auto again = d.quarantined();
     ASSERT_TRUE(again.has_value()) << again.error().message;
     EXPECT_EQ(d.fs.exists("/data/group-0.damaged-1/checkpoint"),
               !d.fs.exists("/data/group-0.damaged-2/checkpoint"));
@@ -124,15 +126,15 @@ TEST(Quarantine, a_node_with_a_damaged_log_puts_it_aside_and_learns_all_of_it_ag
   world.node(victim).crash();
   rot_log(world.node(victim));
   const auto rotten = contents_of(world.node(victim).fs, "/data");
-  const Status refused = world.node(victim).boot();
-  ASSERT_FALSE(refused.has_value());
-  EXPECT_EQ(refused.error().code, Errc::corruption);
-  EXPECT_EQ(world.node(victim).damage, refused.error().message);
+  const Status rejected = world.node(victim).boot();
+  ASSERT_FALSE(rejected.has_value());
+  EXPECT_EQ(rejected.error().code, Errc::corruption);
+  EXPECT_EQ(world.node(victim).damage, rejected.error().message);
   world.boot(victim);
   EXPECT_NE(world.node(victim).group->incarnation(), before);
-  EXPECT_EQ(world.node(victim).group->stats().put_aside, 1u);
+  EXPECT_EQ(world.node(victim).group->stats().quarantined, 1u);
   auto aside = contents_of(world.node(victim).fs, "/data.damaged-1");
-  EXPECT_EQ(aside.extract("damaged").mapped(), refused.error().message);
+  EXPECT_EQ(aside.extract("damaged").mapped(), rejected.error().message);
   EXPECT_EQ(aside, rotten) << "not a byte has changed";
   ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
   const Index end = world.leader()->group->commit_index();
@@ -182,10 +184,10 @@ TEST(Quarantine, a_log_that_is_gone_beside_a_checkpoint_is_refused_and_left_alon
   ASSERT_EQ(world.node(2).fs.list("/data/wal", entries), 0);
   for (const auto& entry : entries) ASSERT_EQ(world.node(2).fs.remove("/data/wal/" + entry.name), 0);
   for (int tries = 0; tries < 3; ++tries) {
-    const Status refused = world.node(2).boot();
-    ASSERT_FALSE(refused.has_value());
-    EXPECT_NE(refused.error().message.find("is missing, and the checkpoint covers"), std::string::npos)
-        << refused.error().message;
+    const Status rejected = world.node(2).boot();
+    ASSERT_FALSE(rejected.has_value());
+    EXPECT_NE(rejected.error().message.find("is missing, and the checkpoint covers"), std::string::npos)
+        << rejected.error().message;
     EXPECT_EQ(world.node(2).damage, "");
     EXPECT_FALSE(world.node(2).fs.exists("/data/damaged"));
   }

@@ -69,8 +69,8 @@ class ReplicatedLogTest : public testing::Test, private ReplicatedLog::Owner {
   void on_peer_regressed(NodeId) override {}
   void on_contradiction(const raft::Contradiction&) override { FAIL() << "there is nobody to contradict"; }
   void on_snapshot_wanted(const raft::SnapshotRequest&) override {}
-  void on_read_answer(const raft::ReadAnswer&) override {}
-  Index carried_out() const override { return committed_; }
+  void on_read_response(const raft::ReadResult&) override {}
+  Index was_applied() const override { return committed_; }
   std::uint64_t pinned_frame() const override { return UINT64_MAX; }
 
   Prng prng_{11};
@@ -82,14 +82,14 @@ class ReplicatedLogTest : public testing::Test, private ReplicatedLog::Owner {
   test::World listener_{12};
   std::unique_ptr<std::byte, FreeApart> memory_{
       static_cast<std::byte*>(std::aligned_alloc(kBlockBytes, kRingBytes))};
-  GroupContext context_{.env = {disk_, files_, network_.net(), network_.transport(), clock_, prng_},
-                        .logger = {},
-                        .options = test::small_options(),
-                        .listener = listener_,
-                        .owner = listener_};
+  RaftGroupContext context_{.env = {disk_, files_, network_.net(), network_.transport(), clock_, prng_},
+                            .logger = {},
+                            .options = test::small_options(),
+                            .listener = listener_,
+                            .owner = listener_};
   FrameRing ring_{ByteSpan(memory_.get(), kRingBytes), 32 * kKiB};
-  Tails tails_{ring_};
-  ReplicatedLog log_{context_, ring_, tails_, *this};
+  TailCache tail_cache_{ring_};
+  ReplicatedLog log_{context_, ring_, tail_cache_, *this};
   bool leads_ = false;
   Index committed_{0};
   std::string failure_;

@@ -18,10 +18,10 @@ class RetentionWorld : public ::testing::Test {
     ASSERT_NO_FATAL_FAILURE(create_partition(world, 16 * kKiB));
   }
   void upgrade() {
-    world.leader()->group->raise_level(Level(2));
+    world.leader()->group->raise_level(FeatureLevel(2));
     ASSERT_TRUE(world.run_until([&] {
       return std::ranges::all_of(world.nodes,
-                                 [](const auto& node) { return node->group->level() == Level(2); });
+                                 [](const auto& node) { return node->group->level() == FeatureLevel(2); });
     }));
   }
   void limit(const Retention& retention) {
@@ -72,8 +72,8 @@ struct RetentionOfOne : RetentionWorld {
   RetentionOfOne() : RetentionWorld(1) {}
   void SetUp() override {
     ASSERT_NO_FATAL_FAILURE(RetentionWorld::SetUp());
-    world.leader()->group->raise_level(kLevelMax);
-    ASSERT_TRUE(world.run_until([&] { return world.leader()->group->level() == kLevelMax; }));
+    world.leader()->group->raise_level(kFeatureLevelMax);
+    ASSERT_TRUE(world.run_until([&] { return world.leader()->group->level() == kFeatureLevelMax; }));
     limit({.ms = 7 * kOneDay, .bytes = -1});
   }
   void set_clock(WallMs by) {

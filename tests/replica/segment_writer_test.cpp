@@ -63,7 +63,7 @@ class SegmentWriterTest : public testing::Test {
   Topic two_{2};
   SegmentWriter writer_{ring_,
                         {},
-                        {.group = GroupId(0),
+                        {.group = RaftGroupId(0),
                          .directory = "/data",
                          .append_time = [](WallMs, WallMs) { return WallMs{-1}; },
                          .written = [this](Partition& partition) { written_.push_back(partition.id()); },

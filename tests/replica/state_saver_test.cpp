@@ -71,7 +71,7 @@ TEST(StateRecords, rebuild_the_producers_as_they_were_although_the_table_changes
   EXPECT_GT(table.evicted(), 0U);
 }
 
-std::expected<Appended, Errc> append_sequenced(Group& group, PartitionId id, std::int64_t producer,
+std::expected<Appended, Errc> append_sequenced(RaftGroup& group, PartitionId id, std::int64_t producer,
                                                std::int32_t sequence, const txn::Writer* writer = nullptr) {
   std::array<std::byte, 128> buffer{};
   wire::BatchBuilder builder(buffer, {.producer_id = producer,
@@ -89,8 +89,8 @@ class SavedGroup : public World {
     options.checkpoint_step_bytes = step_bytes;
     partition_segment_bytes = 4 * kKiB;
     open_and_lead();
-    group->raise_level(kLevelMax);
-    EXPECT_TRUE(turn_until([&] { return group->level() == kLevelMax; }));
+    group->raise_level(kFeatureLevelMax);
+    EXPECT_TRUE(turn_until([&] { return group->level() == kFeatureLevelMax; }));
     for (std::uint32_t id = 1; id <= 4; ++id) create(PartitionId(id));
   }
 
@@ -268,7 +268,7 @@ TEST(StateSaver, a_snapshot_carries_the_state_file_and_the_leader_replaces_a_dam
   for (const auto& node : world.nodes) node->options.checkpoint_step_bytes = 512;
   world.boot_all();
   ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
-  world.leader()->group->raise_level(kLevelMax);
+  world.leader()->group->raise_level(kFeatureLevelMax);
   ASSERT_NO_FATAL_FAILURE(create_partition(world));
   ClusterNode& away = world.node(world.leader()->number % 3 + 1);
   world.replace_disk(away.number);
@@ -292,7 +292,7 @@ TEST(StateSaver, a_snapshot_carries_the_state_file_and_the_leader_replaces_a_dam
     world.boot(away.number);
     ASSERT_TRUE(world.run_until([&] { return world.whole(); }, 60 * kSecond));
     EXPECT_GT(away.group->core().log().snapshot_index(), Index(100));
-    EXPECT_EQ(away.group->level(), kLevelMax);
+    EXPECT_EQ(away.group->level(), kFeatureLevelMax);
     EXPECT_EQ(away.group->producers(), 300U);
     away.crash();
   }

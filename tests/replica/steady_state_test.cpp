@@ -24,8 +24,8 @@
 namespace esc::replica::test {
 namespace {
 
-TEST(Group, steady_state_allocates_nothing) {
-  GroupOptions options = small_options();
+TEST(RaftGroup, steady_state_allocates_nothing) {
+  RaftGroupOptions options = small_options();
   options.wal = wal::Options{};
   options.wal.directory = "/wal";
   options.checkpoint_bytes = kGiB;
@@ -40,7 +40,7 @@ TEST(Group, steady_state_allocates_nothing) {
   }
   const Bytes batch = world.make_batch(2, 500);
   Bytes into(64 * kKiB);
-  Group& group = *world.group;
+  RaftGroup& group = *world.group;
   struct Counter : CommitWaiter {
     int commits = 0;
   } waiter;
@@ -59,7 +59,7 @@ TEST(Group, steady_state_allocates_nothing) {
         }
         group.do_work(world.clock.now());
         const Offset from(std::max<std::int64_t>(0, partition.high_watermark().value() - 10));
-        (void)group.read_tail(partition, from, into);
+        (void)group.read_tail_cache(partition, from, into);
       }
       world.disk.count_completions = true;
       world.step();
@@ -79,8 +79,8 @@ TEST(Group, steady_state_allocates_nothing) {
 }
 
 // Written all at once, a third of the ring would stand before every durable write.
-TEST(Group, segment_writes_keep_pace_with_what_comes_in) {
-  GroupOptions options = small_options();
+TEST(RaftGroup, segment_writes_keep_pace_with_what_comes_in) {
+  RaftGroupOptions options = small_options();
   options.wal = wal::Options{};
   options.wal.directory = "/wal";
   options.checkpoint_bytes = kGiB;
@@ -91,7 +91,7 @@ TEST(Group, segment_writes_keep_pace_with_what_comes_in) {
   constexpr std::uint32_t kPartitions = 16;
   for (std::uint32_t i = 1; i <= kPartitions; ++i) world.create(PartitionId(i));
   const Bytes batch = world.make_batch(2, 6000);
-  Group& group = *world.group;
+  RaftGroup& group = *world.group;
   std::uint64_t largest = 0;
   for (std::uint32_t i = 0; i < 4000;) {
     if (group.append_batch(*group.find(PartitionId(i % kPartitions + 1)), batch)) ++i;
@@ -106,7 +106,7 @@ TEST(Group, segment_writes_keep_pace_with_what_comes_in) {
 
 // One write takes a few hundred batches. The rest must not wait for another second: the memory would fill,
 // and a follower drops what finds no room.
-TEST(Group, many_small_batches_are_in_their_segment_soon) {
+TEST(RaftGroup, many_small_batches_are_in_their_segment_soon) {
   World world(12, small_options(), 8 * kMiB);
   world.partition_segment_bytes = 256 * kMiB;
   world.open_and_lead();

@@ -52,7 +52,7 @@ TEST(Mesh, a_full_ring_refuses_only_its_own_pair) {
   EXPECT_TRUE(mesh.try_send(kZero, kOne, {}));
   EXPECT_EQ(mesh.free_slots(kZero, kOne), 0u);
   EXPECT_FALSE(mesh.try_send(kZero, kOne, {}));
-  EXPECT_EQ(mesh.sends_refused(kZero), 1u);
+  EXPECT_EQ(mesh.sends_rejected(kZero), 1u);
   EXPECT_TRUE(mesh.try_send(kOne, kZero, {}));
   EXPECT_TRUE(mesh.try_send(kZero, kZero, {}));
   EXPECT_EQ(mesh.drain(kOne, 100, [](CoreId, const Hop&) {}), 2u);

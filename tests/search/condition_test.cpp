@@ -12,8 +12,8 @@ namespace {
 
 constexpr WallMs kConditionNow = 1'770'000'000'000;
 
-async_client::EventView paid_order() {
-  async_client::EventView event{.partition = 3, .offset = 6140, .timestamp = kConditionNow - 5'000};
+async_client::RecordView paid_order() {
+  async_client::RecordView event{.partition = 3, .offset = 6140, .timestamp = kConditionNow - 5'000};
   event.key = "7";
   event.value =
       R"({"status": "PAID", "total": 150.5, "id": 9007199254740993, "zip": "01234", "count": "12",
@@ -23,16 +23,16 @@ async_client::EventView paid_order() {
   return event;
 }
 
-bool holds(std::string_view text, const async_client::EventView& event = paid_order()) {
+bool holds(std::string_view text, const async_client::RecordView& event = paid_order()) {
   const auto condition = Condition::parse(text, kConditionNow);
   EXPECT_TRUE(condition) << text << ": " << (condition ? "" : condition.error());
   return condition && condition->holds(event);
 }
 
 TEST(Condition, asks_what_has_become_of_a_transaction) {
-  async_client::EventView event = paid_order();
+  async_client::RecordView event = paid_order();
   EXPECT_TRUE(holds("@transaction = null and @transaction != aborted", event));
-  event.fate = async_client::Fate::aborted;
+  event.fate = async_client::TransactionOutcome::aborted;
   EXPECT_TRUE(holds("@transaction = aborted and @transaction != null", event));
   EXPECT_FALSE(holds("@transaction = undecided", event));
   for (const char* text : {"@transaction = open", "@transaction > aborted", "@transaction = \"\""})
@@ -85,7 +85,7 @@ TEST(Condition, asks_about_the_event_itself) {
         "@time > \"2026-02-01T00:00:00Z\"", "@size < 1kB", "@size > 20", "@header.trace.id = abc",
         "@value contains Bern", "@value.status = PAID", "@header.empty = null"})
     EXPECT_TRUE(holds(text)) << text;
-  async_client::EventView tombstone{.key = R"({"id": 5})"};
+  async_client::RecordView tombstone{.key = R"({"id": 5})"};
   EXPECT_TRUE(holds("@value = null and @key.id = 5", tombstone));
   EXPECT_FALSE(holds("status = PAID", tombstone));
 }
@@ -93,11 +93,11 @@ TEST(Condition, asks_about_the_event_itself) {
 TEST(Condition, finds_nothing_in_what_is_no_json) {
   for (const char* value :
        {"", "PAID", "{\"status", "{\"status\": ", "{\"a\": [[[", "[", "{]", "\"", "{\"a\" 1}"}) {
-    async_client::EventView event;
+    async_client::RecordView event;
     event.value = value;
     EXPECT_FALSE(holds("status = PAID", event)) << value;
   }
-  async_client::EventView deep;
+  async_client::RecordView deep;
   const std::string value(1'000'000, '[');
   deep.value = value;
   EXPECT_FALSE(holds("status = PAID", deep));

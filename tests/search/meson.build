@@ -1,1 +1,1 @@
-test_sources = files('condition_test.cpp', 'courtesy_test.cpp', 'walk_test.cpp')
+test_sources = files('condition_test.cpp', 'scan_throttle_test.cpp', 'walk_test.cpp')

@@ -157,7 +157,7 @@ struct WalkTest : testing::Test {
   std::vector<std::int64_t> walk_through(WalkOptions options, std::size_t most = SIZE_MAX) {
     async_client::Connector connector(context, {.own_address = [this] { return shelf.address(); }});
     Kafka kafka(connector);
-    const async_client::Spot spot{.topic = "orders", .partition = 0};
+    const async_client::PartitionRef spot{.topic = "orders", .partition = 0};
     Walk walk(kafka, "orders", {{spot, 0}}, {{spot, kEvents}}, filter, std::move(options));
     std::vector<std::int64_t> offsets;
     Tasks tasks;
@@ -172,7 +172,7 @@ struct WalkTest : testing::Test {
       metrics.scope().histogram("esc_log_write_seconds", "", obs::Unit::nanoseconds_as_seconds);
   Shelf shelf;
   boost::asio::io_context context;
-  EventFilter filter;
+  RecordFilter filter;
 };
 
 std::vector<std::int64_t> every_offset() {
@@ -182,10 +182,10 @@ std::vector<std::int64_t> every_offset() {
 }
 
 TEST_F(WalkTest, every_event_is_found_once_and_in_its_order_also_while_others_produce) {
-  Courtesy alone(nullptr);
-  Courtesy among_producers(&metrics);
-  for (Courtesy* const courtesy : {&alone, &among_producers}) {
-    Courtesy::Reader reader(*courtesy);
+  ScanThrottle alone(nullptr);
+  ScanThrottle among_producers(&metrics);
+  for (ScanThrottle* const scan_throttle : {&alone, &among_producers}) {
+    ScanThrottle::Reader reader(*scan_throttle);
     std::vector<std::int64_t> offsets = every_offset();
     EXPECT_EQ(walk_through({.newest_first = false, .wanted = 200, .reader = &reader}), offsets);
     std::ranges::reverse(offsets);
@@ -195,8 +195,8 @@ TEST_F(WalkTest, every_event_is_found_once_and_in_its_order_also_while_others_pr
 
 TEST_F(WalkTest, the_next_read_of_a_search_is_on_its_way_while_the_last_one_is_looked_at) {
   filter.text = "event 5;";
-  Courtesy courtesy(nullptr);
-  Courtesy::Reader reader(courtesy);
+  ScanThrottle scan_throttle(nullptr);
+  ScanThrottle::Reader reader(scan_throttle);
   WalkOptions options{.newest_first = false, .wanted = 1, .reader = &reader};
   EXPECT_EQ(walk_through(options, 1), std::vector<std::int64_t>{5});
   const std::vector<std::int64_t> reads = shelf.reads();
@@ -210,8 +210,8 @@ TEST_F(WalkTest, the_next_read_of_a_search_is_on_its_way_while_the_last_one_is_l
 
 TEST_F(WalkTest, what_was_read_ahead_is_not_read_again) {
   filter.text = "in none of them";
-  Courtesy courtesy(nullptr);
-  Courtesy::Reader reader(courtesy);
+  ScanThrottle scan_throttle(nullptr);
+  ScanThrottle::Reader reader(scan_throttle);
   for (const bool newest_first : {false, true}) {
     const std::size_t before = shelf.reads().size();
     EXPECT_TRUE(walk_through({.newest_first = newest_first, .reader = &reader}).empty());

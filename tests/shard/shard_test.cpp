@@ -98,18 +98,18 @@ class Client {
       return {};
     std::size_t have = 0;
     const auto whole = [&] {
-      const ssize_t some = ::recv(peer_.fd(), answer_.data() + have, answer_.size() - have, MSG_DONTWAIT);
+      const ssize_t some = ::recv(peer_.fd(), response_.data() + have, response_.size() - have, MSG_DONTWAIT);
       if (some > 0) have += static_cast<std::size_t>(some);
-      return have >= 4 && have == 4 + load_be<std::uint32_t>(answer_.data());
+      return have >= 4 && have == 4 + load_be<std::uint32_t>(response_.data());
     };
     if (!core_.turn_until(whole)) return {};
-    return ByteView(answer_).subspan(4, have - 4);
+    return ByteView(response_).subspan(4, have - 4);
   }
 
  private:
   OneCore& core_;
   io::test::Peer peer_;
-  std::vector<std::byte> answer_ = std::vector<std::byte>(4 * kMiB);
+  std::vector<std::byte> response_ = std::vector<std::byte>(4 * kMiB);
 };
 
 std::vector<std::byte> create_topic() {

@@ -226,9 +226,9 @@ TEST(SimDisk, a_full_disk_refuses_growth_and_recovers) {
   const std::string text(80, 'x');
   ASSERT_TRUE(w.files.write(*file, 0, as_bytes(text)));
   ASSERT_TRUE(w.files.write(*file, 0, as_bytes(text))) << "overwriting needs no space";
-  const auto refused = w.files.write(*file, 80, as_bytes(text));
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().code, Errc::no_space);
+  const auto rejected = w.files.write(*file, 80, as_bytes(text));
+  ASSERT_FALSE(rejected);
+  EXPECT_EQ(rejected.error().code, Errc::no_space);
   w.fs.set_capacity(1000);
   EXPECT_TRUE(w.files.write(*file, 80, as_bytes(text)));
 }
@@ -255,7 +255,7 @@ TEST(SimDisk, allocating_makes_a_file_grow_with_zeroes_and_takes_space) {
 }
 
 TEST(SimDisk, operations_may_overtake_each_other_and_equal_seeds_give_equal_runs) {
-  const auto order_of = [](std::uint64_t seed) {
+  const auto admin_request_of = [](std::uint64_t seed) {
     World w(seed);
     w.write_file("/d/a", std::string(64, 'x'), true, true);
     const auto file = w.files.open("/d/a", {});
@@ -277,9 +277,9 @@ TEST(SimDisk, operations_may_overtake_each_other_and_equal_seeds_give_equal_runs
     }
     return order;
   };
-  EXPECT_EQ(order_of(3), order_of(3));
-  EXPECT_NE(order_of(3), order_of(4));
-  const auto order = order_of(3);
+  EXPECT_EQ(admin_request_of(3), admin_request_of(3));
+  EXPECT_NE(admin_request_of(3), admin_request_of(4));
+  const auto order = admin_request_of(3);
   EXPECT_FALSE(std::is_sorted(order.begin(), order.end()));
 }
 

@@ -61,8 +61,8 @@ struct Peer : io::TransportHandler {
   std::deque<std::string> out;
 };
 
-struct Door : io::AcceptHandler {
-  explicit Door(SimLoop& owner) : loop(owner) {}
+struct Acceptor : io::AcceptHandler {
+  explicit Acceptor(SimLoop& owner) : loop(owner) {}
   void on_accepted(io::AcceptedSocket socket) override {
     listeners.push_back(socket.listener);
     peers.push_back(std::make_unique<Peer>(loop));
@@ -99,7 +99,7 @@ class SimNetwork : public ::testing::Test {
   Network network{clock, Prng(7), {}};
   Core a{clock, network, 1};
   Core b{clock, network, 2};
-  Door door{b.loop};
+  Acceptor door{b.loop};
   Peer dialer{a.loop};
 };
 

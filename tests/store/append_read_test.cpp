@@ -384,19 +384,19 @@ TEST_F(DirectWriteTest, a_file_system_without_direct_writes_is_asked_once) {
 }
 
 TEST_F(DirectWriteTest, files_grow_for_several_direct_writes_at_once_unless_that_is_refused) {
-  for (const int refusal : {0, ENOSPC, EOPNOTSUPP}) {
+  for (const int rejection : {0, ENOSPC, EOPNOTSUPP}) {
     std::uint64_t asked = 0;
     disk_.fault = [&](const io::DiskOp& op) {
       if (op.kind != io::DiskOp::Kind::allocate) return 0;
       ++asked;
-      return refusal;
+      return rejection;
     };
     const std::uint64_t written = direct_writes();
     const std::size_t segments = state().segments.size();
     fill(60, 1, 5000);
-    EXPECT_GT(asked, 0u) << refusal;
-    EXPECT_LE(2 * asked, direct_writes() - written) << refusal;
-    if (refusal != 0) {
+    EXPECT_GT(asked, 0u) << rejection;
+    EXPECT_LE(2 * asked, direct_writes() - written) << rejection;
+    if (rejection != 0) {
       EXPECT_LE(asked, state().segments.size() - segments + 1) << "once for each file";
     }
     expect_all_as_appended();

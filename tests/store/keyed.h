@@ -46,13 +46,13 @@ inline TestBatch make_keyed_batch(Offset base, std::vector<KeyedRecord>& records
   }
   batch.bytes.resize(builder.finish().size());
   if (codec != wire::Codec::none) {
-    std::vector<std::byte> packed(wire::kBatchHeaderBytes +
-                                  wire::compressed_bytes_max(codec, batch.bytes.size()));
+    std::vector<std::byte> compressed(wire::kBatchHeaderBytes +
+                                      wire::compressed_bytes_max(codec, batch.bytes.size()));
     const auto view = wire::BatchView::parse(batch.bytes);
-    const auto result = wire::compress_batch(codec, *view, packed);
+    const auto result = wire::compress_batch(codec, *view, compressed);
     EXPECT_TRUE(result.has_value());
-    packed.resize(result->size());
-    batch.bytes = std::move(packed);
+    compressed.resize(result->size());
+    batch.bytes = std::move(compressed);
   }
   batch.base_offset = base;
   batch.last_offset = Offset(next.value() - 1);

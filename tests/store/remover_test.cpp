@@ -67,7 +67,7 @@ TEST_F(RemoverTest, a_file_stays_while_somebody_uses_its_segment) {
 }
 
 TEST_F(RemoverTest, a_file_of_an_earlier_life_goes_when_the_log_has_passed_it_without_using_it) {
-  SegmentRow row;
+  SegmentList row;
   for (const std::int64_t base : {10, 20, 30}) remover_->expect({segment(base)->file.name});
   row.segments.push_back(log_files_->new_segment({Offset(10)}, 0));
   row.next = Offset(25);

@@ -261,10 +261,10 @@ TEST_F(RetentionTest, a_file_gives_its_space_back_piece_by_piece_before_it_goes)
 TEST_F(RetentionTest, a_file_goes_although_its_file_system_knows_no_holes) {
   fill(60);
   const std::size_t before = files();
-  for (const auto refused : {io::DiskOp::Kind::punch, io::DiskOp::Kind::open}) {
+  for (const auto rejected : {io::DiskOp::Kind::punch, io::DiskOp::Kind::open}) {
     log_->set_log_start(state().segments[1].base_offset);
     ASSERT_EQ(sync(), Errc::ok);
-    disk_.fault = [&](const io::DiskOp& op) { return op.kind == refused ? EOPNOTSUPP : 0; };
+    disk_.fault = [&](const io::DiskOp& op) { return op.kind == rejected ? EOPNOTSUPP : 0; };
     log_->release_removed();
     disk_.run();
     disk_.fault = nullptr;

@@ -56,7 +56,7 @@ class ClientCertificates : public ::testing::TestWithParam<int> {
   const Pem bob = make_certificate("bob", clock.wall_ms() / 1000);
   Credentials credentials;
   std::optional<TlsNet> net;
-  std::optional<Door> door;
+  std::optional<Acceptor> door;
   Caller caller{far.loop};
 };
 

@@ -54,8 +54,8 @@ struct Owner : io::ConnectionHandler {
   std::optional<Errc> closed;
 };
 
-struct Door : io::AcceptHandler {
-  explicit Door(io::Net& through) : net(through) {}
+struct Acceptor : io::AcceptHandler {
+  explicit Acceptor(io::Net& through) : net(through) {}
   void on_accepted(io::AcceptedSocket socket) override {
     owners.push_back(std::make_unique<Owner>(net));
     owners.back()->id = *net.adopt(socket, *owners.back());

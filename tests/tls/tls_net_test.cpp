@@ -65,7 +65,7 @@ class TlsNetTest : public ::testing::TestWithParam<int> {
                 steps.push_back(&step);
                 if (!steps_wait) do_steps();
               }}};
-  Door door{net};
+  Acceptor door{net};
   Caller caller{far.loop};
 };
 

@@ -276,9 +276,9 @@ TEST_F(TlsTransportTest, the_secret_of_before_is_tried_however_long_a_step_takes
 // At the address of a node may be any other server with TLS.
 TEST_F(TlsTransportTest, who_says_goodbye_instead_of_shaking_hands_is_left) {
   Machine node(clock, network, 1, {.policy = LinkPolicy::require, .secret = "sesame"});
-  Core stranger(clock, network, 2);
-  LinkDoor door(stranger.loop.transport());
-  ASSERT_TRUE(stranger.loop.transport().listen("", kPeerPort, door));
+  Core unrecognized(clock, network, 2);
+  LinkDoor door(unrecognized.loop.transport());
+  ASSERT_TRUE(unrecognized.loop.transport().listen("", kPeerPort, door));
   LinkOwner dialler(node.transport);
   dialler.id = *node.transport.connect(sim::address_of(2), kPeerPort, dialler, 0);
   clock.run_for(kSecond);

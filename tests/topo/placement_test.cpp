@@ -16,7 +16,7 @@ Plan must_plan(const Topology& topology, const PlacementRequest& request) {
   return plan.value_or(Plan{});
 }
 
-std::string refusal(const Topology& topology, const PlacementRequest& request) {
+std::string rejection(const Topology& topology, const PlacementRequest& request) {
   const auto plan = plan_placement(topology, request);
   EXPECT_FALSE(plan.has_value());
   if (plan) return {};
@@ -154,7 +154,7 @@ TEST(Placement, spinning_cores_outside_nohz_full_are_reported) {
 TEST(Placement, spinning_under_a_cpu_quota_is_refused_with_the_fix) {
   Topology machine = make_machine({.cores_per_socket = 4});
   machine.quota = CpuQuota{.quota_us = 150'000, .period_us = 100'000};
-  const std::string message = refusal(machine, {.cores = 1, .idle = IdleStrategy::spin});
+  const std::string message = rejection(machine, {.cores = 1, .idle = IdleStrategy::spin});
   EXPECT_NE(message.find("1.50 CPUs"), std::string::npos) << message;
   EXPECT_NE(message.find("idle = \"park\""), std::string::npos) << message;
 }
@@ -170,14 +170,14 @@ TEST(Placement, a_quota_turns_adaptive_polling_into_parking_and_limits_the_autom
 }
 
 TEST(Placement, spinning_without_pinning_is_refused) {
-  const std::string message = refusal(make_machine({.cores_per_socket = 2}),
-                                      {.cores = 1, .pin = PinMode::off, .idle = IdleStrategy::spin});
+  const std::string message = rejection(make_machine({.cores_per_socket = 2}),
+                                        {.cores = 1, .pin = PinMode::off, .idle = IdleStrategy::spin});
   EXPECT_NE(message.find("needs one CPU per data core"), std::string::npos) << message;
 }
 
 TEST(Placement, more_cores_than_cpus_is_refused_when_pinning_is_required) {
   const std::string message =
-      refusal(make_machine({.cores_per_socket = 2}), {.cores = 3, .pin = PinMode::require});
+      rejection(make_machine({.cores_per_socket = 2}), {.cores = 3, .pin = PinMode::require});
   EXPECT_NE(message.find("lower cores to 2"), std::string::npos) << message;
 }
 
@@ -194,7 +194,7 @@ TEST(Placement, taskset_limits_the_choice) {
   const Plan plan = must_plan(machine, {});
   EXPECT_EQ(plan.data_cpus, (CpuSet{2, 3}));
   EXPECT_EQ(plan.housekeeping_cpus, CpuSet{4});
-  const std::string message = refusal(machine, {.cpu_list = {2, 5}});
+  const std::string message = rejection(machine, {.cpu_list = {2, 5}});
   EXPECT_NE(message.find("CPU 5 is excluded by the process affinity (taskset)"), std::string::npos)
       << message;
 }
@@ -203,7 +203,7 @@ TEST(Placement, the_cgroup_cpuset_limits_the_choice) {
   Topology machine = make_machine({.cores_per_socket = 8});
   machine.cgroup_cpus = {4, 5};
   EXPECT_EQ(must_plan(machine, {.cores = 2}).data_cpus, (CpuSet{4, 5}));
-  const std::string message = refusal(machine, {.cpu_list = {1, 100}});
+  const std::string message = rejection(machine, {.cpu_list = {1, 100}});
   EXPECT_NE(message.find("CPU 100 does not exist"), std::string::npos) << message;
   EXPECT_NE(message.find("CPU 1 is outside of the cgroup's cpuset"), std::string::npos) << message;
 }
@@ -213,9 +213,9 @@ TEST(Placement, an_explicit_cpu_list_is_obeyed) {
   const Plan plan = must_plan(machine, {.cpu_list = {0, 7}, .housekeeping_cpus = {3}});
   EXPECT_EQ(plan.data_cpus, (CpuSet{0, 7}));
   EXPECT_EQ(plan.housekeeping_cpus, CpuSet{3});
-  EXPECT_NE(refusal(machine, {.cores = 3, .cpu_list = {0, 7}}).find("one CPU per data core"),
+  EXPECT_NE(rejection(machine, {.cores = 3, .cpu_list = {0, 7}}).find("one CPU per data core"),
             std::string::npos);
-  EXPECT_NE(refusal(machine, {.pin = PinMode::off, .cpu_list = {1}}).find("remove cpu_list"),
+  EXPECT_NE(rejection(machine, {.pin = PinMode::off, .cpu_list = {1}}).find("remove cpu_list"),
             std::string::npos);
 }
 
@@ -227,7 +227,7 @@ TEST(Placement, explicit_housekeeping_cpus_are_not_used_for_data) {
 }
 
 TEST(Placement, the_limit_of_cores_is_enforced) {
-  EXPECT_NE(refusal(make_machine({.cores_per_socket = 128}), {.cores = 65}).find("limit of 64"),
+  EXPECT_NE(rejection(make_machine({.cores_per_socket = 128}), {.cores = 65}).find("limit of 64"),
             std::string::npos);
   EXPECT_EQ(must_plan(make_machine({.cores_per_socket = 128}), {}).cores.size(), 64u);
 }
@@ -235,7 +235,7 @@ TEST(Placement, the_limit_of_cores_is_enforced) {
 TEST(Placement, a_machine_without_allowed_cpus_is_refused) {
   Topology machine = make_machine({.cores_per_socket = 2});
   machine.affinity = {};
-  EXPECT_NE(refusal(machine, {}).find("no CPU is allowed"), std::string::npos);
+  EXPECT_NE(rejection(machine, {}).find("no CPU is allowed"), std::string::npos);
 }
 
 // Whatever the machine and the request: a plan uses allowed CPUs only, each for one core when pinned.

@@ -144,7 +144,7 @@ TEST(TransactionModel, nothing_is_wrong_on_walks_beyond_all_bounds) {
   }
 }
 
-struct Planted {
+struct BugInjection {
   const char* name;
   Mistake mistake;
   Generation generation;
@@ -161,7 +161,7 @@ constexpr Bounds kFault{.faults = 1};
 constexpr Bounds kTwo{.transactions = 2};
 
 #define PLANTED(mistake, generation, ...)                           \
-  Planted {                                                         \
+  BugInjection {                                                    \
     #mistake, Mistake::mistake, Generation::generation, __VA_ARGS__ \
   }
 constexpr std::array kPlanted = {
@@ -192,11 +192,13 @@ constexpr std::array kPlanted = {
 #undef PLANTED
 
 TEST(TransactionModel, each_mistake_does_its_harm) {
-  for (const Planted& planted : kPlanted) {
-    const Protocol protocol(planted.generation, Placement::with_coordinator, planted.bounds, planted.mistake);
+  for (const BugInjection& is_injected : kPlanted) {
+    const Protocol protocol(is_injected.generation, Placement::with_coordinator, is_injected.bounds,
+                            is_injected.mistake);
     // Many do the least harm on the way to their own.
-    const Found found = search(protocol, kStatesMax, planted.harm == kNeedlessAbort ? "" : kNeedlessAbort);
-    EXPECT_EQ(found.wrong, planted.harm) << planted.name << "\n" << found.way;
+    const Found found =
+        search(protocol, kStatesMax, is_injected.harm == kNeedlessAbort ? "" : kNeedlessAbort);
+    EXPECT_EQ(found.wrong, is_injected.harm) << is_injected.name << "\n" << found.way;
   }
 }
 

@@ -21,9 +21,9 @@ bool is_looked_for(Kind kind) {
          kind == fenced || kind == joined;
 }
 
-bool is_open(const Partition& p, u8 epoch, u8 share) {
+bool is_open(const Partition& p, u8 epoch, u8 branch) {
   return std::ranges::any_of(
-      p.log, [&](const Record& r) { return r.fate == Fate::open && r.epoch == epoch && r.share == share; });
+      p.log, [&](const Record& r) { return r.fate == Fate::open && r.epoch == epoch && r.branch == branch; });
 }
 
 }  // namespace
@@ -200,11 +200,11 @@ void Protocol::on_produce(State& s, Message m) const {
   }
   const Record* const first =
       std::ranges::find_if(p.log, [&](const Record& r) { return r.fate == Fate::open && r.epoch == m.c; });
-  const u8 share = static_cast<u8>(first - p.log.begin());
-  p.log.add({Fate::open, epoch, p.ended, transaction, share});
+  const u8 branch = static_cast<u8>(first - p.log.begin());
+  p.log.add({Fate::open, epoch, p.ended, transaction, branch});
   p.epoch = epoch;
   p.next_sequence = small(sequence + 1);
-  if (group != 0) return s.net.send({Kind::join, group, epoch, share, kThisTerm});
+  if (group != 0) return s.net.send({Kind::join, group, epoch, branch, kThisTerm});
   s.c.is_open = true;
   s.c.groups |= bit(0);
 }
@@ -224,7 +224,7 @@ void Protocol::on_over(State& s, Message m) const {
   // The index of a share that has vanished may be that of another now.
   if (m.d != kThisTerm && !is(over_of_other_term)) return;
   for (Record& r : s.partitions[m.a].log) {
-    if (r.fate == Fate::open && r.epoch == m.b && (r.share == m.c || is(over_for_any_share)))
+    if (r.fate == Fate::open && r.epoch == m.b && (r.branch == m.c || is(over_for_any_share)))
       r.fate = Fate::aborting;
   }
 }
@@ -254,7 +254,7 @@ bool Protocol::answered(const State& s, const Producer& producer, u8 group) cons
   if (p.epoch != producer.epoch || p.next_sequence <= producer.sequence[group]) return false;
   if (group == 0 || is(join_not_awaited)) return true;
   return std::ranges::any_of(p.log, [&](const Record& r) {
-    return r.fate == Fate::open && s.net.has({Kind::joined, group, producer.epoch, r.share});
+    return r.fate == Fate::open && s.net.has({Kind::joined, group, producer.epoch, r.branch});
   });
 }
 

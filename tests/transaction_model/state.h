@@ -73,7 +73,7 @@ struct Record {
   u8 epoch = 0;
   u8 after = 0;        // the last end that the group had applied when the transaction began here
   u8 transaction = 0;  // who wrote it, for the checks only. Of a marker: the first offset that it aborts
-  u8 share = 0;        // its index: where in the log the transaction began here
+  u8 branch = 0;       // its index: where in the log the transaction began here
 };
 
 struct Partition {

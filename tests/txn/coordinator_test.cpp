@@ -9,8 +9,8 @@ namespace {
 using wire::ErrorCode;
 using Kind = Message::Kind;
 
-constexpr GroupId kHome{0};
-constexpr GroupId kOther{1};
+constexpr RaftGroupId kHome{0};
+constexpr RaftGroupId kOther{1};
 constexpr std::int32_t kTimeoutMs = 10'000;
 
 class Coordinating : public ::testing::Test {
@@ -31,7 +31,7 @@ class Coordinating : public ::testing::Test {
     coordinator->became_leader();
   }
   void take() {
-    for (const Answer& answer : coordinator->take_answers()) answers[answer.token] = answer;
+    for (const Response& answer : coordinator->take_responses()) answers[answer.token] = answer;
     for (Message& message : coordinator->take_messages()) messages.push_back(std::move(message));
   }
   void commit() {
@@ -59,7 +59,7 @@ class Coordinating : public ::testing::Test {
     take();
     return token;
   }
-  Answer call(Request request) {
+  Response call(Request request) {
     const std::uint64_t asked = ask(std::move(request));
     commit();
     EXPECT_TRUE(answers.contains(asked));
@@ -73,7 +73,7 @@ class Coordinating : public ::testing::Test {
     return {.kind = Request::Kind::end, .owner = owner, .verdict = verdict, .second_version = second_version};
   }
   // What the group is told; nothing: not a word.
-  std::optional<Message> join(Owner owner, bool second_version = true, GroupId group = kOther,
+  std::optional<Message> join(Owner owner, bool second_version = true, RaftGroupId group = kOther,
                               std::string_view id = "id") {
     messages.clear();
     coordinator->receive(
@@ -90,7 +90,7 @@ class Coordinating : public ::testing::Test {
 
   Options options;
   std::optional<Coordinator> coordinator;
-  std::map<std::uint64_t, Answer> answers;
+  std::map<std::uint64_t, Response> answers;
   std::vector<Message> messages;
   std::optional<Message> own_end;
   bool has_ids = true;
@@ -216,7 +216,7 @@ TEST_F(Coordinating, a_timeout_fences_the_producer) {
   EXPECT_EQ(call(end(owner, Verdict::commit, false)).code, ErrorCode::producer_fenced);
   EXPECT_EQ(call(end(owner, Verdict::abort, false)).code, ErrorCode::producer_fenced);
   EXPECT_EQ(call(end(owner, Verdict::commit)).code, ErrorCode::producer_fenced);
-  const Answer aborted = call(end(owner, Verdict::abort));
+  const Response aborted = call(end(owner, Verdict::abort));
   EXPECT_EQ(aborted.code, ErrorCode::none) << "the second version returns the new epoch";
   EXPECT_EQ(join(aborted.owner)->kind, Kind::joined);
 }
@@ -228,7 +228,7 @@ TEST_F(Coordinating, in_one_epoch_the_next_transaction_waits_for_the_last_end) {
   EXPECT_EQ(join(owner, false)->kind, Kind::joined);
   EXPECT_EQ(call(end(owner, Verdict::commit, false)).owner, owner);
   const std::uint64_t in_vain = ask(add(owner));
-  tick(kPatience);
+  tick(kTimeout);
   EXPECT_EQ(answers.at(in_vain).code, ErrorCode::concurrent_transactions);
   const std::uint64_t asked = ask(add(owner));
   confirm_ends();

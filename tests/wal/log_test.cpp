@@ -348,7 +348,7 @@ TEST(Log, another_groups_directory_is_refused) {
   World w(18);
   ASSERT_TRUE(w.open());
   w.log.reset();
-  w.options.group = GroupId{6};
+  w.options.group = RaftGroupId{6};
   const auto opened = w.open();
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().code, Errc::invalid_argument);
@@ -356,7 +356,7 @@ TEST(Log, another_groups_directory_is_refused) {
 
 TEST(Log, without_o_direct_it_syncs_after_each_write_and_warns) {
   World w(19);
-  w.fs.refuse_direct(true);
+  w.fs.reject_direct(true);
   ASSERT_TRUE(w.open());
   EXPECT_FALSE(w.report.warning.empty());
   for (int i = 0; i < 60; ++i) w.append_and_drain(1, 3000);

@@ -188,7 +188,7 @@ TEST(Read, of_a_frame_larger_than_the_buffer_is_refused) {
 
 TEST(Read, works_without_o_direct) {
   RaftWorld w(311);
-  w.fs.refuse_direct(true);
+  w.fs.reject_direct(true);
   ASSERT_NO_FATAL_FAILURE(build(w));
   for (std::uint64_t first = 1; first <= w.end.value(); first += 5)
     ASSERT_NO_FATAL_FAILURE(w.check_read(Index{first}, Index{first + 9}, 64 * kKiB));

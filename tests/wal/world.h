@@ -66,7 +66,7 @@ struct World {
     options.directory = "/wal";
     options.cluster_id = 77;
     options.node = NodeId{3};
-    options.group = GroupId{5};
+    options.group = RaftGroupId{5};
     options.segment_bytes = 128 * kKiB;
     options.initial_segment_bytes = 64 * kKiB;
     options.bytes_max = 2 * kMiB;

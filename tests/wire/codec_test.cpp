@@ -147,9 +147,9 @@ TEST(Codec, strings_keep_to_the_limit_of_their_length_field) {
     encode(fits, request, version);
     EXPECT_FALSE(fits.overflowed());
     request.transactional_id = longer;
-    Writer refused(codec_output);
-    encode(refused, request, version);
-    EXPECT_TRUE(refused.overflowed());
+    Writer rejected(codec_output);
+    encode(rejected, request, version);
+    EXPECT_TRUE(rejected.overflowed());
   }
 }
 

@@ -32,9 +32,9 @@ std::vector<std::byte> batch_of(const std::vector<Event>& events, Codec codec, B
   const ByteView plain = builder.finish();
   if (codec == Codec::none) return {plain.begin(), plain.end()};
   std::vector<std::byte> out(compressed_bytes_max(codec, plain.size()) + kBatchHeaderBytes);
-  const auto packed = compress_batch(codec, *BatchView::parse(plain), out);
-  EXPECT_TRUE(packed.has_value());
-  return {packed->begin(), packed->end()};
+  const auto compressed = compress_batch(codec, *BatchView::parse(plain), out);
+  EXPECT_TRUE(compressed.has_value());
+  return {compressed->begin(), compressed->end()};
 }
 
 std::vector<std::string> ids_of(ByteView bytes, const EventIdRule& rule) {

@@ -110,7 +110,7 @@ std::int32_t Client::epoch_of(std::int32_t partition) const {
   return found == epochs_.end() || !world_.scenario.wide_requests ? -1 : found->second;
 }
 
-void Client::call_metadata(std::int16_t version, KafkaLink::Answer answer) {
+void Client::call_metadata(std::int16_t version, KafkaLink::ResponseHandler answer) {
   const wire::MetadataRequest::Topic topics[] = {{.topic_id = {}, .name = topic_}};
   wire::MetadataRequest request;
   request.topics = wire::Array<wire::MetadataRequest::Topic>(topics);

@@ -67,7 +67,7 @@ class Client {
   void create_topic(std::span<const wire::CreateTopicsRequest::Config> configs,
                     std::function<void(bool)> done, std::int32_t partitions = 1);
   // Asks any node about the topic.
-  void call_metadata(std::int16_t version, KafkaLink::Answer answer);
+  void call_metadata(std::int16_t version, KafkaLink::ResponseHandler answer);
   [[nodiscard]] KafkaLink* any_link();
   [[nodiscard]] KafkaLink* link_to(std::int32_t node);
   // A request that the network holds up: the client gives up its connection to the node, and `call` uses it
@@ -130,15 +130,15 @@ class Sender : public Client {
     std::vector<std::uint64_t> numbers;
   };
   [[nodiscard]] Batch make_batch(std::uint64_t& next_number, const wire::BatchOptions& options);
-  void send(std::int32_t partition, ByteView batch, KafkaLink::Answer answer);
+  void send(std::int32_t partition, ByteView batch, KafkaLink::ResponseHandler answer);
   // To whomever that leads.
-  void send_by(KafkaLink& link, std::int32_t partition, ByteView batch, KafkaLink::Answer answer);
+  void send_by(KafkaLink& link, std::int32_t partition, ByteView batch, KafkaLink::ResponseHandler answer);
   // Several partitions of one leader in one request.
   struct Part {
     std::int32_t partition = 0;
     Batch batch;
   };
-  void send(std::span<const Part> parts, KafkaLink::Answer answer);
+  void send(std::span<const Part> parts, KafkaLink::ResponseHandler answer);
   // The partition's part of a Produce answer; nothing when it is malformed, which is a failure.
   struct Outcome {
     wire::ErrorCode code;
@@ -148,8 +148,8 @@ class Sender : public Client {
   [[nodiscard]] std::optional<Outcome> outcome(ByteView body);
   // Of each part, in their order.
   [[nodiscard]] std::optional<std::vector<Outcome>> outcomes(ByteView body, std::span<const Part> parts);
-  void tell_acknowledged(std::int32_t partition, std::int64_t base_offset,
-                         const std::vector<std::uint64_t>& numbers);
+  void report_acknowledged(std::int32_t partition, std::int64_t base_offset,
+                           const std::vector<std::uint64_t>& numbers);
 
   std::vector<std::byte> scratch_ = std::vector<std::byte>(16 * 1024);  // a batch while it is built
   std::vector<std::byte> value_;
@@ -165,7 +165,7 @@ class Producer final : public Sender {
  private:
   Nanos work(Nanos now) override;
   void send_batches(std::int32_t partition);
-  void on_answer(std::span<const Part> parts, const ByteView* body);
+  void on_response(std::span<const Part> parts, const ByteView* body);
   void on_outcome(const Part& part, const Outcome& result);
 
   std::uint64_t next_number_;
@@ -189,7 +189,7 @@ class IdempotentProducer final : public Sender {
     bool in_flight = false;
     bool sent_as_oldest = false;
   };
-  struct Lane {  // of one partition
+  struct PartitionState {  // of one partition
     std::int32_t next_sequence = 0;
     std::deque<Pending> pending;  // by sequence
     std::uint64_t first = 0;      // number of pending.front() since the start
@@ -198,14 +198,14 @@ class IdempotentProducer final : public Sender {
   Nanos work(Nanos now) override;
   void ask_id();
   void begin_batch(std::int32_t partition);
-  void send_lane(std::int32_t partition);
-  void on_answer(std::int32_t partition, std::uint64_t ticket, const ByteView* body);
+  void send_datagram(std::int32_t partition);
+  void on_response(std::int32_t partition, std::uint64_t ticket, const ByteView* body);
 
   std::uint64_t next_number_;
   std::int64_t id_ = -1;
   bool asking_id_ = false;
   Nanos ask_id_at_ = 0;
-  std::vector<Lane> lanes_;
+  std::vector<PartitionState> partition_states_;
   std::uint64_t unresolved_ = 0;
   std::uint64_t acknowledged_ = 0;
   Nanos next_send_ = 0;
@@ -229,7 +229,7 @@ class EventProducer final : public Sender {
   Nanos work(Nanos now) override;
   [[nodiscard]] Batch make_events(std::int32_t partition);
   void send_batch(std::int32_t partition);
-  void on_answer(std::int32_t partition, const std::vector<std::uint64_t>& numbers, const ByteView* body);
+  void on_response(std::int32_t partition, const std::vector<std::uint64_t>& numbers, const ByteView* body);
 
   std::uint64_t next_number_;
   std::shared_ptr<EventPool> pool_;
@@ -257,7 +257,7 @@ class Consumer final : public Client {
     std::int64_t offset = 0;
     std::int32_t epoch = -1;
   };
-  struct Question {
+  struct PendingRequest {
     std::vector<Wanted> wanted;
     std::vector<Wanted> passing;  // of the topic that comes and goes
     bool passing_first = false;
@@ -265,17 +265,17 @@ class Consumer final : public Client {
     std::uint64_t round = 0;
   };
   Nanos work(Nanos now) override;
-  [[nodiscard]] Question choose(std::int32_t first);
+  [[nodiscard]] PendingRequest choose(std::int32_t first);
   void wander();
-  void ask(KafkaLink& link, Question question);
-  void on_answer(const Question& asked, const ByteView* body);
-  void take(const Question& asked, const Wanted& wanted, const wire::FetchResponse::Partition& result);
+  void ask(KafkaLink& link, PendingRequest question);
+  void on_response(const PendingRequest& asked, const ByteView* body);
+  void take(const PendingRequest& asked, const Wanted& wanted, const wire::FetchResponse::Partition& result);
   void take_passing(const Wanted& wanted, const wire::FetchResponse::Partition& result);
-  void judge(const Wanted& wanted, const wire::FetchResponse::Partition& result);
+  void evaluate(const Wanted& wanted, const wire::FetchResponse::Partition& result);
   // Where the log begins, where it ends, or where a time is; `offset` is the time then.
   void ask_offsets(KafkaLink& link, std::int32_t first);
   void on_offsets(const std::vector<Wanted>& asked, const ByteView* body);
-  void judge_offset(const Wanted& asked, const wire::ListOffsetsResponse::Partition& result);
+  void evaluate_offset(const Wanted& asked, const wire::ListOffsetsResponse::Partition& result);
 
   std::vector<std::int64_t> positions_;
   std::vector<std::int64_t> watermarks_;  // -1: not told yet

@@ -16,7 +16,7 @@ constexpr std::int64_t kPassingOffsets = 30;
 
 using Partition = wire::FetchRequest::Partition;
 using Topic = wire::FetchRequest::Topic;
-using TopicAnswer = wire::FetchResponse::Topic;
+using TopicResponse = wire::FetchResponse::Topic;
 
 }  // namespace
 
@@ -66,12 +66,12 @@ void Consumer::wander() {
   for (std::size_t i = 0; i < reached_.size(); ++i) elsewhere_[i] = prng_.between(0, reached_[i]);
 }
 
-Consumer::Question Consumer::choose(std::int32_t first) {
+Consumer::PendingRequest Consumer::choose(std::int32_t first) {
   const std::int32_t count = world_.scenario.partitions;
   const bool wide = world_.scenario.wide_requests;
   if (wide) wander();
   const bool all = wide && !prng_.chance(1, 6);
-  Question question{.elsewhere = wandering_ > 0, .round = round_};
+  PendingRequest question{.elsewhere = wandering_ > 0, .round = round_};
   for (std::int32_t i = 0; i < (all ? count : 1); ++i) {
     const std::int32_t partition = (first + i) % count;
     if (i > 0 && !led_together(first, partition)) continue;
@@ -86,7 +86,7 @@ Consumer::Question Consumer::choose(std::int32_t first) {
   return question;
 }
 
-void Consumer::ask(KafkaLink& link, Question question) {
+void Consumer::ask(KafkaLink& link, PendingRequest question) {
   const bool wide = world_.scenario.wide_requests;
   const bool small_parts = wide && prng_.chance(1, 2);
   const bool small = small_parts && prng_.chance(1, 2);
@@ -112,11 +112,11 @@ void Consumer::ask(KafkaLink& link, Question question) {
   asking_ = true;
   link.call(request, kFetchVersion, kCallTimeout, [this, asked = std::move(question)](const ByteView* body) {
     asking_ = false;
-    on_answer(asked, body);
+    on_response(asked, body);
   });
 }
 
-void Consumer::on_answer(const Question& asked, const ByteView* body) {
+void Consumer::on_response(const PendingRequest& asked, const ByteView* body) {
   if (body == nullptr || asked.round != round_) return;
   const Reply<wire::FetchResponse> answer(*body, kFetchVersion);
   const std::size_t topics = asked.passing.empty() ? 1 : 2;
@@ -127,7 +127,7 @@ void Consumer::on_answer(const Question& asked, const ByteView* body) {
   for (std::size_t t = 0; t < topics; ++t) {
     const bool passing = topics == 2 && (t == 0) == asked.passing_first;
     const std::vector<Wanted>& wanted = passing ? asked.passing : asked.wanted;
-    const TopicAnswer& topic = answer->responses[t];
+    const TopicResponse& topic = answer->responses[t];
     if (topic.topic != (passing ? kPassingTopic : kTopic) ||
         !std::ranges::equal(wanted, topic.partitions, {}, &Wanted::partition,
                             &wire::FetchResponse::Partition::partition_index))
@@ -146,7 +146,7 @@ void Consumer::on_answer(const Question& asked, const ByteView* body) {
 }
 
 // Told in which epoch it was asked, a leader has all that any leader before it has served.
-void Consumer::judge(const Wanted& wanted, const wire::FetchResponse::Partition& result) {
+void Consumer::evaluate(const Wanted& wanted, const wire::FetchResponse::Partition& result) {
   const std::int64_t reached = reached_[static_cast<std::size_t>(wanted.partition)];
   if (wanted.epoch < 0) return;
   if (result.error_code == wire::ErrorCode::offset_out_of_range ||
@@ -157,12 +157,12 @@ void Consumer::judge(const Wanted& wanted, const wire::FetchResponse::Partition&
                                   result.log_start_offset, result.high_watermark, reached));
 }
 
-void Consumer::take(const Question& asked, const Wanted& wanted,
+void Consumer::take(const PendingRequest& asked, const Wanted& wanted,
                     const wire::FetchResponse::Partition& result) {
   const std::int32_t partition = wanted.partition;
   const auto at = static_cast<std::size_t>(partition);
   std::int64_t position = wanted.offset;
-  judge(wanted, result);
+  evaluate(wanted, result);
   if (result.error_code != wire::ErrorCode::none) {
     world_.trace.event(name_, "partition {} offset {}: {}", partition, position,
                        wire::to_string(result.error_code));

@@ -45,7 +45,7 @@ void Consumer::on_offsets(const std::vector<Wanted>& asked, const ByteView* body
   for (std::size_t i = 0; i < asked.size(); ++i) {
     const Result& result = answer->topics[0].partitions[i];
     if (result.error_code == wire::ErrorCode::none) {
-      judge_offset(asked[i], result);
+      evaluate_offset(asked[i], result);
       continue;
     }
     forget_leaders();
@@ -54,7 +54,7 @@ void Consumer::on_offsets(const std::vector<Wanted>& asked, const ByteView* body
 }
 
 // A leader that was deposed without knowing it has at least what was read from it and those before.
-void Consumer::judge_offset(const Wanted& asked, const Result& result) {
+void Consumer::evaluate_offset(const Wanted& asked, const Result& result) {
   const std::int64_t reached = reached_[static_cast<std::size_t>(asked.partition)];
   const std::int64_t end = world_.model.end(asked.partition);
   const std::int64_t first = world_.model.first_at(asked.partition, asked.offset);

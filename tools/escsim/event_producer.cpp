@@ -50,12 +50,12 @@ void EventProducer::send_batch(std::int32_t partition) {
   Batch batch = make_events(partition);
   ++in_flight_;
   send(partition, batch.bytes, [this, partition, numbers = std::move(batch.numbers)](const ByteView* body) {
-    on_answer(partition, numbers, body);
+    on_response(partition, numbers, body);
   });
 }
 
-void EventProducer::on_answer(std::int32_t partition, const std::vector<std::uint64_t>& numbers,
-                              const ByteView* body) {
+void EventProducer::on_response(std::int32_t partition, const std::vector<std::uint64_t>& numbers,
+                                const ByteView* body) {
   --in_flight_;
   const auto result = body == nullptr ? std::nullopt : outcome(*body);
   if (!result) return;

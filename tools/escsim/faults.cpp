@@ -42,7 +42,7 @@ void Faults::begin() {
   every(s.copy_every, &Faults::copy);
   every(s.all_full_every, &Faults::fill_disks);
   every(s.sever_every, &Faults::sever);
-  every(s.lane_cut_every, &Faults::cut_lane);
+  every(s.datagram_cut_every, &Faults::cut_datagram);
 }
 
 void Faults::every(Nanos mean, Strike strike) {
@@ -101,7 +101,7 @@ void Faults::heal() {
   active_ = false;
   world_.trace.event("faults", "all faults end");
   world_.network.unblock_all();
-  world_.datagrams.mend_all();
+  world_.datagrams.heal_all();
   if (wrong_by_ != 0) set_clock_right(*wrong_clock_);
   for (const auto& host : hosts_) {
     host->heal();
@@ -195,14 +195,14 @@ void Faults::resume(Host& host) {
 }
 
 // Beside every other fault: it must not count as one.
-void Faults::cut_lane() {
+void Faults::cut_datagram() {
   if (hosts_.size() < 2) return;
   const Host& from = *hosts_[prng_.below(hosts_.size())];
   const Host& to = another(from);
   world_.trace.event(from.name(), "its datagrams do not reach {}", to.name());
   world_.datagrams.cut(from.number(), to.number());
   world_.clock.schedule(world_.clock.now() + prng_.between(1, 1500) * kMillisecond,
-                        [this, &from, &to] { world_.datagrams.mend(from.number(), to.number()); });
+                        [this, &from, &to] { world_.datagrams.heal(from.number(), to.number()); });
 }
 
 void Faults::partition() {
@@ -232,7 +232,7 @@ void Faults::partition() {
 // some of them still get through.
 void Faults::sever() {
   const auto leader = std::ranges::find_if(hosts_, [](const auto& each) {
-    const replica::Group* const group = each->group(GroupId(0));
+    const replica::RaftGroup* const group = each->group(RaftGroupId(0));
     return group != nullptr && group->leading();
   });
   Host* const host = victim();
@@ -304,9 +304,9 @@ bool Faults::remembered(const Host& host) const {
   constexpr Nanos kRecent = 60 * kMillisecond;  // by the leader's own clock
   if (world_.clock.now() - host.booted_at() < 3 * kRecent) return false;
   for (std::uint32_t id = 0; id < world_.scenario.groups; ++id) {
-    const replica::Group* const own = host.group(GroupId(id));
+    const replica::RaftGroup* const own = host.group(RaftGroupId(id));
     const bool heard = std::ranges::any_of(hosts_, [&](const auto& other) {
-      const replica::Group* const group = other->group(GroupId(id));
+      const replica::RaftGroup* const group = other->group(RaftGroupId(id));
       if (group == nullptr || !group->leading() || !group->linked(host.node())) return false;
       const auto& peers = group->core().peers();
       const auto peer = std::ranges::find(peers, host.node(), &raft::Progress::node);
@@ -419,7 +419,7 @@ bool Faults::is_out(const Host& host) const {
     bool led = false;
     for (const auto& other : hosts_) {
       if (other->number() == host.number()) continue;
-      const replica::Group* const group = other->group(GroupId(id));
+      const replica::RaftGroup* const group = other->group(RaftGroupId(id));
       if (group == nullptr || group->core().configuration().contains(host.node())) return false;
       const raft::Core& core = group->core();
       led = led || (group->leading() && core.configurations().current_index() <= core.commit_index());
@@ -462,13 +462,13 @@ std::string unsettled(const Scenario& scenario, const std::vector<std::unique_pt
   if (scenario.nodes == 1) return {};
   for (std::uint32_t id = 0; id < scenario.groups; ++id) {
     const bool settled = std::ranges::any_of(hosts, [&](const auto& host) {
-      const replica::Group* const group = host->group(GroupId(id));
+      const replica::RaftGroup* const group = host->group(RaftGroupId(id));
       if (group == nullptr || !group->leading()) return false;
       const raft::Core& core = group->core();
       const raft::Configuration& members = core.configuration();
       return core.configurations().current_index() <= core.commit_index() &&
              std::ranges::all_of(hosts, [&](const auto& member) {
-               const raft::Incarnation shown = member->incarnation(GroupId(id));
+               const raft::Incarnation shown = member->incarnation(RaftGroupId(id));
                return member.get() == but_for ||
                       (shown != raft::Incarnation(0) && members.is_voter(member->node()) &&
                        (members.incarnations.empty() || members.incarnation_of(member->node()) == shown));

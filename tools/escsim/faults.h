@@ -62,7 +62,7 @@ class Faults {
   // Every group has been heard of, or leads, since the last start: others know of that.
   [[nodiscard]] bool remembered(const Host& host) const;
   void fill_disks();
-  void cut_lane();
+  void cut_datagram();
   void sever();
   void let_through(Host& host);
   void cut_for_long(Host& host);

@@ -3,7 +3,7 @@
 // has lost: the one that goes on has everything that was committed.
 #include <algorithm>
 
-#include "esc/replica/group_directory.h"
+#include "esc/replica/raft_group_directory.h"
 #include "faults.h"
 
 namespace esc::escsim {
@@ -14,34 +14,34 @@ constexpr Nanos kForgottenMax = 1500 * kMillisecond;
 
 }  // namespace
 
-replica::SeatPlace Host::seat_of(std::uint32_t group) const {
-  const std::string directory = directory_of(number_) + "/" + replica::group_directory(GroupId(group));
+replica::ReplicaLocation Host::location_of(std::uint32_t group) const {
+  const std::string directory = directory_of(number_) + "/" + replica::group_directory(RaftGroupId(group));
   return {.data_directory = directory,
           .wal = {.directory = directory + "/wal",
                   .cluster_id = kClusterNumber,
                   .node = node(),
-                  .group = GroupId(group)}};
+                  .group = RaftGroupId(group)}};
 }
 
-Host::Rest Host::judge_rest() {
+Host::Rest Host::evaluate_rest() {
   ESC_ASSERT(!running());
   // Nobody meets here what a start would have to meet.
   if (rotten() || !excused_.empty()) return Rest::useless;
   sim::SimFiles files(files_);
   Rest rest = Rest::complete;
   for (std::uint32_t id = 0; id < world_.scenario.groups; ++id) {
-    const auto report = replica::inspect_seat(files, seat_of(id));
+    const auto report = replica::inspect_reconfiguration(files, location_of(id));
     if (!report) return Rest::useless;
-    if (!world_.model.is_complete(GroupId(id), report->last_term, report->last_index))
+    if (!world_.model.is_complete(RaftGroupId(id), report->last_term, report->last_index))
       rest = Rest::incomplete;
   }
   return rest;
 }
 
-Status Host::want_seats() {
+Status Host::request_reconfigurations() {
   sim::SimFiles files(files_);
   for (std::uint32_t id = 0; id < world_.scenario.groups; ++id)
-    if (Status wanted = replica::want_seat(files, seat_of(id)); !wanted) return wanted;
+    if (Status wanted = replica::request_reconfiguration(files, location_of(id)); !wanted) return wanted;
   return {};
 }
 
@@ -49,7 +49,7 @@ void Host::go_on_alone() {
   ESC_ASSERT(!running());
   world_.trace.event(name_, "is chosen for a forced start");
   heal();  // the operator sees to it that the disk works
-  if (const Status wanted = want_seats(); !wanted)
+  if (const Status wanted = request_reconfigurations(); !wanted)
     return world_.model.fail(name_ + " cannot prepare a forced start: " + wanted.error().message);
   incarnations_.clear();  // it will be another member
 }
@@ -61,10 +61,11 @@ void Faults::force_start() {
   const auto there = [](const auto& host) { return host->present() && !host->starting(); };
   if (!std::ranges::all_of(hosts_, there)) return;
   for (const auto& host : hosts_) host->crash(sim::CrashKind::power);
-  const bool wrong = world_.plant != nullptr && world_.plant->mistake == Mistake::wrong_survivor;
+  const bool wrong =
+      world_.injected_bug != nullptr && world_.injected_bug->mistake == Mistake::wrong_survivor;
   std::vector<Host*> fit;
   for (const auto& host : hosts_)
-    if (host->judge_rest() == (wrong ? Host::Rest::incomplete : Host::Rest::complete))
+    if (host->evaluate_rest() == (wrong ? Host::Rest::incomplete : Host::Rest::complete))
       fit.push_back(host.get());
   if (fit.empty()) return;
   force_at_ = 0;

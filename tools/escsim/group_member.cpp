@@ -36,7 +36,7 @@ void GroupMember::forget_membership() {
   step_ = Step::join;
 }
 
-bool GroupMember::judge(ErrorCode code) {
+bool GroupMember::evaluate(ErrorCode code) {
   switch (code) {
     case ErrorCode::none: return true;
     case ErrorCode::coordinator_load_in_progress:
@@ -130,7 +130,7 @@ void GroupMember::join() {
       member_ = answer->member_id;
       return;
     }
-    if (!judge(answer->error_code)) return;
+    if (!evaluate(answer->error_code)) return;
     member_ = answer->member_id;
     generation_ = answer->generation_id;
     members_.clear();
@@ -158,7 +158,7 @@ void GroupMember::sync() {
     if (body == nullptr) return lose_coordinator();
     const Reply<wire::SyncGroupResponse> answer(*body, 5);
     if (!answer) return world_.model.fail(name_ + ": malformed SyncGroup response");
-    if (judge(answer->error_code)) take_assignment(answer->assignment);
+    if (evaluate(answer->error_code)) take_assignment(answer->assignment);
   });
 }
 
@@ -237,7 +237,7 @@ void GroupMember::commit() {
       for (const auto& [partition, offset] : sent)
         world_.model.offset_committed(partition, offset.first, offset.second);
     }
-    if (step_ != Step::audit) (void)judge(code);
+    if (step_ != Step::audit) (void)evaluate(code);
   });
 }
 
@@ -254,7 +254,7 @@ void GroupMember::heartbeat() {
     if (body == nullptr) return lose_coordinator();
     const Reply<wire::HeartbeatResponse> answer(*body, 4);
     if (!answer) return world_.model.fail(name_ + ": malformed Heartbeat response");
-    (void)judge(answer->error_code);
+    (void)evaluate(answer->error_code);
   });
 }
 

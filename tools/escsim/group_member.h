@@ -36,7 +36,7 @@ class GroupMember final : public Client {
   // had, so the step stays.
   void lose_coordinator();
   // What a code of the coordinator means for the next step. True: go on.
-  [[nodiscard]] bool judge(wire::ErrorCode code);
+  [[nodiscard]] bool evaluate(wire::ErrorCode code);
   void forget_membership();
   void take_assignment(ByteView assignment);
 

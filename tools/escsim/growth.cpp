@@ -19,7 +19,7 @@ bool Growth::serves() const {
   const Host& first = *hosts_.front();
   if (!first.serving()) return false;
   for (std::uint32_t id = 0; id < world_.scenario.groups; ++id) {
-    const replica::Group* const group = first.group(GroupId(id));
+    const replica::RaftGroup* const group = first.group(RaftGroupId(id));
     if (group == nullptr || !group->leading()) return false;
   }
   return true;

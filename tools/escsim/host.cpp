@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "esc/base/crc32c.h"
-#include "esc/replica/group_directory.h"
+#include "esc/replica/raft_group_directory.h"
 #include "esc/wire/record_batch.h"
 #include "topics.h"
 
@@ -31,7 +31,7 @@ std::optional<std::uint32_t> checksum_of(const replica::FrameRing& ring, Index i
   return crc32c(ByteView(entry.data, entry.bytes));
 }
 
-void size_log(const Scenario& s, replica::GroupOptions& group) {
+void size_log(const Scenario& s, replica::RaftGroupOptions& group) {
   group.wal.cluster_id = kClusterNumber;
   group.wal.node = group.node;
   group.wal.segment_bytes = s.wal_segment_bytes;
@@ -46,7 +46,7 @@ void add_listeners(shard::ShardOptions& options) {
                             {.host = options.listen_host, .port = kOfficePort}};
   options.broker.more_listeners.resize(options.more_listeners.size());
   options.broker.listener_rules = {
-      {}, {.needs_login = true}, {.is_private = true, .of_administrators = true}};
+      {}, {.requires_authentication = true}, {.is_private = true, .of_administrators = true}};
 }
 
 }  // namespace
@@ -95,7 +95,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   options.wal_directory = directory_of(number_);
   options.seed = prng_.next();
 
-  replica::GroupOptions& group = options.group;
+  replica::RaftGroupOptions& group = options.group;
   group.store.punch_bytes = 8 * kKiB;       // segments are small here
   group.store.direct_bytes_min = 4 * kKiB;  // and so are appends
   group.node = node();
@@ -116,7 +116,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   if (number_ % 3 != 0) group.checkpoint_step_bytes = number_ % 3 == 1 ? 512 : 4096;
   if (s.forgets || s.expires_after > 0 || s.output_compacted) group.retention_interval = 100 * kMillisecond;
   if (s.start_renewal > 0) group.start_renewal = s.start_renewal;
-  if (core < ports_.size()) group.lane.port = ports_[core].get();
+  if (core < ports_.size()) group.datagram_path.port = ports_[core].get();
   size_log(s, group);
 
   broker::BrokerOptions& broker = options.broker;
@@ -142,7 +142,8 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   broker.groups_options.session_timeout_ms_min = 100;
   broker.groups_options.command_bytes_max = group.frame_bytes_max / 2;
   if (s.secured) add_listeners(options);
-  if (world_.plant != nullptr && world_.plant->apply != nullptr) world_.plant->apply(options);
+  if (world_.injected_bug != nullptr && world_.injected_bug->apply != nullptr)
+    world_.injected_bug->apply(options);
   if (world_.configure) world_.configure(*this, options);
   return options;
 }
@@ -159,7 +160,7 @@ void Host::build() {
     loops_.push_back(std::make_unique<sim::SimLoop>(world_.clock, world_.network, files_, host_clock_,
                                                     prng_.fork(boots_ * 16 + core + 2), options));
   }
-  if (s.lanes && !prng_.chance(1, 8)) {
+  if (s.datagram_paths && !prng_.chance(1, 8)) {
     constexpr std::array<std::uint32_t, 4> kRooms = {576, 1472, 1472, 8972};
     const std::uint32_t room = kRooms[prng_.below(kRooms.size())];
     for (std::uint32_t core = 0; core < s.cores; ++core) {
@@ -189,7 +190,7 @@ void Host::boot() {
   paused_ = false;
   world_.trace.event(name_, "boots, number {}", boots_);
   world_.network.boot(number_);
-  if (makes_mistake(Mistake::at_every_start)) static_cast<void>(want_seats());
+  if (makes_mistake(Mistake::at_every_start)) static_cast<void>(request_reconfigurations());
   build();
   // A start does not know what the process before it has met.
   if (latent_ && latent_->armed) arm_unreadable();
@@ -201,7 +202,7 @@ void Host::boot() {
   for (auto& loop : loops_) loop->set_blocking(false);
   starting_ = false;
   const bool fused = files_.broken();
-  files_.mend();
+  files_.heal();
   if (crash_pending_ || fused) return crash(crash_pending_.value_or(sim::CrashKind::power));
   if (!ok) return exit_process(control_->failure());
   for (std::uint32_t core = 0; core < loops_.size(); ++core) {
@@ -225,7 +226,7 @@ void Host::after_step(std::uint32_t core) {
   // Also of a node that has just failed: what it acknowledged before is on its way.
   for (const auto& group : shards_[core]->groups()) observe_group(*group);
   // Raft would get over it.
-  if (shards_[core]->lane_metrics().broken.value() > 0)
+  if (shards_[core]->datagram_metrics().broken.value() > 0)
     world_.model.fail(fmt::format("{} received invalid data on a link with a datagram path", name_));
   const bool failed = control_->failed.load();
   if (!failed && !std::ranges::all_of(finished_, [](bool done) { return done; })) return;
@@ -241,7 +242,7 @@ void Host::after_step(std::uint32_t core) {
 }
 
 void Host::exit_process(const std::string& why) {
-  if (control_->starts_anew.load() && !rotten() && excused_.empty())
+  if (control_->restarts.load() && !rotten() && excused_.empty())
     world_.model.fail(fmt::format("{} reports damage, but none was injected: {}", name_, why));
   if (why.find("start the newer release") != std::string::npos)
     world_.model.fail(fmt::format("{} found data that its release cannot read: {}", name_, why));
@@ -338,7 +339,8 @@ void Host::replace_disk() {
 Host::Starts Host::starts() const {
   Starts newest;
   for (std::uint32_t id = 0; id < world_.scenario.groups; ++id) {
-    if (const replica::Group* own = group(GroupId(id))) newest[GroupId(id)] = own->newest_start(node());
+    if (const replica::RaftGroup* own = group(RaftGroupId(id)))
+      newest[RaftGroupId(id)] = own->newest_start(node());
   }
   return newest;
 }
@@ -352,7 +354,7 @@ bool Host::copy_is_old(const std::vector<std::unique_ptr<Host>>& hosts) const {
   if (!copied_ || copied_->incarnations != incarnations_) return false;
   return std::ranges::all_of(hosts, [this](const auto& other) {
     return other.get() == this || std::ranges::all_of(copied_->starts, [&](const auto& start) {
-             const replica::Group* const group = other->group(start.first);
+             const replica::RaftGroup* const group = other->group(start.first);
              return group != nullptr && group->newest_start(node()) > start.second;
            });
   });
@@ -372,7 +374,7 @@ void Host::put_back_copy() {
   copied_.reset();
 }
 
-raft::Incarnation Host::incarnation(GroupId id) const {
+raft::Incarnation Host::incarnation(RaftGroupId id) const {
   const auto found = incarnations_.find(id);
   return found == incarnations_.end() ? raft::Incarnation(0) : found->second;
 }
@@ -387,7 +389,7 @@ void Host::heal() {
 
 // --- observation ---
 
-replica::Group* Host::group(GroupId id) const {
+replica::RaftGroup* Host::group(RaftGroupId id) const {
   for (const auto& shard : shards_) {
     for (const auto& group : shard->groups())
       if (group->id() == id) return group.get();
@@ -431,7 +433,7 @@ void Host::observe() {
   }
 }
 
-Host::View Host::view_of(const replica::Group& group) {
+Host::View Host::view_of(const replica::RaftGroup& group) {
   const raft::Core& core = group.core();
   return {.hard_state = core.hard_state(),
           .durable_hard_state = core.durable_hard_state(),
@@ -446,7 +448,7 @@ Host::View Host::view_of(const replica::Group& group) {
           .commit = group.commit_index()};
 }
 
-void Host::observe_group(replica::Group& group) {
+void Host::observe_group(replica::RaftGroup& group) {
   const raft::Core& core = group.core();
   auto [entry, fresh] = seen_.try_emplace(group.id());
   Seen& seen = entry->second;
@@ -566,7 +568,7 @@ std::vector<std::byte> Host::stored(std::string_view topic) const {
         }
         std::vector<std::byte> tail(64 * kKiB);
         for (Offset at = state.next_offset; at < partition->high_watermark();) {
-          const auto read = group->read_tail(*partition, at, tail);
+          const auto read = group->read_tail_cache(*partition, at, tail);
           if (read.bytes == 0) return all;
           all.insert(all.end(), tail.begin(), tail.begin() + static_cast<std::ptrdiff_t>(read.bytes));
           at = read.next;
@@ -578,7 +580,7 @@ std::vector<std::byte> Host::stored(std::string_view topic) const {
 }
 
 // Raft 5.4.3, leader completeness: whoever is elected has everything that was committed in earlier terms.
-void Host::observe_log(replica::Group& group) {
+void Host::observe_log(replica::RaftGroup& group) {
   const raft::Core& core = group.core();
   Seen& seen = seen_[group.id()];
   const raft::TermRuns& log = core.log();
@@ -600,7 +602,7 @@ void Host::observe_log(replica::Group& group) {
 }
 
 // After a boot: neither a vote nor an entry that was called durable is forgotten.
-void Host::compare_with_promise(const replica::Group& group) {
+void Host::compare_with_promise(const replica::RaftGroup& group) {
   const auto found = promises_.find(group.id());
   if (found == promises_.end()) return;
   const Promise& promise = found->second;
@@ -622,7 +624,7 @@ void Host::compare_with_promise(const replica::Group& group) {
 }
 
 // What was committed since the last look, as long as it is in the tail; consumers see the rest.
-void Host::observe_partition(replica::Group& group, replica::Partition& partition) {
+void Host::observe_partition(replica::RaftGroup& group, replica::Partition& partition) {
   const Offset end = partition.high_watermark();
   // What was deleted may be known before the records are: from a snapshot that was given up.
   const Offset begin = std::min(partition.log_start_offset(), end);
@@ -635,12 +637,12 @@ void Host::observe_partition(replica::Group& group, replica::Partition& partitio
   }
   const std::int32_t number = world_.model.number_of(partition.identity());
   while (at < end) {
-    if (!group.in_tail(partition, at)) {
+    if (!group.in_tail_cache(partition, at)) {
       // Recovered into the files already.
       at = at.next();
       continue;
     }
-    const auto read = group.read_tail(partition, at, read_buffer_);
+    const auto read = group.read_tail_cache(partition, at, read_buffer_);
     if (read.bytes == 0) break;
     wire::BatchIterator batches(ByteView(read_buffer_).first(read.bytes));
     while (const auto batch = batches.next()) world_.model.committed_batch(number, *batch, name_);

@@ -14,13 +14,13 @@
 #include "esc/base/prng.h"
 #include "esc/obs/log.h"
 #include "esc/obs/metrics.h"
-#include "esc/replica/forced_seat.h"
+#include "esc/replica/forced_reconfiguration.h"
 #include "esc/shard/shard.h"
 #include "esc/sim/disk.h"
 #include "esc/sim/loop.h"
 #include "esc/sim/network.h"
+#include "injected_bugs.h"
 #include "model.h"
-#include "plants.h"
 #include "scenario.h"
 #include "topics.h"
 #include "trace.h"
@@ -58,7 +58,7 @@ struct World {
   sim::DatagramPaths& datagrams;
   Trace& trace;
   Model& model;
-  const Plant* plant = nullptr;
+  const InjectedBug* injected_bug = nullptr;
   obs::Logger* logger = nullptr;  // null: nodes are silent
   std::function<void(Host&, Moment)> moment{};
   // Changes the options of a core at each boot, as a configuration file does. May be empty.
@@ -80,10 +80,12 @@ class Host {
   // From the next boot on.
   void configure(Role role) { role_ = role; }
   // Likewise: a release that can do this level.
-  void install(Level level_max) { installed_ = level_max; }
+  void install(FeatureLevel level_max) { installed_ = level_max; }
   // That of the last boot; 0: there was none.
-  [[nodiscard]] Level ran() const { return ran_; }
-  [[nodiscard]] bool runs(Level level_max) const { return ran_ == level_max && installed_ == level_max; }
+  [[nodiscard]] FeatureLevel ran() const { return ran_; }
+  [[nodiscard]] bool runs(FeatureLevel level_max) const {
+    return ran_ == level_max && installed_ == level_max;
+  }
   [[nodiscard]] bool present() const { return role_ != Role::absent; }
   // What the process that runs was started with.
   [[nodiscard]] Role booted_as() const { return booted_as_; }
@@ -102,7 +104,7 @@ class Host {
   [[nodiscard]] bool powered() const { return powered_; }
   [[nodiscard]] const std::string& last_failure() const { return last_failure_; }
   // The node is off, and escd would now execute itself again, for example to quarantine damaged data.
-  [[nodiscard]] bool wants_restart() const { return !running() && control_ && control_->starts_anew.load(); }
+  [[nodiscard]] bool wants_restart() const { return !running() && control_ && control_->restarts.load(); }
 
   // --- faults ---
   // All of it, or the files whose path contains `path_part`.
@@ -118,7 +120,7 @@ class Host {
   // A sealed segment file or the log cannot be read from now on. Only when the node runs.
   void spoil();
   // The caller damages files of this group itself. The node may quarantine them, and lose what they held.
-  void allow_quarantine(GroupId id) { excused_[id] = incarnation(id); }
+  void allow_quarantine(RaftGroupId id) { excused_[id] = incarnation(id); }
   // A node has data that are damaged, or went back in time, and may not know it.
   [[nodiscard]] bool rotten() const { return !rotten_.empty() || !old_.empty() || latent_.has_value(); }
   // What nobody has met in a file was only the disk's whim: it reads well again.
@@ -127,7 +129,7 @@ class Host {
   // The next boot dies in the middle of recovery.
   void arm_fuse(std::uint64_t operations) { fuse_ = operations; }
   // How far each group of a node that runs has counted its starts.
-  using Starts = std::map<GroupId, std::uint64_t>;
+  using Starts = std::map<RaftGroupId, std::uint64_t>;
   [[nodiscard]] Starts starts() const;
   // Takes a copy of the disk, as a snapshot does when the node runs. `last`: of the moment, or of its end.
   void copy_disk(Starts last);
@@ -141,15 +143,15 @@ class Host {
   // Whether it may go on alone, and has everything then that was committed, as --force-sole-voter would tell
   // an operator. Only when the node is off.
   enum class Rest : std::uint8_t { useless, incomplete, complete };
-  [[nodiscard]] Rest judge_rest();
+  [[nodiscard]] Rest evaluate_rest();
   // --force-sole-voter: the next start goes on alone with these data. Likewise.
   void go_on_alone();
   void heal();
 
   // --- observation ---
-  [[nodiscard]] replica::Group* group(GroupId id) const;
+  [[nodiscard]] replica::RaftGroup* group(RaftGroupId id) const;
   // Which life of its data of the group the node has shown last; 0: none since its disk was replaced.
-  [[nodiscard]] raft::Incarnation incarnation(GroupId id) const;
+  [[nodiscard]] raft::Incarnation incarnation(RaftGroupId id) const;
   [[nodiscard]] std::uint64_t boots() const { return boots_; }
   [[nodiscard]] Nanos booted_at() const { return booted_at_; }
   // Shows the model everything that is committed here.
@@ -180,31 +182,31 @@ class Host {
     bool operator==(const View&) const = default;
   };
 
-  [[nodiscard]] replica::SeatPlace seat_of(std::uint32_t group) const;
-  [[nodiscard]] Status want_seats();
+  [[nodiscard]] replica::ReplicaLocation location_of(std::uint32_t group) const;
+  [[nodiscard]] Status request_reconfigurations();
   [[nodiscard]] bool makes_mistake(Mistake mistake) const {
-    return world_.plant != nullptr && world_.plant->mistake == mistake;
+    return world_.injected_bug != nullptr && world_.injected_bug->mistake == mistake;
   }
   void build();
   [[nodiscard]] shard::ShardOptions shard_options(std::uint32_t core);
   void run_core(std::uint32_t core);
   void after_step(std::uint32_t core);
-  void observe_group(replica::Group& group);
-  [[nodiscard]] static View view_of(const replica::Group& group);
+  void observe_group(replica::RaftGroup& group);
+  [[nodiscard]] static View view_of(const replica::RaftGroup& group);
   void observe_segments(const std::string& directory, const replica::Partition& partition);
-  void observe_log(replica::Group& group);
-  void compare_with_promise(const replica::Group& group);
-  void check_repair(const replica::Group& group);
+  void observe_log(replica::RaftGroup& group);
+  void compare_with_promise(const replica::RaftGroup& group);
+  void check_repair(const replica::RaftGroup& group);
   [[nodiscard]] bool flip_in_log(const std::string& directory);
   [[nodiscard]] bool lose_block(const std::string& path, std::uint64_t at, const std::string* other,
                                 std::uint64_t other_at);
   [[nodiscard]] bool flip_in_file(const std::string& path);
-  [[nodiscard]] bool flip_in_segment(GroupId id, const std::string& directory);
+  [[nodiscard]] bool flip_in_segment(RaftGroupId id, const std::string& directory);
   [[nodiscard]] std::vector<std::string> sealed_segments(const std::string& directory) const;
   void calm_unreadable();
   void arm_unreadable();
-  void judge_unreadable();
-  void observe_partition(replica::Group& group, replica::Partition& partition);
+  void evaluate_unreadable();
+  void observe_partition(replica::RaftGroup& group, replica::Partition& partition);
   void take_down();
   void exit_process(const std::string& why);
 
@@ -218,8 +220,8 @@ class Host {
   Role role_ = Role::member;
   Role booted_as_ = Role::member;
   Nanos stalled_until_ = 0;
-  Level installed_ = kLevelMax;
-  Level ran_;
+  FeatureLevel installed_ = kFeatureLevelMax;
+  FeatureLevel ran_;
   bool blank_disk_ = true;
   bool began_alone_ = false;  // the data were a single node's
   std::uint64_t boots_ = 0;
@@ -253,19 +255,19 @@ class Host {
     Term last_term;
     std::map<PartitionId, Offset> offsets;
   };
-  std::map<GroupId, Seen> seen_;
+  std::map<RaftGroupId, Seen> seen_;
   // What the node has called durable, by acting on it: every later incarnation must have it.
   struct Promise {
     raft::HardState hard_state;
     Index index;
     Term term;  // of that entry
   };
-  std::map<GroupId, Promise> promises_;
-  std::map<GroupId, raft::Incarnation> incarnations_;
-  std::map<GroupId, raft::Incarnation> rotten_;  // damaged, and whose data that were
-  std::map<GroupId, raft::Incarnation> old_;     // likewise of an older copy
+  std::map<RaftGroupId, Promise> promises_;
+  std::map<RaftGroupId, raft::Incarnation> incarnations_;
+  std::map<RaftGroupId, raft::Incarnation> rotten_;  // damaged, and whose data that were
+  std::map<RaftGroupId, raft::Incarnation> old_;     // likewise of an older copy
   struct Latent {
-    GroupId group;
+    RaftGroupId group;
     raft::Incarnation incarnation;
     std::string path;
     std::uint64_t at = 0;
@@ -276,10 +278,11 @@ class Host {
     bool met = false;         // it was asked for, seen half a second ago
   };
   std::optional<Latent> latent_;
-  std::map<GroupId, raft::Incarnation> excused_;  // may still put aside what could not be read for a while
+  std::map<RaftGroupId, raft::Incarnation>
+      excused_;  // may still put aside what could not be read for a while
   struct Copied {
     sim::FileSystem::Copy disk;
-    std::map<GroupId, raft::Incarnation> incarnations;
+    std::map<RaftGroupId, raft::Incarnation> incarnations;
     std::uint64_t boots = 0;
     bool ran = false;
     Starts starts;

@@ -17,7 +17,7 @@ IdempotentProducer::IdempotentProducer(World& world, std::uint32_t host_number, 
                                        std::uint64_t first_number)
     : Sender(world, host_number, std::move(name), prng),
       next_number_(first_number),
-      lanes_(static_cast<std::size_t>(world.scenario.partitions)) {}
+      partition_states_(static_cast<std::size_t>(world.scenario.partitions)) {}
 
 void IdempotentProducer::ask_id() {
   if (asking_id_ || loop_->now() < ask_id_at_) return;
@@ -40,61 +40,64 @@ Nanos IdempotentProducer::work(Nanos now) {
     if (!stopping()) ask_id();
     return stopping() ? INT64_MAX : now + kErrorPause;
   }
-  for (std::int32_t partition = 0; partition < world_.scenario.partitions; ++partition) send_lane(partition);
+  for (std::int32_t partition = 0; partition < world_.scenario.partitions; ++partition)
+    send_datagram(partition);
   if (!stopping() && now >= next_send_) {
     const auto partition =
         static_cast<std::int32_t>(prng_.below(static_cast<std::uint64_t>(world_.scenario.partitions)));
     next_send_ = now + prng_.between(0, world_.scenario.think_max);
     begin_batch(partition);
-    send_lane(partition);
+    send_datagram(partition);
   }
   const Nanos soon = now + kErrorPause;  // what waits for a leader
   return stopping() ? soon : std::min(soon, std::max(next_send_, now + kMillisecond));
 }
 
 void IdempotentProducer::begin_batch(std::int32_t partition) {
-  Lane& lane = lanes_[static_cast<std::size_t>(partition)];
-  if (lane.pending.size() >= std::min<std::size_t>(kInFlightMax, world_.scenario.in_flight)) return;
-  Batch batch = make_batch(next_number_,
-                           {.producer_id = id_, .producer_epoch = 0, .base_sequence = lane.next_sequence});
-  lane.next_sequence += static_cast<std::int32_t>(batch.numbers.size());
-  lane.pending.push_back({.batch = std::move(batch)});
+  PartitionState& partition_state = partition_states_[static_cast<std::size_t>(partition)];
+  if (partition_state.pending.size() >= std::min<std::size_t>(kInFlightMax, world_.scenario.in_flight))
+    return;
+  Batch batch =
+      make_batch(next_number_,
+                 {.producer_id = id_, .producer_epoch = 0, .base_sequence = partition_state.next_sequence});
+  partition_state.next_sequence += static_cast<std::int32_t>(batch.numbers.size());
+  partition_state.pending.push_back({.batch = std::move(batch)});
   ++unresolved_;
 }
 
 // In order: what is in flight behind a batch that failed will fail, too, or is repeated as well.
-void IdempotentProducer::send_lane(std::int32_t partition) {
-  Lane& lane = lanes_[static_cast<std::size_t>(partition)];
-  if (loop_->now() < lane.not_before) return;
-  for (std::size_t i = 0; i < lane.pending.size(); ++i) {
-    Pending& pending = lane.pending[i];
+void IdempotentProducer::send_datagram(std::int32_t partition) {
+  PartitionState& partition_state = partition_states_[static_cast<std::size_t>(partition)];
+  if (loop_->now() < partition_state.not_before) return;
+  for (std::size_t i = 0; i < partition_state.pending.size(); ++i) {
+    Pending& pending = partition_state.pending[i];
     if (pending.in_flight || pending.batch.numbers.empty()) continue;
     // A server that does not know the producer yet takes any sequence: the first batch goes alone.
-    if (lane.first == 0 && i > 0) return;
+    if (partition_state.first == 0 && i > 0) return;
     if (leader_link(partition) == nullptr) return;
     pending.in_flight = true;
     pending.sent_as_oldest = i == 0;
-    const std::uint64_t ticket = lane.first + i;
+    const std::uint64_t ticket = partition_state.first + i;
     send(partition, pending.batch.bytes,
-         [this, partition, ticket](const ByteView* body) { on_answer(partition, ticket, body); });
+         [this, partition, ticket](const ByteView* body) { on_response(partition, ticket, body); });
   }
 }
 
-void IdempotentProducer::on_answer(std::int32_t partition, std::uint64_t ticket, const ByteView* body) {
-  Lane& lane = lanes_[static_cast<std::size_t>(partition)];
-  const std::size_t at = ticket - lane.first;
-  Pending& pending = lane.pending[at];
+void IdempotentProducer::on_response(std::int32_t partition, std::uint64_t ticket, const ByteView* body) {
+  PartitionState& partition_state = partition_states_[static_cast<std::size_t>(partition)];
+  const std::size_t at = ticket - partition_state.first;
+  Pending& pending = partition_state.pending[at];
   pending.in_flight = false;
   const auto result = body == nullptr ? std::nullopt : outcome(*body);
   if (!result) return;
   if (result->code == wire::ErrorCode::none) {
     acknowledged_ += pending.batch.numbers.size();
     --unresolved_;
-    tell_acknowledged(partition, result->base_offset, pending.batch.numbers);
+    report_acknowledged(partition, result->base_offset, pending.batch.numbers);
     pending.batch.numbers.clear();  // acknowledged
-    while (!lane.pending.empty() && lane.pending.front().batch.numbers.empty()) {
-      lane.pending.pop_front();
-      ++lane.first;
+    while (!partition_state.pending.empty() && partition_state.pending.front().batch.numbers.empty()) {
+      partition_state.pending.pop_front();
+      ++partition_state.first;
     }
     return;
   }
@@ -109,7 +112,7 @@ void IdempotentProducer::on_answer(std::int32_t partition, std::uint64_t ticket,
                     name_, partition, pending.batch.numbers.front(), wire::to_string(result->code)));
   }
   if (!sequence_error) forget_leaders();
-  lane.not_before = loop_->now() + kErrorPause;
+  partition_state.not_before = loop_->now() + kErrorPause;
 }
 
 }  // namespace esc::escsim

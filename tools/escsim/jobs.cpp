@@ -7,7 +7,7 @@
 namespace esc::escsim {
 namespace {
 
-constexpr Level kLevelOfJobs{3};
+constexpr FeatureLevel kLevelOfJobs{3};
 
 }  // namespace
 
@@ -44,7 +44,7 @@ std::string Jobs::unhealed() const {
   if (!reader_.quiet()) return "the output topic of the jobs does not exist";
   // A new cluster that loses its processes in its first moments may not have risen by itself.
   const bool offered = std::ranges::any_of(hosts_, [](const auto& host) {
-    const replica::Group* const group = host->group(GroupId(0));
+    const replica::RaftGroup* const group = host->group(RaftGroupId(0));
     return group != nullptr && group->level() >= kLevelOfJobs;
   });
   for (const auto& mover : movers_) {

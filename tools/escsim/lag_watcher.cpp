@@ -48,8 +48,8 @@ void LagWatcher::ask(std::int32_t number, Node& node) {
     const Reply<wire::OffsetFetchResponse> answer(*body, 7);
     if (!answer) return world_.model.fail(name_ + ": malformed OffsetFetch response");
     if (answer->error_code != wire::ErrorCode::none) return;
-    for (const auto& topic_answer : answer->topics) {
-      for (const auto& partition : topic_answer.partitions) {
+    for (const auto& topic_response : answer->topics) {
+      for (const auto& partition : topic_response.partitions) {
         const auto floor = floors.find(partition.partition_index);
         if (floor == floors.end()) return world_.model.fail(name_ + ": offsets of another partition");
         world_.model.offset_read(partition.partition_index, partition.committed_offset, floor->second);

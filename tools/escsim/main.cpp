@@ -6,8 +6,8 @@
 #include <string>
 
 #include "esc/app/build_info.h"
-#include "farm.h"
-#include "plants.h"
+#include "injected_bugs.h"
+#include "seed_runner.h"
 #include "simulation.h"
 
 // jemalloc reads it. Thousands of short-lived clusters would give their memory back to the kernel, and take
@@ -25,11 +25,11 @@ struct Options {
   std::uint64_t seed = 0;
   bool one = false;
   FarmOptions farm;
-  std::string plant;
+  std::string injected_bug;
   std::int64_t seconds = 0;
   bool logs = false;
-  bool list_plants = false;
-  bool check_plants = false;
+  bool list_injected_bugs = false;
+  bool check_injected_bugs = false;
 };
 
 bool parse_range(const std::string& text, FarmOptions& farm) {
@@ -55,8 +55,9 @@ int replay(const Options& options) {
   return report.ok ? 0 : 1;
 }
 
-int list_plants() {
-  for (const Plant& info : plants()) fmt::print("{:<28} {:>5} seeds  {}\n", info.name, info.seeds, info.what);
+int list_injected_bugs() {
+  for (const InjectedBug& info : injected_bugs())
+    fmt::print("{:<28} {:>5} seeds  {}\n", info.name, info.seeds, info.what);
   return 0;
 }
 
@@ -76,9 +77,9 @@ int run(int argc, char** argv) {
       ->check(CLI::Range(0, 5));
   app.add_option("--time", options.seconds,
                  "Virtual seconds of fault injection; 0 derives the time from the seed");
-  app.add_option("--inject", options.plant, "Inject the named bug; see --list-bugs");
-  app.add_flag("--list-bugs", options.list_plants, "List the bugs that can be injected");
-  app.add_flag("--check-bugs", options.check_plants,
+  app.add_option("--inject", options.injected_bug, "Inject the named bug; see --list-bugs");
+  app.add_flag("--list-bugs", options.list_injected_bugs, "List the bugs that can be injected");
+  app.add_flag("--check-bugs", options.check_injected_bugs,
                "Check that the simulator finds every injected bug, or only the one named by --inject");
   app.add_option("--stop-after", options.farm.seconds_max, "Stop after this many seconds of real time");
   for (const AgeName& age : kAges) {
@@ -90,23 +91,23 @@ int run(int argc, char** argv) {
   app.add_flag("--keep-going", options.farm.keep_going, "Do not stop at the first failing seed");
   app.add_flag("--logs", options.logs, "With --seed, print the server logs on standard error");
   // Aliases from earlier releases. The empty group hides them from the help.
-  app.add_option("--plant", options.plant)->group("");
-  app.add_flag("--list-plants", options.list_plants)->group("");
-  app.add_flag("--check-plants", options.check_plants)->group("");
+  app.add_option("--plant", options.injected_bug)->group("");
+  app.add_flag("--list-plants", options.list_injected_bugs)->group("");
+  app.add_flag("--check-plants", options.check_injected_bugs)->group("");
   CLI11_PARSE(app, argc, argv);
-  if (options.list_plants) return list_plants();
+  if (options.list_injected_bugs) return list_injected_bugs();
   options.farm.simulation.chaos_time = options.seconds * kSecond;
-  if (!options.plant.empty()) {
-    const Plant* const plant = plant_named(options.plant);
-    if (plant == nullptr) {
-      fmt::print(stderr, "escsim: unknown bug '{}'; run --list-bugs for the names\n", options.plant);
+  if (!options.injected_bug.empty()) {
+    const InjectedBug* const injected_bug = injected_bug_named(options.injected_bug);
+    if (injected_bug == nullptr) {
+      fmt::print(stderr, "escsim: unknown bug '{}'; run --list-bugs for the names\n", options.injected_bug);
       return 2;
     }
-    options.farm.simulation.plant = plant;
-    options.farm.simulation.surround = plant->surround;
-    options.farm.simulation.transactions |= plant->transactions;
+    options.farm.simulation.injected_bug = injected_bug;
+    options.farm.simulation.surround = injected_bug->surround;
+    options.farm.simulation.transactions |= injected_bug->transactions;
   }
-  if (options.check_plants) return check_plants(options.farm);
+  if (options.check_injected_bugs) return check_injected_bugs(options.farm);
   if (!options.list.empty()) return run_list(options.list, options.farm);
   if (options.one) return replay(options);
   if (options.seeds.empty() || !parse_range(options.seeds, options.farm)) {

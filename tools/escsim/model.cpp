@@ -9,7 +9,7 @@
 
 namespace esc::escsim {
 
-void Model::leader(GroupId group, Term term, NodeId node, std::uint64_t boot) {
+void Model::leader(RaftGroupId group, Term term, NodeId node, std::uint64_t boot) {
   const auto [found, fresh] = leaders_.emplace(std::pair{group, term}, std::pair{node, boot});
   if (!fresh && found->second != std::pair{node, boot}) {
     fail(fmt::format("two leaders in term {} of Raft group {}: node {} (boot {}) and node {} (boot {})",
@@ -18,7 +18,7 @@ void Model::leader(GroupId group, Term term, NodeId node, std::uint64_t boot) {
   }
 }
 
-void Model::complete(GroupId group, Term term, NodeId node, const raft::TermRuns& log) {
+void Model::complete(RaftGroupId group, Term term, NodeId node, const raft::TermRuns& log) {
   const std::vector<Entry>& entries = entries_[group];
   for (Index at = log.snapshot_index().next(); at.value() < entries.size(); ++at) {
     const Entry& entry = entries[at.value()];
@@ -31,7 +31,7 @@ void Model::complete(GroupId group, Term term, NodeId node, const raft::TermRuns
   }
 }
 
-void Model::committed_entry(GroupId group, Index index, Term term, std::optional<std::uint32_t> checksum,
+void Model::committed_entry(RaftGroupId group, Index index, Term term, std::optional<std::uint32_t> checksum,
                             NodeId node, Term now) {
   auto& entries = entries_[group];
   if (entries.size() <= index.value()) entries.resize(index.value() + 1);
@@ -52,13 +52,13 @@ void Model::committed_entry(GroupId group, Index index, Term term, std::optional
   }
 }
 
-void Model::durable(GroupId group, NodeId node, Index index, Term term) {
+void Model::durable(RaftGroupId group, NodeId node, Index index, Term term) {
   Index& known = durable_[{group, node}][term];
   known = std::max(known, index);
 }
 
 // What was durable once counts: who voted for a later leader had told it of the entry, so nobody drops it.
-void Model::counted(GroupId group, Index index, Term term, NodeId leader, const raft::Configuration& now,
+void Model::counted(RaftGroupId group, Index index, Term term, NodeId leader, const raft::Configuration& now,
                     const raft::Configuration& before) {
   const auto has = [&](NodeId voter) {
     const auto terms = durable_.find({group, voter});
@@ -75,13 +75,13 @@ void Model::counted(GroupId group, Index index, Term term, NodeId leader, const 
                   leader.value(), index.value(), group.value(), term.value()));
 }
 
-std::uint64_t Model::committed_end(GroupId group) const {
+std::uint64_t Model::committed_end(RaftGroupId group) const {
   const auto found = entries_.find(group);
   return found == entries_.end() ? 0 : found->second.size();
 }
 
 // Leaders have all that was committed before their term, and logs that share an entry share what precedes it.
-bool Model::is_complete(GroupId group, Term last_term, Index last_index) const {
+bool Model::is_complete(RaftGroupId group, Term last_term, Index last_index) const {
   const auto found = entries_.find(group);
   if (found == entries_.end() || found->second.empty()) return true;
   return std::pair(last_term, last_index) >=

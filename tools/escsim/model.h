@@ -30,23 +30,23 @@ class Model {
   // The partition's number.
   [[nodiscard]] std::int32_t number_of(const replica::PartitionIdentity& partition);
   // `boot`: of the node; a node that restarts does not lead in the same term again.
-  void leader(GroupId group, Term term, NodeId node, std::uint64_t boot);
+  void leader(RaftGroupId group, Term term, NodeId node, std::uint64_t boot);
   // A new leader's log has what was committed in earlier terms.
-  void complete(GroupId group, Term term, NodeId node, const raft::TermRuns& log);
+  void complete(RaftGroupId group, Term term, NodeId node, const raft::TermRuns& log);
   // Entry `index` is committed with this term, says `node` in its term `now`. `checksum`: of what it holds
   // there; none when that is not in memory.
-  void committed_entry(GroupId group, Index index, Term term, std::optional<std::uint32_t> checksum,
+  void committed_entry(RaftGroupId group, Index index, Term term, std::optional<std::uint32_t> checksum,
                        NodeId node, Term now);
   // Of entries of this term: everything up to there is durable at the node, says its core.
-  void durable(GroupId group, NodeId node, Index index, Term term);
+  void durable(RaftGroupId group, NodeId node, Index index, Term term);
   // Raft 5.3: what a leader commits by counting, in its own term, a majority of the voters has made durable;
   // of those now, or of those before the change that was made in the same turn.
-  void counted(GroupId group, Index index, Term term, NodeId leader, const raft::Configuration& now,
+  void counted(RaftGroupId group, Index index, Term term, NodeId leader, const raft::Configuration& now,
                const raft::Configuration& before);
   // Entries of the group that anybody has shown committed.
-  [[nodiscard]] std::uint64_t committed_end(GroupId group) const;
+  [[nodiscard]] std::uint64_t committed_end(RaftGroupId group) const;
   // Whether a log that ends with this entry has everything that was committed.
-  [[nodiscard]] bool is_complete(GroupId group, Term last_term, Index last_index) const;
+  [[nodiscard]] bool is_complete(RaftGroupId group, Term last_term, Index last_index) const;
   // A committed batch, as it is stored and served.
   void committed_batch(std::int32_t partition, const wire::BatchView& batch, const std::string& who);
 
@@ -123,9 +123,9 @@ class Model {
     Term shown;   // its term then: the entry was committed in this one or before
     std::optional<std::uint32_t> checksum;
   };
-  std::map<std::pair<GroupId, Term>, std::pair<NodeId, std::uint64_t>> leaders_;
-  std::map<GroupId, std::vector<Entry>> entries_;  // by index
-  std::map<std::pair<GroupId, NodeId>, std::map<Term, Index>> durable_;
+  std::map<std::pair<RaftGroupId, Term>, std::pair<NodeId, std::uint64_t>> leaders_;
+  std::map<RaftGroupId, std::vector<Entry>> entries_;  // by index
+  std::map<std::pair<RaftGroupId, NodeId>, std::map<Term, Index>> durable_;
   std::map<std::int32_t, Batches> partitions_;
   std::map<replica::TopicId, std::int32_t> passing_;  // the number of the topic's first partition
   std::map<PartitionId, replica::TopicId> owners_of_ids_;

@@ -92,7 +92,7 @@ Nanos Mover::work(Nanos now) {
     case Step::produce: produce(); break;
     case Step::add_offsets:
       ask_coordinator(false, add_offsets_call(who_),
-                      [this](const Told& told) { proceed(told, Step::commit_offset); });
+                      [this](const CallResult& told) { proceed(told, Step::commit_offset); });
       break;
     case Step::commit_offset: commit_offset(); break;
     case Step::end: end(); break;
@@ -103,21 +103,21 @@ Nanos Mover::work(Nanos now) {
 // --- requests ---
 
 void Mover::send(std::int32_t node, const Call& call, bool may_be_late, Hear hear) {
-  const bool trouble = may_be_late && troubled_;
-  const auto late = [call](KafkaLink& link) { call(link, [](const Told&) {}); };
-  if (trouble && prng_.chance(1, 20) && call_late(node, prng_.between(1, 250) * kMillisecond, late)) {
+  const bool failure = may_be_late && troubled_;
+  const auto late = [call](KafkaLink& link) { call(link, [](const CallResult&) {}); };
+  if (failure && prng_.chance(1, 20) && call_late(node, prng_.between(1, 250) * kMillisecond, late)) {
     world_.trace.event(name_, "step {}: the request to node {} is delayed", static_cast<int>(step_), node);
     return hear({});
   }
-  const bool lost = trouble && prng_.chance(1, 30);
+  const bool lost = failure && prng_.chance(1, 30);
   ++asking_;
-  call(*link_to(node), [this, node, lost, hear = std::move(hear)](const Told& told) {
+  call(*link_to(node), [this, node, lost, hear = std::move(hear)](const CallResult& told) {
     --asking_;
     world_.trace.fold(static_cast<std::uint64_t>(told.code), static_cast<std::uint64_t>(told.number));
     world_.trace.note(name_, "step {}, epoch {}: node {} returns {} {} {}{}", static_cast<int>(step_),
                       who_.epoch, node, wire::to_string(told.code), told.number, told.epoch,
                       lost ? ", which is lost" : "");
-    hear(lost ? Told{} : told);
+    hear(lost ? CallResult{} : told);
   });
 }
 
@@ -126,12 +126,12 @@ void Mover::ask_coordinator(bool of_group, const Call& call, Hear hear) {
   if (node == 0) {
     const auto any = static_cast<std::int32_t>(prng_.between(1, world_.scenario.nodes));
     // A cluster that does not have the level yet refuses.
-    return send(any, find_coordinator_call(who_, of_group), false, [this, &node](const Told& told) {
+    return send(any, find_coordinator_call(who_, of_group), false, [this, &node](const CallResult& told) {
       if (told.code != ErrorCode::none) return pause(kErrorPause, 3 * kErrorPause);
       node = static_cast<std::int32_t>(told.number);
     });
   }
-  send(node, call, step_ != Step::audit, [this, &node, hear = std::move(hear)](const Told& told) {
+  send(node, call, step_ != Step::audit, [this, &node, hear = std::move(hear)](const CallResult& told) {
     if (!says_again(told.code)) return hear(told);
     if (step_ == Step::end) open_->repeated = true;
     // Offsets have no sequence: a late copy would replace those of the epoch's next transaction.
@@ -142,12 +142,12 @@ void Mover::ask_coordinator(bool of_group, const Call& call, Hear hear) {
   });
 }
 
-void Mover::proceed(const Told& told, Step next) {
-  if (told.code != ErrorCode::none) return refused(told.code);
+void Mover::proceed(const CallResult& told, Step next) {
+  if (told.code != ErrorCode::none) return rejected(told.code);
   step_ = next;
 }
 
-void Mover::refused(ErrorCode code) {
+void Mover::rejected(ErrorCode code) {
   if (!says_fenced(code) && !says_abort(code)) {
     return world_.model.fail(
         fmt::format("{}: step {} failed with {}", name_, static_cast<int>(step_), wire::to_string(code)));
@@ -163,7 +163,7 @@ void Mover::refused(ErrorCode code) {
 
 void Mover::init() {
   if (step_ == Step::init) floor_at_init_ = ledger_.moved(job_);
-  ask_coordinator(false, init_call(who_, timeout_ms_), [this](const Told& told) {
+  ask_coordinator(false, init_call(who_, timeout_ms_), [this](const CallResult& told) {
     const bool first = step_ == Step::init;
     // The coordinator's group may get the level later than the node that has named it.
     if (first && told.code == ErrorCode::transactional_id_authorization_failed) return restart();
@@ -172,7 +172,7 @@ void Mover::init() {
   });
 }
 
-void Mover::take_epoch(const Told& told) {
+void Mover::take_epoch(const CallResult& told) {
   world_.trace.event(name_, "has epoch {} of producer {}, dialect {}", told.epoch, told.number,
                      static_cast<int>(who_.dialect));
   if (told.number < 0 || (told.number == who_.producer && told.epoch <= who_.epoch))
@@ -190,7 +190,7 @@ void Mover::locate() {
       step_ == Step::locate && floor_at_init_ && (who_.dialect == Dialect::old || prng_.chance(2, 3));
   const bool stable = step_ != Step::peek && !trusts;
   const std::int64_t floor = stable ? ledger_.moved(job_) : trusts ? *floor_at_init_ : 0;
-  ask_coordinator(true, fetch_offset_call(who_, input_, stable), [this, floor](const Told& told) {
+  ask_coordinator(true, fetch_offset_call(who_, input_, stable), [this, floor](const CallResult& told) {
     if (told.code != ErrorCode::none)
       return world_.model.fail(fmt::format("{}: OffsetFetch returned {}", name_, wire::to_string(told.code)));
     ledger_.offset_read(job_, told.number, told.transaction, floor);
@@ -290,7 +290,7 @@ void Mover::add_partitions() {
   std::vector<std::int32_t> partitions;
   for (const auto& entry : open_->batches) partitions.push_back(entry.first);
   ask_coordinator(false, add_partitions_call(who_, std::move(partitions)),
-                  [this](const Told& told) { proceed(told, Step::produce); });
+                  [this](const CallResult& told) { proceed(told, Step::produce); });
 }
 
 void Mover::produce() {
@@ -304,18 +304,18 @@ void Mover::produce() {
     const std::int32_t node = leader_of(partition);
     if (node == 0) return pause(kMillisecond, kErrorPause);
     send(node, produce_call(who_, partition, entry.second), true,
-         [this, partition](const Told& told) { on_produced(partition, told); });
+         [this, partition](const CallResult& told) { on_produced(partition, told); });
   }
 }
 
-void Mover::on_produced(std::int32_t partition, const Told& told) {
+void Mover::on_produced(std::int32_t partition, const CallResult& told) {
   if (told.code == ErrorCode::none) {
     open_->batches.erase(partition);
     return;
   }
-  if (!says_again(told.code)) return refused(told.code);
+  if (!says_again(told.code)) return rejected(told.code);
   // Its patience ends while the batch may still be on its way.
-  if (troubled_ && prng_.chance(1, 5)) return refused(ErrorCode::transaction_abortable);
+  if (troubled_ && prng_.chance(1, 5)) return rejected(ErrorCode::transaction_abortable);
   forget_leaders();
   pause(kMillisecond, kErrorPause);
 }
@@ -326,10 +326,11 @@ void Mover::after_produce() {
 }
 
 void Mover::commit_offset() {
-  ask_coordinator(true, commit_offset_call(who_, input_, open_->to, open_->number), [this](const Told& told) {
-    proceed(told, Step::peek);
-    if (step_ == Step::peek && !prng_.chance(1, 6)) before_end();
-  });
+  ask_coordinator(true, commit_offset_call(who_, input_, open_->to, open_->number),
+                  [this](const CallResult& told) {
+                    proceed(told, Step::peek);
+                    if (step_ == Step::peek && !prng_.chance(1, 6)) before_end();
+                  });
 }
 
 void Mover::before_end() {
@@ -343,10 +344,10 @@ void Mover::before_end() {
 
 void Mover::end() {
   if (open_->commits) ledger_.commit_asked(open_->number, open_->to);
-  ask_coordinator(false, end_call(who_, open_->commits), [this](const Told& told) { on_ended(told); });
+  ask_coordinator(false, end_call(who_, open_->commits), [this](const CallResult& told) { on_ended(told); });
 }
 
-void Mover::on_ended(const Told& told) {
+void Mover::on_ended(const CallResult& told) {
   const bool commits = open_->commits;
   const bool second = who_.dialect == Dialect::second;
   world_.trace.event(name_, "transaction {}: {}: {}", open_->number, commits ? "commit" : "abort",
@@ -359,7 +360,7 @@ void Mover::on_ended(const Told& told) {
     const bool certain = !open_->repeated || (second && says_abort(told.code));
     if (commits && certain) ledger_.decide(open_->number, false, "its commit is rejected");
     if (!commits || !certain || says_fenced(told.code)) open_.reset();
-    return refused(told.code);
+    return rejected(told.code);
   }
   ledger_.decide(open_->number, commits,
                  commits ? "its commit is acknowledged" : "its abort is acknowledged");

@@ -62,8 +62,8 @@ class Mover final : public Client {
   // `hear` gets no answer that only says to ask again.
   void ask_coordinator(bool of_group, const Call& call, Hear hear);
   // Goes on with `next`, or gives up what the answer tells it to.
-  void proceed(const Told& told, Step next);
-  void refused(wire::ErrorCode code);
+  void proceed(const CallResult& told, Step next);
+  void rejected(wire::ErrorCode code);
 
   void init();
   void locate();
@@ -72,13 +72,13 @@ class Mover final : public Client {
   void transform(Records records);
   void add_partitions();
   void produce();
-  void on_produced(std::int32_t partition, const Told& told);
+  void on_produced(std::int32_t partition, const CallResult& told);
   void after_produce();
   void commit_offset();
   void before_end();
   void end();
-  void on_ended(const Told& told);
-  void take_epoch(const Told& told);
+  void on_ended(const CallResult& told);
+  void take_epoch(const CallResult& told);
 
   Ledger& ledger_;
   const std::uint32_t job_;

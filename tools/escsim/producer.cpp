@@ -47,11 +47,12 @@ Sender::Batch Sender::make_batch(std::uint64_t& next_number, const wire::BatchOp
   return batch;
 }
 
-void Sender::send(std::int32_t partition, ByteView batch, KafkaLink::Answer answer) {
+void Sender::send(std::int32_t partition, ByteView batch, KafkaLink::ResponseHandler answer) {
   send_by(*leader_link(partition), partition, batch, std::move(answer));
 }
 
-void Sender::send_by(KafkaLink& link, std::int32_t partition, ByteView batch, KafkaLink::Answer answer) {
+void Sender::send_by(KafkaLink& link, std::int32_t partition, ByteView batch,
+                     KafkaLink::ResponseHandler answer) {
   const wire::ProduceRequest::Partition partitions[] = {
       {.index = partition, .records = wire::NullableBytes(batch)}};
   const wire::ProduceRequest::Topic topics[] = {{.name = topic_, .partition_data = partitions}};
@@ -62,7 +63,7 @@ void Sender::send_by(KafkaLink& link, std::int32_t partition, ByteView batch, Ka
   link.call(request, kProduceVersion, kCallTimeout, std::move(answer));
 }
 
-void Sender::send(std::span<const Part> parts, KafkaLink::Answer answer) {
+void Sender::send(std::span<const Part> parts, KafkaLink::ResponseHandler answer) {
   std::vector<wire::ProduceRequest::Partition> partitions;
   for (const Part& part : parts)
     partitions.push_back({.index = part.partition, .records = wire::NullableBytes(part.batch.bytes)});
@@ -99,8 +100,8 @@ std::optional<Sender::Outcome> Sender::outcome(ByteView body) {
   return Outcome{result.error_code, result.base_offset, result.log_append_time_ms};
 }
 
-void Sender::tell_acknowledged(std::int32_t partition, std::int64_t base_offset,
-                               const std::vector<std::uint64_t>& numbers) {
+void Sender::report_acknowledged(std::int32_t partition, std::int64_t base_offset,
+                                 const std::vector<std::uint64_t>& numbers) {
   world_.trace.fold(numbers.front(), static_cast<std::uint64_t>(base_offset));
   world_.trace.note(name_, "partition {}: records {}..{} acknowledged at offset {}", partition,
                     numbers.front(), numbers.back(), base_offset);
@@ -117,11 +118,11 @@ void Producer::send_batches(std::int32_t partition) {
       parts.push_back({other, make_batch(next_number_, {})});
   }
   ++in_flight_;
-  send(parts, [this, parts](const ByteView* body) { on_answer(parts, body); });
+  send(parts, [this, parts](const ByteView* body) { on_response(parts, body); });
 }
 
 // Anything but a plain yes leaves it open what became of the records.
-void Producer::on_answer(std::span<const Part> parts, const ByteView* body) {
+void Producer::on_response(std::span<const Part> parts, const ByteView* body) {
   --in_flight_;
   const auto results = body == nullptr ? std::nullopt : outcomes(*body, parts);
   if (!results) return;
@@ -137,7 +138,7 @@ void Producer::on_outcome(const Part& part, const Outcome& result) {
     return;
   }
   acknowledged_ += part.batch.numbers.size();
-  tell_acknowledged(part.partition, result.base_offset, part.batch.numbers);
+  report_acknowledged(part.partition, result.base_offset, part.batch.numbers);
 }
 
 }  // namespace esc::escsim

@@ -3,7 +3,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "esc/replica/group_directory.h"
+#include "esc/replica/raft_group_directory.h"
 #include "esc/wal/dump.h"
 #include "esc/wire/record_batch.h"
 #include "host.h"
@@ -102,7 +102,7 @@ std::vector<std::string> Host::sealed_segments(const std::string& directory) con
   return sealed;
 }
 
-bool Host::flip_in_segment(GroupId id, const std::string& directory) {
+bool Host::flip_in_segment(RaftGroupId id, const std::string& directory) {
   const std::vector<std::string> sealed = sealed_segments(directory);
   if (sealed.empty()) return false;
   const std::string& path = sealed[prng_.below(sealed.size())];
@@ -125,7 +125,7 @@ bool Host::flip_in_segment(GroupId id, const std::string& directory) {
 
 void Host::spoil() {
   if (starting_ || rotten()) return;
-  const GroupId id(static_cast<std::uint32_t>(prng_.below(world_.scenario.groups)));
+  const RaftGroupId id(static_cast<std::uint32_t>(prng_.below(world_.scenario.groups)));
   const std::string directory = directory_of(number_) + "/" + replica::group_directory(id);
   const std::vector<std::string> sealed = sealed_segments(directory + "/partitions");
   const bool log = prng_.chance(1, 4);
@@ -154,7 +154,7 @@ void Host::calm_unreadable() {
 }
 
 // Nobody has reported it. Who has met it a while ago should have.
-void Host::judge_unreadable() {
+void Host::evaluate_unreadable() {
   const bool met = files_.fault_for(io::DiskOp::Kind::read, latent_->path) == ENODATA;
   if (!met) return calm_unreadable();
   if (paused_ || !std::exchange(latent_->met, true)) return;
@@ -170,10 +170,10 @@ void Host::calm() {
     return files_.clear_faults();
   }
   if (!running() || starting_) return;
-  const replica::Group* const owner = group(latent_->group);
+  const replica::RaftGroup* const owner = group(latent_->group);
   if (owner == nullptr || owner->incarnation() != latent_->incarnation || owner->stats().damage_found > 0)
     return;
-  if (latent_->unreadable) return judge_unreadable();
+  if (latent_->unreadable) return evaluate_unreadable();
   sim::SimFiles files(files_);
   const auto bytes = io::read_whole_file(files, latent_->path, kFileBytesMax);
   if (bytes && latent_->at < bytes->size() && (*bytes)[latent_->at] == latent_->flipped)
@@ -185,7 +185,7 @@ void Host::calm() {
 // Of the damaged group, nothing that this node has promised binds the next life of its data.
 void Host::rot() {
   ESC_ASSERT(!running());
-  const GroupId id(static_cast<std::uint32_t>(prng_.below(world_.scenario.groups)));
+  const RaftGroupId id(static_cast<std::uint32_t>(prng_.below(world_.scenario.groups)));
   const std::string directory = directory_of(number_) + "/" + replica::group_directory(id);
   const std::uint64_t kind = prng_.below(9);
   if (kind >= 6 && flip_in_segment(id, directory + "/partitions")) return;
@@ -198,7 +198,7 @@ void Host::rot() {
 }
 
 // A damaged group has put its data aside; no other has.
-void Host::check_repair(const replica::Group& group) {
+void Host::check_repair(const replica::RaftGroup& group) {
   const auto rotten = rotten_.find(group.id());
   const raft::Incarnation known = incarnation(group.id());
   if (latent_ && latent_->group == group.id() && latent_->incarnation != group.incarnation()) {

@@ -173,20 +173,20 @@ void choose_security(Scenario& s, Prng prng) {
   let_learners_catch_up(s, 2);
 }
 
-Scenario with_lanes(std::uint64_t seed, std::uint32_t nodes) {
+Scenario with_datagram_paths(std::uint64_t seed, std::uint32_t nodes) {
   Prng prng = Prng(seed).fork(31);
   Scenario s = make_scenario(seed, nodes, Age::newest);
   if (nodes == 0 && s.nodes == 1) s = make_scenario(seed, 3, Age::newest);
   const auto one_in = [&prng] {
     return prng.chance(1, 4) ? 0 : static_cast<std::uint32_t>(prng.between(8, 300));
   };
-  s.lanes = true;
+  s.datagram_paths = true;
   s.datagrams = {.lost_one_in = one_in(),
                  .doubled_one_in = one_in(),
                  .damaged_one_in = one_in(),
                  .slow_one_in = one_in(),
                  .slow_max = (prng.chance(1, 2) ? 1 : 300) * kMillisecond};
-  s.lane_cut_every = maybe_every(prng, 200 * kMillisecond, 2 * kSecond);
+  s.datagram_cut_every = maybe_every(prng, 200 * kMillisecond, 2 * kSecond);
   return s;
 }
 
@@ -220,7 +220,7 @@ void bound_work(Scenario& s, Prng prng) {
 }  // namespace
 
 Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
-  if (age == Age::lanes) return with_lanes(seed, nodes);
+  if (age == Age::datagram_paths) return with_datagram_paths(seed, nodes);
   const bool plain = age == Age::plain;
   const bool sound = age == Age::sound;
   Prng prng = Prng(seed).fork(1);
@@ -335,10 +335,10 @@ std::string Scenario::describe() const {
       days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after), append_time,
       ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
       output_compacted,
-      !lanes ? std::string()
-             : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
-                           datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,
-                           datagrams.slow_one_in, ms(datagrams.slow_max), ms(lane_cut_every)));
+      !datagram_paths ? std::string()
+                      : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
+                                    datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,
+                                    datagrams.slow_one_in, ms(datagrams.slow_max), ms(datagram_cut_every)));
 }
 
 }  // namespace esc::escsim

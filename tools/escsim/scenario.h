@@ -95,10 +95,10 @@ struct Scenario {
   Nanos all_full_every = 0;  // the disks of several nodes, for longer
   bool upgrades = false;     // the nodes run the release before, and are replaced one by one
   bool secured = false;      // clients need rights, and one of them logs in while his change
-  bool lanes = false;        // most nodes have a port for datagrams, not always with the same room
+  bool datagram_paths = false;  // most nodes have a port for datagrams, not always with the same room
   sim::DatagramFates datagrams;
-  Nanos lane_cut_every = 0;  // datagrams from one node to another are lost for a while, and TCP goes on
-  Nanos sever_every = 0;     // the leader of group 0 and another node lose each other for long
+  Nanos datagram_cut_every = 0;  // datagrams from one node to another are lost for a while, and TCP goes on
+  Nanos sever_every = 0;         // the leader of group 0 and another node lose each other for long
   // All disks but one are lost for good then, and an operator lets that node go on alone; 0: never.
   Nanos forced_after = 0;
   std::uint32_t down_max = 1;  // nodes down or cut off by faults at a time
@@ -123,10 +123,10 @@ enum class Age : std::uint8_t {
   lasting,  // without events that expire, and copies of nodes that run
   direct,   // without transactions
   newest,
-  forced,    // with forced starts, in seeds of their own
-  upgraded,  // with nodes of two releases, in seeds of their own
-  secured,   // with users and rights that change, in seeds of their own
-  lanes,     // the newest, with lanes between the nodes
+  forced,          // with forced starts, in seeds of their own
+  upgraded,        // with nodes of two releases, in seeds of their own
+  secured,         // with users and rights that change, in seeds of their own
+  datagram_paths,  // the newest, with lanes between the nodes
 };
 
 // Those that a flag, or a word in a list of seeds, asks for.
@@ -160,7 +160,7 @@ inline constexpr std::array kAges = {
     AgeName{Age::upgraded, "upgraded",
             "Start nodes on an earlier release, then upgrade and downgrade them one by one"},
     AgeName{Age::secured, "secured", "Authenticate users, and revoke and restore their permissions"},
-    AgeName{Age::lanes, "lanes",
+    AgeName{Age::datagram_paths, "lanes",
             "Enable the datagram path, and drop, duplicate, damage and reorder datagrams"},
 };
 

@@ -6,20 +6,20 @@
 #include <memory>
 #include <vector>
 
+#include "acl_administrator.h"
+#include "authenticating_producer.h"
 #include "client.h"
+#include "compacted_producer.h"
 #include "configurer.h"
-#include "diarist.h"
 #include "faults.h"
 #include "group_member.h"
 #include "growth.h"
-#include "guest.h"
 #include "host.h"
 #include "jobs.h"
-#include "keeper.h"
 #include "lag_watcher.h"
 #include "node_operator.h"
-#include "officer.h"
-#include "tenant.h"
+#include "retention_producer.h"
+#include "topic_recreator.h"
 #include "topics.h"
 #include "upgrader.h"
 
@@ -83,15 +83,15 @@ class Simulation {
   std::vector<std::unique_ptr<Consumer>> consumers_;
   std::vector<std::unique_ptr<GroupMember>> members_;
   std::unique_ptr<LagWatcher> watcher_;
-  std::unique_ptr<NodeOperator> operator_;  // may be null
-  std::unique_ptr<Tenant> tenant_;          // likewise
-  std::unique_ptr<Configurer> configurer_;  // likewise
-  std::unique_ptr<Growth> growth_;          // likewise
-  std::unique_ptr<Upgrader> upgrader_;      // likewise
-  std::unique_ptr<Keeper> keeper_;          // likewise
-  std::unique_ptr<Diarist> diarist_;        // likewise
-  std::unique_ptr<Officer> officer_;        // likewise
-  std::unique_ptr<Jobs> jobs_;              // likewise
+  std::unique_ptr<NodeOperator> operator_;      // may be null
+  std::unique_ptr<TopicRecreator> tenant_;      // likewise
+  std::unique_ptr<Configurer> configurer_;      // likewise
+  std::unique_ptr<Growth> growth_;              // likewise
+  std::unique_ptr<Upgrader> upgrader_;          // likewise
+  std::unique_ptr<CompactedProducer> keeper_;   // likewise
+  std::unique_ptr<RetentionProducer> diarist_;  // likewise
+  std::unique_ptr<AclAdministrator> officer_;   // likewise
+  std::unique_ptr<Jobs> jobs_;                  // likewise
   Phase phase_ = Phase::chaos;
   Nanos phase_end_ = 0;
   std::vector<std::uint64_t> acknowledged_at_heal_;
@@ -121,9 +121,15 @@ Simulation::Simulation(const SimulationOptions& options)
       prng_(Prng(options.seed).fork(2)),
       trace_(clock_, options.print),
       network_(clock_, prng_.fork(1), scenario_.network),
-      logger_({.level = obs::Level::info, .wall_nanos = &log_time}),
-      world_{scenario_, clock_, network_,      datagrams_,
-             trace_,    model_, options.plant, options.logs ? &logger_ : nullptr},
+      logger_({.level = obs::LogLevel::info, .wall_nanos = &log_time}),
+      world_{scenario_,
+             clock_,
+             network_,
+             datagrams_,
+             trace_,
+             model_,
+             options.injected_bug,
+             options.logs ? &logger_ : nullptr},
       hosts_(make_hosts(world_, prng_.fork(2))),
       faults_(world_, hosts_, prng_.fork(3)),
       admin_(world_, kFirstClient, "admin", prng_.fork(4)) {
@@ -159,21 +165,22 @@ Simulation::Simulation(const SimulationOptions& options)
     watcher_ = std::make_unique<LagWatcher>(world_, host, "watcher", prng_.fork(host));
   ++host;
   if (scenario_.topic_changes)
-    tenant_ = std::make_unique<Tenant>(world_, host, "tenant", prng_.fork(host), 900'000'000ull);
+    tenant_ = std::make_unique<TopicRecreator>(world_, host, "tenant", prng_.fork(host), 900'000'000ull);
   if (++host; scenario_.rule_changes)
     configurer_ = std::make_unique<Configurer>(world_, host, "configurer", prng_.fork(host));
   if (++host; scenario_.grows_after > 0) growth_ = std::make_unique<Growth>(world_, hosts_, prng_.fork(host));
   if (++host; scenario_.upgrades)
     upgrader_ = std::make_unique<Upgrader>(world_, host, "upgrader", prng_.fork(host), hosts_);
-  if (++host; scenario_.forgets) keeper_ = std::make_unique<Keeper>(world_, host, "keeper", prng_.fork(host));
+  if (++host; scenario_.forgets)
+    keeper_ = std::make_unique<CompactedProducer>(world_, host, "keeper", prng_.fork(host));
   if (++host; scenario_.expires_after > 0)
-    diarist_ = std::make_unique<Diarist>(world_, host, "diarist", prng_.fork(host));
+    diarist_ = std::make_unique<RetentionProducer>(world_, host, "diarist", prng_.fork(host));
   if (++host; scenario_.secured) {
     const auto standing = std::make_shared<Standing>();
-    officer_ = std::make_unique<Officer>(world_, host, "officer", prng_.fork(host), standing);
+    officer_ = std::make_unique<AclAdministrator>(world_, host, "officer", prng_.fork(host), standing);
     ++host;
-    producers_.push_back(
-        std::make_unique<Guest>(world_, host, "guest", prng_.fork(host), 800'000'000ull, standing));
+    producers_.push_back(std::make_unique<AuthenticatingProducer>(world_, host, "guest", prng_.fork(host),
+                                                                  800'000'000ull, standing));
   }
   if (++host; scenario_.jobs > 0) jobs_ = std::make_unique<Jobs>(world_, host, prng_, hosts_);
 }
@@ -198,7 +205,7 @@ void Simulation::note_audited() {
 // told.
 bool Simulation::consumers_have_all() const {
   for (std::uint32_t id = 0; id < scenario_.groups; ++id) {
-    for (const replica::Partition* partition : hosts_[0]->group(GroupId(id))->partitions()) {
+    for (const replica::Partition* partition : hosts_[0]->group(RaftGroupId(id))->partitions()) {
       if (partition->identity().topic != kTopic) continue;
       const auto index = static_cast<std::size_t>(partition->identity().index);
       const auto is_behind = [&](const auto& consumer) {
@@ -341,9 +348,9 @@ std::string Simulation::converged() const {
   for (const auto& host : hosts_)
     if (host->rotten()) return host->name() + " still has damaged data";
   for (std::uint32_t id = 0; id < scenario_.groups; ++id) {
-    const replica::Group* first = nullptr;
+    const replica::RaftGroup* first = nullptr;
     for (const auto& host : hosts_) {
-      const replica::Group* group = host->group(GroupId(id));
+      const replica::RaftGroup* group = host->group(RaftGroupId(id));
       if (group == nullptr) return host->name() + " has no Raft group " + std::to_string(id);
       if (first == nullptr) first = group;
       if (group->commit_index() != first->commit_index()) {
@@ -351,7 +358,7 @@ std::string Simulation::converged() const {
                            hosts_[0]->name(), group->commit_index().value(), host->name());
       }
       // A new cluster that loses its processes in its first moments may not have risen by itself.
-      if (upgrader_ != nullptr && group->level() != kLevelMax)
+      if (upgrader_ != nullptr && group->level() != kFeatureLevelMax)
         return fmt::format("Raft group {}: feature level {} at {}", id, group->level().value(), host->name());
       if (group->partitions().size() != first->partitions().size())
         return fmt::format("Raft group {}: replicas have different partitions", id);
@@ -378,7 +385,7 @@ std::string Simulation::passing_topic() const {
   std::int32_t partitions = 0;
   std::optional<replica::TopicId> id;
   for (std::uint32_t group = 0; group < scenario_.groups; ++group) {
-    for (const replica::Partition* partition : hosts_[0]->group(GroupId(group))->partitions()) {
+    for (const replica::Partition* partition : hosts_[0]->group(RaftGroupId(group))->partitions()) {
       if (partition->identity().topic != kPassingTopic) continue;
       if (id && *id != partition->identity().topic_id) return "partitions of a deleted topic are still there";
       id = partition->identity().topic_id;

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "plants.h"
+#include "injected_bugs.h"
 #include "scenario.h"
 
 namespace esc::escsim {
@@ -15,7 +15,7 @@ namespace esc::escsim {
 struct SimulationOptions {
   std::uint64_t seed = 1;
   std::uint32_t nodes = 0;  // 0: the seed decides
-  const Plant* plant = nullptr;
+  const InjectedBug* injected_bug = nullptr;
   void (*surround)(Scenario& scenario) = nullptr;  // changes what the seed has decided
   Nanos chaos_time = 0;                            // 0: the seed decides
   Age age = Age::newest;

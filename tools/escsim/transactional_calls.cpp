@@ -17,7 +17,7 @@ namespace {
 using wire::ErrorCode;
 
 constexpr Nanos kTransactionalTimeout = 1500 * kMillisecond;
-constexpr Told kMalformed = {.code = ErrorCode::corrupt_message};
+constexpr CallResult kMalformed = {.code = ErrorCode::corrupt_message};
 
 std::int16_t version_in(const Signature& who, std::int16_t old, std::int16_t first, std::int16_t second) {
   return who.dialect == Dialect::old ? old : who.dialect == Dialect::first ? first : second;
@@ -25,7 +25,7 @@ std::int16_t version_in(const Signature& who, std::int16_t old, std::int16_t fir
 
 template <class Response, class Request>
 void exchange(KafkaLink& link, const Request& request, std::int16_t version, Hear hear,
-              Told (*read)(const Response&)) {
+              CallResult (*read)(const Response&)) {
   link.call(request, version, kTransactionalTimeout,
             [version, hear = std::move(hear), read](const ByteView* body) {
               if (body == nullptr) return hear({});
@@ -36,7 +36,7 @@ void exchange(KafkaLink& link, const Request& request, std::int16_t version, Hea
 
 // The first error of the one topic's partitions.
 template <class Response>
-Told first_error(const Response& answer) {
+CallResult first_error(const Response& answer) {
   if (answer.topics.size() != 1 || answer.topics[0].partitions.empty()) return kMalformed;
   for (const auto& partition : answer.topics[0].partitions) {
     if (partition.error_code != ErrorCode::none && partition.error_code != ErrorCode::operation_not_attempted)
@@ -46,13 +46,13 @@ Told first_error(const Response& answer) {
 }
 
 template <class Response>
-Told next_epoch(const Response& answer) {
+CallResult next_epoch(const Response& answer) {
   return {.code = answer.error_code, .number = answer.producer_id, .epoch = answer.producer_epoch};
 }
 
-Told fetched_offset(const wire::OffsetFetchResponse& answer) {
+CallResult fetched_offset(const wire::OffsetFetchResponse& answer) {
   if (answer.error_code != ErrorCode::none) return {.code = answer.error_code};
-  Told told = first_error(answer);
+  CallResult told = first_error(answer);
   if (told.code != ErrorCode::none) return told;
   const auto& partition = answer.topics[0].partitions[0];
   told.number = partition.committed_offset;
@@ -71,7 +71,7 @@ Call find_coordinator_call(const Signature& who, bool of_group) {
     request.key_type = of_group ? 0 : 1;
     exchange<wire::FindCoordinatorResponse>(
         link, request, version_in(who, 1, 2, 3), std::move(hear),
-        [](const auto& answer) { return Told{.code = answer.error_code, .number = answer.node_id}; });
+        [](const auto& answer) { return CallResult{.code = answer.error_code, .number = answer.node_id}; });
   };
 }
 
@@ -107,7 +107,7 @@ Call produce_call(const Signature& who, std::int32_t partition, std::vector<std:
                                       const auto& all = answer.responses;
                                       if (all.size() != 1 || all[0].partition_responses.size() != 1)
                                         return kMalformed;
-                                      return Told{.code = all[0].partition_responses[0].error_code};
+                                      return CallResult{.code = all[0].partition_responses[0].error_code};
                                     });
   };
 }
@@ -117,7 +117,7 @@ Call add_offsets_call(const Signature& who) {
     const wire::AddOffsetsToTxnRequest request{who.name, who.producer, who.epoch, who.group};
     exchange<wire::AddOffsetsToTxnResponse>(
         link, request, version_in(who, 1, 4, 4), std::move(hear),
-        [](const auto& answer) { return Told{.code = answer.error_code}; });
+        [](const auto& answer) { return CallResult{.code = answer.error_code}; });
   };
 }
 

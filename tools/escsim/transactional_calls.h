@@ -25,13 +25,13 @@ struct Signature {
 };
 
 // What matters of an answer.
-struct Told {
+struct CallResult {
   wire::ErrorCode code = wire::ErrorCode::network_exception;  // there is none
   std::int64_t number = -1;                                   // a node, a producer id, or an offset
   std::int16_t epoch = -1;
   std::uint64_t transaction = 0;  // that has committed the offset
 };
-using Hear = std::function<void(const Told&)>;
+using Hear = std::function<void(const CallResult&)>;
 using Call = std::function<void(KafkaLink&, Hear)>;
 
 // Of the transactional id, or of the consumer group.

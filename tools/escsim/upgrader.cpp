@@ -16,7 +16,7 @@ Upgrader::Upgrader(World& world, std::uint32_t host_number, std::string name, Pr
                    std::vector<std::unique_ptr<Host>>& hosts)
     : Client(world, host_number, std::move(name), prng),
       hosts_(hosts),
-      old_(prng_.chance(1, 2) ? Level(prng_.fork(1).chance(1, 2) ? 3 : 2) : kLevelFirst),
+      old_(prng_.chance(1, 2) ? FeatureLevel(prng_.fork(1).chance(1, 2) ? 3 : 2) : kFeatureLevelFirst),
       turns_(prng_.chance(1, 2) ? 2 * prng_.between(1, 2) : 0),
       // Who is set back counts by what he ran last until he is heard, and who is out does not count.
       may_ask_early_(turns_ == 0 && !world.scenario.nodes_change && prng_.chance(1, 2)) {
@@ -28,10 +28,11 @@ Nanos Upgrader::work(Nanos now) {
   if (next_ == 0) next_ = now + prng_.between(100, 1000) * kMillisecond;
   if (stopping()) {
     turns_ = 0;
-    goal_ = kLevelMax;
+    goal_ = kFeatureLevelMax;
   }
   // A log that begins with the new release belongs to a cluster that was never older.
-  if (now < next_ || world_.model.committed_end(GroupId(0)) == 0) return std::max(next_, now + kUpgradeRetry);
+  if (now < next_ || world_.model.committed_end(RaftGroupId(0)) == 0)
+    return std::max(next_, now + kUpgradeRetry);
   next_ = now + prng_.between(0, stopping() ? 100 : 600) * kMillisecond;
   if (!all_replaced()) {
     if (may_ask_early_ && prng_.chance(1, 4)) {
@@ -53,7 +54,7 @@ bool Upgrader::all_replaced() const {
 
 void Upgrader::turn() {
   --turns_;
-  goal_ = goal_ == kLevelMax ? old_ : kLevelMax;
+  goal_ = goal_ == kFeatureLevelMax ? old_ : kFeatureLevelMax;
 }
 
 // A restart, or whatever ends the process that runs, makes it another one. Now and then the way back begins
@@ -79,14 +80,14 @@ void Upgrader::ask() {
     if (body == nullptr) return;
     const Reply<wire::UpgradeResponse> answer(*body, kUpgradeVersion);
     if (!answer) return world_.model.fail(name_ + ": malformed response");
-    answered(answer->error_code, Level(static_cast<std::uint16_t>(answer->level)));
+    answered(answer->error_code, FeatureLevel(static_cast<std::uint16_t>(answer->level)));
   });
 }
 
-void Upgrader::answered(wire::ErrorCode code, Level level) {
+void Upgrader::answered(wire::ErrorCode code, FeatureLevel level) {
   world_.trace.event(name_, "finalize: {}, feature level {}", wire::to_string(code), level.value());
   // A release before does not know the question, or how far this one goes.
-  if (code != wire::ErrorCode::none || level < kLevelMax) return;
+  if (code != wire::ErrorCode::none || level < kFeatureLevelMax) return;
   if (!all_replaced())
     return world_.model.fail(name_ + ": the upgrade was finalized before every node supported it");
   finalized_ = true;

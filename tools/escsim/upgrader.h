@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "client.h"
-#include "esc/base/level.h"
+#include "esc/base/feature_level.h"
 
 namespace esc::escsim {
 
@@ -22,13 +22,13 @@ class Upgrader final : public Client {
   void turn();
   void replace_one();
   void ask();
-  void answered(wire::ErrorCode code, Level level);
+  void answered(wire::ErrorCode code, FeatureLevel level);
   // Every host runs, or ran last, the release that it is to run.
   [[nodiscard]] bool all_replaced() const;
 
   std::vector<std::unique_ptr<Host>>& hosts_;
-  Level old_;  // of the earlier release that all nodes begin with
-  Level goal_ = kLevelMax;
+  FeatureLevel old_;  // of the earlier release that all nodes begin with
+  FeatureLevel goal_ = kFeatureLevelMax;
   std::int64_t turns_;  // back and up again, that are left
   bool may_ask_early_;  // to finalize while some node cannot follow: it must be refused
   bool asking_ = false;

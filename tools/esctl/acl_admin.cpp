@@ -20,7 +20,7 @@ namespace esc::esctl {
 
 namespace {
 
-using Rules = std::set<auth::Rule>;
+using Acls = std::set<auth::Acl>;
 
 wire::AclFilter filter_for(const AclResource& resource) {
   const bool is_any = resource.type == auth::ResourceType::any;
@@ -32,7 +32,7 @@ wire::AclFilter filter_for(const AclResource& resource) {
 }
 
 // `may_have_none`: a Kafka without an authorizer knows no rules, and says so by an error.
-Status add_matching(Client& client, const wire::AclFilter& filter, Rules& rules, bool may_have_none = false) {
+Status add_matching(Client& client, const wire::AclFilter& filter, Acls& rules, bool may_have_none = false) {
   const auto reply = client.call<wire::DescribeAclsResponse>(wire::DescribeAclsRequest{filter});
   if (!reply) return std::unexpected(reply.error());
   const wire::DescribeAclsResponse& answer = reply->message;
@@ -50,7 +50,7 @@ AclResource anything() {
 
 // Returns the principals whose ACLs apply to this one. Kafka has no DescribeUsers, and no user groups.
 Result<std::set<std::string>> principals_for(Client& client, const std::string& principal) {
-  std::set<std::string> principals{principal, std::string(auth::kEverybody)};
+  std::set<std::string> principals{principal, std::string(auth::kAllUsers)};
   if (!principal.starts_with(auth::kPrincipalPrefix)) return principals;
   const auto kind = identify_server(client);
   if (!kind) return std::unexpected(kind.error());
@@ -71,28 +71,25 @@ struct Title {
 };
 
 // By user. Rules that differ in their operation only are one line.
-void print_rules(const Options& options, const Title& title, const Rules& rules) {
+void print_acls(const Options& options, const Title& title, const Acls& rules) {
   using Line = std::tuple<std::string, AclResource, std::string, auth::Permission>;
   std::map<Line, std::vector<std::string>> lines;
-  for (const auth::Rule& rule : rules)
-    lines[{principal_text(rule.principal),
-           {rule.type, rule.pattern, rule.resource},
-           rule.host,
-           rule.permission}]
-        .push_back(operation_text(rule.operation));
+  for (const auth::Acl& acl : rules)
+    lines[{principal_text(acl.principal), {acl.type, acl.pattern, acl.resource}, acl.host, acl.permission}]
+        .push_back(operation_text(acl.operation));
   Json items = Json::array();
   Table table({{"USER"}, {"PERMISSION"}, {"OPERATIONS"}, {"RESOURCE"}, {"HOST"}});
   for (const auto& [line, operations] : lines) {
     const auto& [user, resource, host, permission] = line;
-    const char* const rule = permission == auth::Permission::deny ? "deny" : "allow";
+    const char* const acl = permission == auth::Permission::deny ? "deny" : "allow";
     const bool is_prefix = resource.pattern == auth::PatternType::prefixed;
     Json names = Json::array();
     for (const std::string& each : operations) names.push(each);
     Json item = Json::object();
-    item.set("user", user).set("rule", rule).set("operations", std::move(names));
+    item.set("user", user).set("rule", acl).set("operations", std::move(names));
     item.set("type", type_text(resource.type)).set("name", resource.name);
     items.push(item.set("pattern", is_prefix ? "prefixed" : "literal").set("host", host));
-    table.add({user, rule, fmt::format("{}", fmt::join(operations, ", ")), resource_text(resource), host});
+    table.add({user, acl, fmt::format("{}", fmt::join(operations, ", ")), resource_text(resource), host});
   }
   if (options.output == Output::json) {
     fmt::print("{}\n", Json::object().set(title.member, std::move(items)).text());
@@ -114,20 +111,20 @@ Status acl_list(const Options& options, const AclWords& about) {
   if (is_all) resources.push_back(anything());
   auto client = connect_as_administrator(options);
   if (!client) return std::unexpected(client.error());
-  Rules rules;
+  Acls rules;
   for (const AclResource& resource : resources) {
     if (Status status = add_matching(*client, filter_for(resource), rules); !status) return status;
   }
   if (!about.user.empty()) {
     const auto principals = principals_for(*client, principal_in(about.user));
     if (!principals) return std::unexpected(principals.error());
-    std::erase_if(rules, [&](const auth::Rule& rule) { return !principals->contains(rule.principal); });
+    std::erase_if(rules, [&](const auth::Acl& acl) { return !principals->contains(acl.principal); });
   }
   if (rules.empty() && options.output == Output::table) {
     fmt::print("There are no {}ACLs.\n", about.user.empty() && is_all ? "" : "matching ");
     return {};
   }
-  print_rules(options, {"rules", ""}, rules);
+  print_acls(options, {"rules", ""}, rules);
   return {};
 }
 
@@ -141,23 +138,23 @@ Result<ServerKind> identify_server(Client& client) {
   return ServerKind{.is_escd = !reply->message.finalized_features.empty()};
 }
 
-Result<Rules> rules_of(Client& client) {
-  Rules rules;
+Result<Acls> rules_of(Client& client) {
+  Acls rules;
   if (Status status = add_matching(client, filter_for(anything()), rules, true); !status)
     return std::unexpected(status.error());
   return rules;
 }
 
-Status make_rules(Client& client, std::span<const auth::Rule> rules) {
+Status make_acls(Client& client, std::span<const auth::Acl> rules) {
   std::vector<wire::CreateAclsRequest::Creation> creations;
-  for (const auth::Rule& rule : rules)
-    creations.push_back({.resource_type = std::to_underlying(rule.type),
-                         .resource_name = rule.resource,
-                         .resource_pattern_type = std::to_underlying(rule.pattern),
-                         .principal = rule.principal,
-                         .host = rule.host,
-                         .operation = std::to_underlying(rule.operation),
-                         .permission_type = std::to_underlying(rule.permission)});
+  for (const auth::Acl& acl : rules)
+    creations.push_back({.resource_type = std::to_underlying(acl.type),
+                         .resource_name = acl.resource,
+                         .resource_pattern_type = std::to_underlying(acl.pattern),
+                         .principal = acl.principal,
+                         .host = acl.host,
+                         .operation = std::to_underlying(acl.operation),
+                         .permission_type = std::to_underlying(acl.permission)});
   const auto reply = client.call<wire::CreateAclsResponse>(wire::CreateAclsRequest{.creations = creations});
   if (!reply) return std::unexpected(reply.error());
   for (const auto& result : reply->message.results) {
@@ -168,26 +165,26 @@ Status make_rules(Client& client, std::span<const auth::Rule> rules) {
   return {};
 }
 
-Status acl_add(const Options& options, const Rules& rules) {
+Status acl_add(const Options& options, const Acls& rules) {
   auto client = connect_as_administrator(options);
   if (!client) return std::unexpected(client.error());
-  if (Status status = make_rules(*client, std::vector(rules.begin(), rules.end())); !status) return status;
-  print_rules(options, {"added", "Added:\n"}, rules);
+  if (Status status = make_acls(*client, std::vector(rules.begin(), rules.end())); !status) return status;
+  print_acls(options, {"added", "Added:\n"}, rules);
   return {};
 }
 
-Status acl_remove(const Options& options, const Rules& rules) {
+Status acl_remove(const Options& options, const Acls& rules) {
   auto client = connect_as_administrator(options);
   if (!client) return std::unexpected(client.error());
   std::vector<wire::AclFilter> filters;
-  for (const auth::Rule& rule : rules) {
+  for (const auth::Acl& acl : rules) {
     wire::AclFilter& filter = filters.emplace_back();
-    filter.resource_type_filter = std::to_underlying(rule.type);
-    filter.resource_name_filter = rule.resource;
-    filter.pattern_type_filter = std::to_underlying(rule.pattern);
-    filter.principal_filter = rule.principal;
-    filter.host_filter = rule.host;
-    filter.operation = std::to_underlying(rule.operation);
+    filter.resource_type_filter = std::to_underlying(acl.type);
+    filter.resource_name_filter = acl.resource;
+    filter.pattern_type_filter = std::to_underlying(acl.pattern);
+    filter.principal_filter = acl.principal;
+    filter.host_filter = acl.host;
+    filter.operation = std::to_underlying(acl.operation);
     filter.permission_type = std::to_underlying(auth::Permission::any);
   }
   const auto reply = client->call<wire::DeleteAclsResponse>(wire::DeleteAclsRequest{.filters = filters});
@@ -195,17 +192,18 @@ Status acl_remove(const Options& options, const Rules& rules) {
   const auto failure = [](wire::ErrorCode code, const wire::NullableString& message) {
     return std::unexpected(server_error("cannot remove the ACLs", code, message.value_or("")));
   };
-  Rules removed;
+  Acls removed;
   for (const auto& result : reply->message.filter_results) {
     if (result.error_code != wire::ErrorCode::none) return failure(result.error_code, result.error_message);
-    for (const auto& acl : result.matching_acls) {
-      if (acl.error_code != wire::ErrorCode::none) return failure(acl.error_code, acl.error_message);
-      removed.insert(client::acl_from(acl, acl));
+    for (const auto& listed_acl : result.matching_acls) {
+      if (listed_acl.error_code != wire::ErrorCode::none)
+        return failure(listed_acl.error_code, listed_acl.error_message);
+      removed.insert(client::acl_from(listed_acl, listed_acl));
     }
   }
   if (removed.empty())
     return fail(Errc::not_found, "there is no such ACL. To see all ACLs, run esctl acl list");
-  print_rules(options, {"removed", "Removed:\n"}, removed);
+  print_acls(options, {"removed", "Removed:\n"}, removed);
   return {};
 }
 

@@ -20,13 +20,13 @@ std::string as_java_prints(const auth::IpRange& address) {
 }
 
 // True if the host would match clients here that it does not match at the source.
-bool matches_more_here(const auth::Rule& rule, HostMatching matching) {
+bool matches_more_here(const auth::Acl& rule, HostMatching matching) {
   if (auth::has_host_range(rule)) return matching == HostMatching::text;
   const auto address = auth::IpRange::of_address(rule.host);
   return address && matching != HostMatching::native && as_java_prints(*address) != rule.host;
 }
 
-std::string import_line(const auth::Rule& rule, std::string_view reason) {
+std::string import_line(const auth::Acl& rule, std::string_view reason) {
   return fmt::format(
       "{} {} on {} for {} from host {}: {}", rule.permission == auth::Permission::allow ? "ALLOW" : "DENY",
       auth::name_of(rule.operation), shown(resource_text({rule.type, rule.pattern, rule.resource})),
@@ -35,12 +35,12 @@ std::string import_line(const auth::Rule& rule, std::string_view reason) {
 
 }  // namespace
 
-Result<AclImport> plan_acl_import(const std::set<auth::Rule>& source, HostMatching matching,
+Result<AclImport> plan_acl_import(const std::set<auth::Acl>& source, HostMatching matching,
                                   bool with_groups) {
   AclImport plan;
   std::string unenforceable;
-  for (const auth::Rule& original : source) {
-    auth::Rule rule = original;
+  for (const auth::Acl& original : source) {
+    auth::Acl rule = original;
     rule.host = auth::canonical_host(rule.host).value_or(rule.host);
     const bool allows = rule.permission == auth::Permission::allow;
     Status effective = auth::check_effective(rule);

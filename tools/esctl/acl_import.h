@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 #include "esc/base/result.h"
 
 namespace esc::esctl {
@@ -18,13 +18,13 @@ enum class HostMatching {
 };
 
 struct AclImport {
-  std::set<auth::Rule> rules;
+  std::set<auth::Acl> rules;
   std::vector<std::string> left_out;  // each line names an ACL and the reason
 };
 
 // Fails if a DENY that may apply at the source cannot be enforced here. The members of a group at the
 // source are unknown, so ACLs for groups count as enforceable only `with_groups`.
-[[nodiscard]] Result<AclImport> plan_acl_import(const std::set<auth::Rule>& source, HostMatching matching,
+[[nodiscard]] Result<AclImport> plan_acl_import(const std::set<auth::Acl>& source, HostMatching matching,
                                                 bool with_groups = false);
 
 }  // namespace esc::esctl

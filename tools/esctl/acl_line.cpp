@@ -29,17 +29,17 @@ void add_resources(CLI::App& command, AclWords& words) {
   command.add_flag("--cluster", words.cluster, "The cluster resource");
 }
 
-using RunRules = Status (*)(const Options&, const std::set<auth::Rule>&);
+using RunAcls = Status (*)(const Options&, const std::set<auth::Acl>&);
 
-struct RuleCommand {
+struct AclCommand {
   const char* name;
   const char* meaning;
   const char* footer;
   auth::Permission permission;
-  RunRules run;
+  RunAcls run;
 };
 
-void add_rule_command(CLI::App& parent, const Options& options, Command& chosen, const RuleCommand& command) {
+void add_acl_command(CLI::App& parent, const Options& options, Command& chosen, const AclCommand& command) {
   auto* app = parent.add_subcommand(command.name, command.meaning);
   auto words = std::make_shared<AclWords>();
   app->add_option("USER", words->user, "A user, Group:NAME for a user group, or '*' for all users")
@@ -54,7 +54,7 @@ void add_rule_command(CLI::App& parent, const Options& options, Command& chosen,
   app->footer(command.footer + fmt::format(fmt::runtime(kAclExamples), command.name));
   app->callback([&options, &chosen, words, command] {
     chosen = [&options, words, command]() -> Result<ExitCode> {
-      const auto rules = rules_in(*words, command.permission);
+      const auto rules = acls_in(*words, command.permission);
       if (!rules) {
         fmt::print(stderr, "esctl: {}\n", rules.error().message);
         return kExitUsage;
@@ -94,15 +94,15 @@ void add_acl(CLI::App& root, Options& options, Command& chosen) {
       "\n"
       "'consume' means read on a topic and a consumer group. 'produce' means write and create on a topic.\n"
       "Permission to read or write implies permission to describe.";
-  add_rule_command(*app, options, chosen,
-                   {"allow", "Create ACLs that allow operations.", kShortcuts, kAllow, &acl_add});
-  add_rule_command(*app, options, chosen,
-                   {"deny", "Create ACLs that deny operations. DENY takes precedence over ALLOW.", kShortcuts,
-                    auth::Permission::deny, &acl_add});
-  add_rule_command(*app, options, chosen,
-                   {"remove", "Remove ACLs. Use the same arguments that created them.",
-                    "\nThe command removes both ALLOW and DENY ACLs. The exit code is 3 if no ACL matches.",
-                    kAllow, &acl_remove});
+  add_acl_command(*app, options, chosen,
+                  {"allow", "Create ACLs that allow operations.", kShortcuts, kAllow, &acl_add});
+  add_acl_command(*app, options, chosen,
+                  {"deny", "Create ACLs that deny operations. DENY takes precedence over ALLOW.", kShortcuts,
+                   auth::Permission::deny, &acl_add});
+  add_acl_command(*app, options, chosen,
+                  {"remove", "Remove ACLs. Use the same arguments that created them.",
+                   "\nThe command removes both ALLOW and DENY ACLs. The exit code is 3 if no ACL matches.",
+                   kAllow, &acl_remove});
 }
 
 }  // namespace esc::esctl

@@ -104,7 +104,7 @@ Status check_needs(const OperationWord& word, const std::vector<AclResource>& re
                               : "--topic"));
 }
 
-std::unexpected<Error> refuse_operation(std::string_view operations, ResourceType type) {
+std::unexpected<Error> reject_operation(std::string_view operations, ResourceType type) {
   return fail(Errc::invalid_argument,
               fmt::format("ACL operation '{}' does not apply to a {}", shown(operations), type_text(type)));
 }
@@ -123,11 +123,11 @@ Result<std::vector<std::uint32_t>> operations_of_each(const std::vector<AclResou
       wanted[i] |= operations;
       found |= operations;
     }
-    if (found == 0) return refuse_operation(each, resources.front().type);
+    if (found == 0) return reject_operation(each, resources.front().type);
   }
   const auto left_out = std::ranges::find(wanted, 0U);
   if (left_out == wanted.end()) return wanted;
-  return refuse_operation(fmt::format("{}", fmt::join(words, ",")),
+  return reject_operation(fmt::format("{}", fmt::join(words, ",")),
                           resources[static_cast<std::size_t>(left_out - wanted.begin())].type);
 }
 
@@ -160,25 +160,25 @@ std::string principal_text(std::string_view principal) {
   return std::string(has_principal_type(name) ? principal : name);
 }
 
-Result<std::set<auth::Rule>> rules_in(const AclWords& words, auth::Permission permission) {
+Result<std::set<auth::Acl>> acls_in(const AclWords& words, auth::Permission permission) {
   const std::vector<AclResource> resources = resources_in(words);
   if (resources.empty())
     return fail(Errc::invalid_argument,
                 "specify a resource with --topic, --group, --transactional-id or --cluster");
   const auto wanted = operations_of_each(resources, words.operations);
   if (!wanted) return std::unexpected(wanted.error());
-  std::set<auth::Rule> rules;
+  std::set<auth::Acl> rules;
   for (std::size_t i = 0; i < resources.size(); ++i) {
     for (std::uint32_t left = (*wanted)[i]; left != 0; left &= left - 1) {
-      auth::Rule rule{.type = resources[i].type,
-                      .pattern = resources[i].pattern,
-                      .resource = resources[i].name,
-                      .principal = principal_in(words.user),
-                      .host = auth::canonical_host(words.host).value_or(words.host),
-                      .operation = static_cast<Operation>(std::countr_zero(left)),
-                      .permission = permission};
-      if (Status status = auth::check_effective(rule); !status) return std::unexpected(status.error());
-      rules.insert(std::move(rule));
+      auth::Acl acl{.type = resources[i].type,
+                    .pattern = resources[i].pattern,
+                    .resource = resources[i].name,
+                    .principal = principal_in(words.user),
+                    .host = auth::canonical_host(words.host).value_or(words.host),
+                    .operation = static_cast<Operation>(std::countr_zero(left)),
+                    .permission = permission};
+      if (Status status = auth::check_effective(acl); !status) return std::unexpected(status.error());
+      rules.insert(std::move(acl));
     }
   }
   return rules;

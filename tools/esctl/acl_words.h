@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 #include "esc/base/result.h"
 
 namespace esc::esctl {
@@ -37,7 +37,7 @@ struct AclResource {
 [[nodiscard]] std::string principal_text(std::string_view principal);
 
 // Each operation is for those of the resources to which it can be done. A failure says what does not fit.
-[[nodiscard]] Result<std::set<auth::Rule>> rules_in(const AclWords& words, auth::Permission permission);
+[[nodiscard]] Result<std::set<auth::Acl>> acls_in(const AclWords& words, auth::Permission permission);
 
 // "topic orders", "topics a.*", "all topics", "cluster".
 [[nodiscard]] std::string resource_text(const AclResource& resource);

@@ -34,7 +34,7 @@ struct ServerKind {
 [[nodiscard]] Result<ServerKind> identify_server(Client& client);
 
 // All rules that the server has, which may be Kafka's own.
-[[nodiscard]] Result<std::set<auth::Rule>> rules_of(Client& client);
-[[nodiscard]] Status make_rules(Client& client, std::span<const auth::Rule> rules);
+[[nodiscard]] Result<std::set<auth::Acl>> rules_of(Client& client);
+[[nodiscard]] Status make_acls(Client& client, std::span<const auth::Acl> rules);
 
 }  // namespace esc::esctl

@@ -29,7 +29,7 @@ class Asker {
 
   // One round over what has not committed yet. False: a node is of release 0.2.0 or older, and writes none.
   [[nodiscard]] bool ask(CanaryResult& result) {
-    for (auto& group : result.partitions) group.trouble = kNoLeader;
+    for (auto& group : result.partitions) group.failure = kNoLeader;
     for (std::size_t i = 0; i < nodes_.size() && !result.all(); ++i) {
       const auto now = Clock::now();
       // A mute node leaves the others their part of the time.
@@ -77,15 +77,15 @@ class Asker {
     outcome.leader = node;
     outcome.committed = group.canary_error == wire::ErrorCode::none;
     outcome.milliseconds = static_cast<double>(group.canary_us) / 1000;
-    outcome.trouble = fmt::format("node {}: {}", node, wire::to_string(group.canary_error));
-    if (!group.canary_trouble.empty()) outcome.trouble += fmt::format(", {}", group.canary_trouble);
+    outcome.failure = fmt::format("node {}: {}", node, wire::to_string(group.canary_error));
+    if (!group.canary_message.empty()) outcome.failure += fmt::format(", {}", group.canary_message);
     return true;
   }
 
   // Of a node that does not answer: it may lead the groups for which nobody else does.
-  static bool blame(CanaryResult& result, const std::string& trouble) {
+  static bool blame(CanaryResult& result, const std::string& failure) {
     for (auto& group : result.partitions) {
-      if (group.trouble == kNoLeader) group.trouble = trouble;
+      if (group.failure == kNoLeader) group.failure = failure;
     }
     return true;
   }
@@ -113,12 +113,12 @@ class Sender {
       auto& partition = result.partitions[i];
       if (partition.committed) continue;
       if (!leaders) {
-        partition.trouble = leaders.error().message;
+        partition.failure = leaders.error().message;
         continue;
       }
       const auto index = static_cast<std::int32_t>(i);
       const client::Node* const leader = leaders->leader(index);
-      if (leader == nullptr) partition.trouble = kNoLeader;
+      if (leader == nullptr) partition.failure = kNoLeader;
       if (leader != nullptr) send_one(index, *leader, partition);
     }
   }
@@ -131,7 +131,7 @@ class Sender {
     if (found == connections_.end()) {
       auto client = connect_to(leader.address, attempt_end());
       if (!client) {
-        partition.trouble = client.error().message;
+        partition.failure = client.error().message;
         return;
       }
       found = connections_.emplace(leader.id, std::move(*client)).first;
@@ -143,10 +143,10 @@ class Sender {
     partition.leader = leader.id;
     partition.committed = produced && produced->error == wire::ErrorCode::none;
     if (!produced) {
-      partition.trouble = produced.error().message;
+      partition.failure = produced.error().message;
       connections_.erase(found);
     } else if (!partition.committed) {
-      partition.trouble = fmt::format("node {}: {}", leader.id, wire::to_string(produced->error));
+      partition.failure = fmt::format("node {}: {}", leader.id, wire::to_string(produced->error));
     }
   }
 
@@ -169,14 +169,15 @@ void add_partitions(const Bootstrap& bootstrap, std::int32_t count, Deadline dea
 
 // Where some node does not write canaries.
 Result<CanaryResult> write_canaries(const Bootstrap& bootstrap, std::uint32_t groups, Deadline deadline) {
-  TopicWish wish{.name = kCanaryTopic, .partitions = static_cast<std::int32_t>(groups), .configs = {}};
-  for (const auto& [key, value] : wire::kCanarySettings) wish.configs.emplace_back(key, value);
+  RequestedTopic requested{
+      .name = kCanaryTopic, .partitions = static_cast<std::int32_t>(groups), .configs = {}};
+  for (const auto& [key, value] : wire::kCanarySettings) requested.configs.emplace_back(key, value);
   auto leaders = find_leaders_anywhere(bootstrap, kCanaryTopic, deadline);
   if (leaders && leaders->leaders.size() < groups) {
-    add_partitions(bootstrap, wish.partitions, deadline);
+    add_partitions(bootstrap, requested.partitions, deadline);
     leaders = find_leaders_anywhere(bootstrap, kCanaryTopic, deadline);
   }
-  if (!leaders) leaders = ensure_topic(bootstrap, wish, deadline);
+  if (!leaders) leaders = ensure_topic(bootstrap, requested, deadline);
   if (!leaders) return std::unexpected(leaders.error());
   CanaryResult result;
   result.of = "partition";
@@ -200,9 +201,9 @@ std::size_t CanaryResult::committed() const {
       std::count_if(partitions.begin(), partitions.end(), [](const Partition& p) { return p.committed; }));
 }
 
-std::string CanaryResult::first_trouble() const {
+std::string CanaryResult::first_error() const {
   for (std::size_t i = 0; i < partitions.size(); ++i) {
-    if (!partitions[i].committed) return fmt::format("{} {}: {}", of, i, partitions[i].trouble);
+    if (!partitions[i].committed) return fmt::format("{} {}: {}", of, i, partitions[i].failure);
   }
   return {};
 }

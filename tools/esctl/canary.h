@@ -24,13 +24,13 @@ struct CanaryResult {
     std::int32_t leader = -1;  // who acknowledged
     bool committed = false;
     double milliseconds = 0;  // of the request that was acknowledged
-    std::string trouble;      // the last failure, when not committed
+    std::string failure;      // the last failure, when not committed
   };
   std::vector<Partition> partitions;
 
   [[nodiscard]] bool all() const;
   [[nodiscard]] std::size_t committed() const;
-  [[nodiscard]] std::string first_trouble() const;
+  [[nodiscard]] std::string first_error() const;
 };
 
 // Tries until every group has committed or the time is up. `bootstrap` has all nodes. What has not committed

@@ -11,11 +11,11 @@ namespace esc::esctl {
 namespace {
 
 // For what goes wrong before the first command.
-std::string explain_entrance(const client::Trouble& trouble) {
-  using enum client::Trouble::Kind;
-  const std::string& address = trouble.address;
-  const std::string& cause = trouble.cause;
-  switch (trouble.kind) {
+std::string explain_entrance(const client::ClientError& failure) {
+  using enum client::ClientError::Kind;
+  const std::string& address = failure.address;
+  const std::string& cause = failure.cause;
+  switch (failure.kind) {
     case bad_certificates: return fmt::format("cannot load the trust store for {}: {}", address, cause);
     case no_tls:
       return fmt::format(
@@ -58,12 +58,12 @@ std::string explain_entrance(const client::Trouble& trouble) {
   }
 }
 
-std::string explain(const client::Trouble& trouble) {
-  using enum client::Trouble::Kind;
-  const std::string& address = trouble.address;
-  const std::string& cause = trouble.cause;
-  const std::string_view api = trouble.api == nullptr ? "" : trouble.api->name;
-  switch (trouble.kind) {
+std::string explain(const client::ClientError& failure) {
+  using enum client::ClientError::Kind;
+  const std::string& address = failure.address;
+  const std::string& cause = failure.cause;
+  const std::string_view api = failure.api == nullptr ? "" : failure.api->name;
+  switch (failure.kind) {
     case bad_address:
       return fmt::format("'{}' is not an address. Use HOST:PORT, for example 127.0.0.1:9092", address);
     case unknown_host: return fmt::format("cannot resolve {}: {}. Check --bootstrap", address, cause);
@@ -88,14 +88,14 @@ std::string explain(const client::Trouble& trouble) {
     case certificate_rejected:
     case wants_authentication:
     case no_token:
-    case login_refused: return explain_entrance(trouble);
+    case authentication_failed: return explain_entrance(failure);
     case no_version:
       return fmt::format(
           "the server at {} does not support {} versions {} to {}. Use the esctl of the server's release",
-          address, api, trouble.api->min, trouble.api->max);
+          address, api, failure.api->min, failure.api->max);
     case request_too_long: return "the request is too large. Specify fewer topics at a time";
     case not_sent: return fmt::format("cannot send the request to {}: {}", address, cause);
-    case no_answer:
+    case no_response:
       return fmt::format(
           "{} did not respond in time. The server may be overloaded or stopped. To wait longer, use "
           "--timeout SECONDS",
@@ -114,11 +114,11 @@ std::string explain(const client::Trouble& trouble) {
     case not_kafka:
       return fmt::format("the response from {} is not in the Kafka protocol ({}). Check the port", address,
                          cause);
-    case foreign_answer:
+    case foreign_response:
       return fmt::format("{} responded to {} with an unexpected correlation id", address, api);
-    case malformed_answer:
+    case malformed_response:
       return fmt::format("{} sent a malformed {} response: {} at byte {}", address, api, cause,
-                         trouble.position);
+                         failure.position);
   }
   return cause;
 }
@@ -128,7 +128,7 @@ std::string_view& program_client_id() {
   return id;
 }
 
-client::Speaker speaker() {
+client::ClientProgram speaker() {
   return {.client_id = program_client_id(), .explain = explain, .access = &client::program_access()};
 }
 

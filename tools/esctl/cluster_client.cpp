@@ -20,13 +20,14 @@ using wire::ErrorCode;
 constexpr auto kRetryPause = std::chrono::milliseconds(10);
 
 // Empty when the topic exists now.
-Result<ErrorCode> create_once(const Bootstrap& bootstrap, const TopicWish& wish, Deadline deadline) {
+Result<ErrorCode> create_once(const Bootstrap& bootstrap, const RequestedTopic& requested,
+                              Deadline deadline) {
   auto controller = connect_controller(bootstrap, deadline);
   if (!controller) return std::unexpected(controller.error());
   std::vector<wire::CreateTopicsRequest::Config> configs;
-  for (const auto& [key, value] : wish.configs) configs.push_back({key, value});
-  const wire::CreateTopicsRequest::Topic topic{.name = wish.name,
-                                               .num_partitions = wish.partitions,
+  for (const auto& [key, value] : requested.configs) configs.push_back({key, value});
+  const wire::CreateTopicsRequest::Topic topic{.name = requested.name,
+                                               .num_partitions = requested.partitions,
                                                .replication_factor = -1,
                                                .assignments = {},
                                                .configs = configs};
@@ -39,7 +40,7 @@ Result<ErrorCode> create_once(const Bootstrap& bootstrap, const TopicWish& wish,
   const auto& result = reply->message.topics[0];
   if (result.error_code == ErrorCode::topic_already_exists) return ErrorCode::none;
   if (result.error_code != ErrorCode::none && !client::passes(result.error_code)) {
-    return std::unexpected(server_error(fmt::format("cannot create the topic {}", wish.name),
+    return std::unexpected(server_error(fmt::format("cannot create the topic {}", requested.name),
                                         result.error_code, result.error_message.value_or("")));
   }
   return result.error_code;
@@ -86,14 +87,15 @@ Result<TopicMaps> find_leaders_of(const Bootstrap& bootstrap, const std::vector<
   return maps;
 }
 
-Result<TopicMap> ensure_topic(const Bootstrap& bootstrap, const TopicWish& wish, Deadline deadline) {
-  Error last{Errc::timeout, fmt::format("topic {} has no leaders yet", wish.name)};
+Result<TopicMap> ensure_topic(const Bootstrap& bootstrap, const RequestedTopic& requested,
+                              Deadline deadline) {
+  Error last{Errc::timeout, fmt::format("topic {} has no leaders yet", requested.name)};
   do {
-    auto leaders = find_leaders_anywhere(bootstrap, wish.name, deadline);
+    auto leaders = find_leaders_anywhere(bootstrap, requested.name, deadline);
     if (leaders && leaders->complete()) return leaders;
     if (!leaders) last = leaders.error();
     if (!leaders && leaders.error().code == Errc::not_found) {
-      const auto created = create_once(bootstrap, wish, deadline);
+      const auto created = create_once(bootstrap, requested, deadline);
       if (!created) last = created.error();
       if (!created && created.error().code == Errc::invalid_argument) break;
       if (created && *created == ErrorCode::none) continue;

@@ -32,12 +32,12 @@ using TopicMaps = std::map<std::string, TopicMap>;
                                                 const std::vector<std::string>& topics, Deadline deadline);
 
 // Creates the topic unless it exists, and waits until every partition has a leader; retries what time heals.
-struct TopicWish {
+struct RequestedTopic {
   std::string_view name;
   std::int32_t partitions = 1;
   std::vector<std::pair<std::string, std::string>> configs;
 };
-[[nodiscard]] Result<TopicMap> ensure_topic(const Bootstrap& bootstrap, const TopicWish& wish,
+[[nodiscard]] Result<TopicMap> ensure_topic(const Bootstrap& bootstrap, const RequestedTopic& requested,
                                             Deadline deadline);
 
 // Cleaning up: what fails is left.

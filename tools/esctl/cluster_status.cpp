@@ -20,8 +20,8 @@ using Clock = std::chrono::steady_clock;
 
 // By then followers have been told that the canary is committed, and do not look an event behind.
 constexpr auto kHeartbeats = std::chrono::milliseconds(60);
-constexpr auto kCanaryPatience = std::chrono::seconds(3);  // several elections
-constexpr auto kElectionPatience = std::chrono::seconds(1);
+constexpr auto kCanaryTimeout = std::chrono::seconds(3);  // several elections
+constexpr auto kElectionTimeout = std::chrono::seconds(1);
 constexpr std::int64_t kContactMsMax = 1000;
 constexpr std::size_t kNodesThatSpareOne = 3;
 
@@ -92,7 +92,7 @@ std::string election_reason(const ClusterReport& report, std::size_t group, cons
 
 bool elects(const client::Health& health) {
   return std::ranges::any_of(health.unhealthy,
-                             [](const std::string& trouble) { return trouble.ends_with(client::kElecting); });
+                             [](const std::string& failure) { return failure.ends_with(client::kElecting); });
 }
 
 Result<Health> examine(const Options& options) {
@@ -105,21 +105,21 @@ Result<Health> examine(const Options& options) {
   }
   Health health;
   const auto groups = static_cast<std::uint32_t>(std::max<std::size_t>(earlier->groups(), 1));
-  auto canary = commit_canary(nodes, groups, std::min(options.deadline(), Clock::now() + kCanaryPatience));
+  auto canary = commit_canary(nodes, groups, std::min(options.deadline(), Clock::now() + kCanaryTimeout));
   // An election passes: the nodes are asked again before somebody is told of it.
-  const auto look_until = Clock::now() + kElectionPatience;
+  const auto look_until = Clock::now() + kElectionTimeout;
   do {
     std::this_thread::sleep_for(kHeartbeats);
     auto report = report_cluster(nodes, std::max(options.deadline(), Clock::now() + std::chrono::seconds(1)));
     health.report = report ? std::move(*report) : *earlier;
-    health.told = judge(health.report);
+    health.told = evaluate(health.report);
   } while (elects(health.told) && Clock::now() < look_until);
-  health.report.stranger = earlier->stranger;  // the members were asked now
+  health.report.unrecognized = earlier->unrecognized;  // the members were asked now
   std::vector<std::string>& unhealthy = health.told.unhealthy;
   if (!canary) {
     unhealthy.push_back("cannot create the canary topic: " + first_sentence(canary.error().message));
   } else {
-    if (!canary->all()) unhealthy.push_back("a canary record was not committed: " + canary->first_trouble());
+    if (!canary->all()) unhealthy.push_back("a canary record was not committed: " + canary->first_error());
     health.canary = std::move(*canary);
   }
   if (health.report.without_leader > 0)
@@ -220,9 +220,9 @@ Json status_json(const Health& health) {
     json.set("near_limits", limits_json(node));
     nodes.push(std::move(json));
   }
-  Json trouble = Json::array();
+  Json failure = Json::array();
   for (const auto* list : {&health.told.unhealthy, &health.told.degraded}) {
-    for (const std::string& text : *list) trouble.push(text);
+    for (const std::string& text : *list) failure.push(text);
   }
   Json notes = Json::array();
   for (const std::string& text : health.told.notes) notes.push(text);
@@ -233,14 +233,14 @@ Json status_json(const Health& health) {
   canary.set("committed", health.canary ? health.canary->committed() : 0);
   Json json = Json::object();
   json.set("cluster_id", health.report.cluster_id).set("healthy", health.code() == kExitOk);
-  json.set("health", health_name(health.code())).set("trouble", std::move(trouble));
+  json.set("health", health_name(health.code())).set("trouble", std::move(failure));
   json.set("notes", std::move(notes)).set("may_be_stopped", std::move(to_spare));
   json.set("canary", std::move(canary)).set("controller", health.report.controller);
   json.set("topics", json_or_null(health.report.topics));
   json.set("partitions", json_or_null(health.report.partitions));
   json.set("partitions_without_leader", json_or_null(health.report.without_leader));
   json.set("to_do", health.report.groups_to_do());
-  json.set("asked_a_stranger", json_or_null(health.report.stranger));
+  json.set("asked_a_stranger", json_or_null(health.report.unrecognized));
   return json.set("nodes", std::move(nodes)).set("groups", groups_json(health));
 }
 
@@ -281,14 +281,14 @@ std::string status_text(const Health& health) {
                                                      : Tone::bad;
   std::string text =
       fmt::format("Cluster {}: {}\n", report.cluster_id, paint(health_name(health.code()), tone));
-  if (report.stranger >= 0) {
+  if (report.unrecognized >= 0) {
     text += fmt::format(
         "Node {} is not a member of this cluster, so this status comes from the other nodes. Stop the node\n"
         "and remove it from --bootstrap\n",
-        report.stranger);
+        report.unrecognized);
   }
   for (const auto* list : {&health.told.unhealthy, &health.told.degraded, &health.told.notes}) {
-    for (const std::string& trouble : *list) text += fmt::format("  - {}\n", trouble);
+    for (const std::string& failure : *list) text += fmt::format("  - {}\n", failure);
   }
   if (health.canary) {
     double slowest = 0;

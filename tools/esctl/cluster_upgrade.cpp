@@ -18,13 +18,13 @@ namespace esc::esctl {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-using Answer = Reply<wire::UpgradeResponse>;
+using Response = Reply<wire::UpgradeResponse>;
 
 constexpr auto kAskAgain = std::chrono::milliseconds(100);
-constexpr auto kUpgradePatience = std::chrono::seconds(3);  // of one attempt, elections included
+constexpr auto kUpgradeTimeout = std::chrono::seconds(3);  // of one attempt, elections included
 
 // Nodes of release 0.1.0 close the connection at this question: the others are asked.
-Result<Answer> ask_any(const Options& options, Deadline deadline) {
+Result<Response> ask_any(const Options& options, Deadline deadline) {
   std::vector<std::string> addresses = options.addresses();
   if (auto any = connect_any(addresses, deadline)) {
     const auto metadata = any->call<wire::MetadataResponse>(wire::MetadataRequest{});
@@ -37,9 +37,9 @@ Result<Answer> ask_any(const Options& options, Deadline deadline) {
   bool closed = false;
   Error last;
   for (const std::string& address : addresses) {
-    auto client = connect_to(address, std::min(deadline, Clock::now() + kUpgradePatience));
+    auto client = connect_to(address, std::min(deadline, Clock::now() + kUpgradeTimeout));
     auto answer = client ? client->call<wire::UpgradeResponse>(wire::UpgradeRequest{})
-                         : Result<Answer>(std::unexpected(client.error()));
+                         : Result<Response>(std::unexpected(client.error()));
     if (answer) return answer;
     closed = closed || (client && answer.error().code == Errc::closed);
     last = answer.error();
@@ -51,10 +51,9 @@ Result<Answer> ask_any(const Options& options, Deadline deadline) {
 }
 
 // At the controller, which may be moving.
-Result<Answer> finalize(const Options& options, Deadline deadline) {
+Result<Response> finalize(const Options& options, Deadline deadline) {
   for (;;) {
-    auto client =
-        connect_controller(options.addresses(), std::min(deadline, Clock::now() + kUpgradePatience));
+    auto client = connect_controller(options.addresses(), std::min(deadline, Clock::now() + kUpgradeTimeout));
     if (!client) return std::unexpected(client.error());
     auto answer = client->call<wire::UpgradeResponse>(wire::UpgradeRequest{.finalize = true});
     if (!answer) return answer;

@@ -216,9 +216,9 @@ struct WalDumpOptions {
 [[nodiscard]] Status user_import(const Options& options, const UserImportOptions& from);
 // Who may do what. Those that count for the user and the resources that are named, of which one is enough.
 [[nodiscard]] Status acl_list(const Options& options, const AclWords& about);
-[[nodiscard]] Status acl_add(const Options& options, const std::set<auth::Rule>& rules);
+[[nodiscard]] Status acl_add(const Options& options, const std::set<auth::Acl>& rules);
 // Whether they allow or deny. Errc::not_found: there is none of them.
-[[nodiscard]] Status acl_remove(const Options& options, const std::set<auth::Rule>& rules);
+[[nodiscard]] Status acl_remove(const Options& options, const std::set<auth::Acl>& rules);
 // A number, or a size with its unit.
 [[nodiscard]] std::optional<double> quota_value(std::string_view text);
 // How much clients may take. Those for whom is named, or all.
@@ -227,12 +227,12 @@ struct WalDumpOptions {
 // Errc::not_found: there is none of them.
 [[nodiscard]] Status quota_remove(const Options& options, const QuotaOptions& quota);
 // Leads from an open cluster to one where everybody logs in, by TLS.
-[[nodiscard]] Status secure(const Options& options, const SecureOptions& wish);
+[[nodiscard]] Status secure(const Options& options, const SecureOptions& requested);
 // New certificates for the nodes, by the same CA.
-[[nodiscard]] Status secure_renew(const Options& options, const SecureOptions& wish);
+[[nodiscard]] Status secure_renew(const Options& options, const SecureOptions& requested);
 // Another CA, and another secret of the cluster, in the place of those there are.
-[[nodiscard]] Status secure_change_ca(const Options& options, const SecureOptions& wish);
-[[nodiscard]] Status secure_change_secret(const Options& options, const SecureOptions& wish);
+[[nodiscard]] Status secure_change_ca(const Options& options, const SecureOptions& requested);
+[[nodiscard]] Status secure_change_secret(const Options& options, const SecureOptions& requested);
 // Reads files only, no server. Fails with Errc::corruption when damage was found, after printing everything.
 [[nodiscard]] Status wal_dump(const Options& options, const WalDumpOptions& dump);
 

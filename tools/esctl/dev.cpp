@@ -96,7 +96,7 @@ std::string nodes_text(const LocalCluster& cluster) {
 }
 
 // A majority commits; the last node may still be on its way.
-Status all_answer(const LocalCluster& cluster, Deadline deadline) {
+Status all_respond(const LocalCluster& cluster, Deadline deadline) {
   for (const std::string& address : cluster.kafka_addresses()) {
     if (const auto client = connect_to(address, deadline); !client) return std::unexpected(client.error());
   }
@@ -130,25 +130,25 @@ Result<LocalCluster> open_local_cluster(const std::string& directory) {
 }
 
 Status wait_until_ready(const LocalCluster& cluster, Deadline deadline) {
-  std::string trouble = "no node has responded yet";
+  std::string failure = "no node has responded yet";
   while (Clock::now() < deadline) {
     if (const auto running = cluster.check_running(); !running) return running;
     // Short, so that the end of a node is noticed; long enough for an election.
     const auto slice = std::min(deadline, Clock::now() + milliseconds(500));
     const auto canary = commit_canary(cluster.kafka_addresses(), cluster.groups(), slice);
     if (canary && canary->all()) {
-      const auto answered = all_answer(cluster, slice);
+      const auto answered = all_respond(cluster, slice);
       if (answered) return {};
-      trouble = answered.error().message;
+      failure = answered.error().message;
       std::this_thread::sleep_for(milliseconds(5));
       continue;
     }
-    trouble = canary ? canary->first_trouble() : canary.error().message;
+    failure = canary ? canary->first_error() : canary.error().message;
   }
   return fail(Errc::timeout,
               fmt::format("not all Raft groups committed a canary record in time ({}). The nodes are still "
                           "running. Check their server logs, or wait longer with --timeout SECONDS",
-                          trouble));
+                          failure));
 }
 
 Result<ExitCode> dev_up(const Options& options, const DevOptions& dev) {
@@ -214,17 +214,17 @@ Result<ExitCode> dev_status(const Options& options, const DevOptions& dev) {
   Result<CanaryResult> canary = fail(Errc::closed, "no node is running; start the cluster with esctl dev up");
   if (running > 0) canary = commit_canary(cluster->kafka_addresses(), cluster->groups(), deadline);
   const bool commits = canary && canary->all();
-  const Status answers = commits && running == cluster->nodes() ? all_answer(*cluster, deadline) : Status();
+  const Status answers = commits && running == cluster->nodes() ? all_respond(*cluster, deadline) : Status();
   const bool whole = running == cluster->nodes() && answers;
   const ExitCode code = !commits ? kExitUnhealthy : whole ? kExitOk : kExitDegraded;
-  const std::string trouble = !commits && canary ? canary->first_trouble()
+  const std::string failure = !commits && canary ? canary->first_error()
                               : !commits         ? canary.error().message
                               : !answers         ? answers.error().message
                                                  : "";
   if (options.output == Output::json) {
     Json json = Json::object();
     json.set("directory", cluster->directory()).set("bootstrap", bootstrap_of(*cluster));
-    json.set("health", health_name(code)).set("trouble", trouble.empty() ? Json() : Json(trouble));
+    json.set("health", health_name(code)).set("trouble", failure.empty() ? Json() : Json(failure));
     json.set("groups", cluster->groups()).set("groups_committing", canary ? canary->committed() : 0);
     fmt::print("{}\n", json.set("nodes", nodes_json(*cluster)).text());
     return code;
@@ -232,8 +232,8 @@ Result<ExitCode> dev_status(const Options& options, const DevOptions& dev) {
   fmt::print(
       "Cluster in {}: {}\n{} of {} nodes running. A canary record {}\n{}\n{}\nBootstrap: {}\n",
       cluster->directory(), health_name(code), running, cluster->nodes(),
-      commits ? "was committed in all Raft groups" : "was not committed in all Raft groups: " + trouble,
-      answers ? "" : trouble + "\n", nodes_text(*cluster), bootstrap_of(*cluster));
+      commits ? "was committed in all Raft groups" : "was not committed in all Raft groups: " + failure,
+      answers ? "" : failure + "\n", nodes_text(*cluster), bootstrap_of(*cluster));
   return code;
 }
 

@@ -35,18 +35,18 @@ struct TopicDisk {
 // Every node has every partition: the one that holds most speaks for all.
 Result<std::map<std::string, std::int64_t>> measure_topics(const ClusterReport& report, Deadline deadline) {
   std::map<std::string, std::int64_t> most;
-  Result<std::map<std::string, std::int64_t>> trouble = fail(Errc::timeout, "no node is reachable");
+  Result<std::map<std::string, std::int64_t>> failure = fail(Errc::timeout, "no node is reachable");
   bool answered = false;
   for (const NodeReport& node : report.nodes) {
     if (!node.answered()) continue;
     auto client = connect_to(node.address, deadline);
     if (!client) {
-      trouble = std::unexpected(client.error());
+      failure = std::unexpected(client.error());
       continue;
     }
     const auto reply = client->call<wire::DescribeLogDirsResponse>(wire::DescribeLogDirsRequest{});
     if (!reply) {
-      trouble = std::unexpected(reply.error());
+      failure = std::unexpected(reply.error());
       continue;
     }
     answered = true;
@@ -59,7 +59,7 @@ Result<std::map<std::string, std::int64_t>> measure_topics(const ClusterReport& 
     }
     for (const auto& [name, bytes] : here) most[name] = std::max(most[name], bytes);
   }
-  if (!answered) return trouble;
+  if (!answered) return failure;
   return most;
 }
 
@@ -135,8 +135,8 @@ Growth measure_growth(const TopicDisk& topic, const GrowthOffsets& offsets, cons
 }
 
 // The largest first.
-Result<std::vector<TopicDisk>> judge_topics(const std::map<std::string, std::int64_t>& sizes,
-                                            const std::string& address, Deadline deadline) {
+Result<std::vector<TopicDisk>> evaluate_topics(const std::map<std::string, std::int64_t>& sizes,
+                                               const std::string& address, Deadline deadline) {
   std::vector<std::string> filled;
   for (const auto& [name, bytes] : sizes) {
     if (bytes > 0) filled.push_back(name);
@@ -238,7 +238,7 @@ Status cluster_disk(const Options& options) {
   if (!report) return std::unexpected(report.error());
   const auto sizes = measure_topics(*report, deadline);
   if (!sizes) return std::unexpected(sizes.error());
-  const auto topics = judge_topics(*sizes, report->told_by, deadline);
+  const auto topics = evaluate_topics(*sizes, report->reported_by, deadline);
   if (!topics) return std::unexpected(topics.error());
   std::vector<Growth> growths;
   for (const TopicDisk& topic : *topics) growths.push_back(topic.growth);

@@ -55,13 +55,13 @@ class DrillTopic {
   DrillTopic(const DrillTopic&) = delete;
   DrillTopic& operator=(const DrillTopic&) = delete;
   ~DrillTopic() {
-    if (!kept_) delete_topic(bootstrap_, name_, Clock::now() + kDeletePatience);
+    if (!kept_) delete_topic(bootstrap_, name_, Clock::now() + kDeleteTimeout);
   }
   [[nodiscard]] const std::string& name() const { return name_; }
   void keep() { kept_ = true; }
 
  private:
-  static constexpr auto kDeletePatience = std::chrono::seconds(10);
+  static constexpr auto kDeleteTimeout = std::chrono::seconds(10);
   Bootstrap bootstrap_;
   std::string name_;
   bool kept_ = false;
@@ -129,23 +129,23 @@ class Drill {
     for (std::size_t i = 0; i < writers_.size(); ++i) {
       if (writers_[i]->acknowledged_after(since, since + kRecovery)) continue;
       return fail(Errc::timeout, fmt::format("Raft group {} has acknowledged no write for {} s: {}", i,
-                                             kRecovery.count(), writers_[i]->last_trouble()));
+                                             kRecovery.count(), writers_[i]->last_error()));
     }
     return {};
   }
 
   [[nodiscard]] Status wait_until_healthy() const {
     const auto deadline = Clock::now() + kRecovery;
-    std::string trouble = "not every follower has caught up";
+    std::string failure = "not every follower has caught up";
     while (Clock::now() < deadline) {
       if (const auto running = cluster_.check_running(); !running) return running;
       const auto report = report_cluster(cluster_.kafka_addresses(), Clock::now() + milliseconds(2000));
       if (report && caught_up(*report)) return {};
-      if (!report) trouble = report.error().message;
+      if (!report) failure = report.error().message;
       std::this_thread::sleep_for(milliseconds(20));
     }
     return fail(Errc::timeout, fmt::format("the cluster is not healthy {} s after the restart: {}",
-                                           kRecovery.count(), trouble));
+                                           kRecovery.count(), failure));
   }
 
   const LocalCluster& cluster_;
@@ -193,7 +193,7 @@ std::string outcome_json(const Outcome& outcome) {
   json.set("gap_max_ms", milliseconds_json(percentile(outcome.gaps(), 1)));
   json.set("acknowledged", verdict.acknowledged).set("stored", verdict.stored).set("lost", verdict.lost);
   json.set("duplicated", verdict.duplicated).set("misplaced", verdict.misplaced);
-  json.set("clean", verdict.clean()).set("trouble", verdict.clean() ? Json() : Json(verdict.first_trouble));
+  json.set("clean", verdict.clean()).set("trouble", verdict.clean() ? Json() : Json(verdict.first_error));
   return json.set("each_round", std::move(rounds)).text();
 }
 
@@ -237,9 +237,9 @@ Result<ExitCode> run_drill(const Options& options, const DrillOptions& drill) {
     return std::unexpected(ready.error());
   const auto stamp = std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1);
   DrillTopic topic(cluster->kafka_addresses(), fmt::format("esctl-drill-{}", stamp));
-  const TopicWish wish{
+  const RequestedTopic requested{
       .name = topic.name(), .partitions = static_cast<std::int32_t>(cluster->groups()), .configs = {}};
-  const auto created = ensure_topic(cluster->kafka_addresses(), wish, options.deadline());
+  const auto created = ensure_topic(cluster->kafka_addresses(), requested, options.deadline());
   if (!created) return std::unexpected(created.error());
 
   const bool talk = options.output == Output::table;
@@ -256,7 +256,7 @@ Result<ExitCode> run_drill(const Options& options, const DrillOptions& drill) {
   fmt::print(stderr,
              "esctl: acknowledged records are missing or out of order ({}). Topic {} was kept for analysis. "
              "Keep the directory {} as well\n",
-             outcome.verdict.first_trouble, topic.name(), cluster->directory());
+             outcome.verdict.first_error, topic.name(), cluster->directory());
   return kExitFailure;
 }
 

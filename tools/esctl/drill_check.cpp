@@ -120,8 +120,8 @@ class Reader {
   std::vector<std::uint64_t> sequences_;
 };
 
-void note(DrillVerdict& verdict, std::uint64_t& counter, std::string trouble) {
-  if (verdict.clean()) verdict.first_trouble = std::move(trouble);
+void note(DrillVerdict& verdict, std::uint64_t& counter, std::string failure) {
+  if (verdict.clean()) verdict.first_error = std::move(failure);
   ++counter;
 }
 

@@ -16,7 +16,7 @@ struct DrillVerdict {
   std::uint64_t lost = 0;        // acknowledged, and not at the offset that was acknowledged
   std::uint64_t duplicated = 0;  // stored again by a repeat whose first attempt was stored without an answer
   std::uint64_t misplaced = 0;   // out of order, at a gap in the offsets, or with wrong content
-  std::string first_trouble;     // about the first lost or misplaced event
+  std::string first_error;       // about the first lost or misplaced event
 
   [[nodiscard]] bool clean() const { return lost == 0 && misplaced == 0; }
 };

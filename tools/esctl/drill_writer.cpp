@@ -16,7 +16,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr auto kRefresh = std::chrono::milliseconds(5);
 // Only a node that hangs is waited for so long; a dead one refuses at once.
-constexpr auto kWritePatience = std::chrono::milliseconds(1000);
+constexpr auto kWriteTimeout = std::chrono::milliseconds(1000);
 
 }  // namespace
 
@@ -48,20 +48,20 @@ void DrillWriter::run() {
 }
 
 bool DrillWriter::connect() {
-  const auto deadline = Clock::now() + kWritePatience;
+  const auto deadline = Clock::now() + kWriteTimeout;
   const auto leaders = find_leaders(bootstrap_, topic_, deadline);
   if (!leaders) {
-    remember_trouble(leaders.error().message);
+    remember_error(leaders.error().message);
     return false;
   }
   const client::Node* const leader = leaders->leader(partition_);
   if (leader == nullptr) {
-    remember_trouble("no leader is known");
+    remember_error("no leader is known");
     return false;
   }
   auto client = connect_to(leader->address, deadline);
   if (!client) {
-    remember_trouble(client.error().message);
+    remember_error(client.error().message);
     return false;
   }
   client_.emplace(std::move(*client));
@@ -80,10 +80,10 @@ void DrillWriter::send_one() {
     ESC_ASSERT(fits);
   }
   const auto sent = Clock::now();
-  client_->set_deadline(sent + kWritePatience);
+  client_->set_deadline(sent + kWriteTimeout);
   const auto produced = produce(*client_, {.topic = topic_, .partition = partition_}, builder.finish());
   if (!produced || produced->error != wire::ErrorCode::none) {
-    remember_trouble(produced ? std::string(wire::to_string(produced->error)) : produced.error().message);
+    remember_error(produced ? std::string(wire::to_string(produced->error)) : produced.error().message);
     client_.reset();
     std::this_thread::sleep_for(kRefresh);
     return;
@@ -119,14 +119,14 @@ double DrillWriter::longest_gap_ms(Clock::time_point since) const {
   return std::chrono::duration<double, std::milli>(longest).count();
 }
 
-std::string DrillWriter::last_trouble() const {
+std::string DrillWriter::last_error() const {
   const std::lock_guard lock(mutex_);
-  return trouble_;
+  return failure_;
 }
 
-void DrillWriter::remember_trouble(std::string text) {
+void DrillWriter::remember_error(std::string text) {
   const std::lock_guard lock(mutex_);
-  trouble_ = std::move(text);
+  failure_ = std::move(text);
 }
 
 }  // namespace esc::esctl

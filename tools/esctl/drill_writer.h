@@ -45,13 +45,13 @@ class DrillWriter {
   [[nodiscard]] double longest_gap_ms(std::chrono::steady_clock::time_point since) const;
   // After stop().
   [[nodiscard]] const std::vector<DrillAck>& acks() const { return acks_; }
-  [[nodiscard]] std::string last_trouble() const;
+  [[nodiscard]] std::string last_error() const;
 
  private:
   void run();
   void send_one();
   [[nodiscard]] bool connect();
-  void remember_trouble(std::string text);
+  void remember_error(std::string text);
 
   const Bootstrap bootstrap_;
   const std::string topic_;
@@ -66,7 +66,7 @@ class DrillWriter {
   mutable std::mutex mutex_;
   std::vector<DrillAck> acks_;
   std::vector<std::chrono::steady_clock::time_point> sent_;  // of acks_, by index
-  std::string trouble_;
+  std::string failure_;
   std::thread thread_;
 };
 

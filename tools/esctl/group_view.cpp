@@ -25,7 +25,7 @@ using Clock = std::chrono::steady_clock;
 using wire::ErrorCode;
 using PartitionLag = wire::GroupLagResponse::Partition;
 
-constexpr auto kListPatience = std::chrono::seconds(1);
+constexpr auto kListTimeout = std::chrono::seconds(1);
 
 struct ListedGroup {
   std::string state;
@@ -179,7 +179,7 @@ Result<std::vector<PartitionLag>> all_partitions(const Bootstrap& bootstrap, con
 Status list_of_node(const wire::MetadataResponse::Broker& broker, Deadline deadline,
                     std::map<std::string, ListedGroup>& groups) {
   auto client = connect_to(client::address_text(broker.host, broker.port),
-                           std::min(deadline, Clock::now() + kListPatience));
+                           std::min(deadline, Clock::now() + kListTimeout));
   if (!client) return std::unexpected(client.error());
   const auto reply = client->call<wire::ListGroupsResponse>(wire::ListGroupsRequest{});
   if (!reply) return std::unexpected(reply.error());
@@ -198,10 +198,10 @@ Status group_list(const Options& options) {
   std::map<std::string, ListedGroup> groups;
   Status status;
   for (const auto& broker : metadata->message.brokers) {
-    if (const Status told_all = list_of_node(broker, options.deadline(), groups); !told_all) {
-      add_failure(status, {told_all.error().code,
+    if (const Status reported_all = list_of_node(broker, options.deadline(), groups); !reported_all) {
+      add_failure(status, {reported_all.error().code,
                            fmt::format("cannot list the consumer groups that node {} coordinates: {}",
-                                       broker.node_id, told_all.error().message)});
+                                       broker.node_id, reported_all.error().message)});
     }
   }
   if (options.output == Output::json) {

@@ -87,18 +87,18 @@ Status elect(Client& client, const wire::ElectLeadersRequest::Topic* topic, std:
   request.timeout_ms = timeout_ms;
   const auto reply = client.call<wire::ElectLeadersResponse>(request);
   if (!reply) return std::unexpected(reply.error());
-  std::map<std::string, std::size_t> troubles;
+  std::map<std::string, std::size_t> failures;
   for (const auto& answered : reply->message.replica_election_results) {
     for (const auto& partition : answered.partition_result) {
       if (partition.error_code == ErrorCode::none || partition.error_code == ErrorCode::election_not_needed)
         continue;
-      ++troubles[std::string(partition.error_message.value_or(wire::to_string(partition.error_code)))];
+      ++failures[std::string(partition.error_message.value_or(wire::to_string(partition.error_code)))];
     }
   }
   if (reply->message.error_code != ErrorCode::none)
     return std::unexpected(server_error("cannot elect leaders", reply->message.error_code, ""));
-  if (troubles.empty()) return {};
-  const auto& [what, count] = *troubles.begin();
+  if (failures.empty()) return {};
+  const auto& [what, count] = *failures.begin();
   return fail(Errc::timeout,
               fmt::format("{} partition{} not moved: {}", count, count == 1 ? " was" : "s were", what));
 }

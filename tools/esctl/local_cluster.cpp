@@ -254,8 +254,8 @@ Status LocalCluster::start(std::uint32_t node) const {
   return write_pid_file(node_path(node, "escd.pid"), *process);
 }
 
-std::uint32_t LocalCluster::stop_all(std::chrono::milliseconds patience) const {
-  const auto deadline = std::chrono::steady_clock::now() + patience;
+std::uint32_t LocalCluster::stop_all(std::chrono::milliseconds time_limit) const {
+  const auto deadline = std::chrono::steady_clock::now() + time_limit;
   std::vector<std::pair<std::uint32_t, ProcessIdentity>> stopping;
   for (std::uint32_t node = 1; node <= nodes(); ++node) {
     const auto process = this->process(node);

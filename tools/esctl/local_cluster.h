@@ -62,8 +62,8 @@ class LocalCluster {
   [[nodiscard]] Status check_ports(std::uint32_t node) const;
   // Does not wait for the node to serve.
   [[nodiscard]] Status start(std::uint32_t node) const;
-  // SIGTERM to every node at once, SIGKILL to those that still run after `patience`. The number killed.
-  [[nodiscard]] std::uint32_t stop_all(std::chrono::milliseconds patience) const;
+  // SIGTERM to every node at once, SIGKILL to those that still run after `time_limit`. The number killed.
+  [[nodiscard]] std::uint32_t stop_all(std::chrono::milliseconds time_limit) const;
   // Errc::closed with the last lines of its log when a node that was started has ended.
   [[nodiscard]] Status check_running() const;
   // The directory with all data. No node may run.

@@ -24,7 +24,7 @@ using Clock = std::chrono::steady_clock;
 using Request = wire::AlterNodesRequest;
 
 constexpr auto kLookEvery = std::chrono::milliseconds(100);
-constexpr auto kAlterPatience = std::chrono::seconds(3);  // of one attempt, elections included
+constexpr auto kAlterTimeout = std::chrono::seconds(3);  // of one attempt, elections included
 
 struct Address {
   std::string host;
@@ -45,7 +45,7 @@ Address parse_address(const std::string& text) {
 Status alter(const Options& options, const std::string& what, const Request& request) {
   const Deadline deadline = options.deadline();
   for (;;) {
-    auto client = connect_controller(options.addresses(), std::min(deadline, Clock::now() + kAlterPatience));
+    auto client = connect_controller(options.addresses(), std::min(deadline, Clock::now() + kAlterTimeout));
     if (!client) return std::unexpected(client.error());
     const auto reply = client->call<wire::AlterNodesResponse>(request);
     if (!reply) return std::unexpected(reply.error());
@@ -76,9 +76,9 @@ bool names(const std::vector<std::int32_t>& members, std::int32_t node) {
 void count_groups(const ClusterReport& report, Listed& listed) {
   for (std::size_t group = 0; group < report.groups(); ++group) {
     const NodeReport* const leader = report.leader_of(group);
-    const NodeReport* const teller = leader != nullptr ? leader : report.newest_of(group);
-    if (teller == nullptr) continue;
-    const GroupReport& told = teller->groups[group];
+    const NodeReport* const reporter = leader != nullptr ? leader : report.newest_of(group);
+    if (reporter == nullptr) continue;
+    const GroupReport& told = reporter->groups[group];
     listed.votes += names(told.voters, listed.node.node_id) ? 1 : 0;
     listed.learns += names(told.learners, listed.node.node_id) ? 1 : 0;
     listed.leads += leader != nullptr && leader->id == listed.node.node_id ? 1 : 0;
@@ -113,7 +113,7 @@ Result<Listing> list_nodes(const Options& options) {
   const Deadline deadline = std::max(options.deadline(), Clock::now() + std::chrono::milliseconds(500));
   const auto report = report_cluster(options.addresses(), deadline);
   if (!report) return std::unexpected(report.error());
-  auto client = connect_to(report->told_by, deadline);
+  auto client = connect_to(report->reported_by, deadline);
   if (!client) return std::unexpected(client.error());
   auto reply = client->call<wire::DescribeNodesResponse>(wire::DescribeNodesRequest{});
   if (!reply) return std::unexpected(reply.error());

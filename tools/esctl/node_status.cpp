@@ -19,7 +19,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr auto kNodePatience = std::chrono::milliseconds(1000);
+constexpr auto kNodeTimeout = std::chrono::milliseconds(1000);
 constexpr std::int8_t kReplicating = 1;             // raft::ProgressState::replicate
 constexpr std::int64_t kHealthyEntriesBehind = 16;  // what is under way in a drill
 constexpr std::int64_t kHealthyContactMs = 1000;
@@ -65,8 +65,8 @@ std::int64_t count_without_leader(const wire::MetadataResponse& first, const Clu
   Partitions all = without_leader(first);
   for (const NodeReport& node : report.nodes) {
     if (all.empty()) break;
-    if (!node.answered() || node.address == report.told_by) continue;
-    auto client = connect_to(node.address, std::min(deadline, Clock::now() + kNodePatience));
+    if (!node.answered() || node.address == report.reported_by) continue;
+    auto client = connect_to(node.address, std::min(deadline, Clock::now() + kNodeTimeout));
     if (!client) continue;
     wire::MetadataRequest request;
     request.allow_auto_topic_creation = false;
@@ -99,16 +99,16 @@ void count_hidden_topics(ClusterReport& report, std::int32_t asked) {
   }
 }
 
-struct Told {
+struct Reported {
   ClusterReport report;
   std::int32_t by = -1;
 };
 
 // What this node knows of the cluster, and what every node that it names says of itself.
-Result<Told> ask_for_report(Client& client, Deadline deadline) {
+Result<Reported> ask_for_report(Client& client, Deadline deadline) {
   wire::MetadataRequest all;
   all.allow_auto_topic_creation = false;
-  Told told;
+  Reported told;
   ClusterReport& report = told.report;
   auto metadata = client.call<wire::MetadataResponse>(all);
   if (!metadata && metadata.error().code != Errc::closed) return std::unexpected(metadata.error());
@@ -121,7 +121,7 @@ Result<Told> ask_for_report(Client& client, Deadline deadline) {
     if (!metadata) return std::unexpected(metadata.error());
     report.topics = report.partitions = report.without_leader = -1;
   }
-  report.told_by = client.address();
+  report.reported_by = client.address();
   report.cluster_id = metadata->message.cluster_id.value_or("");
   report.controller = metadata->message.controller_id;
   for (const auto& topic : metadata->message.topics) {
@@ -152,14 +152,14 @@ bool counts(const GroupReport& group, std::int32_t node) {
 
 NodeReport report_node(std::int32_t id, const std::string& address, Deadline deadline) {
   NodeReport node{.id = id, .address = address};
-  auto client = connect_to(address, std::min(deadline, Clock::now() + kNodePatience));
+  auto client = connect_to(address, std::min(deadline, Clock::now() + kNodeTimeout));
   if (!client) {
-    node.trouble = client.error().message;
+    node.failure = client.error().message;
     return node;
   }
   auto reply = client->call<wire::NodeStatusResponse>(wire::NodeStatusRequest{});
   if (!reply) {
-    node.trouble = reply.error().message;
+    node.failure = reply.error().message;
     return node;
   }
   node.heard_ms = wall_ms();
@@ -242,26 +242,26 @@ Result<ClusterReport> report_cluster(const Bootstrap& bootstrap, Deadline deadli
   if (!client) return std::unexpected(client.error());
   auto told = ask_for_report(*client, deadline);
   if (!told) return std::unexpected(told.error());
-  const NodeReport* const judge = told->report.leader_of(0);
-  if (judge == nullptr || judge->id == told->by || counts(judge->groups[0], told->by))
+  const NodeReport* const evaluate = told->report.leader_of(0);
+  if (evaluate == nullptr || evaluate->id == told->by || counts(evaluate->groups[0], told->by))
     return std::move(told->report);
-  auto leader = connect_to(judge->address, deadline);
+  auto leader = connect_to(evaluate->address, deadline);
   auto better = leader ? ask_for_report(*leader, deadline) : std::unexpected(leader.error());
   if (!better) return std::move(told->report);
   if (std::ranges::find(better->report.nodes, told->by, &NodeReport::id) == better->report.nodes.end())
-    better->report.stranger = told->by;
+    better->report.unrecognized = told->by;
   return std::move(better->report);
 }
 
-client::Health judge(const ClusterReport& report) {
-  std::vector<client::NodeWord> words;
+client::Health evaluate(const ClusterReport& report) {
+  std::vector<client::NodeReport> words;
   for (const NodeReport& node : report.nodes) {
     words.push_back({.id = node.id,
                      .status = node.told == nullptr ? nullptr : &node.told->message,
-                     .trouble = node.trouble.substr(0, node.trouble.find(". ")),
+                     .failure = node.failure.substr(0, node.failure.find(". ")),
                      .heard_ms = node.heard_ms});
   }
-  return client::judge_health(words);
+  return client::evaluate_health(words);
 }
 
 bool caught_up(const ClusterReport& report) {

@@ -46,7 +46,7 @@ struct GroupReport {
 struct NodeReport {
   std::int32_t id = -1;
   std::string address;
-  std::string trouble;  // why it gave no answer; empty when it did
+  std::string failure;  // why it gave no answer; empty when it did
   std::string version;
   std::int64_t uptime_ms = 0;
   std::vector<GroupReport> groups;  // by number
@@ -61,7 +61,7 @@ struct NodeReport {
   std::shared_ptr<const Reply<wire::NodeStatusResponse>> told;  // all of it; null: no answer
   std::int64_t heard_ms = 0;                                    // when, by the clock here
 
-  [[nodiscard]] bool answered() const { return trouble.empty(); }
+  [[nodiscard]] bool answered() const { return failure.empty(); }
 };
 
 struct ClusterReport {
@@ -71,9 +71,9 @@ struct ClusterReport {
   std::int64_t topics = 0;
   std::int64_t partitions = 0;
   std::int64_t without_leader = 0;
-  std::vector<NodeReport> nodes;  // by id
-  std::string told_by;            // address of the node whose lists these are
-  std::int32_t stranger = -1;     // the node that was asked first, when it is none of the cluster (any more)
+  std::vector<NodeReport> nodes;   // by id
+  std::string reported_by;         // address of the node whose lists these are
+  std::int32_t unrecognized = -1;  // the node that was asked first, when it is none of the cluster (any more)
 
   // That serve.
   [[nodiscard]] std::size_t groups() const;
@@ -94,7 +94,7 @@ struct ClusterReport {
 // the cluster as it was then: where it is asked, the leader of group 0 has the word.
 [[nodiscard]] Result<ClusterReport> report_cluster(const Bootstrap& bootstrap, Deadline deadline);
 
-[[nodiscard]] client::Health judge(const ClusterReport& report);
+[[nodiscard]] client::Health evaluate(const ClusterReport& report);
 
 // Every node answers, every group has a leader, and every follower has all but the last few entries.
 [[nodiscard]] bool caught_up(const ClusterReport& report);

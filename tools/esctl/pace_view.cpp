@@ -78,7 +78,7 @@ double usual_write_ms(const std::vector<NodePace>& paces, std::int32_t except) {
 }
 
 // What stands out, the worst first.
-std::vector<std::string> judge(const std::vector<NodePace>& paces) {
+std::vector<std::string> evaluate(const std::vector<NodePace>& paces) {
   std::vector<std::string> slow;
   for (const NodePace& pace : paces) {
     const double usual = usual_write_ms(paces, pace.node);
@@ -176,7 +176,7 @@ Status cluster_slow(const Options& options, double seconds) {
   const auto after = report_cluster(nodes, options.deadline());
   if (!after) return std::unexpected(after.error());
   const std::vector<NodePace> paces = compare(*before, *after);
-  const std::vector<std::string> slow = judge(paces);
+  const std::vector<std::string> slow = evaluate(paces);
   if (options.output == Output::json) {
     fmt::print("{}\n", pace_json(paces, slow).text());
   } else {

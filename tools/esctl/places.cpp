@@ -15,7 +15,7 @@ std::string check_place(const std::string& text) {
   return Point::parse(text, 0) ? "" : fmt::format("'{}' is not {}", text, Point::kForms);
 }
 
-Result<std::vector<FoundPlace>> find_places(const Bootstrap& bootstrap, const PlaceWish& wanted,
+Result<std::vector<FoundPlace>> find_places(const Bootstrap& bootstrap, const RequestedPosition& wanted,
                                             Deadline deadline) {
   const auto leaders = find_leaders(bootstrap, wanted.topic, deadline);
   if (!leaders) return std::unexpected(leaders.error());

@@ -12,7 +12,7 @@ namespace esc::esctl {
 // Why it is none; empty: it is one.
 [[nodiscard]] std::string check_place(const std::string& text);
 
-struct PlaceWish {
+struct RequestedPosition {
   std::string topic;
   std::vector<std::int32_t> partitions;  // empty: all
   std::string at;                        // check_place() has been content with it
@@ -23,7 +23,8 @@ struct FoundPlace {
   std::int64_t end = -1;     // of the log
 };
 // Errc::not_found: there is no such topic, or partition.
-[[nodiscard]] Result<std::vector<FoundPlace>> find_places(const Bootstrap& bootstrap, const PlaceWish& wish,
+[[nodiscard]] Result<std::vector<FoundPlace>> find_places(const Bootstrap& bootstrap,
+                                                          const RequestedPosition& requested,
                                                           Deadline deadline);
 
 }  // namespace esc::esctl

@@ -19,7 +19,7 @@ namespace esc::esctl {
 namespace {
 
 using QuotaChange = wire::AlterClientQuotasRequest;
-using QuotaQuestion = wire::DescribeClientQuotasRequest;
+using QuotaQuery = wire::DescribeClientQuotasRequest;
 using QuotaReply = Reply<wire::DescribeClientQuotasResponse>;
 
 constexpr std::string_view kAllOthers = "*";
@@ -43,14 +43,14 @@ std::vector<NamedPart> parts_in(const QuotaOptions& quota) {
 
 // `exactly`: only what is for all these together, and nobody else.
 Result<QuotaReply> ask_quotas(Client& client, const std::vector<NamedPart>& parts, bool exactly) {
-  std::vector<QuotaQuestion::Component> components;
+  std::vector<QuotaQuery::Component> components;
   for (const NamedPart& part : parts) {
-    QuotaQuestion::Component& component = components.emplace_back();
+    QuotaQuery::Component& component = components.emplace_back();
     component.entity_type = part.type;
     component.match_type = part.name.empty() ? 1 : 0;
     if (!part.name.empty()) component.match = std::string_view(part.name);
   }
-  QuotaQuestion question;
+  QuotaQuery question;
   question.components = components;
   question.strict = exactly;
   auto reply = client.call<wire::DescribeClientQuotasResponse>(question);

@@ -17,7 +17,7 @@ std::string check_quota(const std::string& text) {
   return fmt::format("'{}' is not KEY=NUMBER, for example producer_byte_rate=1MB", text);
 }
 
-void add_whom(CLI::App& command, QuotaOptions& quota) {
+void add_entity_options(CLI::App& command, QuotaOptions& quota) {
   command.add_option("--user", quota.user, "User name, or '*' for the default user quota")->type_name("NAME");
   command.add_option("--client-id", quota.client_id, "Client id, or '*' for the default client id quota")
       ->type_name("NAME");
@@ -49,7 +49,7 @@ void add_quota(CLI::App& root, Options& options, Command& chosen) {
 
   auto* list = app->add_subcommand("list", "List quotas.");
   auto about = std::make_shared<QuotaOptions>();
-  add_whom(*list, *about);
+  add_entity_options(*list, *about);
   list->footer("\nEXAMPLES\n  esctl quota list\n  esctl quota list --user alice");
   run_quota(*list, options, chosen, about, &quota_list);
 
@@ -63,7 +63,7 @@ void add_quota(CLI::App& root, Options& options, Command& chosen) {
       ->required()
       ->type_name("KEY=NUMBER")
       ->check(check_quota);
-  add_whom(*set, *wanted);
+  add_entity_options(*set, *wanted);
   set->footer(
       "\nEXAMPLES\n  esctl quota set --user alice producer_byte_rate=1MB consumer_byte_rate=10MB\n"
       "  esctl quota set --user '*' request_percentage=50\n"
@@ -73,7 +73,7 @@ void add_quota(CLI::App& root, Options& options, Command& chosen) {
   auto* remove = app->add_subcommand("remove", "Remove quotas.");
   auto removed = std::make_shared<QuotaOptions>();
   remove->add_option("KEY", removed->quotas, "Quotas to remove (default: all quotas of the entity)");
-  add_whom(*remove, *removed);
+  add_entity_options(*remove, *removed);
   remove->footer(
       "\nEXAMPLES\n  esctl quota remove --user alice consumer_byte_rate\n  esctl quota remove --ip '*'");
   run_quota(*remove, options, chosen, removed, &quota_remove);

@@ -28,23 +28,25 @@ namespace {
 
 // Returns the nodes whose request is not signed yet.
 Result<SecurePlan> make_certificates(const SecureFolder& folder, const SecurePlan& plan,
-                                     const SecureOptions& wish) {
-  if (Status status = choose_ca(folder, plan, wish.company); !status) return std::unexpected(status.error());
+                                     const SecureOptions& requested) {
+  if (Status status = choose_ca(folder, plan, requested.company); !status)
+    return std::unexpected(status.error());
   const SecurePlan lacking = without_certificate(folder, plan);
   if (lacking.empty()) return lacking;
-  const auto ca = read_ca(folder, wish.company);
+  const auto ca = read_ca(folder, requested.company);
   if (!ca) return std::unexpected(ca.error());
   return certify(folder, *ca, lacking);
 }
 
 // The file comes first: a password that is nowhere written would be lost.
 Result<client::Access> make_administrator(const SecureFolder& folder, const Options& options,
-                                          const SecureOptions& wish) {
+                                          const SecureOptions& requested) {
   const bool is_new = !folder.has(kAdministratorFile);
   if (is_new) {
     const auto ca = folder.read(kCaFile);
     if (!ca) return std::unexpected(ca.error());
-    const Status status = folder.add(kAdministratorFile, admin_properties(wish.user, make_password(), *ca));
+    const Status status =
+        folder.add(kAdministratorFile, admin_properties(requested.user, make_password(), *ca));
     if (!status) return std::unexpected(status.error());
   }
   auto access = read_administrator(folder);
@@ -57,7 +59,7 @@ Result<client::Access> make_administrator(const SecureFolder& folder, const Opti
     folder.remove(kAdministratorFile);
     return fail(Errc::already_exists, fmt::format("user {} already exists with a different password. Choose "
                                                   "another name for the administrator with --user",
-                                                  wish.user));
+                                                  requested.user));
   }
   return fail(made.error().code,
               made.error().message +
@@ -94,17 +96,17 @@ std::string overview(const SecureFolder& folder, const SecurePlan& plan) {
          "open.";
 }
 
-void say_what_clients_do(const SecureGuide& guide, const SecurePlan& plan, const SecureOptions& wish) {
-  say(
-      fmt::format("\n"
-                  "Every node accepts clients with TLS and authentication: {}\n"
-                  "{}\n"
-                  "Move the clients to these addresses, as {}/{} describes.\n"
-                  "Then enforce TLS and authentication on the remaining ports:\n\n"
-                  "  {}",
-                  secure_bootstrap(plan),
-                  remaining_clients_text(find_remaining_clients(guide.probe(), plan, wish.since_ms)),
-                  shown(wish.directory), kClientsFile, secure_command("--enforce", wish.directory)));
+void say_what_clients_do(const SecureGuide& guide, const SecurePlan& plan, const SecureOptions& requested) {
+  say(fmt::format(
+      "\n"
+      "Every node accepts clients with TLS and authentication: {}\n"
+      "{}\n"
+      "Move the clients to these addresses, as {}/{} describes.\n"
+      "Then enforce TLS and authentication on the remaining ports:\n\n"
+      "  {}",
+      secure_bootstrap(plan),
+      remaining_clients_text(find_remaining_clients(guide.probe(), plan, requested.since_ms)),
+      shown(requested.directory), kClientsFile, secure_command("--enforce", requested.directory)));
   say(kHttpChanges);
 }
 
@@ -143,8 +145,8 @@ Json ports_json(const std::vector<PlaintextPort>& ports) {
 }
 
 void print_state(const SecureFolder& folder, const SecurePlan& plan, const SecureProbe& probe,
-                 const SecureOptions& wish) {
-  const RemainingClients remaining = find_remaining_clients(probe, plan, wish.since_ms);
+                 const SecureOptions& requested) {
+  const RemainingClients remaining = find_remaining_clients(probe, plan, requested.since_ms);
   Json nodes = Json::array();
   bool all_closed = true;
   bool all_encrypted = true;
@@ -173,18 +175,18 @@ void print_state(const SecureFolder& folder, const SecurePlan& plan, const Secur
 
 // The list is read again before each node, until the operator has accepted that clients lose access.
 // Scripts get the list but no question, because released versions closed the ports without one.
-Status close_cluster(const SecureGuide& guide, const SecurePlan& plan, const SecureOptions& wish) {
+Status close_cluster(const SecureGuide& guide, const SecurePlan& plan, const SecureOptions& requested) {
   bool is_first = true;
   bool is_accepted = false;
   const auto may_close = [&]() -> Status {
     if (is_accepted) return {};
-    const RemainingClients remaining = find_remaining_clients(guide.probe(), plan, wish.since_ms);
+    const RemainingClients remaining = find_remaining_clients(guide.probe(), plan, requested.since_ms);
     if (!remaining.complete) return remaining.complete;
     const bool is_used = !remaining.clients.empty();
     if (std::exchange(is_first, false) || is_used) say(remaining_clients_text(remaining) + kHttpChanges);
     is_accepted =
         is_used &&
-        (wish.forces ||
+        (requested.forces ||
          confirm_at_terminal("\nThe listed clients will lose access. Enforce TLS and authentication?"));
     if (!is_used || is_accepted) return {};
     return fail(
@@ -202,26 +204,26 @@ Status close_cluster(const SecureGuide& guide, const SecurePlan& plan, const Sec
 
 }  // namespace
 
-Status secure(const Options& options, const SecureOptions& wish) {
-  const auto folder = SecureFolder::open(wish.directory);
+Status secure(const Options& options, const SecureOptions& requested) {
+  const auto folder = SecureFolder::open(requested.directory);
   if (!folder) return std::unexpected(folder.error());
-  const auto plan = update_plan(*folder, options, wish);
+  const auto plan = update_plan(*folder, options, requested);
   if (!plan) return std::unexpected(plan.error());
-  const auto unsigned_nodes = make_certificates(*folder, *plan, wish);
+  const auto unsigned_nodes = make_certificates(*folder, *plan, requested);
   if (!unsigned_nodes) return std::unexpected(unsigned_nodes.error());
   const bool is_new = !folder->has(kAdministratorFile);
-  auto administrator = is_new ? make_administrator(*folder, options, wish) : read_administrator(*folder);
+  auto administrator = is_new ? make_administrator(*folder, options, requested) : read_administrator(*folder);
   if (!administrator) return std::unexpected(administrator.error());
-  const SecureGuide guide(*plan, *administrator, *folder, !wish.no_wait);
+  const SecureGuide guide(*plan, *administrator, *folder, !requested.no_wait);
   const SecureProbe& probe = guide.probe();
   // An earlier run may have ended before the administrator was there.
   const auto takes_logins = [&probe](const SecureNode& node) { return probe.takes_logins(node); };
   if (!is_new && std::ranges::none_of(*plan, takes_logins) && !probe.members(*plan)) {
-    administrator = make_administrator(*folder, options, wish);
+    administrator = make_administrator(*folder, options, requested);
     if (!administrator) return std::unexpected(administrator.error());
   }
   if (options.output == Output::json) {
-    print_state(*folder, *plan, probe, wish);
+    print_state(*folder, *plan, probe, requested);
     return {};
   }
   if (is_new) say(overview(*folder, *plan));
@@ -238,11 +240,11 @@ Status secure(const Options& options, const SecureOptions& wish) {
     const auto settings = probe.settings(node);
     return settings && settings->is_locked_down();
   };
-  if (wish.closes) return close_cluster(guide, *plan, wish);
+  if (requested.closes) return close_cluster(guide, *plan, requested);
   if (std::ranges::all_of(*plan, is_locked_down)) {
     say_result(probe, *plan);
   } else {
-    say_what_clients_do(guide, *plan, wish);
+    say_what_clients_do(guide, *plan, requested);
   }
   return {};
 }

@@ -24,11 +24,11 @@ constexpr const char* kNextCaKeyFile = "next-ca-key.pem";
 constexpr const char* kSecretFile = "secret";
 
 // Opens the directory, and fails if the cluster has gained or lost a node since the last esctl secure.
-Result<Secured> open_current(const SecureOptions& wish) {
-  auto known = open_secured(wish.directory);
+Result<Secured> open_current(const SecureOptions& requested) {
+  auto known = open_secured(requested.directory);
   if (!known || !has_other_nodes(known->plan, SecureProbe(known->administrator))) return known;
   return fail(Errc::invalid_argument, "nodes were added or removed since esctl secure ran. First run: " +
-                                          secure_command("", wish.directory));
+                                          secure_command("", requested.directory));
 }
 
 // The certificates of ca.pem that are not among `roots`.
@@ -67,9 +67,9 @@ Status choose_next_ca(const Secured& known, const CompanyCa& company) {
   return folder.add(kNextCaFile, *certificates);
 }
 
-Status begin_ca(const Options& options, const SecureOptions& wish, const Secured& known) {
+Status begin_ca(const Options& options, const SecureOptions& requested, const Secured& known) {
   const SecureFolder& folder = known.folder;
-  if (Status status = choose_next_ca(known, wish.company); !status) return status;
+  if (Status status = choose_next_ca(known, requested.company); !status) return status;
   const auto next = folder.read(kNextCaFile);
   if (!next) return std::unexpected(next.error());
   auto cas = folder.read(kCaFile);
@@ -110,12 +110,12 @@ Result<Identity> adopt_next_ca(const SecureFolder& folder, const CompanyCa& comp
 }
 
 // It may be interrupted and repeated at any point: the change is unfinished while next-ca.pem exists.
-Status finish_ca(const Options& options, const SecureOptions& wish, const Secured& known) {
+Status finish_ca(const Options& options, const SecureOptions& requested, const Secured& known) {
   const SecureFolder& folder = known.folder;
   if (!folder.has(kNextCaFile))
     return fail(Errc::not_found, "no CA change is in progress. To start one, run esctl secure change-ca");
-  if (Status status = choose_next_ca(known, wish.company); !status) return status;
-  const auto next = adopt_next_ca(folder, wish.company);
+  if (Status status = choose_next_ca(known, requested.company); !status) return status;
+  const auto next = adopt_next_ca(folder, requested.company);
   if (!next) return std::unexpected(next.error());
   const auto waiting = certify(folder, *next, not_certified_by(folder, known.plan, *next));
   if (!waiting) return std::unexpected(waiting.error());
@@ -123,7 +123,7 @@ Status finish_ca(const Options& options, const SecureOptions& wish, const Secure
   for (const SecureNode& node : known.plan) {
     if (Status status = folder.replace(file_of(node, kPendingFile), ""); !status) return status;
   }
-  const SecureGuide guide(known.plan, known.administrator, folder, !wish.no_wait);
+  const SecureGuide guide(known.plan, known.administrator, folder, !requested.no_wait);
   const bool is_table = options.output == Output::table;
   if (is_table && !waiting->empty()) say(request_instructions(folder, *waiting));
   const bool is_done = waiting->empty() && guide.install_certificates(is_table);
@@ -152,19 +152,19 @@ SecurePlan nodes_to_renew(const SecureFolder& folder, const SecurePlan& plan, co
 
 }  // namespace
 
-Status secure_renew(const Options& options, const SecureOptions& wish) {
-  auto known = open_current(wish);
+Status secure_renew(const Options& options, const SecureOptions& requested) {
+  auto known = open_current(requested);
   if (!known) return std::unexpected(known.error());
   const SecureFolder& folder = known->folder;
-  if (Status status = add_names(known->plan, wish); !status) return status;
+  if (Status status = add_names(known->plan, requested); !status) return status;
   if (Status status = folder.replace(kPlanFile, print_plan(known->plan)); !status) return status;
   const SecurePlan& plan = known->plan;
-  if (Status status = choose_ca(folder, plan, wish.company); !status) return status;
-  const auto ca = read_ca(folder, wish.company);
+  if (Status status = choose_ca(folder, plan, requested.company); !status) return status;
+  const auto ca = read_ca(folder, requested.company);
   if (!ca) return std::unexpected(ca.error());
   const auto waiting = certify(folder, *ca, nodes_to_renew(folder, plan, *ca));
   if (!waiting) return std::unexpected(waiting.error());
-  const SecureGuide guide(plan, known->administrator, folder, !wish.no_wait);
+  const SecureGuide guide(plan, known->administrator, folder, !requested.no_wait);
   if (options.output == Output::json) {
     // The check lets the next run begin another renewal once the nodes have installed this one.
     const bool is_installed = waiting->empty() && guide.install_certificates(false);
@@ -185,14 +185,14 @@ Status secure_renew(const Options& options, const SecureOptions& wish) {
   return {};
 }
 
-Status secure_change_ca(const Options& options, const SecureOptions& wish) {
-  const auto known = open_current(wish);
+Status secure_change_ca(const Options& options, const SecureOptions& requested) {
+  const auto known = open_current(requested);
   if (!known) return std::unexpected(known.error());
-  return wish.finishes ? finish_ca(options, wish, *known) : begin_ca(options, wish, *known);
+  return requested.finishes ? finish_ca(options, requested, *known) : begin_ca(options, requested, *known);
 }
 
-Status secure_change_secret(const Options& options, const SecureOptions& wish) {
-  const auto known = open_current(wish);
+Status secure_change_secret(const Options& options, const SecureOptions& requested) {
+  const auto known = open_current(requested);
   if (!known) return std::unexpected(known.error());
   const SecureFolder& folder = known->folder;
   if (known->plan.size() == 1)
@@ -208,7 +208,7 @@ Status secure_change_secret(const Options& options, const SecureOptions& wish) {
   for (const SecureNode& node : known->plan) {
     if (Status status = folder.replace(copy_for(node), *secret + "\n"); !status) return status;
   }
-  const SecureGuide guide(known->plan, known->administrator, folder, !wish.no_wait);
+  const SecureGuide guide(known->plan, known->administrator, folder, !requested.no_wait);
   const bool is_done =
       options.output == Output::json ? guide.has_secret(*secret) : guide.change_secret(*secret);
   if (options.output == Output::json)

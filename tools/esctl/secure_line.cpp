@@ -49,11 +49,11 @@ std::string check_since(const std::string& text) {
                                               : fmt::format("'{}' is not a duration such as 2h", shown(text));
 }
 
-void add_certificate_options(CLI::App& app, const std::shared_ptr<SecureOptions>& wish) {
-  const auto take_name = [wish](const std::string& name) {
+void add_certificate_options(CLI::App& app, const std::shared_ptr<SecureOptions>& requested) {
+  const auto take_name = [requested](const std::string& name) {
     const std::size_t equals = name.find('=');
     const bool for_all = equals == std::string::npos;
-    wish->names.emplace(for_all ? 0 : std::stoi(name), for_all ? name : name.substr(equals + 1));
+    requested->names.emplace(for_all ? 0 : std::stoi(name), for_all ? name : name.substr(equals + 1));
   };
   app.add_option("--name")
       ->description(
@@ -62,29 +62,29 @@ void add_certificate_options(CLI::App& app, const std::shared_ptr<SecureOptions>
       ->take_all()
       ->check(check_certificate_name)
       ->each(take_name);
-  app.add_option("--ca-cert", wish->company.certificates,
+  app.add_option("--ca-cert", requested->company.certificates,
                  "Certificate chain of your own CA, up to the root; may be repeated")
       ->type_name("FILE")
       ->allow_extra_args(false);
   app.add_option(
-         "--ca-key", wish->company.key,
+         "--ca-key", requested->company.key,
          "Private key of your CA, which is never copied. Without it, the command writes signing requests")
       ->type_name("FILE");
-  app.add_option("--ca-password-file", wish->company.password_file,
+  app.add_option("--ca-password-file", requested->company.password_file,
                  "File with the password of an encrypted CA key or PKCS#12 store")
       ->type_name("FILE");
 }
 
-void add_closing_options(CLI::App& app, const std::shared_ptr<SecureOptions>& wish) {
-  auto* close = app.add_flag("--enforce,--close", wish->closes,
+void add_closing_options(CLI::App& app, const std::shared_ptr<SecureOptions>& requested) {
+  auto* close = app.add_flag("--enforce,--close", requested->closes,
                              "Require TLS and authentication on the remaining ports");
-  app.add_flag("--force", wish->forces, "Skip the confirmation if clients still use the plaintext ports")
+  app.add_flag("--force", requested->forces, "Skip the confirmation if clients still use the plaintext ports")
       ->needs(close);
   app.add_option("--since")
       ->description("List disconnected clients that were active within this time (default: 7d)")
       ->type_name("TIME")
       ->check(check_since)
-      ->each([wish](const std::string& time) { wish->since_ms = parse_length(time).value_or(0); });
+      ->each([requested](const std::string& time) { requested->since_ms = parse_length(time).value_or(0); });
 }
 
 std::string check_user(const std::string& name) {
@@ -97,10 +97,10 @@ std::string check_user(const std::string& name) {
 
 void add_secure(CLI::App& root, Options& options, Command& chosen) {
   auto* app = root.add_subcommand("secure", "Enable TLS and SASL authentication without downtime.");
-  auto wish = std::make_shared<SecureOptions>();
-  app->add_option("--dir", wish->directory, "Directory for keys, certificates and settings")
+  auto requested = std::make_shared<SecureOptions>();
+  app->add_option("--dir", requested->directory, "Directory for keys, certificates and settings")
       ->capture_default_str();
-  app->add_option("--user", wish->user, "Name of the first administrator")
+  app->add_option("--user", requested->user, "Name of the first administrator")
       ->check(check_user)
       ->capture_default_str();
   auto ports = std::make_shared<std::vector<std::string>>();
@@ -110,9 +110,9 @@ void add_secure(CLI::App& root, Options& options, Command& chosen) {
       ->type_name("ID=HOST:PORT")
       ->check(check_new_port)
       ->allow_extra_args(false);
-  add_closing_options(*app, wish);
-  add_certificate_options(*app, wish);
-  app->add_flag("--no-wait", wish->no_wait,
+  add_closing_options(*app, requested);
+  add_certificate_options(*app, requested);
+  app->add_flag("--no-wait", requested->no_wait,
                 "Print the next step and exit; run the command again to continue");
   add_socket(*app, options);
   app->footer(
@@ -133,7 +133,7 @@ void add_secure(CLI::App& root, Options& options, Command& chosen) {
       "\n"
       "The nodes keep their keys and load the new certificates within ten seconds, without a restart.");
   auto* ca = app->add_subcommand("change-ca", "Replace the CA that signs the node certificates.");
-  ca->add_flag("--finish", wish->finishes, "Switch to the new CA after all clients have the new ca.pem");
+  ca->add_flag("--finish", requested->finishes, "Switch to the new CA after all clients have the new ca.pem");
   ca->footer(
       "\n"
       "The first run adds the new CA to ca.pem, which you distribute to all clients. A second run with "
@@ -147,15 +147,16 @@ void add_secure(CLI::App& root, Options& options, Command& chosen) {
       "adds\n"
       "the new secret, and the second removes the old one.");
   app->require_subcommand(0, 1);
-  app->callback([&options, &chosen, wish, ports, renew, ca, secret] {
-    for (const std::string& port : *ports) wish->addresses[std::stoi(port)] = port.substr(port.find('=') + 1);
+  app->callback([&options, &chosen, requested, ports, renew, ca, secret] {
+    for (const std::string& port : *ports)
+      requested->addresses[std::stoi(port)] = port.substr(port.find('=') + 1);
     const auto run = renew->parsed()    ? &secure_renew
                      : ca->parsed()     ? &secure_change_ca
                      : secret->parsed() ? &secure_change_secret
                                         : &secure;
-    chosen = [&options, wish, run] {
+    chosen = [&options, requested, run] {
       set_client_id(kProbeClientId);
-      return plain(run(options, *wish));
+      return plain(run(options, *requested));
     };
   });
 }

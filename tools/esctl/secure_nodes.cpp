@@ -25,7 +25,7 @@ Result<Members> ask_for_first_members(const Options& options) {
 }
 
 // A known node keeps its secure address and its names.
-SecurePlan plan_for(const Members& members, const SecurePlan& known, const SecureOptions& wish) {
+SecurePlan plan_for(const Members& members, const SecurePlan& known, const SecureOptions& requested) {
   SecurePlan plan;
   for (const auto& member : members.message.nodes) {
     if (member.leaving) continue;
@@ -34,9 +34,10 @@ SecurePlan plan_for(const Members& members, const SecurePlan& known, const Secur
     node.id = member.node_id;
     node.open = client::address_text(member.host, member.port);
     if (found == known.end()) {
-      const auto wished = wish.addresses.find(node.id);
-      node.secure = wished != wish.addresses.end() ? wished->second
-                                                   : client::address_text(member.host, member.port + 1);
+      const auto requested_addresses = requested.addresses.find(node.id);
+      node.secure = requested_addresses != requested.addresses.end()
+                        ? requested_addresses->second
+                        : client::address_text(member.host, member.port + 1);
       for (const std::string& host :
            {host_of(node.secure), host_of(node.open), std::string(member.peer_host)})
         add_host(node, host);
@@ -59,7 +60,7 @@ Status write_plan(const SecureFolder& folder, const SecurePlan& plan) {
 }  // namespace
 
 Result<SecurePlan> update_plan(const SecureFolder& folder, const Options& options,
-                               const SecureOptions& wish) {
+                               const SecureOptions& requested) {
   const auto known = folder.has(kPlanFile) ? read_plan(folder) : SecurePlan();
   if (!known) return known;
   SecurePlan plan = *known;
@@ -68,21 +69,21 @@ Result<SecurePlan> update_plan(const SecureFolder& folder, const Options& option
     const auto administrator = read_administrator(folder);
     if (!administrator) return std::unexpected(administrator.error());
     if (const auto members = SecureProbe(*administrator).members(*known))
-      plan = plan_for(*members, *known, wish);
+      plan = plan_for(*members, *known, requested);
   } else {
     const auto members = ask_for_first_members(options);
     if (!members) return std::unexpected(members.error());
-    plan = plan_for(*members, *known, wish);
+    plan = plan_for(*members, *known, requested);
   }
   if (plan.empty()) return fail(Errc::not_found, "the cluster has reported no nodes: run the command again");
-  Status status = add_names(plan, wish);
+  Status status = add_names(plan, requested);
   if (status && plan != *known) status = write_plan(folder, plan);
   if (!status) return std::unexpected(status.error());
   return plan;
 }
 
-Status add_names(SecurePlan& plan, const SecureOptions& wish) {
-  for (const auto& [id, name] : wish.names) {
+Status add_names(SecurePlan& plan, const SecureOptions& requested) {
+  for (const auto& [id, name] : requested.names) {
     if (id != 0 && std::ranges::find(plan, id, &SecureNode::id) == plan.end())
       return fail(Errc::not_found, fmt::format("--name {}={}: the cluster has no node {}", id, name, id));
     for (SecureNode& node : plan) {

@@ -11,9 +11,9 @@ namespace esc::esctl {
 // Adds new nodes and drops removed ones, and writes the settings for nodes and clients. If the cluster does
 // not respond, an existing list stays as it is.
 [[nodiscard]] Result<SecurePlan> update_plan(const SecureFolder& folder, const Options& options,
-                                             const SecureOptions& wish);
+                                             const SecureOptions& requested);
 // Adds the names of --name.
-[[nodiscard]] Status add_names(SecurePlan& plan, const SecureOptions& wish);
+[[nodiscard]] Status add_names(SecurePlan& plan, const SecureOptions& requested);
 // The cluster responds, and its nodes are not those of the plan.
 [[nodiscard]] bool has_other_nodes(const SecurePlan& plan, const SecureProbe& probe);
 

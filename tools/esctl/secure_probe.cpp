@@ -126,7 +126,7 @@ Status SecureProbe::verify_http(const SecureNode& node, const NodeSecurity& sett
   if (!address) return {};
   const auto socket =
       client::Socket::open(*address, probe_deadline(), client::kMessageBytesMax, &administrator_);
-  if (socket || socket.error().kind != client::Trouble::Kind::no_tls) return {};
+  if (socket || socket.error().kind != client::ClientError::Kind::no_tls) return {};
   return fail(
       Errc::invalid_argument,
       fmt::format("node {} has admin.tls = true, but {} does not use TLS: check that this address leads "
@@ -144,8 +144,8 @@ bool SecureProbe::shows(const SecureNode& node, const std::string& certificate) 
 bool SecureProbe::knows_secret(const SecureNode& node, const std::string& secret) const {
   auto [user, password] = auth::node_access(secret);
   client::Access as_node = administrator_;
-  as_node.login =
-      client::Login{.hash = auth::Hash::sha_256, .user = std::move(user), .password = std::move(password)};
+  as_node.login = client::SaslCredentials{
+      .hash = auth::Hash::sha_256, .user = std::move(user), .password = std::move(password)};
   const AccessForNow access(std::move(as_node));
   return connect_to(node.secure, probe_deadline()).has_value();
 }

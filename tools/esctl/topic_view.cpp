@@ -76,8 +76,9 @@ Offsets fetch_offsets(const wire::MetadataResponse& metadata, const Topic& topic
 using Sizes = std::map<std::string, std::map<std::int32_t, std::int64_t>>;
 Sizes fetch_sizes(Client& client) {
   Sizes sizes;
-  const auto rights = client.call<wire::DescribeClusterResponse>(client::ask_for_rights());
-  if (!rights || !client::may_describe_cluster(rights->message)) return sizes;
+  const auto authorization =
+      client.call<wire::DescribeClusterResponse>(client::authorized_operations_request());
+  if (!authorization || !client::may_describe_cluster(authorization->message)) return sizes;
   const auto reply = client.call<wire::DescribeLogDirsResponse>(wire::DescribeLogDirsRequest{});
   if (!reply) return sizes;
   for (const auto& directory : reply->message.results) {

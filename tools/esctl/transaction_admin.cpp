@@ -28,7 +28,7 @@ namespace {
 using client::Transaction;
 using wire::ErrorCode;
 
-constexpr auto kOneNodePatience = std::chrono::seconds(1);  // one that hangs does not use up the others' time
+constexpr auto kOneNodeTimeout = std::chrono::seconds(1);   // one that hangs does not use up the others' time
 constexpr auto kLoadPause = std::chrono::milliseconds(20);  // of one that has just been elected
 
 struct Coordinated {
@@ -40,7 +40,7 @@ struct Coordinated {
 using FirstOffsets = std::map<std::pair<std::string, std::int32_t>, std::int64_t>;
 
 Deadline for_one_node(Deadline deadline) {
-  return std::min(deadline, std::chrono::steady_clock::now() + kOneNodePatience);
+  return std::min(deadline, std::chrono::steady_clock::now() + kOneNodeTimeout);
 }
 
 Error transaction_error(std::string what, ErrorCode code) {

@@ -140,7 +140,7 @@ struct Importer {
     connection.set_deadline(options.deadline());
     return connection;
   }
-  Status add_acls(const std::set<auth::Rule>& rules, auth::Permission permission);
+  Status add_acls(const std::set<auth::Acl>& rules, auth::Permission permission);
   Status add_quotas(const Result<QuotaTable>& quotas);
   Status add_quota(const QuotaOwner& owner, const std::string& key, double value);
   Status add_locked_users(const std::set<std::string>& names);
@@ -149,13 +149,13 @@ struct Importer {
   void warn_unless_enforced();
 };
 
-Status Importer::add_acls(const std::set<auth::Rule>& rules, auth::Permission permission) {
-  std::vector<auth::Rule> selected;
-  for (const auth::Rule& rule : rules)
+Status Importer::add_acls(const std::set<auth::Acl>& rules, auth::Permission permission) {
+  std::vector<auth::Acl> selected;
+  for (const auth::Acl& rule : rules)
     if (rule.permission == permission) selected.push_back(rule);
   for (std::size_t at = 0; at < selected.size(); at += kAclsPerRequest) {
     const auto batch = std::span(selected).subspan(at, std::min(kAclsPerRequest, selected.size() - at));
-    if (Status status = make_rules(target(), batch); !status) return status;
+    if (Status status = make_acls(target(), batch); !status) return status;
     report.acls += batch.size();
   }
   return {};

@@ -40,7 +40,7 @@ const char* kind_name(logfmt::EntryKind kind) {
     case logfmt::EntryKind::producer_ids: return "producer_ids";
     case logfmt::EntryKind::sequence: return "sequence";
     case logfmt::EntryKind::level: return "level";
-    case logfmt::EntryKind::share: return "share";
+    case logfmt::EntryKind::branch: return "share";
     case logfmt::EntryKind::transactional_id: return "transactional_id";
   }
   return "unknown";

@@ -107,14 +107,14 @@ struct ListenerSecurity : CertificateSettings {
 
 // One entry of kafka.listeners: where clients come in beside kafka.listen.
 struct ListenerConfig : ListenerSecurity {
-  struct Told {
+  struct AdvertisedAddress {
     NodeId node{};  // 0: this one
     HostPort address;
-    friend bool operator==(const Told&, const Told&) = default;
+    friend bool operator==(const AdvertisedAddress&, const AdvertisedAddress&) = default;
   };
   std::string name;
   HostPort listen;
-  std::vector<Told> advertise;  // what its clients are told: in a cluster of every node
+  std::vector<AdvertisedAddress> advertise;  // what its clients are told: in a cluster of every node
   friend bool operator==(const ListenerConfig&, const ListenerConfig&) = default;
 };
 // "name=listen/advertise/tls/require_authentication/certificates=accept,...": the list in one line, as --set
@@ -131,8 +131,8 @@ struct KafkaConfig : ListenerSecurity {
   bool listen_is_set = false;
   std::optional<HostPort> advertise;  // what clients are told; unset = `listen` with the bound port
   std::vector<ListenerConfig> listeners;
-  Authorization rights = Authorization::off;  // the dynamic setting can only be stricter
-  std::string administrators;                 // for auth::parse_group_principals()
+  Authorization authorization = Authorization::off;  // the dynamic setting can only be stricter
+  std::string administrators;                        // for auth::parse_group_principals()
 };
 
 // [tls]: files that prove to clients who this node is, and to the node who they are.
@@ -227,18 +227,18 @@ struct CompactionTuning {
   std::uint64_t memory_bytes = 16 * kMiB;      // of a data core, for keys
 };
 
-enum class LanePort : std::uint8_t { off, udp, xdp, dpdk };
-inline constexpr std::array<std::string_view, 4> kLanePorts = {"off", "udp", "xdp", "dpdk"};
+enum class DatagramBackend : std::uint8_t { off, udp, xdp, dpdk };
+inline constexpr std::array<std::string_view, 4> kDatagramPorts = {"off", "udp", "xdp", "dpdk"};
 
 // [tuning.net]
 struct NetTuning {
   bool zero_copy_send = false;  // large sends to near nodes, where the kernel does not copy in any case
   bool busy_poll = true;        // cores that spin poll the network card
-  LanePort lane = LanePort::off;
-  std::string lane_device;   // empty: the one that has the address
-  std::string lane_address;  // empty: that of the device, or else the node's peer address
-  std::uint16_t lane_port = 9400;
-  bool lane_zero_copy = false;
+  DatagramBackend datagram_path = DatagramBackend::off;
+  std::string datagram_device;   // empty: the one that has the address
+  std::string datagram_address;  // empty: that of the device, or else the node's peer address
+  std::uint16_t datagram_port = 9400;
+  bool datagram_zero_copy = false;
 };
 
 // [tuning.raft]: how fast a cluster notices that a leader is gone. See raft::Timeouts.

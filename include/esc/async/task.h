@@ -40,13 +40,13 @@ struct Return {
 
 struct PromiseBase {
   std::coroutine_handle<> waiting;
-  std::exception_ptr trouble;
+  std::exception_ptr failure;
 
   [[nodiscard]] std::suspend_always initial_suspend() const noexcept { return {}; }
   [[nodiscard]] Return final_suspend() const noexcept { return {}; }
-  void unhandled_exception() { trouble = std::current_exception(); }
+  void unhandled_exception() { failure = std::current_exception(); }
   void rethrow() const {
-    if (trouble) std::rethrow_exception(trouble);
+    if (failure) std::rethrow_exception(failure);
   }
 };
 

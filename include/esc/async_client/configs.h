@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "esc/async_client/api_error.h"
 #include "esc/async_client/kafka.h"
 #include "esc/async_client/names.h"
-#include "esc/async_client/trouble.h"
 #include "esc/wire/api/describe_configs.h"
 
 namespace esc::async_client {

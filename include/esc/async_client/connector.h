@@ -35,7 +35,7 @@ class Connector {
   Connector& operator=(const Connector&) = delete;
 
   // The broker authorizes the requests of the connection for `caller`. The timeout applies to each step.
-  // KafkaLink::kLoginRefused means that the broker has none of this node's secrets.
+  // KafkaLink::kLoginRejected means that the broker has none of this node's secrets.
   // auth::NodeExtensions describes `token_failure`.
   [[nodiscard]] Task<Result<std::unique_ptr<KafkaLink>>> open(std::string address, Caller caller,
                                                               Nanos timeout,

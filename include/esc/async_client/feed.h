@@ -36,7 +36,7 @@ class Feed {
     std::size_t held_bytes_max = kHeldBytesMax;  // 1: nothing is fetched ahead
     Isolation isolation = Isolation::read_uncommitted;
   };
-  Feed(Kafka& kafka, std::map<Spot, std::int64_t> positions, Options options);
+  Feed(Kafka& kafka, std::map<PartitionRef, std::int64_t> positions, Options options);
   Feed(const Feed&) = delete;
   Feed& operator=(const Feed&) = delete;
 
@@ -45,34 +45,34 @@ class Feed {
   // next() gives what there is.
   void interrupt() { arrived_.ring(); }
   // Behind what next() has given; once it has given all, also behind markers and aborted records.
-  [[nodiscard]] const std::map<Spot, std::int64_t>& positions() const { return given_; }
+  [[nodiscard]] const std::map<PartitionRef, std::int64_t>& positions() const { return given_; }
   // Passes over what the brokers had when they answered last, but for the newest `leave` of each partition,
   // and asks them for nothing until then. Returns how many events that were.
   std::int64_t rest(std::chrono::steady_clock::time_point until, std::int64_t leave);
   // All that was there at these ends has been given.
-  [[nodiscard]] bool past(const std::map<Spot, std::int64_t>& ends) const;
+  [[nodiscard]] bool past(const std::map<PartitionRef, std::int64_t>& ends) const;
   // The topics are gone.
   [[nodiscard]] bool ended() const { return fetched_.empty(); }
   // The user may not read a topic, or not any more.
-  [[nodiscard]] bool refused() const { return !denied_topics_.empty(); }
+  [[nodiscard]] bool rejected() const { return !denied_topics_.empty(); }
   // Asks a broker whether the user may still read the prefetched records. Also false if no broker responds.
   [[nodiscard]] Task<bool> may_read_held();
 
  private:
-  using Spots = std::vector<Spot>;
+  using Spots = std::vector<PartitionRef>;
 
   Task<void> steer();
   Task<Outcome<std::map<std::string, Spots>>> leaders();
   Task<void> fetch(std::string address, Spots spots);
   Task<Outcome<bool>> fetch_once(const std::string& address, const Spots& spots);
-  void take(const Spot& spot, const wire::FetchResponse::Partition& partition);
+  void take(const PartitionRef& spot, const wire::FetchResponse::Partition& partition);
   void grow(const wire::MetadataResponse::Topic& topic);
 
   Kafka& kafka_;
   const Options options_;
-  std::map<Spot, std::int64_t> fetched_;  // behind what was fetched
-  std::map<Spot, std::int64_t> given_;
-  std::map<Spot, std::int64_t> ends_;  // as the brokers have told
+  std::map<PartitionRef, std::int64_t> fetched_;  // behind what was fetched
+  std::map<PartitionRef, std::int64_t> given_;
+  std::map<PartitionRef, std::int64_t> ends_;  // as the brokers have told
   std::chrono::steady_clock::time_point rests_until_{};
   int rests_ = 0;
   std::set<std::string> denied_topics_;

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "esc/async_client/api_error.h"
 #include "esc/async_client/kafka.h"
 #include "esc/async_client/names.h"
 #include "esc/async_client/read.h"
-#include "esc/async_client/trouble.h"
 #include "esc/client/assignment.h"
 #include "esc/wire/api/group_lag.h"
 

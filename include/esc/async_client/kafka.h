@@ -15,11 +15,11 @@
 #include <utility>
 #include <vector>
 
+#include "esc/async_client/api_error.h"
 #include "esc/async_client/connector.h"
 #include "esc/async_client/kafka_link.h"
 #include "esc/async_client/link_pool.h"
 #include "esc/async_client/names.h"
-#include "esc/async_client/trouble.h"
 #include "esc/base/units.h"
 #include "esc/client/cluster.h"
 #include "esc/client/remedy.h"
@@ -64,7 +64,7 @@ struct Place {
 
 class Kafka {
  public:
-  static constexpr Nanos kPatience = 10 * kSecond;  // with a cluster that elects or starts
+  static constexpr Nanos kTimeout = 10 * kSecond;  // with a cluster that elects or starts
 
   // Given back with the end of its life.
   class Lease {
@@ -92,9 +92,9 @@ class Kafka {
   template <class Response, class Request>
   [[nodiscard]] Task<Outcome<client::Reply<Response>>> ask(
       Place place, const Request& request, std::function<wire::ErrorCode(const Response&)> code_of,
-      std::int16_t newest = INT16_MAX, Nanos answer_within = kPatience) {
+      std::int16_t newest = INT16_MAX, Nanos response_within = kTimeout) {
     TypedKafkaCall<Request, Response> call(request, std::move(code_of));
-    Outcome<void> outcome = co_await perform(place, call, newest, answer_within);
+    Outcome<void> outcome = co_await perform(place, call, newest, response_within);
     if (!outcome) co_return std::unexpected(std::move(outcome.error()));
     co_return std::move(call.reply);
   }
@@ -124,7 +124,7 @@ class Kafka {
 
   // The retry loop of ask().
   [[nodiscard]] Task<Outcome<void>> perform(const Place& place, KafkaCall& call, std::int16_t newest,
-                                            Nanos answer_within);
+                                            Nanos response_within);
   [[nodiscard]] Task<Outcome<Lease>> find(const Place& place);
   [[nodiscard]] Task<Outcome<Lease>> any();
   // For one second, any() prefers the other nodes.
@@ -133,7 +133,7 @@ class Kafka {
   [[nodiscard]] Task<Outcome<std::string>> leader_of(const Place& place);
   [[nodiscard]] Task<Outcome<std::string>> coordinator_of(const Place& place);
   // Of a request that was sent.
-  [[nodiscard]] static Trouble broken(const Error& error);
+  [[nodiscard]] static ApiError broken(const Error& error);
 
   Connector& connector_;
   const Caller caller_;

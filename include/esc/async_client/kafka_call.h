@@ -6,8 +6,8 @@
 #include <functional>
 #include <utility>
 
-#include "esc/client/dialogue.h"
 #include "esc/client/reply.h"
+#include "esc/client/request_tracker.h"
 
 namespace esc::async_client {
 
@@ -18,7 +18,7 @@ class KafkaCall {
 
   [[nodiscard]] virtual wire::ApiKey api() const = 0;
   // Returns an empty view if the request does not fit into the buffer.
-  [[nodiscard]] virtual ByteView encode(client::Dialogue& dialogue, ByteSpan buffer,
+  [[nodiscard]] virtual ByteView encode(client::RequestTracker& dialogue, ByteSpan buffer,
                                         std::int16_t version) const = 0;
   // Returns false if the response is malformed.
   [[nodiscard]] virtual bool decode(ByteView body, std::int16_t version) = 0;
@@ -41,7 +41,7 @@ class TypedKafkaCall final : public KafkaCall {
       : request_(request), code_of_(std::move(code_of)) {}
 
   [[nodiscard]] wire::ApiKey api() const override { return Request::kApi; }
-  [[nodiscard]] ByteView encode(client::Dialogue& dialogue, ByteSpan buffer,
+  [[nodiscard]] ByteView encode(client::RequestTracker& dialogue, ByteSpan buffer,
                                 std::int16_t version) const override {
     return dialogue.ask(buffer, request_, version);
   }

@@ -14,15 +14,15 @@
 #include "esc/auth/scram.h"
 #include "esc/base/result.h"
 #include "esc/base/units.h"
-#include "esc/client/dialogue.h"
 #include "esc/client/inbox.h"
 #include "esc/client/reply.h"
+#include "esc/client/request_tracker.h"
 #include "esc/ops/tcp_client.h"
 
 namespace esc::async_client {
 
 // As whom a connection logs in.
-struct KafkaLogin {
+struct KafkaCredentials {
   std::string user;
   std::string password;
   // Whose rights count; empty: the user's own. Only nodes may act for others.
@@ -39,25 +39,25 @@ class KafkaLink {
   KafkaLink& operator=(const KafkaLink&) = delete;
 
   // The broker rejects the TLS key, the user or the password.
-  static constexpr Errc kLoginRefused = Errc::not_found;
+  static constexpr Errc kLoginRejected = Errc::not_found;
   // The broker closed a new connection, as it does if only one side uses TLS.
   static constexpr Errc kOtherProtocol = Errc::corruption;
 
   // Connects, with TLS if there is a key, and requests the broker's API versions.
-  [[nodiscard]] Task<Status> open(Nanos patience, std::optional<ops::NodeKey> key);
+  [[nodiscard]] Task<Status> open(Nanos time_limit, std::optional<ops::NodeKey> key);
   // Authenticates by SCRAM. A later call replaces the principal.
-  [[nodiscard]] Task<Status> log_in(Nanos patience, const KafkaLogin& login);
+  [[nodiscard]] Task<Status> log_in(Nanos time_limit, const KafkaCredentials& login);
   // False: nobody has looked at the password, as the broker is of a release without logins.
   [[nodiscard]] bool logged_in() const { return logged_in_; }
 
   // At the highest version both sides speak, `newest` at most.
-  [[nodiscard]] Task<Status> perform(KafkaCall& call, Nanos patience, std::int16_t newest);
+  [[nodiscard]] Task<Status> perform(KafkaCall& call, Nanos time_limit, std::int16_t newest);
   // Does the same for a request of a known type.
   template <class Response, class Request>
-  [[nodiscard]] Task<Result<client::Reply<Response>>> call(const Request& request, Nanos patience,
+  [[nodiscard]] Task<Result<client::Reply<Response>>> call(const Request& request, Nanos time_limit,
                                                            std::int16_t newest = INT16_MAX) {
     TypedKafkaCall<Request, Response> typed(request);
-    Status status = co_await perform(typed, patience, newest);
+    Status status = co_await perform(typed, time_limit, newest);
     if (!status) co_return std::unexpected(std::move(status.error()));
     co_return std::move(typed.reply);
   }
@@ -71,13 +71,13 @@ class KafkaLink {
  private:
   static constexpr std::size_t kRequestBytesMax = 4 * kMiB;
 
-  [[nodiscard]] Task<Status> connect(Nanos patience);
-  [[nodiscard]] Task<Status> start_tls(ops::NodeKey key, Nanos patience);
-  [[nodiscard]] Task<Status> learn_versions(Nanos patience);
+  [[nodiscard]] Task<Status> connect(Nanos time_limit);
+  [[nodiscard]] Task<Status> start_tls(ops::NodeKey key, Nanos time_limit);
+  [[nodiscard]] Task<Status> learn_versions(Nanos time_limit);
   // One word of a login, and the broker's.
-  [[nodiscard]] Task<Result<std::string>> say(std::string word, Nanos patience);
+  [[nodiscard]] Task<Result<std::string>> say(std::string word, Nanos time_limit);
   // The body of the answer, valid until the next call.
-  [[nodiscard]] Task<Result<ByteView>> exchange(ByteView request, Nanos patience);
+  [[nodiscard]] Task<Result<ByteView>> exchange(ByteView request, Nanos time_limit);
 
   std::string address_;
   ops::TcpClient socket_;
@@ -85,7 +85,7 @@ class KafkaLink {
   client::Inbox inbox_;
   bool usable_ = false;
   bool logged_in_ = false;
-  client::Dialogue dialogue_;
+  client::RequestTracker dialogue_;
   client::Reply<wire::ApiVersionsResponse> versions_;
   // A request while it is written and sent. Not cleared: most are short.
   std::unique_ptr<std::byte[]> request_ = std::make_unique_for_overwrite<std::byte[]>(kRequestBytesMax);

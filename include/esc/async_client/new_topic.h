@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "esc/async_client/catalog.h"
 #include "esc/async_client/configs.h"
 #include "esc/async_client/kafka.h"
 #include "esc/async_client/names.h"
+#include "esc/async_client/topic_directory.h"
 
 namespace esc::async_client {
 

@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
+#include "esc/async_client/api_error.h"
 #include "esc/async_client/names.h"
 #include "esc/async_client/producers.h"
 #include "esc/async_client/read.h"
-#include "esc/async_client/trouble.h"
 #include "esc/client/partitioner.h"
 
 namespace esc::async_client {
@@ -27,7 +27,7 @@ struct Stored {
   std::int32_t partition = -1;
   std::int64_t offset = -1;
   std::int64_t timestamp = -1;
-  std::optional<Trouble> trouble;
+  std::optional<ApiError> failure;
 };
 
 // In the order of the records, durable on a majority (acks=all). Trouble as a whole: no such topic.

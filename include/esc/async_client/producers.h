@@ -9,17 +9,17 @@
 #include <memory>
 #include <vector>
 
+#include "esc/async_client/api_error.h"
 #include "esc/async_client/kafka.h"
 #include "esc/async_client/names.h"
 #include "esc/async_client/read.h"
-#include "esc/async_client/trouble.h"
 
 namespace esc::async_client {
 
 struct Producer {
   std::int64_t id = -1;
   std::int16_t epoch = -1;
-  std::map<Spot, std::int32_t> next;  // the number of the next record
+  std::map<PartitionRef, std::int32_t> next;  // the number of the next record
 };
 
 class Producers {

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "esc/async_client/event_view.h"
+#include "esc/async_client/api_error.h"
 #include "esc/async_client/kafka.h"
 #include "esc/async_client/names.h"
-#include "esc/async_client/trouble.h"
+#include "esc/async_client/record_view.h"
 #include "esc/client/transactions.h"
 #include "esc/wire/api/fetch.h"
 
@@ -34,18 +34,18 @@ struct ReadRecord {
   Bytes key;
   Bytes value;
   Headers headers;
-  Fate fate = Fate::counts;
+  TransactionOutcome fate = TransactionOutcome::counts;
 
   [[nodiscard]] std::size_t size() const;  // about what it takes in memory
 };
 
 // A partition.
-struct Spot {
+struct PartitionRef {
   std::string topic;
   std::int32_t partition = 0;
-  friend auto operator<=>(const Spot&, const Spot&) = default;
+  friend auto operator<=>(const PartitionRef&, const PartitionRef&) = default;
 };
-using Offsets = std::map<Spot, std::int64_t>;
+using Offsets = std::map<PartitionRef, std::int64_t>;
 
 // Of a request for one partition.
 [[nodiscard]] wire::ErrorCode code_of_fetch(const wire::FetchResponse& response);
@@ -60,7 +60,7 @@ struct ReadRequest {
   Isolation isolation = Isolation::read_committed;
 };
 
-struct ReadAnswer {
+struct ReadResult {
   std::vector<ReadRecord> records;
   std::int64_t next = 0;   // where to read on
   std::int64_t first = 0;  // of the log
@@ -71,12 +71,12 @@ struct ReadAnswer {
 // and moves `next` behind them, and behind markers and aborted batches. `isolation` is that of the Fetch.
 // too_large: a batch is too long when it is unpacked; corruption.
 [[nodiscard]] Errc take_records(const wire::FetchResponse::Partition& fetched, Isolation isolation,
-                                const Spot& spot, std::int64_t from, std::size_t records_max,
-                                ReadAnswer& answer);
+                                const PartitionRef& spot, std::int64_t from, std::size_t records_max,
+                                ReadResult& answer);
 
 // At the leader. Without a record only when there is none up to the end: what was aborted is passed over.
 // Trouble when the offset is outside the log: 400, code 40002.
-[[nodiscard]] Task<Outcome<ReadAnswer>> read_records(Kafka& kafka, ReadRequest request);
+[[nodiscard]] Task<Outcome<ReadResult>> read_records(Kafka& kafka, ReadRequest request);
 
 struct Bounds {
   std::int64_t first = 0;

@@ -14,12 +14,13 @@ namespace esc::async_client {
 // So long a transaction may be open before it needs somebody. Kafka's clients give theirs a minute.
 inline constexpr std::int64_t kLongTransactionMs = 300'000;
 
-struct TransactionWish {
+struct TransactionQuery {
   std::int64_t longer_than_ms = -1;
   std::vector<std::int64_t> producers{};  // empty: of all
 };
 // Those whose ids the user may describe, the oldest first. A node that does not answer tells nothing.
-[[nodiscard]] Task<std::vector<client::Transaction>> open_transactions(Kafka& kafka, TransactionWish wish);
+[[nodiscard]] Task<std::vector<client::Transaction>> open_transactions(Kafka& kafka,
+                                                                       TransactionQuery requested);
 
 // A transaction that is open in a partition.
 struct OpenPart {

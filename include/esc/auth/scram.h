@@ -16,15 +16,15 @@
 #include <vector>
 
 #include "esc/auth/credential.h"
-#include "esc/base/planted.h"
+#include "esc/base/bug_injection.h"
 #include "esc/base/result.h"
 
 namespace esc::auth {
 
 inline constexpr std::size_t kNonceBytes = 16;  // of chance, in a client's nonce
 
-// A bug planted on purpose, see esc/base/planted.h.
-enum class Plant : std::uint8_t {
+// A bug planted on purpose, see esc/base/bug_injection.h.
+enum class InjectedBug : std::uint8_t {
   none,
   nonce_by_suffix  // of the nonce that the client repeats only the server's part counts
 };
@@ -46,7 +46,7 @@ struct NodeExtensions {
 class ScramServer {
  public:
   ScramServer() = default;
-  explicit ScramServer(Planted<Plant> plant) : plant_(plant) {}
+  explicit ScramServer(BugInjection<InjectedBug> injected_bug) : injected_bug_(injected_bug) {}
   struct Asker {
     std::string user{};
     std::string acts_for{};       // the authorization identity; empty: for itself
@@ -75,7 +75,7 @@ class ScramServer {
   Credential credential_;
   std::optional<Credential> former_;
   bool used_former_ = false;
-  Planted<Plant> plant_;
+  BugInjection<InjectedBug> injected_bug_;
 };
 
 // Strangers cannot tell it from one that exists: its salt depends on `key` and the name only. So `key` is a
@@ -89,7 +89,7 @@ class ScramClient {
               NodeExtensions extensions = {});
   [[nodiscard]] std::string first();
   // Slow: derives the keys.
-  [[nodiscard]] Result<std::string> answer(std::string_view challenge);
+  [[nodiscard]] Result<std::string> respond(std::string_view challenge);
   // Refused: it is not the server that knows the user.
   [[nodiscard]] Status verify(std::string_view server_final) const;
 

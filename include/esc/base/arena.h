@@ -13,13 +13,13 @@
 namespace esc {
 
 // Where an arena that is full finds its next block.
-class ArenaRoom {
+class ArenaSource {
  public:
   // At least `bytes`, for as long as the arena is used; empty: there is no more.
   [[nodiscard]] virtual std::span<std::byte> more(std::size_t bytes) = 0;
 
  protected:
-  ~ArenaRoom() = default;
+  ~ArenaSource() = default;
 };
 
 class Arena {
@@ -27,7 +27,7 @@ class Arena {
   // One block, and nothing behind it.
   explicit Arena(std::span<std::byte> block) : block_(block) {}
   // Grows by the blocks that `room` gives.
-  explicit Arena(ArenaRoom& room) : room_(&room) {}
+  explicit Arena(ArenaSource& room) : room_(&room) {}
 
   // `count` value-initialised objects, or a null span when there is no room (the caller answers "too large";
   // an empty request returns a valid empty span with data() != nullptr).
@@ -69,7 +69,7 @@ class Arena {
 
   std::span<std::byte> block_;
   std::size_t used_ = 0;
-  ArenaRoom* room_ = nullptr;
+  ArenaSource* room_ = nullptr;
 };
 
 }  // namespace esc

@@ -45,7 +45,7 @@ class Audit {
     std::string act, result, principal, host, name, detail, operation;
     auto operator<=>(const Line&) const = default;
   };
-  struct Told {
+  struct Reported {
     WallMs time = 0;
     Line line;
     std::uint64_t times = 1;
@@ -61,7 +61,7 @@ class Audit {
   // Writes how often things were repeated, once their ten seconds are over.
   void do_work(Nanos now);
   // What the topic does not have yet, the oldest first. Whoever has brought it there takes it out.
-  [[nodiscard]] std::deque<Told>& for_topic() { return for_topic_; }
+  [[nodiscard]] std::deque<Reported>& for_topic() { return for_topic_; }
 
  private:
   struct Seen {
@@ -76,9 +76,9 @@ class Audit {
   obs::Counter* const missing_;
   const bool on_;
   std::map<Line, Seen> seen_;
-  std::size_t refusals_ = 0;  // of these
+  std::size_t denials_ = 0;  // of these
   Nanos next_look_ = 0;
-  std::deque<Told> for_topic_;
+  std::deque<Reported> for_topic_;
 };
 
 }  // namespace esc::broker

@@ -1,5 +1,5 @@
-// The Kafka side of one core: it owns what every part knows (CoreContext), the requests (RequestDesk) and the
-// parts, and gives each its turn. Handlers, and calls of other cores, find here whom they need.
+// The Kafka side of one core: it owns what every part knows (CoreContext), the requests (RequestManager) and
+// the parts, and gives each its turn. Handlers, and calls of other cores, find here whom they need.
 //
 // Threading: one core; other cores reach it through Calls only.
 #pragma once
@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "esc/broker/core_context.h"
-#include "esc/broker/request_desk.h"
-#include "esc/replica/group_listener.h"
+#include "esc/broker/request_manager.h"
+#include "esc/replica/raft_group_observer.h"
 
 namespace esc::broker {
 
@@ -21,20 +21,20 @@ class Coordinators;
 class EndedWaits;
 class FetchSessions;
 class GroupMetrics;
-class LateCatalog;
-class LeaderNews;
+class CatalogWaiters;
+class LeaderHints;
 class LimitSurvey;
-class Logins;
+class Authenticator;
 class MetadataReceiver;
 class ProduceQueue;
 class ProducerIds;
-class QuorumNews;
+class QuorumStatus;
 class Quotas;
 class RecordReader;
 class ReplicaWatch;
 class Transactions;
 
-class Broker final : public replica::GroupListener {
+class Broker final : public replica::RaftGroupObserver {
  public:
   Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const BrokerOptions& options, Router& router);
   ~Broker() override;
@@ -42,48 +42,49 @@ class Broker final : public replica::GroupListener {
   Broker& operator=(const Broker&) = delete;
 
   // --- for the core that runs it ------------------------------------------------------------------
-  void add_group(replica::Group& group) { context_.add_group(group); }  // at the start
-  void adopt(io::AcceptedSocket socket);                                // a client's
+  void add_group(replica::RaftGroup& group) { context_.add_group(group); }  // at the start
+  void adopt(io::AcceptedSocket socket);                                    // a client's
   std::uint32_t do_work(Nanos now);
   // Begins nothing new; fetches that wait are answered at once.
   void begin_shutdown();
   void close_all();
   [[nodiscard]] std::size_t connection_count() const;
 
-  // --- replica::GroupListener, in listener.cpp ----------------------------------------------------
-  [[nodiscard]] Status on_metadata(GroupId group, Index index, ByteView command) override;
-  [[nodiscard]] Status on_coordinator(GroupId group, Index index, WallMs timestamp,
+  // --- replica::RaftGroupObserver, in raft_callbacks.cpp
+  // ----------------------------------------------------
+  [[nodiscard]] Status on_metadata(RaftGroupId group, Index index, ByteView command) override;
+  [[nodiscard]] Status on_coordinator(RaftGroupId group, Index index, WallMs timestamp,
                                       ByteView command) override;
-  [[nodiscard]] Status on_transactional_id(GroupId group, Index index, WallMs timestamp,
+  [[nodiscard]] Status on_transactional_id(RaftGroupId group, Index index, WallMs timestamp,
                                            ByteView command) override;
-  void on_share_ended(GroupId group, Index index, WallMs timestamp, std::int64_t producer,
-                      txn::Verdict verdict) override;
-  void on_level(GroupId group, Level level) override;
-  void save_metadata(GroupId group, std::vector<std::byte>& out) override;
-  void begin_saving_metadata(GroupId group, StateRecords& out, bool everything) override;
-  [[nodiscard]] bool save_some_metadata(GroupId group) override;
-  [[nodiscard]] Status load_metadata(GroupId group, ByteView state) override;
-  void on_partition(GroupId group, replica::Partition& partition) override;
-  void on_leading(GroupId group, Term term) override;
-  void on_leader_changed(GroupId group, NodeId leader, Term term) override;
-  void on_service(GroupId group, NodeId from, peer::Service service, ByteView payload) override;
+  void on_branch_ended(RaftGroupId group, Index index, WallMs timestamp, std::int64_t producer,
+                       txn::Verdict verdict) override;
+  void on_level(RaftGroupId group, FeatureLevel level) override;
+  void save_metadata(RaftGroupId group, std::vector<std::byte>& out) override;
+  void begin_saving_metadata(RaftGroupId group, StateRecords& out, bool everything) override;
+  [[nodiscard]] bool save_some_metadata(RaftGroupId group) override;
+  [[nodiscard]] Status load_metadata(RaftGroupId group, ByteView state) override;
+  void on_partition(RaftGroupId group, replica::Partition& partition) override;
+  void on_leading(RaftGroupId group, Term term) override;
+  void on_leader_changed(RaftGroupId group, NodeId leader, Term term) override;
+  void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) override;
 
   // --- its parts ----------------------------------------------------------------------------------
   [[nodiscard]] CoreContext& context() { return context_; }
   [[nodiscard]] const CoreContext& context() const { return context_; }
-  [[nodiscard]] RequestDesk& desk() { return desk_; }
+  [[nodiscard]] RequestManager& request_manager() { return request_manager_; }
   [[nodiscard]] Clients& clients() { return *clients_; }
-  [[nodiscard]] Logins& logins() { return *logins_; }
+  [[nodiscard]] Authenticator& authenticator() { return *authenticator_; }
   [[nodiscard]] Quotas& quotas() { return *quotas_; }
   [[nodiscard]] Controller& controller() { return *controller_; }  // of use on the core of group 0
   [[nodiscard]] MetadataReceiver& metadata_receiver() { return *metadata_receiver_; }
   [[nodiscard]] Coordinators& coordinators() { return *coordinators_; }
   [[nodiscard]] Transactions& transactions() { return *transactions_; }
-  [[nodiscard]] LateCatalog& late_catalog() { return *late_catalog_; }
-  [[nodiscard]] LeaderNews& leader_news() { return *leader_news_; }
+  [[nodiscard]] CatalogWaiters& late_catalog() { return *late_catalog_; }
+  [[nodiscard]] LeaderHints& leader_hints() { return *leader_hints_; }
   [[nodiscard]] ProduceQueue& produce_queue() { return *produce_queue_; }
   [[nodiscard]] ProducerIds& producer_ids() { return *producer_ids_; }
-  [[nodiscard]] QuorumNews& quorum_news() { return *quorum_news_; }
+  [[nodiscard]] QuorumStatus& quorum_status() { return *quorum_status_; }
   [[nodiscard]] ReplicaWatch& replica_watch() { return *replica_watch_; }
   [[nodiscard]] RecordReader& record_reader() { return *record_reader_; }
   [[nodiscard]] FetchSessions& fetch_sessions() { return *fetch_sessions_; }
@@ -93,24 +94,24 @@ class Broker final : public replica::GroupListener {
 
  private:
   // Tells every core who leads the group; 0: nobody known. This node only once it may assign offsets.
-  void announce_leader(GroupId group, NodeId leader, Term term);
+  void announce_leader(RaftGroupId group, NodeId leader, Term term);
 
   CoreContext context_;
-  RequestDesk desk_;
+  RequestManager request_manager_;
   std::unique_ptr<Clients> clients_;
-  std::unique_ptr<Logins> logins_;
+  std::unique_ptr<Authenticator> authenticator_;
   std::unique_ptr<Quotas> quotas_;
   std::unique_ptr<Controller> controller_;
   std::unique_ptr<MetadataReceiver> metadata_receiver_;
   std::unique_ptr<Coordinators> coordinators_;
   std::unique_ptr<Transactions> transactions_;
-  std::unique_ptr<LateCatalog> late_catalog_;
-  std::unique_ptr<LeaderNews> leader_news_;
+  std::unique_ptr<CatalogWaiters> late_catalog_;
+  std::unique_ptr<LeaderHints> leader_hints_;
   std::unique_ptr<Canaries> canaries_;  // what it has sent may still wait in the next one
   std::unique_ptr<ProduceQueue> produce_queue_;
   std::unique_ptr<EndedWaits> ended_waits_;
   std::unique_ptr<ProducerIds> producer_ids_;
-  std::unique_ptr<QuorumNews> quorum_news_;
+  std::unique_ptr<QuorumStatus> quorum_status_;
   std::unique_ptr<RecordReader> record_reader_;
   std::unique_ptr<ReplicaWatch> replica_watch_;
   std::unique_ptr<GroupMetrics> group_metrics_;

@@ -4,9 +4,9 @@
 // profile whatever clients do. O(log n) per call, no allocation after construction.
 //
 // What has begun must be able to end: borrow() goes on outside of the block when that is full, up to as much
-// again. While the pool is in debt nothing else gets memory, and nothing new begins (RequestDesk::dispatch).
-// One record batch may be longer than all of the block: allocate_batch() puts it beside, where it is in
-// nobody's way, however slowly its client sends or reads it.
+// again. While the pool is in debt nothing else gets memory, and nothing new begins
+// (RequestManager::dispatch). One record batch may be longer than all of the block: allocate_batch() puts it
+// beside, where it is in nobody's way, however slowly its client sends or reads it.
 //
 // Threading: one core allocates and frees; another may fill a buffer it was handed. Errors: an empty span
 // when nothing large enough is free (back-pressure).

@@ -29,7 +29,7 @@ struct SideCall {
   // On the core that sent it.
   void (*done)(SideCall&, Broker& origin) = nullptr;
   // Whoever reaches a listener causes it, as often as he likes: events do not wait for it.
-  bool of_strangers = false;
+  bool unauthenticated = false;
 };
 
 // The mesh as the broker sees it. Calls between two cores arrive in the order they were sent. A call to
@@ -39,12 +39,12 @@ class Router {
   virtual ~Router() = default;
   virtual void send(Call& call) = 0;   // sets origin; `target` is set by the caller
   virtual void reply(Call& call) = 0;  // on the target's core
-  virtual void send_aside(SideCall& call) = 0;
+  virtual void send_to_side_thread(SideCall& call) = 0;
   // What time it is, by the clocks of all nodes that are heard.
   [[nodiscard]] virtual WallMs time() const = 0;
   [[nodiscard]] virtual std::uint32_t cores() const = 0;
   [[nodiscard]] virtual CoreId self() const = 0;
-  [[nodiscard]] CoreId core_of(GroupId id) const { return CoreId(id.value() % cores()); }
+  [[nodiscard]] CoreId core_of(RaftGroupId id) const { return CoreId(id.value() % cores()); }
 };
 
 }  // namespace esc::broker

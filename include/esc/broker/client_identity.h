@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "esc/auth/rights.h"
+#include "esc/auth/authorizer.h"
 
 namespace esc::broker {
 

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "esc/auth/rights.h"
-#include "esc/base/level.h"
+#include "esc/auth/authorizer.h"
+#include "esc/base/feature_level.h"
 #include "esc/broker/topic_settings.h"
 #include "esc/replica/catalog.h"
 #include "esc/replica/node_record.h"
@@ -32,7 +32,7 @@ struct ClusterChange {
   bool users = false;
 };
 
-struct GroupView {
+struct RaftGroupView {
   NodeId leader;  // 0: unknown; this node only once it may assign offsets
   Term term;
   NodeId last_leader;  // the one known last, and the one before; 0: none since the start
@@ -67,7 +67,7 @@ class ClusterView {
   ClusterChange apply(Index index, ByteView command) {
     replica::CatalogChange change = catalog_.apply(index, command);
     if (change.nodes) take_nodes();
-    if (change.leader_orders) order_leaders();
+    if (change.leader_preferences) order_leaders();
     remember_changes(change, index);
     if (!change.users) changed_principals_.merge(change.principals);  // users keep their rules
     if (change.quotas) ++quotas_version_;
@@ -88,11 +88,11 @@ class ClusterView {
     refresh();
     take_nodes();
     order_leaders();
-    rights_ = {};
+    authorization_ = {};
     changed_principals_.clear();
     for (const auto& [principal, rules] : catalog_.rules()) changed_principals_.insert(principal);
     static_cast<void>(takes_access_settings());
-    rights_changed_at_ = all_changed_at_ = catalog_.applied();
+    authorization_changed_at_ = all_changed_at_ = catalog_.applied();
     return status;
   }
 
@@ -128,16 +128,16 @@ class ClusterView {
 
   // What the rules say: only this client may be asked for. Follows the rules of each when it is asked for,
   // so that no core stops for those of all.
-  [[nodiscard]] const auth::Rights& rights_for(const auth::Principals& client);
+  [[nodiscard]] const auth::Authorizer& authorizer_for(const auth::Principals& client);
   // For a planted bug: nobody who has rights hears of other rules.
-  void keep_old_rights() {
-    std::erase_if(changed_principals_, [this](const std::string& who) { return rights_.has(who); });
+  void keep_old_acls() {
+    std::erase_if(changed_principals_, [this](const std::string& who) { return authorization_.has(who); });
   }
   // The command that was the last to change users, rules or the settings about access: what was allowed
   // before may not be now.
-  [[nodiscard]] Index rights_changed_at() const { return rights_changed_at_; }
+  [[nodiscard]] Index authorization_changed_at() const { return authorization_changed_at_; }
   // The same for one client: what others are allowed does not count.
-  [[nodiscard]] Index rights_changed_at(std::string_view principal, bool has_groups) const {
+  [[nodiscard]] Index authorization_changed_at(std::string_view principal, bool has_groups) const {
     const Index shared = has_groups ? std::max(all_changed_at_, groups_changed_at_) : all_changed_at_;
     const auto found = changed_at_.find(principal);
     return found == changed_at_.end() ? shared : std::max(found->second, shared);
@@ -150,9 +150,9 @@ class ClusterView {
   [[nodiscard]] bool current() const { return current_; }
   void set_current(bool current) { current_ = current; }
 
-  // What the cluster may use, see esc/base/level.h. Only rises.
-  [[nodiscard]] Level level() const { return level_; }
-  void set_level(Level level) { level_ = std::max(level_, level); }
+  // What the cluster may use, see esc/base/feature_level.h. Only rises.
+  [[nodiscard]] FeatureLevel level() const { return level_; }
+  void set_level(FeatureLevel level) { level_ = std::max(level_, level); }
 
   // All of the cluster, ascending by id.
   [[nodiscard]] const std::vector<NodeView>& nodes() const { return nodes_; }
@@ -177,7 +177,7 @@ class ClusterView {
     for (NodeView& node : nodes_) node.gone = std::ranges::find(gone, node.record.node) != gone.end();
   }
   // Who leads the group, as clients are told: 0 when nobody is known, or who is known is gone.
-  [[nodiscard]] NodeId leader(GroupId id) const {
+  [[nodiscard]] NodeId leader(RaftGroupId id) const {
     const NodeId leader = group(id).leader;
     const NodeView* node = find_node(leader);
     return node == nullptr || node->gone ? NodeId(0) : leader;
@@ -185,19 +185,19 @@ class ClusterView {
 
   // All nodes, in the order in which they shall lead the group: the first does when it can. Groups take turns
   // unless somebody has chosen.
-  [[nodiscard]] const std::vector<NodeId>& leader_order(GroupId id) const {
-    return leader_orders_[id.value()];
+  [[nodiscard]] const std::vector<NodeId>& leader_preference(RaftGroupId id) const {
+    return leader_preferences_[id.value()];
   }
   // The first of the order that was chosen; 0: nobody has.
-  [[nodiscard]] NodeId chosen_leader(GroupId id) const {
-    return find_leader_order(id) == nullptr ? NodeId(0) : leader_order(id).front();
+  [[nodiscard]] NodeId chosen_leader(RaftGroupId id) const {
+    return find_leader_preference(id) == nullptr ? NodeId(0) : leader_preference(id).front();
   }
 
-  [[nodiscard]] const GroupView& group(GroupId id) const { return groups_[id.value()]; }
-  void set_group(GroupId id, const GroupView& view) { groups_[id.value()] = view; }
+  [[nodiscard]] const RaftGroupView& group(RaftGroupId id) const { return groups_[id.value()]; }
+  void set_group(RaftGroupId id, const RaftGroupView& view) { groups_[id.value()] = view; }
   // Who is in sync in a group that this node leads, ascending; empty: another node does.
-  [[nodiscard]] const std::vector<NodeId>& in_sync(GroupId id) const { return in_sync_[id.value()]; }
-  void set_in_sync(GroupId id, const std::vector<NodeId>& nodes) { in_sync_[id.value()] = nodes; }
+  [[nodiscard]] const std::vector<NodeId>& in_sync(RaftGroupId id) const { return in_sync_[id.value()]; }
+  void set_in_sync(RaftGroupId id, const std::vector<NodeId>& nodes) { in_sync_[id.value()] = nodes; }
   [[nodiscard]] std::uint32_t group_count() const { return static_cast<std::uint32_t>(groups_.size()); }
 
  private:
@@ -206,10 +206,10 @@ class ClusterView {
   void remember_changes(const replica::CatalogChange& change, Index index) {
     const bool other_access = change.node_settings && takes_access_settings();
     if (change.principals.empty() && !other_access) return;
-    rights_changed_at_ = index;
+    authorization_changed_at_ = index;
     const bool too_many = changed_at_.size() >= kChangedMax;
     if (too_many) changed_at_.clear();
-    if (too_many || other_access || change.principals.contains(auth::kEverybody)) all_changed_at_ = index;
+    if (too_many || other_access || change.principals.contains(auth::kAllUsers)) all_changed_at_ = index;
     for (const std::string& principal : change.principals) {
       if (principal.starts_with(auth::kGroupPrefix))
         groups_changed_at_ = index;
@@ -228,9 +228,9 @@ class ClusterView {
     set_nodes(std::move(nodes));
     ++nodes_version_;
   }
-  [[nodiscard]] const replica::LeaderOrder* find_leader_order(GroupId id) const {
-    const auto& chosen = catalog_.leader_orders();
-    const auto found = std::ranges::find(chosen, id, &replica::LeaderOrder::group);
+  [[nodiscard]] const replica::LeaderPreference* find_leader_preference(RaftGroupId id) const {
+    const auto& chosen = catalog_.leader_preferences();
+    const auto found = std::ranges::find(chosen, id, &replica::LeaderPreference::group);
     return found == chosen.end() ? nullptr : &*found;
   }
   void order_leaders();
@@ -247,21 +247,21 @@ class ClusterView {
   std::map<std::string, TopicView, std::less<>> views_;
   std::uint64_t topics_version_ = 1;
   TopicCount topic_count_;
-  auth::Rights rights_;
-  std::set<std::string, std::less<>> changed_principals_;  // whose rules `rights_` does not have yet
+  auth::Authorizer authorization_;
+  std::set<std::string, std::less<>> changed_principals_;  // whose rules `authorization_` does not have yet
   replica::Settings access_settings_;                      // those of the nodes that are about access
-  Index rights_changed_at_;
+  Index authorization_changed_at_;
   Index all_changed_at_;                                  // of everybody
   Index groups_changed_at_;                               // of any user group
   std::map<std::string, Index, std::less<>> changed_at_;  // of single principals since
   std::uint64_t quotas_version_ = 1;
-  std::vector<GroupView> groups_;
-  std::vector<std::vector<NodeId>> in_sync_;        // by group
-  std::vector<std::vector<NodeId>> leader_orders_;  // likewise
+  std::vector<RaftGroupView> groups_;
+  std::vector<std::vector<NodeId>> in_sync_;             // by group
+  std::vector<std::vector<NodeId>> leader_preferences_;  // likewise
   std::vector<NodeView> nodes_;
   replica::NodeRecord own_;
   std::uint64_t nodes_version_ = 0;
-  Level level_ = kLevelFirst;
+  FeatureLevel level_ = kFeatureLevelFirst;
   bool current_ = true;
 };
 

@@ -10,13 +10,13 @@
 #include "esc/broker/audit.h"
 #include "esc/broker/call.h"
 #include "esc/broker/cluster_view.h"
+#include "esc/broker/denials.h"
 #include "esc/broker/limits.h"
 #include "esc/broker/metrics.h"
 #include "esc/broker/options.h"
-#include "esc/broker/refusals.h"
 #include "esc/io/env.h"
 #include "esc/obs/log.h"
-#include "esc/replica/group.h"
+#include "esc/replica/raft_group.h"
 
 namespace esc::broker {
 
@@ -31,10 +31,10 @@ class CoreContext {
   [[nodiscard]] obs::LogSource& log() { return log_; }
   // Of lines about clients, who may do the same a thousand times.
   [[nodiscard]] obs::LogLimiter& client_limiter() { return client_limiter_; }
-  [[nodiscard]] Refusals& refusals() { return refusals_; }
+  [[nodiscard]] Denials& denials() { return denials_; }
   // In observe mode, the missing permissions that would only shorten a response. One list can add thousands,
   // so they have their own table.
-  [[nodiscard]] Refusals& omissions() { return omissions_; }
+  [[nodiscard]] Denials& omissions() { return omissions_; }
   [[nodiscard]] BrokerMetrics& metrics() { return metrics_; }
   [[nodiscard]] Limits& limits() { return limits_; }
   [[nodiscard]] Audit& audit() { return audit_; }
@@ -58,21 +58,23 @@ class CoreContext {
 
   // Whether the audit goes into the topic kAuditTopic. Then, and only then, that one is the nodes' own:
   // without it a topic of that name is as any other.
-  [[nodiscard]] bool has_audit_topic() const { return options_.audit_topic && cluster_.level() >= Level(3); }
+  [[nodiscard]] bool has_audit_topic() const {
+    return options_.audit_topic && cluster_.level() >= FeatureLevel(3);
+  }
 
   // Whether users or rules decide here what clients may do.
   [[nodiscard]] bool is_secured() const;
   // Whether this core may go by them: they are as the cluster's, or were seconds ago. See
-  // src/broker/admin/rights_lease.h. Always where they decide nothing.
-  [[nodiscard]] bool knows_rights() const {
-    return !is_secured() || env_.clock.since_boot() < rights_known_until_;
+  // src/broker/admin/authorization_lease.h. Always where they decide nothing.
+  [[nodiscard]] bool knows_authorization() const {
+    return !is_secured() || env_.clock.since_boot() < authorization_known_until_;
   }
-  void set_rights_known_until(Nanos until) { rights_known_until_ = until; }
+  void set_authorization_known_until(Nanos until) { authorization_known_until_ = until; }
 
   // Null when another core has it.
-  [[nodiscard]] replica::Group* group(GroupId id) { return groups_[id.value()]; }
-  [[nodiscard]] const replica::Group* group(GroupId id) const { return groups_[id.value()]; }
-  void add_group(replica::Group& group);
+  [[nodiscard]] replica::RaftGroup* group(RaftGroupId id) { return groups_[id.value()]; }
+  [[nodiscard]] const replica::RaftGroup* group(RaftGroupId id) const { return groups_[id.value()]; }
+  void add_group(replica::RaftGroup& group);
 
   [[nodiscard]] Nanos started_at() const { return started_at_; }
   // Nothing new begins.
@@ -85,18 +87,18 @@ class CoreContext {
   obs::LogSource log_;
   obs::LogLimiter client_limiter_;
   BrokerMetrics metrics_;
-  Refusals refusals_;
-  Refusals omissions_;
+  Denials denials_;
+  Denials omissions_;
   Limits limits_;
   Audit audit_;
   Router& router_;
   const BrokerOptions file_options_;
   BrokerOptions options_;
-  replica::Settings told_settings_;  // in the log of the node
+  replica::Settings reported_settings_;  // in the log of the node
   ClusterView cluster_;
-  std::vector<replica::Group*> groups_;  // by id
-  const bool knows_clients_;             // some listener needs a login, or takes certificates
-  Nanos rights_known_until_ = 0;
+  std::vector<replica::RaftGroup*> groups_;  // by id
+  const bool knows_clients_;                 // some listener needs a login, or takes certificates
+  Nanos authorization_known_until_ = 0;
   const Nanos started_at_;
   Nanos shutdown_at_ = 0;  // 0: it is not
 };

@@ -21,11 +21,11 @@ void start_controller(Broker& broker);
 // On the core of group 0, before each turn of the broker: the groups of the cluster, when this node has
 // opened others. They are opened at the next start. `at_once`: the node has not caught up since its start,
 // and leads nothing, or it cannot do without them; it begins again.
-struct OtherGroups {
-  replica::GroupCount count;
+struct OtherRaftGroups {
+  replica::RaftGroupCount count;
   bool at_once = false;
 };
-[[nodiscard]] std::optional<OtherGroups> other_groups(Broker& broker);
+[[nodiscard]] std::optional<OtherRaftGroups> other_groups(Broker& broker);
 // The node may listen: its cores have the cluster view and, in a cluster, every group has a leader or the
 // others have had their time (a node without a quorum still answers Metadata).
 [[nodiscard]] bool controller_ready(Broker& broker, Nanos now);

@@ -19,15 +19,15 @@ struct BrokerMetrics {
   obs::Counter& protocol_errors;
   obs::Counter& evictions;
   obs::Counter& connections_idle;
-  obs::Counter& logins;
-  obs::Counter& login_failures;
-  obs::Counter& refusals;
+  obs::Counter& authenticator;
+  obs::Counter& authentication_failures;
+  obs::Counter& denials;
   obs::Counter& audit_dropped;
   obs::Counter& audit_missing;
   obs::Counter& memory_stalls;
-  obs::Counter& connections_refused;
+  obs::Counter& connections_rejected;
   obs::Counter& connections_throttled;
-  const obs::Gauge& lane_open_links;  // the peer links of this core write it
+  const obs::Gauge& datagram_open_links;  // the peer links of this core write it
   obs::Gauge& connections;
   obs::Histogram& produce_latency;
   obs::Histogram& throttle;

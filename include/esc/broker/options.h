@@ -8,8 +8,8 @@
 
 #include "esc/auth/certificate_user.h"
 #include "esc/auth/mechanism.h"
+#include "esc/base/bug_injection.h"
 #include "esc/base/ids.h"
-#include "esc/base/planted.h"
 #include "esc/base/units.h"
 #include "esc/broker/topic_settings.h"
 #include "esc/coord/coordinator.h"
@@ -24,30 +24,30 @@ class HttpUsage;
 
 namespace esc::broker {
 
-class TokenJudge;
+class TokenValidator;
 
 // Bugs planted on purpose, so that the simulator can show that its checkers find them. Never set in service.
-enum class Plant : std::uint8_t {
+enum class InjectedBug : std::uint8_t {
   none,
-  produce_without_commit,       // answers a producer when its records are appended
-  groups_not_saved,             // leaves the consumer groups out of checkpoints
-  nodes_changed_early,          // answers an operator when a change of the nodes is proposed
-  deleted_partitions_stay,      // groups do not follow the deletion of a topic
-  level_raised_early,           // raises the level without asking who can follow
-  fetch_parts_overlap,          // one partition's records are read over the end of another's
-  own_clock_judges,             // takes for the future what is ahead of this node's own clock
-  last_change_forgotten,        // a controller that loses its office takes its last change for not made
-  lease_from_answer,            // a node goes by its rules for five seconds from the answer, not the question
-  revoked_early,                // the change of a right is answered while others may go by the old one
-  old_rights_stay,              // what rules have allowed somebody once outlives them
-  parked_fetch_unchecked,       // a fetch that has waited is answered whatever has changed
-  allow_before_deny,            // a rule that allows wins
-  half_a_change,                // of several rules that are made at once some are lost
-  nonce_by_suffix,              // a login may answer another challenge that ends like the one sent
-  join_not_awaited,             // answers a transaction's batch before its coordinator knows of it
-  stable_is_high_watermark,     // serves open transactions to those who read committed ones
-  deposed_coordinator_answers,  // takes its successor's entries for its own until the next turn
-  staged_offsets_stable         // tells a committed offset that an open transaction may still change
+  produce_without_commit,    // answers a producer when its records are appended
+  groups_not_saved,          // leaves the consumer groups out of checkpoints
+  nodes_changed_early,       // answers an operator when a change of the nodes is proposed
+  deleted_partitions_stay,   // groups do not follow the deletion of a topic
+  level_raised_early,        // raises the level without asking who can follow
+  fetch_parts_overlap,       // one partition's records are read over the end of another's
+  own_clock_decides,         // takes for the future what is ahead of this node's own clock
+  last_change_forgotten,     // a controller that loses its office takes its last change for not made
+  lease_from_response,       // a node goes by its rules for five seconds from the answer, not the question
+  revoked_early,             // the change of a right is answered while others may go by the old one
+  old_acls_stay,             // what rules have allowed somebody once outlives them
+  parked_fetch_unchecked,    // a fetch that has waited is answered whatever has changed
+  allow_before_deny,         // a rule that allows wins
+  half_a_change,             // of several rules that are made at once some are lost
+  nonce_by_suffix,           // a login may answer another challenge that ends like the one sent
+  join_not_awaited,          // answers a transaction's batch before its coordinator knows of it
+  stable_is_high_watermark,  // serves open transactions to those who read committed ones
+  deposed_coordinator_responds,  // takes its successor's entries for its own until the next turn
+  staged_offsets_stable          // tells a committed offset that an open transaction may still change
 };
 
 // A line of the node's configuration file, for those who ask what the node runs with.
@@ -72,7 +72,7 @@ struct MoreListener {
 
 // What holds for the clients of a listener.
 struct ListenerRules {
-  bool needs_login = false;         // until then nothing is answered but what logins need
+  bool requires_authentication = false;  // until then nothing is answered but what logins need
   bool is_private = false;          // TLS or this machine only: passwords and tokens may pass as they are
   bool takes_certificates = false;  // who shows one has logged in
   bool of_administrators = false;   // whoever comes in may administer: the node's own socket
@@ -87,7 +87,7 @@ struct PrincipalMapping {
 };
 
 // Whether clients need rights: no; no, but the log says what they lack; yes.
-enum class RightsMode : std::uint8_t { off, observe, on };
+enum class AuthorizationMode : std::uint8_t { off, observe, on };
 
 struct BrokerOptions {
   NodeId node{1};
@@ -102,12 +102,13 @@ struct BrokerOptions {
   // As whom the nodes' own HTTP services log in; see esc/auth/node_access.h. They are in no catalog.
   std::vector<replica::User> node_users;
   std::string nonce_entropy;                      // random bytes for SCRAM nonces; empty in the simulator
-  TokenJudge* tokens = nullptr;                   // null if the node has no token issuer
+  TokenValidator* tokens = nullptr;               // null if the node has no token issuer
   std::vector<std::string> administrator_groups;  // names; their members are administrators
-  RightsMode rights = RightsMode::off;            // the stricter of the file's value and the cluster's
-  bool serves_cut_off = false;                    // uses users and ACLs even if they may be stale
-  bool audit = false;                             // see audit.h
-  bool audit_topic = false;                       // its lines go into a topic, too
+  AuthorizationMode authorization =
+      AuthorizationMode::off;   // the stricter of the file's value and the cluster's
+  bool serves_cut_off = false;  // uses users and ACLs even if they may be stale
+  bool audit = false;           // see audit.h
+  bool audit_topic = false;     // its lines go into a topic, too
   bool auto_create_topics = true;
   std::int32_t default_partitions = 1;
   TopicSettings topic_defaults;
@@ -127,12 +128,12 @@ struct BrokerOptions {
   std::uint32_t receive_buffers = 64;
   Nanos stall_timeout = 2 * kSecond;  // without progress, while others wait for memory
   // While a group has no leader, clients that look for him wait this long. Longer than elections take.
-  Nanos leader_patience = 500 * kMillisecond;
+  Nanos leader_timeout = 500 * kMillisecond;
   coord::Options groups_options;  // of consumer groups
   txn::Options transactions;
-  obs::Level log_level = obs::Level::info;
+  obs::LogLevel log_level = obs::LogLevel::info;
   std::vector<FileSetting> file_settings;
-  Planted<Plant> plant;
+  BugInjection<InjectedBug> injected_bug;
 
   // Consumer groups are in the first so many.
   [[nodiscard]] std::uint32_t first_groups() const { return groups - later_groups; }

@@ -9,7 +9,7 @@
 #include "esc/base/intrusive_list.h"
 #include "esc/broker/buffer_pool.h"
 #include "esc/broker/client_identity.h"
-#include "esc/broker/memory_line.h"
+#include "esc/broker/memory_queue.h"
 #include "esc/broker/request_memory.h"
 #include "esc/io/clock.h"
 #include "esc/io/net.h"
@@ -19,7 +19,7 @@ namespace esc::broker {
 
 class Broker;
 class Connection;
-struct LeaderNote;
+struct LeaderHint;
 
 struct Request : ListNode<Request> {
   static constexpr std::size_t kDataBuffersMax = 72;
@@ -36,10 +36,10 @@ struct Request : ListNode<Request> {
   Nanos started = 0;
   io::Timer timer;
 
-  AnswerBuffer answer;
+  ResponseBuffer answer;
   FixedVector<ByteSpan, kDataBuffersMax>
       data;                            // response memory that the answer points into: fetched records
-  LeaderNote* leader_notes = nullptr;  // who leads what was asked for in vain, see leader_news.h
+  LeaderHint* leader_notes = nullptr;  // who leads what was asked for in vain, see leader_hints.h
   MemoryWaiter memory_waiter;          // for those records...
   void (*when_memory)(Broker&, Request&) = nullptr;  // ...which this asks for
   // Set while the request waits to be the oldest unanswered one of its connection.
@@ -49,7 +49,7 @@ struct Request : ListNode<Request> {
   bool respond = true;         // acks=0 has no answer
   bool close_after = false;    // the connection ends after this answer...
   bool reset_after = false;    // ...by a reset, and the client knows that none will come
-  // Another node has passed it on, see late_catalog.h: it gets the answer.
+  // Another node has passed it on, see catalog_waiters.h: it gets the answer.
   void (*pass_back)(Broker&, Request&) = nullptr;
   NodeId for_node;
   std::uint64_t for_tag = 0;

@@ -41,7 +41,7 @@ class PoolBlocks {
 };
 
 // Everything that is decoded from a request, and that its handler needs until the answer is written.
-class RequestMemory final : public ArenaRoom {
+class RequestMemory final : public ArenaSource {
  public:
   void open(BufferPool& pool) { pool_ = &pool; }
   [[nodiscard]] Arena& arena() { return arena_; }
@@ -61,7 +61,7 @@ class RequestMemory final : public ArenaRoom {
 };
 
 // The encoded answer, as the pieces of one gathered write.
-class AnswerBuffer final : public wire::Outlet {
+class ResponseBuffer final : public wire::Outlet {
  public:
   void open(BufferPool& pool) { pool_ = &pool; }
   [[nodiscard]] std::span<const struct iovec> pieces() const { return {pieces_, count_}; }

@@ -23,7 +23,7 @@ struct TopicSettings {
   std::int64_t retention_bytes = -1;        // per partition; -1: no limit
   std::int64_t segment_bytes = 64 * kMiB;
   std::int64_t max_message_bytes = 1'048'588;
-  std::int64_t unpacked_record_bytes_max = std::numeric_limits<std::int32_t>::max() - 8;
+  std::int64_t decompressed_record_bytes_max = std::numeric_limits<std::int32_t>::max() - 8;
   std::int64_t min_insync_replicas = 1;  // beyond the majority that commits; of acks=all only
   bool log_append_time = false;          // records carry the time of their append instead of the producer's
   // Records whose event id was committed in this time, in the same partition, are dropped; -1: none are.
@@ -43,9 +43,9 @@ struct TopicSettings {
   std::int64_t timestamp_after_max_ms = std::numeric_limits<std::int64_t>::max();
   // Batches in another codec are packed anew before they are stored; unset: all stay as they come.
   std::optional<wire::Codec> codec;
-  std::int64_t gzip_level = wire::Packing::kGzipLevel;
-  std::int64_t lz4_level = wire::Packing::kLz4Level;
-  std::int64_t zstd_level = wire::Packing::kZstdLevel;
+  std::int64_t gzip_level = wire::CompressionSettings::kGzipLevel;
+  std::int64_t lz4_level = wire::CompressionSettings::kLz4Level;
+  std::int64_t zstd_level = wire::CompressionSettings::kZstdLevel;
   // No setting of a topic, but of its node: as far as max.message.bytes goes.
   std::int64_t message_bytes_limit = 1'048'588;
 
@@ -59,7 +59,8 @@ void apply_to(const TopicSettings& settings, replica::Partition& partition);
 [[nodiscard]] store::RollRules roll_rules(const TopicSettings& settings);
 
 // How a batch with this codec is to be stored; nothing: as it is.
-[[nodiscard]] std::optional<wire::Packing> packing_of(const TopicSettings& settings, wire::Codec codec);
+[[nodiscard]] std::optional<wire::CompressionSettings> compression_of(const TopicSettings& settings,
+                                                                      wire::Codec codec);
 
 // Views into `settings`.
 [[nodiscard]] wire::EventIdRule event_id_rule(const TopicSettings& settings);

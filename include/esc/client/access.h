@@ -15,7 +15,7 @@ namespace esc::client {
 
 class TokenSource;
 
-struct Login {
+struct SaslCredentials {
   std::optional<auth::Hash> hash;  // nothing: PLAIN
   std::string user;
   std::string password;
@@ -44,7 +44,7 @@ struct Access {
   std::string ca_password{};
   std::optional<ClientCertificate> client_certificate{};
   bool checks_host = true;  // the certificate has to name the host that was dialled
-  std::optional<Login> login{};
+  std::optional<SaslCredentials> login{};
   std::vector<std::string> notes{};  // on settings of the file that are unused or probably wrong
 };
 

@@ -1,16 +1,16 @@
-// Converts the ACLs in Kafka responses to auth::Rule. Pure.
+// Converts the ACLs in Kafka responses to auth::Acl. Pure.
 #pragma once
 
 #include <set>
 #include <string>
 
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 #include "esc/wire/api/describe_acls.h"
 
 namespace esc::client {
 
 // DescribeAcls lists the entries under their resource. In DeleteAcls, one struct is both arguments.
-[[nodiscard]] auth::Rule acl_from(const auto& resource, const auto& entry) {
+[[nodiscard]] auth::Acl acl_from(const auto& resource, const auto& entry) {
   return {.type = static_cast<auth::ResourceType>(resource.resource_type),
           .pattern = static_cast<auth::PatternType>(resource.pattern_type),
           .resource = std::string(resource.resource_name),
@@ -20,8 +20,8 @@ namespace esc::client {
           .permission = static_cast<auth::Permission>(entry.permission_type)};
 }
 
-[[nodiscard]] inline std::set<auth::Rule> acls_in(const wire::DescribeAclsResponse& response) {
-  std::set<auth::Rule> acls;
+[[nodiscard]] inline std::set<auth::Acl> acls_in(const wire::DescribeAclsResponse& response) {
+  std::set<auth::Acl> acls;
   for (const auto& resource : response.resources) {
     for (const auto& entry : resource.acls) acls.insert(acl_from(resource, entry));
   }

@@ -12,16 +12,16 @@
 
 #include "esc/base/result.h"
 #include "esc/client/access.h"
-#include "esc/client/dialogue.h"
 #include "esc/client/reply.h"
+#include "esc/client/request_tracker.h"
 #include "esc/client/socket.h"
 
 namespace esc::client {
 
 // The program on whose behalf a client speaks.
-struct Speaker {
+struct ClientProgram {
   std::string_view client_id;
-  std::string (*explain)(const Trouble&);  // becomes the message of the Error
+  std::string (*explain)(const ClientError&);  // becomes the message of the Error
   std::uint32_t message_bytes_max = kMessageBytesMax;
   const Access* access = nullptr;  // outlives the clients; null: neither TLS nor a login
 };
@@ -29,14 +29,15 @@ struct Speaker {
 class BlockingClient {
  public:
   // `address` as of Socket. The server has until `deadline` to tell its versions, and to let the speaker in.
-  [[nodiscard]] static Result<BlockingClient> connect(const std::string& address, const Speaker& speaker,
-                                                      Deadline connected_by, Deadline deadline);
+  [[nodiscard]] static Result<BlockingClient> connect(const std::string& address,
+                                                      const ClientProgram& speaker, Deadline connected_by,
+                                                      Deadline deadline);
 
   // Sends the request at the highest version both sides speak, `newest` at most, and waits for the answer.
   template <class Response, class Request>
   [[nodiscard]] Result<Reply<Response>> call(const Request& request, std::int16_t newest = INT16_MAX) {
     const auto version = pick_version(versions_.message, Request::kApi, newest);
-    if (!version) return failure(Request::kApi, Trouble::Kind::no_version, Errc::unsupported);
+    if (!version) return failure(Request::kApi, ClientError::Kind::no_version, Errc::unsupported);
     return call_at<Response>(request, *version);
   }
   // At a version that both are known to speak.
@@ -71,33 +72,33 @@ class BlockingClient {
  private:
   static constexpr std::size_t kRequestBytesMax = kMiB;
 
-  BlockingClient(std::unique_ptr<Socket> socket, const std::string& address, const Speaker& speaker,
+  BlockingClient(std::unique_ptr<Socket> socket, const std::string& address, const ClientProgram& speaker,
                  Deadline deadline)
       : socket_(std::move(socket)),
         address_(address),
         speaker_(speaker),
         deadline_(deadline),
         dialogue_(speaker.client_id) {}
-  [[nodiscard]] Status log_in(const Login& login);
+  [[nodiscard]] Status log_in(const SaslCredentials& login);
   [[nodiscard]] Status present_token(TokenSource& tokens, std::string_view message);
   // One step of it: what the server answers.
   [[nodiscard]] Result<std::string> present(std::string_view token);
   [[nodiscard]] Result<ByteView> exchange(wire::ApiKey api, ByteView request);
   [[nodiscard]] std::unexpected<Error> explain_close(wire::ApiKey api, const Socket& socket,
-                                                     Trouble::Kind kind, int error) const;
+                                                     ClientError::Kind kind, int error) const;
   [[nodiscard]] bool requires_authentication() const;
-  [[nodiscard]] std::unexpected<Error> failure(wire::ApiKey api, Trouble::Kind kind, Errc code,
+  [[nodiscard]] std::unexpected<Error> failure(wire::ApiKey api, ClientError::Kind kind, Errc code,
                                                std::string cause = {}, std::size_t position = 0) const;
   [[nodiscard]] std::unexpected<Error> unreadable(wire::ApiKey api, const wire::DecodeError& error) const;
 
   std::unique_ptr<Socket> socket_;  // null after a failure
   std::string address_;
-  Speaker speaker_;
+  ClientProgram speaker_;
   Deadline deadline_;
   Deadline reauthenticate_at_ = Deadline::max();
   std::chrono::milliseconds session_lifetime_{};  // zero: unlimited
   bool may_need_authentication_ = false;  // no credentials were sent, and only ApiVersions has had a response
-  Dialogue dialogue_;
+  RequestTracker dialogue_;
   Reply<wire::ApiVersionsResponse> versions_;
   // A request while it is written and sent. Not cleared: most are short.
   std::unique_ptr<std::byte[]> request_ = std::make_unique_for_overwrite<std::byte[]>(kRequestBytesMax);

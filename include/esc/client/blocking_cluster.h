@@ -23,7 +23,7 @@ namespace esc::client {
 class BlockingCluster {
  public:
   // At least one of the addresses should answer.
-  BlockingCluster(std::vector<std::string> addresses, const Speaker& speaker)
+  BlockingCluster(std::vector<std::string> addresses, const ClientProgram& speaker)
       : addresses_(std::move(addresses)), speaker_(speaker) {}
 
   // A node that answers. One that knows no controller is cut off, and taken only when there is no other.
@@ -43,7 +43,7 @@ class BlockingCluster {
   [[nodiscard]] Result<TopicMap> look(BlockingClient& client, const std::string& topic);
 
   std::vector<std::string> addresses_;
-  Speaker speaker_;
+  ClientProgram speaker_;
   Contacts contacts_;
 };
 

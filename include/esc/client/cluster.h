@@ -59,7 +59,7 @@ struct Coordinator {
 
 // Whoever is refused stands in the node's log, metrics and audit. So a tool asks this first when it would
 // only like to show more.
-[[nodiscard]] wire::DescribeClusterRequest ask_for_rights();
+[[nodiscard]] wire::DescribeClusterRequest authorized_operations_request();
 [[nodiscard]] bool may_describe_cluster(const wire::DescribeClusterResponse& answer);
 
 // Whom to ask what every node can answer. Threading: single owner.

@@ -14,10 +14,10 @@
 
 namespace esc::client {
 
-struct NodeWord {
+struct NodeReport {
   std::int32_t id = 0;
   const wire::NodeStatusResponse* status = nullptr;  // null: it does not answer...
-  std::string trouble{};                             // ...and why; may be empty
+  std::string failure{};                             // ...and why; may be empty
   std::int64_t heard_ms = 0;                         // the clock here when the answer came
 };
 
@@ -33,7 +33,7 @@ struct Health {
 // How the sentence about a group without a leader ends when that passes by itself.
 inline constexpr std::string_view kElecting = "an election is in progress";
 
-[[nodiscard]] Health judge_health(std::span<const NodeWord> nodes);
+[[nodiscard]] Health evaluate_health(std::span<const NodeReport> nodes);
 
 // What an operator may do now, of so many nodes: "any one node may be stopped".
 [[nodiscard]] std::string stops_text(const Health& health, std::size_t nodes);

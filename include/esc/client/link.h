@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "esc/base/assert.h"
-#include "esc/client/dialogue.h"
 #include "esc/client/inbox.h"
+#include "esc/client/request_tracker.h"
 #include "esc/io/loop.h"
 
 namespace esc::client {
@@ -22,18 +22,18 @@ class Link final : public io::ConnectionHandler {
  public:
   static constexpr std::size_t kRequestBytesMax = 64 * 1024;
   // The answer's body without header, or null when the connection ended or took too long first.
-  using Answer = std::function<void(const ByteView* body)>;
+  using ResponseHandler = std::function<void(const ByteView* body)>;
 
   // `host` is a numeric address; `client_id` outlives this.
   Link(io::Loop& loop, const std::string& host, std::uint16_t port, std::string_view client_id);
 
   // Requests are no longer than kRequestBytesMax.
   template <class Request>
-  void call(const Request& request, std::int16_t version, Nanos timeout, Answer answer) {
-    if (dead_) return answer(nullptr);
+  void call(const Request& request, std::int16_t version, Nanos timeout, ResponseHandler handler) {
+    if (dead_) return handler(nullptr);
     const ByteView bytes = dialogue_.ask(ByteSpan(request_.get(), kRequestBytesMax), request, version);
     ESC_ASSERT(!bytes.empty());
-    calls_.push_back({loop_.now() + timeout, std::move(answer)});
+    calls_.push_back({loop_.now() + timeout, std::move(handler)});
     out_.emplace_back(bytes.begin(), bytes.end());
     send_next();
   }
@@ -57,7 +57,7 @@ class Link final : public io::ConnectionHandler {
  private:
   struct Call {
     Nanos deadline = 0;
-    Answer answer;
+    ResponseHandler handler;
   };
   void send_next();
 
@@ -68,7 +68,7 @@ class Link final : public io::ConnectionHandler {
   bool dead_ = false;
   bool closed_ = false;
   const char* nonsense_ = nullptr;
-  Dialogue dialogue_;
+  RequestTracker dialogue_;
   Inbox inbox_;
   std::deque<std::vector<std::byte>> out_;
   std::deque<Call> calls_;

@@ -23,31 +23,31 @@ namespace esc::client {
 using Deadline = std::chrono::steady_clock::time_point;
 
 // What went wrong with a server. Each program has words and advice of its own for it.
-struct Trouble {
+struct ClientError {
   enum class Kind : std::uint8_t {
-    bad_address,           // not HOST:PORT
-    unknown_host,          //
-    not_connected,         // refused, unreachable, or no answer in time
-    bad_certificates,      // those of the program, which the server's is to be checked by
-    no_tls,                // the server speaks none
-    wants_tls,             // most likely: it closed at the first request, which was not encrypted
-    no_agreement,          // on how to speak TLS
-    not_trusted,           // the server's certificate
-    other_host,            // that certificate does not name the host that was dialled
-    bad_key_store,         // the client certificate or its key cannot be loaded
-    wants_certificate,     // the server requires a client certificate, and none is configured
-    certificate_rejected,  // the server does not accept the client certificate
-    wants_authentication,  // the server responds only to ApiVersions, and no credentials were sent
-    no_token,              // the token endpoint or the token file has failed
-    login_refused,         // the cause is the server's sentence
-    no_version,            // of the API that both sides speak
-    request_too_long,      //
-    not_sent,              // the connection ended before the request was out
-    no_answer,             // in time
-    closed,                // the connection ended before the answer was complete
-    not_kafka,             // a message of an impossible size
-    foreign_answer,        // to another request, or to none
-    malformed_answer,      //
+    bad_address,            // not HOST:PORT
+    unknown_host,           //
+    not_connected,          // refused, unreachable, or no answer in time
+    bad_certificates,       // those of the program, which the server's is to be checked by
+    no_tls,                 // the server speaks none
+    wants_tls,              // most likely: it closed at the first request, which was not encrypted
+    no_agreement,           // on how to speak TLS
+    not_trusted,            // the server's certificate
+    other_host,             // that certificate does not name the host that was dialled
+    bad_key_store,          // the client certificate or its key cannot be loaded
+    wants_certificate,      // the server requires a client certificate, and none is configured
+    certificate_rejected,   // the server does not accept the client certificate
+    wants_authentication,   // the server responds only to ApiVersions, and no credentials were sent
+    no_token,               // the token endpoint or the token file has failed
+    authentication_failed,  // the cause is the server's sentence
+    no_version,             // of the API that both sides speak
+    request_too_long,       //
+    not_sent,               // the connection ended before the request was out
+    no_response,            // in time
+    closed,                 // the connection ended before the answer was complete
+    not_kafka,              // a message of an impossible size
+    foreign_response,       // to another request, or to none
+    malformed_response,     //
   };
   Kind kind{};
   Errc code = Errc::ok;
@@ -73,7 +73,7 @@ class Socket {
   // Blocks until connected or refused, and with TLS until the server has proved who it is. `address` is
   // HOST:PORT, [IPV6]:PORT or a path; when the host has several addresses, each gets an equal part of the
   // time. Of `access` only TLS matters here; null: none.
-  [[nodiscard]] static std::expected<std::unique_ptr<Socket>, Trouble> open(
+  [[nodiscard]] static std::expected<std::unique_ptr<Socket>, ClientError> open(
       const std::string& address, Deadline deadline, std::uint32_t message_bytes_max = kMessageBytesMax,
       const Access* access = nullptr);
   ~Socket();
@@ -97,7 +97,7 @@ class Socket {
   [[nodiscard]] bool has_tls_alert() const { return inbox_.has_tls_alert(); }
   // After the connection has ended: the TLS error that caused it, if any. With TLS 1.3, a server rejects a
   // client certificate only after the client has finished its handshake.
-  [[nodiscard]] std::optional<Trouble> tls_failure() const;
+  [[nodiscard]] std::optional<ClientError> tls_failure() const;
   [[nodiscard]] bool sent_certificate() const;
   // The server's own certificate in PEM; empty without TLS.
   [[nodiscard]] std::string server_certificate() const;
@@ -106,8 +106,8 @@ class Socket {
 
  private:
   Socket(int fd, std::uint32_t message_bytes_max);
-  [[nodiscard]] std::expected<void, Trouble> start_tls(const Access& access, const std::string& host,
-                                                       Deadline deadline);
+  [[nodiscard]] std::expected<void, ClientError> start_tls(const Access& access, const std::string& host,
+                                                           Deadline deadline);
   [[nodiscard]] bool flush_tls();
   // Forgets the first bytes of what is queued.
   void forget(std::size_t bytes);

@@ -36,7 +36,7 @@
 #include <utility>
 #include <vector>
 
-#include "esc/base/planted.h"
+#include "esc/base/bug_injection.h"
 #include "esc/coord/ledger.h"
 #include "esc/coord/state.h"
 #include "esc/coord/topics.h"
@@ -53,7 +53,7 @@ namespace esc::coord {
 using Token = std::uint64_t;
 
 // Bugs planted on purpose, so that the simulator can show that its checkers find them. Never set in service.
-enum class Plant : std::uint8_t {
+enum class InjectedBug : std::uint8_t {
   none,
   sync_before_commit,     // hands out an assignment before it is committed
   generation_not_fenced,  // takes offsets of any generation
@@ -81,7 +81,7 @@ struct Options {
   ConsumerTimes consumer_times;
   // Of a group that has its own; empty: none does.
   std::function<ConsumerTimes(std::string_view group)> own_consumer_times;
-  Planted<Plant> plant;
+  BugInjection<InjectedBug> injected_bug;
 };
 
 // The last two are of groups whose partitions are assigned here.
@@ -91,7 +91,7 @@ inline constexpr std::size_t kPhases = 7;
 [[nodiscard]] std::string_view to_string(Phase phase);
 
 // What a parked request gets. Fields that its kind does not have stay empty.
-struct Answer {
+struct Response {
   Token token = 0;
   wire::ErrorCode code = wire::ErrorCode::none;
   // Join and sync.
@@ -124,7 +124,7 @@ struct JoinContext {
   Viewer viewer{};          // a pattern means only topics that it may know of
 };
 
-struct Refusal {
+struct Rejection {
   wire::ErrorCode code = wire::ErrorCode::none;
   std::string message;
 };
@@ -147,7 +147,7 @@ struct GroupSummary {
 struct ConsumerView : ConsumerMember {
   Partitions target;
 };
-struct GroupView : GroupSummary {
+struct ConsumerGroupView : GroupSummary {
   std::int32_t generation = 0;
   std::string protocol_name;
   std::string leader;
@@ -224,7 +224,7 @@ class Coordinator {
   // See Ledger.
   [[nodiscard]] const std::vector<std::byte>* proposal() const { return ledger_.proposal(); }
   void proposed(Index index) { ledger_.proposed(index); }
-  void refused(wire::ErrorCode code);
+  void rejected(wire::ErrorCode code);
 
   // --- requests; leader only, others are answered not_coordinator --------------------------------------
 
@@ -249,7 +249,7 @@ class Coordinator {
 
   // --- reading -------------------------------------------------------------------------------------------
 
-  [[nodiscard]] GroupView describe(std::string_view group) const;
+  [[nodiscard]] ConsumerGroupView describe(std::string_view group) const;
   [[nodiscard]] std::vector<GroupSummary> list() const;
   // Of the leader, nothing elsewhere. Looks at groups with members only.
   [[nodiscard]] GroupCounts count() const;
@@ -261,7 +261,7 @@ class Coordinator {
   [[nodiscard]] Nanos next_deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
 
   // Answers since the last call.
-  [[nodiscard]] std::vector<Answer> take_answers() { return std::exchange(answers_, {}); }
+  [[nodiscard]] std::vector<Response> take_responses() { return std::exchange(responses_, {}); }
   [[nodiscard]] const CoordinatorStats& stats() const { return stats_; }
   // Since the last call.
   [[nodiscard]] LimitRejections take_rejections() { return std::exchange(rejections_, {}); }
@@ -302,8 +302,8 @@ class Coordinator {
     std::string leader;           // static_join: before the replacement
     bool skip_supported = false;  // static_join
     std::uint32_t offsets = 0;
-    bool counted = false;           // among its group's proposals
-    std::vector<Answer> answers{};  // that wait for it, see reply()
+    bool counted = false;             // among its group's proposals
+    std::vector<Response> answers{};  // that wait for it, see reply()
   };
 
   // coordinator.cpp
@@ -318,9 +318,9 @@ class Coordinator {
   void rearm(Live& group);
   void propose(std::vector<std::byte> command, Completion completion);
   void complete(Completion& completion, wire::ErrorCode code, Nanos now);
-  void answer(Token token, wire::ErrorCode code);
-  void answer_member(Token token, wire::ErrorCode code, std::string_view member);
-  void reply(Answer answer);
+  void respond(Token token, wire::ErrorCode code);
+  void respond_to_member(Token token, wire::ErrorCode code, std::string_view member);
+  void reply(Response answer);
   void expire_offsets(Nanos now, WallMs wall_ms);
 
   // join.cpp
@@ -338,7 +338,7 @@ class Coordinator {
   void try_complete_join(Live& group, Nanos now);
   void complete_join(Live& group, Nanos now);
   void become_empty(Live& group);
-  void answer_join(const Live& group, const LiveMember& member, Token token, bool current);
+  void respond_to_join(const Live& group, const LiveMember& member, Token token, bool current);
   [[nodiscard]] static std::string choose_protocol(const Live& group);
   [[nodiscard]] static bool supports(const Live* group, const wire::JoinGroupRequest& request);
 
@@ -348,7 +348,7 @@ class Coordinator {
   void remove_member(Live& group, const std::string& id, Nanos now);
   void erase_member(Live& group, const std::string& id);
   void begin_session(Live& group, LiveMember& member, Nanos now);
-  void answer_sync(const Live& group, const LiveMember& member, Token token, wire::ErrorCode code);
+  void respond_to_sync(const Live& group, const LiveMember& member, Token token, wire::ErrorCode code);
   void store_generation(Live& group, Completion completion);
   void finish_generation(Live& group, Nanos now);
   void reset_assignments(Live& group, wire::ErrorCode code);
@@ -358,14 +358,14 @@ class Coordinator {
   [[nodiscard]] ConsumerGroup* find_consumers(std::string_view id) const;
   ConsumerGroup& keep(std::unique_ptr<ConsumerGroup> group, Nanos now);
   void forget_consumers(const std::string& id, Nanos now);
-  [[nodiscard]] std::expected<ConsumerGroup*, Refusal> open_consumers(std::string_view id, bool joining,
-                                                                      Nanos now);
-  [[nodiscard]] Refusal check_heartbeat(const wire::ConsumerGroupHeartbeatRequest& request,
-                                        std::int16_t version) const;
-  [[nodiscard]] std::expected<LiveConsumer*, Refusal> admit(ConsumerGroup& group, std::string_view member,
-                                                            std::optional<std::string_view> instance,
-                                                            bool classic,
-                                                            std::vector<std::string>& gone) const;
+  [[nodiscard]] std::expected<ConsumerGroup*, Rejection> open_consumers(std::string_view id, bool joining,
+                                                                        Nanos now);
+  [[nodiscard]] Rejection check_heartbeat(const wire::ConsumerGroupHeartbeatRequest& request,
+                                          std::int16_t version) const;
+  [[nodiscard]] std::expected<LiveConsumer*, Rejection> admit(ConsumerGroup& group, std::string_view member,
+                                                              std::optional<std::string_view> instance,
+                                                              bool classic,
+                                                              std::vector<std::string>& gone) const;
   void leave_consumers(Token token, ConsumerGroup& group, const wire::ConsumerGroupHeartbeatRequest& request,
                        Nanos now);
   void follow_topics(ConsumerGroup& group, Nanos now);
@@ -373,8 +373,8 @@ class Coordinator {
   void store_consumers(const ConsumerGroup& group, const std::vector<const ConsumerMember*>& changed,
                        const std::vector<std::string>& gone);
   [[nodiscard]] ConsumerTimes times_of(const ConsumerGroup& group) const;
-  void answer_consumer(Token token, const ConsumerGroup& group, const LiveConsumer& member,
-                       bool with_partitions);
+  void respond_to_consumer(Token token, const ConsumerGroup& group, const LiveConsumer& member,
+                           bool with_partitions);
   void begin_session(ConsumerGroup& group, LiveConsumer& member, Nanos now);
   void expect_action(ConsumerGroup& group, LiveConsumer& member, Nanos now);
   void check_deadlines(ConsumerGroup& group, Nanos now);
@@ -388,7 +388,7 @@ class Coordinator {
   [[nodiscard]] wire::ErrorCode leave_consumers(ConsumerGroup& group, const wire::LeaveGroupRequest& request,
                                                 std::int16_t version, std::vector<wire::ErrorCode>& codes,
                                                 Nanos now);
-  [[nodiscard]] std::expected<ConsumerGroup*, Refusal> upgrade(Live& group, Nanos now);
+  [[nodiscard]] std::expected<ConsumerGroup*, Rejection> upgrade(Live& group, Nanos now);
   void downgrade(ConsumerGroup& group, Nanos now);
 
   // offsets.cpp
@@ -411,7 +411,7 @@ class Coordinator {
       consumers_;                                // likewise; a group is in one
   std::set<std::pair<Nanos, std::string>> due_;  // of both
   Ledger<Completion> ledger_;
-  std::vector<Answer> answers_;
+  std::vector<Response> responses_;
   Nanos next_expiry_ = 0;
   Nanos now_ = 0;  // of the last tick
   CoordinatorStats stats_;

@@ -34,7 +34,7 @@ class Ledger {
     entry.index = index;
     return entry.completion;
   }
-  [[nodiscard]] Completion take_refused() { return take(in_flight_); }
+  [[nodiscard]] Completion take_rejected() { return take(in_flight_); }
 
   // The oldest one, if the log has committed it with `index`.
   [[nodiscard]] std::optional<Completion> take_committed(Index index) {

@@ -37,12 +37,12 @@ struct Access {
 struct SiteOptions {
   Access access;
   // Whoever has not logged in gets only the page where one does; any time, on the server's thread.
-  std::function<bool()> needs_login = [] { return false; };
-  std::function<ops::HttpAnswer()> metrics_page{};  // of `ops`
-  std::int32_t node = 0;                            // the number of this one
-  std::string cluster_id{};                         // as clients are told it
-  std::function<std::string()> kafka_address;       // where this node takes Kafka's clients; empty: not yet
-  bool kafka_tls = false;                           // that port has TLS
+  std::function<bool()> requires_authentication = [] { return false; };
+  std::function<ops::HttpResponse()> metrics_page{};  // of `ops`
+  std::int32_t node = 0;                              // the number of this one
+  std::string cluster_id{};                           // as clients are told it
+  std::function<std::string()> kafka_address;         // where this node takes Kafka's clients; empty: not yet
+  bool kafka_tls = false;                             // that port has TLS
   // For auth::node_access: as whom this node's services log in at brokers. The second is of before, while the
   // secret changes: a node that does not know the new one yet knows that. Empty: there is none.
   std::string secret{};

@@ -21,6 +21,6 @@ void write_envelope(const DatagramAddress& from, const DatagramAddress& to, Byte
 // The datagram in a packet to this address and port; otherwise empty.
 [[nodiscard]] ByteSpan open_envelope(const DatagramAddress& own, ByteSpan packet);
 // When the packet asks who has this address, it is made the answer.
-[[nodiscard]] bool answer_arp(const DatagramAddress& own, ByteSpan packet);
+[[nodiscard]] bool respond_to_arp(const DatagramAddress& own, ByteSpan packet);
 
 }  // namespace esc::io

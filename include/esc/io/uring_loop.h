@@ -94,7 +94,7 @@ struct LoopStats {
   std::uint64_t connections_opened = 0;
   std::uint64_t connections_closed = 0;
   std::uint64_t connections_detached = 0;
-  std::uint64_t connections_refused = 0;  // no free slot
+  std::uint64_t connections_rejected = 0;  // no free slot
   std::uint64_t receives = 0;
   std::uint64_t received_bytes = 0;
   std::uint64_t receive_arms = 0;     // multishot receives started

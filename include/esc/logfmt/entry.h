@@ -15,8 +15,8 @@
 
 #include "esc/base/assert.h"
 #include "esc/base/bytes.h"
+#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
-#include "esc/base/level.h"
 
 namespace esc::logfmt {
 
@@ -37,16 +37,16 @@ enum class EntryKind : std::uint8_t {
   producer_ids = 10,      // this group hands out a block of producer ids
   sequence = 11,          // an idempotent producer's sequence advances without a record
   level = 12,             // the group's log has this level from here on: u16
-  share = 13,             // a transaction begins or ends to write in this group
+  branch = 13,            // a transaction begins or ends to write in this group
   transactional_id = 14,  // a command of the transactional ids that this group coordinates
 };
 inline constexpr std::uint8_t kEntryKindMax = 14;
 
 // From which level on a log has entries of this kind. A kind that is not known here is above all levels.
-[[nodiscard]] constexpr Level since(EntryKind kind) {
-  if (kind <= EntryKind::sequence) return kLevelFirst;
-  if (kind == EntryKind::level) return Level(2);
-  return static_cast<std::uint8_t>(kind) <= kEntryKindMax ? Level(3) : kLevelMax.next();
+[[nodiscard]] constexpr FeatureLevel since(EntryKind kind) {
+  if (kind <= EntryKind::sequence) return kFeatureLevelFirst;
+  if (kind == EntryKind::level) return FeatureLevel(2);
+  return static_cast<std::uint8_t>(kind) <= kEntryKindMax ? FeatureLevel(3) : kFeatureLevelMax.next();
 }
 
 // EntryHeader::flags of a batch: the ids of its records lie behind it (esc/dedup/id_block.h).

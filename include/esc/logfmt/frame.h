@@ -35,7 +35,7 @@ struct LogIdentity {
   std::uint64_t cluster_id = 0;
   std::uint64_t log_id = 0;  // drawn at random when the log is created
   NodeId node;
-  GroupId group;
+  RaftGroupId group;
   bool operator==(const LogIdentity&) const = default;
 };
 
@@ -75,7 +75,9 @@ struct FrameHeader {
   std::uint32_t reserved = 0;
   std::uint32_t header_crc = 0;  // CRC32C of the 124 bytes before
 
-  [[nodiscard]] LogIdentity identity() const { return {cluster_id, log_id, NodeId{node}, GroupId{group}}; }
+  [[nodiscard]] LogIdentity identity() const {
+    return {cluster_id, log_id, NodeId{node}, RaftGroupId{group}};
+  }
 };
 static_assert(sizeof(FrameHeader) == kFrameHeaderBytes);
 static_assert(offsetof(FrameHeader, cluster_id) == 8);
@@ -105,7 +107,9 @@ struct SegmentHeader {
   std::uint32_t epoch = 0;       // of the log when this header was written
   std::uint32_t header_crc = 0;  // CRC32C of the 60 bytes before
 
-  [[nodiscard]] LogIdentity identity() const { return {cluster_id, log_id, NodeId{node}, GroupId{group}}; }
+  [[nodiscard]] LogIdentity identity() const {
+    return {cluster_id, log_id, NodeId{node}, RaftGroupId{group}};
+  }
 };
 static_assert(sizeof(SegmentHeader) == 64);
 static_assert(offsetof(SegmentHeader, generation) == 32);

@@ -114,6 +114,6 @@ using FrameVisitor = std::function<Status(const FrameHeader& header, ByteView pa
 [[nodiscard]] Result<RecoveredLog> recover(std::span<const SegmentFile> files, const LogIdentity& identity,
                                            const FrameVisitor& visitor,
                                            std::optional<Damage>* damage = nullptr,
-                                           bool plant_damage_is_tail = false);
+                                           bool inject_damage_is_tail = false);
 
 }  // namespace esc::logfmt

@@ -10,13 +10,13 @@
 
 #include "esc/base/units.h"
 #include "esc/client/transactions.h"
-#include "esc/monitor/judgement.h"
+#include "esc/monitor/cluster_summary.h"
 #include "esc/monitor/survey.h"
 
 namespace esc::monitor {
 
-struct NeedsYou {
-  Level level = Level::warn;
+struct AttentionItem {
+  Severity level = Severity::warn;
   std::string_view kind{};
   std::string sentence{};
   std::string group{};  // or a node, or neither
@@ -30,8 +30,8 @@ struct NeedsYou {
 };
 
 // Nothing: the group is well.
-[[nodiscard]] std::optional<NeedsYou> judge_group(const std::string& name, const GroupFacts& group,
-                                                  WallMs now);
+[[nodiscard]] std::optional<AttentionItem> evaluate_group(const std::string& name,
+                                                          const ConsumerGroupFacts& group, WallMs now);
 
 // The free space of a disk, one value a minute, the newest last; NaN where nobody knows.
 struct DiskCurve {
@@ -39,15 +39,17 @@ struct DiskCurve {
   double total_bytes = 0;
   std::vector<double> free_bytes{};
 };
-[[nodiscard]] std::optional<NeedsYou> judge_disk(const DiskCurve& disk);
+[[nodiscard]] std::optional<AttentionItem> evaluate_disk(const DiskCurve& disk);
 
 // How far a node was behind the leaders, one value a minute.
-[[nodiscard]] std::optional<NeedsYou> judge_follower(std::int32_t node, const std::vector<double>& behind_ms);
+[[nodiscard]] std::optional<AttentionItem> evaluate_follower(std::int32_t node,
+                                                             const std::vector<double>& behind_ms);
 
 // Nothing: it is not open, or not for long.
-[[nodiscard]] std::optional<NeedsYou> judge_transaction(const client::Transaction& transaction, WallMs now);
+[[nodiscard]] std::optional<AttentionItem> evaluate_transaction(const client::Transaction& transaction,
+                                                                WallMs now);
 
 // A sentence of client::Health, as it stands there.
-[[nodiscard]] NeedsYou from_health(const std::string& sentence, Level level);
+[[nodiscard]] AttentionItem from_health(const std::string& sentence, Severity level);
 
 }  // namespace esc::monitor

@@ -14,7 +14,7 @@ namespace esc::monitor {
 struct LocalNode {
   std::int32_t node = 0;
   std::string cluster_id{};
-  std::function<bool()> needs_login{};
+  std::function<bool()> requires_authentication{};
   std::function<std::string()> kafka_address{};
   const obs::Registry* metrics = nullptr;
   std::shared_ptr<ops::History> history{};  // null: the survey does not run

@@ -1,5 +1,5 @@
 // A caller's ACLs, for filtering data that the node has collected under its own identity: the survey, the
-// history and the metrics. The brokers' evaluator, auth::Rights, makes the decisions. Probing with Kafka
+// history and the metrics. The brokers' evaluator, auth::Authorizer, makes the decisions. Probing with Kafka
 // requests would write a denial to the audit log for each hidden resource.
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "esc/async_client/link_pool.h"
-#include "esc/auth/rights.h"
+#include "esc/auth/authorizer.h"
 
 namespace esc::monitor {
 
@@ -22,7 +22,7 @@ class Permissions {
   Permissions() = default;
   // `groups` has the principals of the caller's groups. ACLs of other principals are ignored.
   Permissions(const async_client::Caller& caller, std::vector<std::string> groups,
-              const std::set<auth::Rule>& acls);
+              const std::set<auth::Acl>& acls);
   // For administrators, and for all users while ACLs are not enforced.
   [[nodiscard]] static Permissions unrestricted();
 
@@ -41,7 +41,7 @@ class Permissions {
   std::string principal_;
   std::vector<std::string> groups_;
   std::string host_;
-  auth::Rights rights_;
+  auth::Authorizer authorization_;
   std::set<auth::ResourceType> partly_denied_;
 };
 

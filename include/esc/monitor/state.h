@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "esc/async_client/kafka.h"
-#include "esc/monitor/judgement.h"
+#include "esc/monitor/cluster_summary.h"
 #include "esc/monitor/local_node.h"
 #include "esc/monitor/names.h"
 #include "esc/obs/metrics.h"
@@ -33,9 +33,9 @@ class State {
   [[nodiscard]] Task<Json> newest();
 
   // What the nodes have said then, valid until the next newest().
-  [[nodiscard]] std::vector<client::NodeWord> words() const;
+  [[nodiscard]] std::vector<client::NodeReport> words() const;
   // A Raft group, as its leader knows it.
-  struct Group {
+  struct RaftGroup {
     std::int32_t leader = -1;
     std::int64_t term = 0;
     std::int64_t elected_ms = -1;
@@ -45,7 +45,7 @@ class State {
     std::map<std::int32_t, std::int64_t> behind;     // entries, by follower; -1: unknown
     std::map<std::int32_t, std::int64_t> behind_ms;  // -1: not said
   };
-  [[nodiscard]] std::vector<Group> groups() const;
+  [[nodiscard]] std::vector<RaftGroup> groups() const;
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -65,12 +65,12 @@ class State {
   Task<void> refresh();
   Task<void> list_nodes();
   Task<void> ask(Node& node, std::size_t& open);
-  void note_changes(const std::vector<Group>& groups);
+  void note_changes(const std::vector<RaftGroup>& groups);
   void note(std::string text);
-  void measure(const std::vector<Group>& groups);
+  void measure(const std::vector<RaftGroup>& groups);
   void hide();
-  [[nodiscard]] Json json(const std::vector<Group>& groups) const;
-  [[nodiscard]] Json node_json(const Node& node, const std::vector<Group>& groups) const;
+  [[nodiscard]] Json json(const std::vector<RaftGroup>& groups) const;
+  [[nodiscard]] Json node_json(const Node& node, const std::vector<RaftGroup>& groups) const;
 
   Kafka& kafka_;
   const LocalNode& options_;
@@ -81,7 +81,7 @@ class State {
   std::vector<Node> nodes_;
   Tasks asking_;  // before the nodes
 
-  std::map<std::int32_t, bool> answered_;                   // by node, last time
+  std::map<std::int32_t, bool> responded_;                  // by node, last time
   std::vector<std::pair<std::int32_t, std::int64_t>> led_;  // leader and term by group, last time
   std::deque<Event> events_;
 

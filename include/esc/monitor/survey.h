@@ -61,7 +61,7 @@ struct TopicLag {
   std::int64_t unread_ms = -1;         // as lag_ms, of these
 };
 
-struct GroupFacts {
+struct ConsumerGroupFacts {
   struct Look {
     WallMs at = 0;
     std::int64_t lag_events = 0;
@@ -93,9 +93,9 @@ class Survey {
 
   [[nodiscard]] TopicFigures topic(const std::string& name, const Permissions& permissions) const;
   // Returns nothing if the consumer group is hidden, or has not been measured yet.
-  [[nodiscard]] std::optional<GroupFacts> group(const std::string& name,
-                                                const Permissions& permissions) const;
-  [[nodiscard]] std::map<std::string, GroupFacts> groups(const Permissions& permissions) const;
+  [[nodiscard]] std::optional<ConsumerGroupFacts> group(const std::string& name,
+                                                        const Permissions& permissions) const;
+  [[nodiscard]] std::map<std::string, ConsumerGroupFacts> groups(const Permissions& permissions) const;
   // One was open for longer than kLongTransactionMs when it looked last.
   [[nodiscard]] bool has_long_transactions() const { return has_long_transactions_; }
   // Of the cluster, also those that do not answer.
@@ -131,11 +131,11 @@ class Survey {
   };
 
   Task<void> watch_nodes();
-  void note_marks(const std::vector<State::Group>& groups);
+  void note_marks(const std::vector<State::RaftGroup>& groups);
   // Unless it is there already: two nodes see the same a little apart.
   void note(const ops::History::Mark& mark);
-  void record(const std::vector<State::Group>& groups);
-  void add_nodes(const std::vector<State::Group>& groups, Numbers& numbers) const;
+  void record(const std::vector<State::RaftGroup>& groups);
+  void add_nodes(const std::vector<State::RaftGroup>& groups, Numbers& numbers) const;
   void add_groups(Numbers& numbers) const;
   void add_topics(Numbers& numbers) const;
 
@@ -145,7 +145,7 @@ class Survey {
   Task<void> watch_topics();
   // Returns how many partitions there are.
   [[nodiscard]] Task<Outcome<std::int64_t>> measure_topics();
-  Task<void> measure_growth(std::map<async_client::Spot, async_client::Size> sizes);
+  Task<void> measure_growth(std::map<async_client::PartitionRef, async_client::Size> sizes);
   [[nodiscard]] Task<Outcome<void>> measure_bytes();
 
   Kafka& nodes_;
@@ -155,9 +155,9 @@ class Survey {
   bool caught_up_ = false;
   bool has_long_transactions_ = false;
   Clock::time_point asked_others_{};
-  std::map<std::int32_t, bool> answered_;                   // by node, last time
+  std::map<std::int32_t, bool> responded_;                  // by node, last time
   std::vector<std::pair<std::int32_t, std::int64_t>> led_;  // leader and term by Raft group, last time
-  std::map<std::string, GroupFacts> groups_;
+  std::map<std::string, ConsumerGroupFacts> groups_;
   std::map<std::string, TopicFacts> topics_;
   Tasks running_;  // end first
 };

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "esc/broker/token_judge.h"
+#include "esc/broker/token_validator.h"
 #include "esc/oauth/issuer.h"
 
 namespace esc::oauth {
 
-class Issuers final : public broker::TokenJudge {
+class Issuers final : public broker::TokenValidator {
  public:
   Issuers(const std::vector<IssuerConfig>& configs, const std::string& data_dir, io::Files& files,
           obs::LogSource log, obs::Scope& metrics);
@@ -27,7 +27,7 @@ class Issuers final : public broker::TokenJudge {
 
   // The following functions require at least one issuer.
   [[nodiscard]] Issuer& issuer_of(std::string_view token);
-  [[nodiscard]] Result<auth::Token> judge(std::string_view token, WallMs time) override;
+  [[nodiscard]] Result<auth::Token> validate(std::string_view token, WallMs time) override;
   [[nodiscard]] bool issuer_lacks_key(std::string_view token) override;
   [[nodiscard]] Result<auth::Token> validate_id_token(Issuer& issuer, const auth::IdToken& token,
                                                       WallMs time);

@@ -28,8 +28,8 @@
 
 namespace esc::obs {
 
-enum class Level : std::uint8_t { debug, info, warn, error, off };
-[[nodiscard]] std::string_view to_string(Level level);
+enum class LogLevel : std::uint8_t { debug, info, warn, error, off };
+[[nodiscard]] std::string_view to_string(LogLevel level);
 
 enum class LogFormat : std::uint8_t { text, json };
 
@@ -57,7 +57,7 @@ class Field {
 using Fields = std::initializer_list<Field>;
 
 struct LoggerOptions {
-  Level level = Level::info;
+  LogLevel level = LogLevel::info;
   LogFormat format = LogFormat::text;
   int fd = 2;                      // stderr; not closed by the Logger
   std::uint32_t ring_lines = 512;  // a power of two; 1 KiB each
@@ -85,21 +85,21 @@ class LogSource {
   LogSource() = default;
   LogSource(Logger& logger, std::string_view name);  // the first 15 bytes of the name are kept
 
-  [[nodiscard]] bool enabled(Level level) const;
+  [[nodiscard]] bool enabled(LogLevel level) const;
   // Of the logger, and so of all its sources.
-  void set_level(Level level) const;
-  void log(Level level, std::string_view event, Fields fields = {}) const;
-  void debug(std::string_view event, Fields fields = {}) const { log(Level::debug, event, fields); }
-  void info(std::string_view event, Fields fields = {}) const { log(Level::info, event, fields); }
-  void warn(std::string_view event, Fields fields = {}) const { log(Level::warn, event, fields); }
-  void error(std::string_view event, Fields fields = {}) const { log(Level::error, event, fields); }
+  void set_level(LogLevel level) const;
+  void log(LogLevel level, std::string_view event, Fields fields = {}) const;
+  void debug(std::string_view event, Fields fields = {}) const { log(LogLevel::debug, event, fields); }
+  void info(std::string_view event, Fields fields = {}) const { log(LogLevel::info, event, fields); }
+  void warn(std::string_view event, Fields fields = {}) const { log(LogLevel::warn, event, fields); }
+  void error(std::string_view event, Fields fields = {}) const { log(LogLevel::error, event, fields); }
   // Whatever the logger's level is.
   void always(std::string_view event, Fields fields) const;
   // For anything an outsider can trigger. Returns whether the line passed.
-  bool log_limited(LogLimiter& limiter, Level level, std::string_view event, Fields fields = {}) const;
+  bool log_limited(LogLimiter& limiter, LogLevel level, std::string_view event, Fields fields = {}) const;
 
  private:
-  void emit(Level level, std::string_view event, Fields fields, std::uint64_t suppressed) const;
+  void emit(LogLevel level, std::string_view event, Fields fields, std::uint64_t suppressed) const;
 
   Logger* logger_ = nullptr;
   char name_[16] = {};
@@ -117,8 +117,8 @@ class Logger {
   // Housekeeping: writes what the ring holds; returns the lines written. Bounded by the ring's size.
   std::size_t drain();
   void set_synchronous(bool synchronous);
-  void set_level(Level level) { level_.store(level, std::memory_order_relaxed); }
-  [[nodiscard]] Level level() const { return level_.load(std::memory_order_relaxed); }
+  void set_level(LogLevel level) { level_.store(level, std::memory_order_relaxed); }
+  [[nodiscard]] LogLevel level() const { return level_.load(std::memory_order_relaxed); }
   // Lines dropped since start because the ring was full.
   [[nodiscard]] std::uint64_t dropped() const { return dropped_.load(std::memory_order_relaxed); }
 
@@ -130,7 +130,7 @@ class Logger {
   [[nodiscard]] Slot* claim();
   void write_dropped_note();
 
-  std::atomic<Level> level_;
+  std::atomic<LogLevel> level_;
   const LogFormat format_;
   const int fd_;
   Nanos (*const wall_nanos_)();

@@ -50,7 +50,7 @@ class HttpClient {
  public:
   // Gets the status, the content type and the body, or one of Errc::timeout, too_large, invalid_argument and
   // closed. The callback may destroy the client.
-  using Done = std::function<void(Result<HttpAnswer>)>;
+  using Done = std::function<void(Result<HttpResponse>)>;
 
   explicit HttpClient(boost::asio::io_context& context);
   // Resets the connection unless close() has ended it. A pending callback is not called.

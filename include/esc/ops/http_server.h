@@ -36,7 +36,7 @@ struct HttpField {
   std::string value;
 };
 
-struct HttpAnswer {
+struct HttpResponse {
   unsigned status = 200;
   std::string content_type;  // empty: none
   std::string body;
@@ -47,7 +47,7 @@ struct HttpAnswer {
 struct HttpPage {
   std::string path;     // "/metrics"; queries are ignored
   std::string meaning;  // one sentence, for who asks for a page that is not there
-  std::function<HttpAnswer()> make;
+  std::function<HttpResponse()> make;
 };
 
 struct HttpLimits {

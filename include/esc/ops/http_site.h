@@ -43,18 +43,18 @@ class HttpExchange {
   [[nodiscard]] virtual const HttpRequest& request() const = 0;
 
   // Either this, once...
-  virtual void answer(HttpAnswer answer) = 0;
+  virtual void respond(HttpResponse answer) = 0;
 
   // ...or one of which has to be known whether the client has it all. `written`: it is on its way. The
   // connection ends with it.
-  virtual void deliver(HttpAnswer answer, Sent written) = 0;
+  virtual void deliver(HttpResponse answer, Sent written) = 0;
   // After that. True: the client has ended the connection as one does who has read everything.
   virtual void confirm(Sent taken) = 0;
   // Until then: everything is on the client's machine, at least.
   [[nodiscard]] virtual bool arrived() = 0;
 
   // ...or an answer without an end: its head, then parts, one at a time. It ends with the exchange.
-  virtual void begin(HttpAnswer head, Sent begun) = 0;
+  virtual void begin(HttpResponse head, Sent begun) = 0;
   // ...or a WebSocket, of text messages. `opened` may come with false.
   virtual void open_socket(Sent opened) = 0;
 
@@ -78,7 +78,7 @@ class HttpSite {
   [[nodiscard]] virtual bool guards(std::string_view /*path*/) { return false; }
   // Before the body is read: an answer when it shall not be. 404 without a body is answered with the list of
   // the pages.
-  [[nodiscard]] virtual std::optional<HttpAnswer> refuse(const HttpRequest& head) = 0;
+  [[nodiscard]] virtual std::optional<HttpResponse> reject(const HttpRequest& head) = 0;
   // Of a body whose length is not known: the site takes it part by part, however long it is. Else it gets
   // requests with their whole bodies.
   [[nodiscard]] virtual bool streams(const HttpRequest& head) = 0;

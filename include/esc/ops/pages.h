@@ -38,7 +38,7 @@ struct NodeInfo {
 //   /metrics  200, Prometheus' text format 0.0.4: the registry, the process, the node
 //   /livez    200 while the process answers at all; restart it when it does not
 //   /readyz   200 when ready, else 503; route clients elsewhere meanwhile. What a ready node lacks is in
-//             `trouble`
+//             `failure`
 [[nodiscard]] std::vector<HttpPage> node_pages(obs::Registry& registry, const NodeInfo& info,
                                                std::function<NodeState()> state);
 

@@ -62,7 +62,7 @@ class Acceptor final : public io::AcceptHandler {
   class Pending;
   friend class Pending;
 
-  void refuse(std::string_view cause, std::string_view fix);
+  void reject(std::string_view cause, std::string_view fix);
 
   io::Env env_;
   obs::LogSource log_;

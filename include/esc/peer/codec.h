@@ -51,7 +51,7 @@ struct Service {
 struct Route {
   NodeId from{};
   NodeId to{};
-  GroupId group{};
+  RaftGroupId group{};
   bool operator==(const Route&) const = default;
 };
 

@@ -32,7 +32,7 @@ using Nonce = std::array<std::byte, kNonceBytes>;
 using Proof = std::array<std::byte, kProofBytes>;
 
 // Why a link is refused. Values are the protocol.
-enum class Refusal : std::uint16_t {
+enum class Rejection : std::uint16_t {
   none = 0,
   version = 1,       // no common protocol version
   cluster = 2,       // the nodes belong to different clusters
@@ -48,8 +48,8 @@ enum class Refusal : std::uint16_t {
   twin = 11,         // another node with the dialler's id has a link; said as `direction`
 };
 // For the log: what is wrong, and what to do about it. Literals.
-[[nodiscard]] std::string_view cause(Refusal refusal);
-[[nodiscard]] std::string_view fix(Refusal refusal);
+[[nodiscard]] std::string_view cause(Rejection rejection);
+[[nodiscard]] std::string_view fix(Rejection rejection);
 
 // What a node tells of itself.
 struct About {
@@ -66,7 +66,7 @@ struct Hello {
   std::uint16_t version_max = 0;
   NodeId from{};
   NodeId to{};
-  GroupId group{};
+  RaftGroupId group{};
   std::uint64_t cluster_id = 0;
   std::uint64_t incarnation = 0;  // of the dialler's data of this group
   Nonce nonce{};
@@ -74,7 +74,7 @@ struct Hello {
 };
 
 struct Challenge {
-  Refusal refusal = Refusal::none;
+  Rejection rejection = Rejection::none;
   std::uint16_t version = 0;      // chosen; 0 with a refusal
   std::uint16_t version_min = 0;  // what the acceptor speaks
   std::uint16_t version_max = 0;
@@ -87,7 +87,7 @@ struct Challenge {
 };
 
 struct Confirm {
-  Refusal refusal = Refusal::none;
+  Rejection rejection = Rejection::none;
   Proof proof{};
   About about{};
   bool operator==(const Confirm&) const = default;

@@ -38,8 +38,8 @@
 #include "esc/io/env.h"
 #include "esc/obs/log.h"
 #include "esc/peer/codec.h"
+#include "esc/peer/datagram_setup.h"
 #include "esc/peer/handshake.h"
-#include "esc/peer/lane_setup.h"
 
 namespace esc::peer {
 
@@ -52,7 +52,7 @@ struct LinkOptions {
   std::uint64_t cluster_id = 0;
   std::string cluster_name;  // for messages
   NodeId self{};
-  GroupId group{};
+  RaftGroupId group{};
   std::uint64_t incarnation = 0;  // of this node's data of the group; peers learn it in the handshake
   std::uint16_t groups = 0;       // that the cluster began with, as far as is known: peers must agree. 0: any
   std::function<bool()> settled;  // this node is a member, `groups` is the cluster's number
@@ -70,7 +70,7 @@ struct LinkOptions {
   Nanos connect_timeout = kSecond;
   Nanos handshake_timeout = 2 * kSecond;
   std::uint32_t silence_timeout_ms = 2'000;  // the other machine acknowledges nothing: the link is down
-  LaneSetup lane;
+  DatagramSetup datagram_path;
 };
 
 struct PeerAddress {
@@ -182,13 +182,13 @@ class Links {
   void dial(Peer& peer, Nanos now);
   [[nodiscard]] static bool wants_dial(const Peer& peer);
   [[nodiscard]] static bool connected(const Peer& peer);
-  void dial_later(Peer& peer, bool refused);
+  void dial_later(Peer& peer, bool rejected);
   // Nobody is there, or another node.
   static void look_elsewhere(Peer& peer);
-  [[nodiscard]] Refusal judge(const Hello& hello) const;
+  [[nodiscard]] Rejection evaluate(const Hello& hello) const;
   [[nodiscard]] Nanos proof_of_life() const;
   [[nodiscard]] bool lives_elsewhere(Peer& peer);
-  void tell_refusal(Peer* peer, const Hello& hello, Refusal refusal);
+  void report_rejection(Peer* peer, const Hello& hello, Rejection rejection);
   void authenticated(Channel& channel);
   void try_promote(Peer& peer);
   // For who speaks this version at most.
@@ -197,7 +197,7 @@ class Links {
   void channel_closed(Channel& channel, Errc reason);
   void link_down(Peer& peer, Errc reason);
   void close_channels(Peer& peer, Errc reason);
-  void log_refusal(Peer* peer, NodeId node, Refusal refusal, bool by_peer, const std::string& detail);
+  void log_rejection(Peer* peer, NodeId node, Rejection rejection, bool by_peer, const std::string& detail);
   void log_failed_handshake(Peer* peer, NodeId node, std::string_view what);
   void log_unreachable(Peer& peer, Errc reason);
   [[nodiscard]] Nonce fresh_nonce();
@@ -214,8 +214,8 @@ class Links {
   std::vector<std::unique_ptr<Peer>> peers_;
   std::vector<std::unique_ptr<Channel>> channels_;  // reused; addresses are stable
   std::unique_ptr<Discard> discard_;
-  std::vector<struct iovec> pieces_;  // of the send being prepared
-  obs::LogLimiter stranger_limiter_;  // about nodes that are no peers
+  std::vector<struct iovec> pieces_;      // of the send being prepared
+  obs::LogLimiter unknown_peer_limiter_;  // about nodes that are no peers
   std::uint64_t nonces_made_ = 0;
   std::vector<NodeId> removed_;
   bool shut_down_ = false;

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <span>
 
+#include "esc/base/bug_injection.h"
 #include "esc/base/ids.h"
-#include "esc/base/planted.h"
 #include "esc/base/units.h"
 #include "esc/raft/configuration.h"
 #include "esc/raft/effects.h"
@@ -35,7 +35,7 @@ struct Limits {
 };
 
 // Faults planted on purpose, so that tests can show that the checkers find them. Never set in service.
-enum class Plant : std::uint8_t {
+enum class InjectedBug : std::uint8_t {
   none,
   vote_before_durable,     // replies with a vote that is not on disk yet
   ack_before_durable,      // reports and counts received entries as durable
@@ -54,7 +54,7 @@ struct Config {
   std::uint64_t seed = 1;  // of the election timeouts; give every node and group its own
   Timeouts timeouts{};
   Limits limits{};
-  Planted<Plant> plant;
+  BugInjection<InjectedBug> injected_bug;
 };
 
 // A run of entries of one term in the log, from `start` to the next run's start or the log's end.

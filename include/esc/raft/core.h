@@ -223,14 +223,14 @@ class Core {
   Nanos election_deadline_ = 0;
   Nanos leader_contact_ = 0;  // when the leader was last heard from; see hears_leader()
   bool leader_contact_valid_ = false;
-  bool pause_forgiven_ = false;              // one grace per election timeout
-  Index verified_;                           // the log equals the current leader's up to here
-  Index leader_commit_;                      // what the current leader has said last; 0: nothing yet
-  NodeId vote_reply_pending_;                // granted; the reply waits for the disk
-  bool append_reply_pending_ = false;        // ditto for received entries
-  Index snapshot_fetch_;                     // a fetch of at least this index is under way; 0: none
-  FixedVector<NodeId, kVotersMax> granted_;  // votes for us, without our own
-  FixedVector<NodeId, kVotersMax> refused_;  // who denied the present pre-vote
+  bool pause_forgiven_ = false;               // one grace per election timeout
+  Index verified_;                            // the log equals the current leader's up to here
+  Index leader_commit_;                       // what the current leader has said last; 0: nothing yet
+  NodeId vote_reply_pending_;                 // granted; the reply waits for the disk
+  bool append_reply_pending_ = false;         // ditto for received entries
+  Index snapshot_fetch_;                      // a fetch of at least this index is under way; 0: none
+  FixedVector<NodeId, kVotersMax> granted_;   // votes for us, without our own
+  FixedVector<NodeId, kVotersMax> rejected_;  // who denied the present pre-vote
   bool electable_ = true;
   std::uint32_t pre_vote_rounds_ = 0;  // attempts since a leader was heard
   bool campaign_is_transfer_ = false;
@@ -241,7 +241,7 @@ class Core {
   FixedVector<Progress, kPeersMax> peers_;
   bool unsent_ = false;  // Effects had no room for more messages
   Nanos heartbeat_deadline_ = 0;
-  Nanos news_deadline_ = kNever;  // when peers are told of the last commit, unless entries do it
+  Nanos update_deadline_ = kNever;  // when peers are told of the last commit, unless entries do it
   Nanos quorum_check_after_ = 0;
   Nanos write_progress_ = 0;  // when our own disk last made progress or had nothing to do
   NodeId transfer_to_;

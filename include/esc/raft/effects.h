@@ -22,7 +22,7 @@ namespace esc::raft {
 inline constexpr std::size_t kMessagesMax = 64;   // capacity of one Effects
 inline constexpr std::size_t kLogWritesMax = 32;  //
 inline constexpr std::size_t kReadsMax = 64;      // pending ReadIndex requests at the core
-inline constexpr std::size_t kReadAnswersMax = 2 * kReadsMax;
+inline constexpr std::size_t kReadResponsesMax = 2 * kReadsMax;
 
 // What must survive a crash besides the log (Raft figure 2). Vote 0: none in this term.
 struct HardState {
@@ -59,7 +59,7 @@ struct LogWrite {
   Term term{};
 };
 
-struct ReadAnswer {
+struct ReadResult {
   std::uint64_t request = 0;
   Errc code = Errc::ok;  // not_leader: leadership was lost before the read was confirmed
   Index index{};         // serve the read once this index is applied
@@ -105,7 +105,7 @@ struct Effects {
   // The commit index advanced to this. It may be above the local durable index (a majority of
   // others has it): answer clients and apply, but never checkpoint past Core::durable_index().
   std::optional<Index> commit{};
-  FixedVector<ReadAnswer, kReadAnswersMax> reads;
+  FixedVector<ReadResult, kReadResponsesMax> reads;
   std::optional<LeadershipChange> leadership{};
   std::optional<TransferResult> transfer{};
   std::optional<SnapshotRequest> snapshot_request{};

@@ -16,7 +16,7 @@ struct Appended {
   bool duplicate = false;
   std::uint32_t dropped = 0;  // records whose event ids were seen before
   WallMs append_time = -1;    // what the records were stamped with, where the topic says so
-  Index share{0};             // of a transaction: see Participant::standing
+  Index branch{0};            // of a transaction: see Participant::standing
 };
 
 // An idempotent producer, as a partition remembers it.

@@ -26,7 +26,7 @@ struct CatalogChange {
   std::vector<PartitionAssignment> removed_partitions;
   bool nodes = false;
   bool node_settings = false;
-  bool leader_orders = false;
+  bool leader_preferences = false;
   bool users = false;
   std::set<std::string, std::less<>> principals{};  // whose rules, or user, are others
   bool quotas = false;
@@ -51,42 +51,44 @@ class Catalog {
   [[nodiscard]] const std::map<SettingsOwner, Settings>& settings() const { return settings_; }
   [[nodiscard]] const Settings& settings_of(const SettingsOwner& owner) const;
   // Ascending by group; only of those for which somebody has chosen.
-  [[nodiscard]] const std::vector<LeaderOrder>& leader_orders() const { return leader_orders_; }
-  [[nodiscard]] const GroupCount& groups() const { return groups_; }
+  [[nodiscard]] const std::vector<LeaderPreference>& leader_preferences() const {
+    return leader_preferences_;
+  }
+  [[nodiscard]] const RaftGroupCount& groups() const { return groups_; }
   [[nodiscard]] const std::map<std::string, User, std::less<>>& users() const { return users_; }
   // Null: there is none.
   [[nodiscard]] const User* find_user(std::string_view name) const;
   [[nodiscard]] const Logouts& logouts_of(std::string_view user) const;
   [[nodiscard]] const std::map<std::string, Logouts, std::less<>>& logouts() const { return logouts_; }
   // What users may do; by principal, so that what counts for one of them is soon found.
-  using Rules = std::map<std::string, std::set<auth::Rule>, std::less<>>;
-  [[nodiscard]] const Rules& rules() const { return rules_; }
-  [[nodiscard]] const std::set<auth::Rule>& rules_of(std::string_view principal) const;
-  [[nodiscard]] std::size_t rule_count() const { return rule_count_; }
+  using Acls = std::map<std::string, std::set<auth::Acl>, std::less<>>;
+  [[nodiscard]] const Acls& rules() const { return rules_; }
+  [[nodiscard]] const std::set<auth::Acl>& rules_of(std::string_view principal) const;
+  [[nodiscard]] std::size_t acl_count() const { return acl_count_; }
   // How much clients may take from each node.
   using Quotas = std::map<QuotaEntity, QuotaValues>;
   [[nodiscard]] const Quotas& quotas() const { return quotas_; }
   // No partition is in a group from this one on.
-  [[nodiscard]] GroupId groups_used() const { return groups_used_; }
+  [[nodiscard]] RaftGroupId groups_used() const { return groups_used_; }
   [[nodiscard]] Index applied() const { return applied_; }
   [[nodiscard]] PartitionId next_partition_id() const { return next_partition_id_; }
   [[nodiscard]] std::size_t partition_count() const { return partition_count_; }
 
  private:
-  CatalogChange carry_out(CreateTopic command);
-  CatalogChange carry_out(const DeleteTopic& command);
-  CatalogChange carry_out(const AddPartitions& command);
-  CatalogChange carry_out(SetOverrides command);
-  CatalogChange carry_out(SetNodes command);
-  CatalogChange carry_out(SetLeaderOrder command);
-  CatalogChange carry_out(SetSettings command);
-  CatalogChange carry_out(const SetGroupCount& command);
-  CatalogChange carry_out(SetUser command);
-  CatalogChange carry_out(const DeleteUser& command);
-  CatalogChange carry_out(ChangeRules command);
-  CatalogChange carry_out(SetQuota command);
-  CatalogChange carry_out(SetUserOfLevel4 command);
-  CatalogChange carry_out(SetLogouts command);
+  CatalogChange apply_change(CreateTopic command);
+  CatalogChange apply_change(const DeleteTopic& command);
+  CatalogChange apply_change(const AddPartitions& command);
+  CatalogChange apply_change(SetOverrides command);
+  CatalogChange apply_change(SetNodes command);
+  CatalogChange apply_change(SetLeaderPreference command);
+  CatalogChange apply_change(SetSettings command);
+  CatalogChange apply_change(const SetRaftGroupCount& command);
+  CatalogChange apply_change(SetUser command);
+  CatalogChange apply_change(const DeleteUser& command);
+  CatalogChange apply_change(ChangeAcls command);
+  CatalogChange apply_change(SetQuota command);
+  CatalogChange apply_change(SetUserOfLevel4 command);
+  CatalogChange apply_change(SetLogouts command);
   // Null: it has been deleted.
   [[nodiscard]] Topic* known(const TopicId& id);
   void add(Topic topic);
@@ -96,14 +98,14 @@ class Catalog {
   std::map<TopicId, std::string> names_;
   NodeList nodes_;
   std::map<SettingsOwner, Settings> settings_;
-  std::vector<LeaderOrder> leader_orders_;
-  GroupCount groups_;
+  std::vector<LeaderPreference> leader_preferences_;
+  RaftGroupCount groups_;
   std::map<std::string, User, std::less<>> users_;
   std::map<std::string, Logouts, std::less<>> logouts_;
-  Rules rules_;
-  std::size_t rule_count_ = 0;
+  Acls rules_;
+  std::size_t acl_count_ = 0;
   Quotas quotas_;
-  GroupId groups_used_;
+  RaftGroupId groups_used_;
   Index applied_;
   PartitionId next_partition_id_{1};
   std::size_t partition_count_ = 0;

@@ -11,8 +11,8 @@
 #include <variant>
 #include <vector>
 
+#include "esc/auth/acl.h"
 #include "esc/auth/credential.h"
-#include "esc/auth/rule.h"
 #include "esc/base/ids.h"
 #include "esc/replica/node_record.h"
 #include "esc/replica/partition.h"
@@ -21,7 +21,7 @@ namespace esc::replica {
 
 struct PartitionAssignment {
   PartitionId id;
-  GroupId group;
+  RaftGroupId group;
   static void describe(auto& fields, auto& self) { fields(self.id, self.group); }
 };
 
@@ -49,19 +49,19 @@ struct SettingsOwner {
 };
 
 // The nodes of a group, in the order in which they shall lead it, as somebody has chosen.
-struct LeaderOrder {
-  GroupId group;
+struct LeaderPreference {
+  RaftGroupId group;
   std::vector<NodeId> nodes;
-  bool operator==(const LeaderOrder&) const = default;
+  bool operator==(const LeaderPreference&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.group, self.nodes); }
 };
 
 // How many Raft groups the cluster has. Those that came after its foundation have no consumer groups: a
 // consumer group stays where it is, for ever.
-struct GroupCount {
+struct RaftGroupCount {
   std::uint32_t groups = 0;  // 0: nobody has changed the number, and every node knows it from its own files
   std::uint32_t later = 0;   // of these
-  bool operator==(const GroupCount&) const = default;
+  bool operator==(const RaftGroupCount&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.groups, self.later); }
 };
 
@@ -150,8 +150,8 @@ struct SetNodes {
 };
 
 // Of one group from now on. Since level 2.
-struct SetLeaderOrder {
-  LeaderOrder order;
+struct SetLeaderPreference {
+  LeaderPreference order;
   static void describe(auto& fields, auto& self) { fields(self.order); }
 };
 
@@ -163,8 +163,8 @@ struct SetSettings {
 };
 
 // Since level 2.
-struct SetGroupCount {
-  GroupCount count;
+struct SetRaftGroupCount {
+  RaftGroupCount count;
   static void describe(auto& fields, auto& self) { fields(self.count); }
 };
 
@@ -181,9 +181,9 @@ struct DeleteUser {
 };
 
 // Many at once, so that nobody sees some changed and others not. Since level 3.
-struct ChangeRules {
-  std::vector<auth::Rule> removed;  // first
-  std::vector<auth::Rule> added;
+struct ChangeAcls {
+  std::vector<auth::Acl> removed;  // first
+  std::vector<auth::Acl> added;
   static void describe(auto& fields, auto& self) { fields(self.removed, self.added); }
 };
 
@@ -209,9 +209,9 @@ struct SetLogouts {
 };
 
 // The first byte of a command is its place here, from 1 on: new ones come last.
-using CatalogCommand =
-    std::variant<CreateTopic, DeleteTopic, AddPartitions, SetOverrides, SetNodes, SetLeaderOrder, SetSettings,
-                 SetGroupCount, SetUser, DeleteUser, ChangeRules, SetQuota, SetUserOfLevel4, SetLogouts>;
+using CatalogCommand = std::variant<CreateTopic, DeleteTopic, AddPartitions, SetOverrides, SetNodes,
+                                    SetLeaderPreference, SetSettings, SetRaftGroupCount, SetUser, DeleteUser,
+                                    ChangeAcls, SetQuota, SetUserOfLevel4, SetLogouts>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Nothing: a command of a later release.

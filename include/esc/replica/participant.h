@@ -26,7 +26,8 @@ class Participant {
   [[nodiscard]] virtual std::expected<Index, Errc> enter(const txn::Writer& writer) = 0;
   // What the coordinator says of that share, once it is committed. none: it belongs to the transaction.
   // Nothing: no word yet.
-  [[nodiscard]] virtual std::optional<wire::ErrorCode> standing(std::int64_t producer, Index share) const = 0;
+  [[nodiscard]] virtual std::optional<wire::ErrorCode> standing(std::int64_t producer,
+                                                                Index branch) const = 0;
 
   // From a coordinator. What cannot be done now is dropped: it comes again.
   virtual void receive(const txn::Message& message) = 0;

@@ -108,7 +108,7 @@ struct PartitionMemory {
 };
 
 // The newest batches of a partition, in the group's ring: the ends of their chain, see Tails.
-struct PartitionTail {
+struct PartitionTailCache {
   std::uint64_t oldest = kNoEntry;
   std::uint64_t newest = kNoEntry;
   [[nodiscard]] bool empty() const { return oldest == kNoEntry; }
@@ -176,8 +176,8 @@ class Partition {
 
   [[nodiscard]] PartitionMemory& memory() { return memory_; }
   [[nodiscard]] const PartitionMemory& memory() const { return memory_; }
-  [[nodiscard]] PartitionTail& tail() { return tail_; }
-  [[nodiscard]] const PartitionTail& tail() const { return tail_; }
+  [[nodiscard]] PartitionTailCache& tail() { return tail_; }
+  [[nodiscard]] const PartitionTailCache& tail() const { return tail_; }
   [[nodiscard]] SegmentBacklog& backlog() { return backlog_; }
 
   void set_next_offset(Offset next) { next_offset_ = next; }
@@ -217,7 +217,7 @@ class Partition {
   bool deleted_ = false;
   PartitionMemory memory_;
   IntrusiveList<FetchWaiter> waiters_;
-  PartitionTail tail_;
+  PartitionTailCache tail_;
   SegmentBacklog backlog_{*this};
 };
 

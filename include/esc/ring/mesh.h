@@ -104,7 +104,7 @@ class Mesh {
 
   // Counters of the core's own calls; read them on its thread.
   [[nodiscard]] std::uint64_t wakes_sent(CoreId core) const { return own_[checked(core)].wakes; }
-  [[nodiscard]] std::uint64_t sends_refused(CoreId core) const { return own_[checked(core)].full; }
+  [[nodiscard]] std::uint64_t sends_rejected(CoreId core) const { return own_[checked(core)].full; }
 
  private:
   // State that only one core touches.

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "esc/async_client/event_view.h"
+#include "esc/async_client/record_view.h"
 #include "esc/base/units.h"
 #include "esc/json/json_path.h"
 
@@ -23,7 +23,7 @@ class Condition {
   // The error says what cannot be read, and where. `now` is for times like 2h, which are ago.
   [[nodiscard]] static std::expected<Condition, std::string> parse(std::string_view text, WallMs now);
 
-  [[nodiscard]] bool holds(const async_client::EventView& event) const {
+  [[nodiscard]] bool holds(const async_client::RecordView& event) const {
     return holds(parts_.size() - 1, event);
   }
 
@@ -55,10 +55,10 @@ class Condition {
   };
 
   [[nodiscard]] static Literal literal_of(std::string_view word, bool quoted);
-  [[nodiscard]] bool holds(std::size_t part, const async_client::EventView& event) const;
-  [[nodiscard]] static bool compare(const Part& part, const async_client::EventView& event);
+  [[nodiscard]] bool holds(std::size_t part, const async_client::RecordView& event) const;
+  [[nodiscard]] static bool compare(const Part& part, const async_client::RecordView& event);
   [[nodiscard]] static bool compare_value(const Part& part, std::string_view value);
-  [[nodiscard]] static bool compare_json(const Part& part, const async_client::EventView::Bytes& json);
+  [[nodiscard]] static bool compare_json(const Part& part, const async_client::RecordView::Bytes& json);
 
   std::vector<Part> parts_;  // the last one is the whole
 };

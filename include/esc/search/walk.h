@@ -17,13 +17,13 @@
 #include <vector>
 
 #include "esc/async/alarm.h"
-#include "esc/async/underway.h"
+#include "esc/async/pending_result.h"
 #include "esc/async_client/kafka.h"
 #include "esc/async_client/read.h"
 #include "esc/base/units.h"
-#include "esc/search/courtesy.h"
-#include "esc/search/events.h"
 #include "esc/search/names.h"
+#include "esc/search/records.h"
+#include "esc/search/scan_throttle.h"
 #include "esc/wire/api/fetch.h"
 #include "esc/wire/compression.h"
 
@@ -31,10 +31,10 @@ namespace esc::search {
 
 struct WalkOptions {
   bool newest_first = true;
-  std::size_t wanted = 50;             // events: the walk gives no more
-  EventLook look{};                    // how they are shown
-  Courtesy::Reader* reader = nullptr;  // outlives the walk; null: it is a short one
-  std::size_t held_max = 32 * kMiB;    // bytes of events in memory; searches share them
+  std::size_t wanted = 50;                 // events: the walk gives no more
+  RecordDisplay look{};                    // how they are shown
+  ScanThrottle::Reader* reader = nullptr;  // outlives the walk; null: it is a short one
+  std::size_t held_max = 32 * kMiB;        // bytes of events in memory; searches share them
 };
 
 class Walk {
@@ -43,7 +43,7 @@ class Walk {
 
   // Over events at `from` or behind it, and before `to`. The filter outlives the walk.
   Walk(Kafka& kafka, const std::string& topic, const async_client::Offsets& from,
-       const async_client::Offsets& to, const EventFilter& filter, WalkOptions options);
+       const async_client::Offsets& to, const RecordFilter& filter, WalkOptions options);
   Walk(const Walk&) = delete;
   Walk& operator=(const Walk&) = delete;
 
@@ -70,7 +70,7 @@ class Walk {
 
  private:
   // A partition. What is left of it lies from `first` on and before `last`.
-  struct Lane {
+  struct Cursor {
     std::int32_t partition = 0;
     std::int64_t first = 0;
     std::int64_t last = 0;
@@ -106,17 +106,17 @@ class Walk {
   using Fetched = Outcome<Read>;
 
   [[nodiscard]] bool comes_first(std::int64_t time, std::int64_t other) const;
-  [[nodiscard]] Lane* lane_of_next();
+  [[nodiscard]] Cursor* cursor_of_next();
   // Which have to be read before the next event is certain; those that come first are first.
-  [[nodiscard]] std::vector<Lane*> unsure(const Lane* next);
-  [[nodiscard]] Task<Outcome<void>> read_some(std::vector<Lane*> lanes);
-  Task<void> read_part(Lane& lane);
-  [[nodiscard]] Task<Outcome<void>> read_between(Lane& lane, Part part);
+  [[nodiscard]] std::vector<Cursor*> unsure(const Cursor* next);
+  [[nodiscard]] Task<Outcome<void>> read_some(std::vector<Cursor*> cursors);
+  Task<void> read_part(Cursor& cursor);
+  [[nodiscard]] Task<Outcome<void>> read_between(Cursor& cursor, Part part);
   // The part that is next to this offset.
-  [[nodiscard]] Part part_at(const Lane& lane, std::int64_t edge) const;
-  static void size_next_part(Lane& lane, std::int64_t events);
-  [[nodiscard]] Task<Fetched> next_reply(const Lane& lane, Part part);
-  void read_ahead(const Lane& lane, Part part);
+  [[nodiscard]] Part part_at(const Cursor& cursor, std::int64_t edge) const;
+  static void size_next_part(Cursor& cursor, std::int64_t events);
+  [[nodiscard]] Task<Fetched> next_reply(const Cursor& cursor, Part part);
+  void read_ahead(const Cursor& cursor, Part part);
   // Fetches with read_committed, and with read_uncommitted the records which that withholds or skips.
   [[nodiscard]] Task<Fetched> fetch(std::int32_t partition, std::int64_t offset, std::int32_t bytes_max);
   // From whoever leads the partition, which is waited for.
@@ -124,22 +124,22 @@ class Walk {
                                        std::int64_t offset, std::int32_t bytes_max);
   [[nodiscard]] Task<Outcome<void>> find_leaders();
   // Counts what has come, and returns where to read on.
-  std::int64_t measure(Lane& lane, ByteView batches, Part part);
+  std::int64_t measure(Cursor& cursor, ByteView batches, Part part);
   // Returns where to go on; the end of the part: all of it was looked at.
-  std::int64_t look_at(Lane& lane, const Read& read, Part part);
+  std::int64_t look_at(Cursor& cursor, const Read& read, Part part);
   // To others who want the server's thread, and for a while to producers, after work since then.
-  Task<void> give_way(const Lane& lane, Clock::time_point began);
-  void keep(Lane& lane, const async_client::EventView& event);
+  Task<void> give_way(const Cursor& cursor, Clock::time_point began);
+  void keep(Cursor& cursor, const async_client::RecordView& event);
   // As much as the walk gives in all, or as there is room for.
-  [[nodiscard]] bool has_enough(const Lane& lane) const {
-    return lane.found.size() >= options_.wanted || lane.held >= held_max_;
+  [[nodiscard]] bool has_enough(const Cursor& cursor) const {
+    return cursor.found.size() >= options_.wanted || cursor.held >= held_max_;
   }
 
   Kafka& kafka_;
   const std::string topic_;
-  const EventFilter& filter_;
+  const RecordFilter& filter_;
   const WalkOptions options_;
-  std::vector<Lane> lanes_;
+  std::vector<Cursor> cursors_;
   std::size_t held_max_ = 0;  // bytes of each lane, but one event in any case
   std::int64_t way_ = 0;      // offsets in all
   std::int64_t searched_ = 0;
@@ -147,14 +147,14 @@ class Walk {
   std::map<std::int32_t, std::string> leaders_;  // addresses by partition
   std::map<std::int32_t, Part> skipped_;  // by partition: the last range that a read_committed fetch skipped
   wire::PlainRecords plain_;
-  async_client::EventView event_;  // that is looked at
+  async_client::RecordView event_;  // that is looked at
 
-  const Lane* ahead_of_ = nullptr;  // the lane that is read ahead
+  const Cursor* ahead_of_ = nullptr;  // the lane that is read ahead
   std::int64_t ahead_from_ = 0;
-  async::Underway<Fetched> ahead_;  // ends before what it uses
+  async::PendingResult<Fetched> ahead_;  // ends before what it uses
 
   std::size_t reading_ = 0;  // lanes
-  std::optional<Trouble> trouble_;
+  std::optional<ApiError> failure_;
   async::Alarm read_;
   Tasks readers_;  // end first
 };

@@ -20,7 +20,7 @@
 #include "esc/broker/broker.h"
 #include "esc/io/loop.h"
 #include "esc/obs/metrics.h"
-#include "esc/replica/group.h"
+#include "esc/replica/raft_group.h"
 #include "esc/ring/mesh.h"
 #include "esc/store/resources.h"
 #include "esc/tls/tls_net.h"
@@ -28,8 +28,8 @@
 
 namespace esc::shard {
 
-struct PeerVisit;
-class PeerDoor;
+struct PeerHandoff;
+class PeerListener;
 class SideThread;
 
 enum class MessageKind : std::uint8_t { run, reply, adopt, peer };
@@ -39,7 +39,7 @@ struct Message {
   io::AcceptedSocket socket{};  // adopt
   union {
     broker::Call* call = nullptr;  // run, reply
-    PeerVisit* visit;              // peer: owned by the message
+    PeerHandoff* visit;            // peer: owned by the message
   };
 };
 using Mesh = ring::Mesh<Message>;
@@ -50,13 +50,14 @@ struct NodeControl {
   std::atomic<bool> all_recovered{false};     // set by the main thread
   std::atomic<std::uint32_t> listen_port{0};  // set by shard 0 when the node serves
   std::atomic<bool> serves{false};            // set by shard 0: clients find leaders with this node's help
-  std::atomic<bool> rights_hold{false};       // set by shard 0: kafka.rights is on; first as of the last run
-  std::atomic<bool> stop{false};              // set by the main thread
+  std::atomic<bool> authorization_enforced{
+      false};                     // set by shard 0: kafka.rights is on; first as of the last run
+  std::atomic<bool> stop{false};  // set by the main thread
   std::atomic<std::uint32_t> shards_drained{0};
   std::atomic<std::uint32_t> shards_stopped{0};
   std::atomic<bool> failed{false};
   // With `failed`: damaged data are marked, and a new start of the process puts them aside.
-  std::atomic<bool> starts_anew{false};
+  std::atomic<bool> restarts{false};
   // The next start is to open so many groups, like the cluster, the last of them come after its foundation.
   // 0: as many as this one.
   std::atomic<std::uint32_t> groups_wanted{0};
@@ -120,12 +121,12 @@ struct ShardOptions {
   tls::LinkPolicy peer_tls = tls::LinkPolicy::off;
   std::string data_directory;
   std::string wal_directory;
-  replica::GroupOptions group;  // template: directories, id and memory are filled per group
+  replica::RaftGroupOptions group;  // template: directories, id and memory are filled per group
   broker::BrokerOptions broker;
   std::uint64_t seed = 1;
 };
 
-class Shard final : private broker::Router, private replica::GroupOwner, private io::AcceptHandler {
+class Shard final : private broker::Router, private replica::RaftGroupOwner, private io::AcceptHandler {
  public:
   Shard(const ShardOptions& options, io::Loop& loop, io::Files& files, Mesh& mesh, obs::LogSource log,
         obs::Scope& metrics, NodeControl& control);
@@ -145,11 +146,11 @@ class Shard final : private broker::Router, private replica::GroupOwner, private
   [[nodiscard]] const ShardOptions& options() const { return options_; }
   [[nodiscard]] broker::Broker& broker() { return broker_; }
   [[nodiscard]] const tls::TlsTransport& peer_transport() const { return links_; }
-  [[nodiscard]] const peer::LaneMetrics& lane_metrics() const { return lane_metrics_; }
+  [[nodiscard]] const peer::DatagramMetrics& datagram_metrics() const { return datagram_metrics_; }
   [[nodiscard]] CoreId core() const { return options_.core; }
   // Any thread: as long as the core lives, it goes on growing, also without any work.
   [[nodiscard]] std::uint64_t turns() const { return turns_.load(std::memory_order_relaxed); }
-  [[nodiscard]] const std::vector<std::unique_ptr<replica::Group>>& groups() const { return groups_; }
+  [[nodiscard]] const std::vector<std::unique_ptr<replica::RaftGroup>>& groups() const { return groups_; }
 
  private:
   enum class Phase : std::uint8_t { recovered, leading, serving, handing_over, draining, closing, stopped };
@@ -157,15 +158,15 @@ class Shard final : private broker::Router, private replica::GroupOwner, private
   // broker::Router
   void send(broker::Call& call) override;
   void reply(broker::Call& call) override;
-  void send_aside(broker::SideCall& call) override;
+  void send_to_side_thread(broker::SideCall& call) override;
   [[nodiscard]] WallMs time() const override { return control_.time(loop_.wall_ms(), loop_.now()); }
   [[nodiscard]] std::uint32_t cores() const override { return mesh_.cores(); }
   [[nodiscard]] CoreId self() const override { return options_.core; }
 
-  // replica::GroupOwner
-  void on_failed(GroupId group, const std::string& what) override;
-  void on_damaged(GroupId group, const std::string& what) override;
-  void on_clocks(GroupId group, std::optional<WallMs> distance) override;
+  // replica::RaftGroupOwner
+  void on_failed(RaftGroupId group, const std::string& what) override;
+  void on_damaged(RaftGroupId group, const std::string& what) override;
+  void on_clocks(RaftGroupId group, std::optional<WallMs> distance) override;
   [[nodiscard]] bool on_other_group_count(std::uint16_t groups) override;
 
   // io::AcceptHandler, on core 0: connections are dealt out in turn
@@ -173,20 +174,20 @@ class Shard final : private broker::Router, private replica::GroupOwner, private
 
   void pin();
   [[nodiscard]] io::Env env_of_clients();
-  void run_aside(SideThread* thread, broker::SideCall& call);
+  void run_on_side_thread(SideThread* thread, broker::SideCall& call);
   void give_away(SideThread* thread, tls::Step& step);
   [[nodiscard]] Status open_groups();
   [[nodiscard]] bool follow_group_count();
   std::uint32_t turn(Nanos now);
   std::uint32_t let_groups_work(Nanos now);
   std::uint32_t advance_phase(Nanos now);
-  void tell_whether_serving(Nanos now);
+  void report_whether_serving(Nanos now);
   void watch_disk(Nanos now);
   void begin_serving();
   void open_own_socket();
   void look_for_users();
-  void open_peer_door();
-  void receive_peer(PeerVisit* visit);
+  void open_peer_listener();
+  void receive_peer(PeerHandoff* visit);
   void post(CoreId to, const Message& message);
   std::uint32_t flush_outbox();
   std::uint32_t take_side_calls();
@@ -204,12 +205,12 @@ class Shard final : private broker::Router, private replica::GroupOwner, private
   tls::TlsTransport links_;  // to other nodes, encrypted or not
   io::Env env_;
   std::unique_ptr<tls::TlsNet> tls_;  // where a listener has TLS
-  obs::Gauge& put_aside_;
-  peer::LaneMetrics lane_metrics_;
+  obs::Gauge& quarantined_;
+  peer::DatagramMetrics datagram_metrics_;
   broker::Broker broker_;
   std::unique_ptr<store::Resources> resources_;  // outlives the groups
-  std::vector<std::unique_ptr<replica::Group>> groups_;
-  std::unique_ptr<PeerDoor> peer_door_;  // core 0 of a cluster's node
+  std::vector<std::unique_ptr<replica::RaftGroup>> groups_;
+  std::unique_ptr<PeerListener> peer_listener_;  // core 0 of a cluster's node
   ByteSpan arena_;
   struct Pending {
     CoreId to;
@@ -221,7 +222,7 @@ class Shard final : private broker::Router, private replica::GroupOwner, private
   Phase phase_ = Phase::recovered;
   bool asleep_ = false;  // the mesh was told so before the last poll
   Nanos last_work_ = 0;
-  Nanos last_turn_ = 0;
+  Nanos last_iteration_ = 0;
   Nanos drain_deadline_ = 0;
   Nanos next_disk_watch_ = 0;
   Nanos disk_hangs_since_ = 0;  // 0: it answers

@@ -40,8 +40,8 @@ class DatagramPaths {
 
   // Streams go on.
   void cut(HostNumber from, HostNumber to) { cut_.insert({from, to}); }
-  void mend(HostNumber from, HostNumber to) { cut_.erase({from, to}); }
-  void mend_all() { cut_.clear(); }
+  void heal(HostNumber from, HostNumber to) { cut_.erase({from, to}); }
+  void heal_all() { cut_.clear(); }
 
  private:
   friend class SimPort;

@@ -54,11 +54,11 @@ class FileSystem {
   // --- what goes wrong ---
   void inject(Fault fault) { faults_.push_back(std::move(fault)); }
   void clear_faults() { faults_.clear(); }
-  // Every operation after the next `operations` fails with EIO, until mend(): the moment of a crash in code
+  // Every operation after the next `operations` fails with EIO, until heal(): the moment of a crash in code
   // that cannot be left from outside.
   void break_after(std::uint64_t operations) { fuse_ = operations; }
   [[nodiscard]] bool broken() const { return fuse_ == 0; }
-  void mend() { fuse_ = UINT64_MAX; }
+  void heal() { fuse_ = UINT64_MAX; }
   // Operations begun so far.
   [[nodiscard]] std::uint64_t operations() const { return operations_; }
   // ENOSPC once the files together would exceed this.
@@ -80,7 +80,7 @@ class FileSystem {
   [[nodiscard]] Copy copy() const;
   void put_back(const Copy& copy);
   // As file systems without O_DIRECT: opening direct_dsync fails with EINVAL.
-  void refuse_direct(bool refuse) { refuse_direct_ = refuse; }
+  void reject_direct(bool reject) { reject_direct_ = reject; }
 
   // --- operations, used by SimDisk and SimFiles; errno or 0 ---
   // Consumes a planned fault that matches.
@@ -160,7 +160,7 @@ class FileSystem {
   std::uint64_t capacity_ = UINT64_MAX;
   std::uint64_t fuse_ = UINT64_MAX;
   std::uint64_t operations_ = 0;
-  bool refuse_direct_ = false;
+  bool reject_direct_ = false;
   std::vector<Fault> faults_;
 };
 

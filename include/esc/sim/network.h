@@ -149,7 +149,7 @@ class Network {
   void watch_timeout(const EndPtr& end);
   void check_peer(const EndPtr& end);
   void fail(const EndPtr& end, Errc reason);
-  void answer_reset(const EndPtr& sender);
+  void respond_with_reset(const EndPtr& sender);
   void finish_send(const EndPtr& end);
 
   SimClock& clock_;

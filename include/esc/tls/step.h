@@ -15,6 +15,6 @@ class Step {
   ~Step() = default;
 };
 
-using GiveAway = std::function<void(Step&)>;
+using StepExecutor = std::function<void(Step&)>;
 
 }  // namespace esc::tls

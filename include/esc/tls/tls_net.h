@@ -35,7 +35,7 @@ struct ReportedCertificate {
 struct TlsNetOptions {
   std::vector<ListenerTls> listeners;  // by ListenerId; further listeners have no TLS
   std::vector<ReportedCertificate> reported{};
-  GiveAway give_away;
+  StepExecutor give_away;
   Nanos handshake_max = 30 * kSecond;
 };
 

@@ -35,7 +35,7 @@ struct LinkSecurity {
 class TlsTransport final : public io::Transport {
  public:
   TlsTransport(io::Transport& inner, io::Clock& clock, obs::LogSource log, const LinkSecurity& security,
-               GiveAway give_away);
+               StepExecutor give_away);
   ~TlsTransport() override;
   TlsTransport(const TlsTransport&) = delete;
   TlsTransport& operator=(const TlsTransport&) = delete;
@@ -64,7 +64,7 @@ class TlsTransport final : public io::Transport {
 
  private:
   friend class Link;
-  class Door;
+  class Acceptor;
   // How a node is spoken to.
   enum class Way : std::uint8_t { plain, by_secret, by_previous_secret };
   // What was found out about one that could not be spoken to as it should be.
@@ -91,8 +91,8 @@ class TlsTransport final : public io::Transport {
   obs::LogLimiter limiter_;
   const LinkSecurity security_;
   const std::unique_ptr<LinkKeys> keys_;
-  const GiveAway give_away_;
-  std::vector<std::unique_ptr<Door>> doors_;
+  const StepExecutor give_away_;
+  std::vector<std::unique_ptr<Acceptor>> acceptors_;
   std::vector<std::unique_ptr<Link>> links_;  // by slot
   std::vector<Link*> free_;
   std::vector<Finding> findings_;

@@ -32,13 +32,13 @@ struct Request {
   Owner owner;                            // init: none, unless it wants the next epoch
   Nanos connected = 0;                    // when the client's connection began
   std::int32_t timeout_ms = 0;            // init
-  std::vector<GroupId> groups{};          // add
+  std::vector<RaftGroupId> groups{};      // add
   std::vector<PartitionId> partitions{};  // add
   Verdict verdict = Verdict::none;        // end
   bool second_version = false;            // end: the next transaction has another epoch
 };
 
-struct Answer {
+struct Response {
   std::uint64_t token = 0;
   wire::ErrorCode code = wire::ErrorCode::none;
   Owner owner{};         // from now on
@@ -65,7 +65,7 @@ struct Stats {
 class Coordinator {
  public:
   // `take_id`: a producer id of this group that nobody has had; nothing: not now.
-  Coordinator(const Options& options, GroupId group, std::function<std::optional<std::int64_t>()> take_id)
+  Coordinator(const Options& options, RaftGroupId group, std::function<std::optional<std::int64_t>()> take_id)
       : options_(options), group_(group), take_id_(std::move(take_id)) {}
 
   [[nodiscard]] const Options& options() const { return options_; }
@@ -78,7 +78,7 @@ class Coordinator {
   void receive(const Message& message);
   // Timeouts, what is sent again, ids that are forgotten. `log_ms` is the time of the group's log.
   void tick(WallMs log_ms);
-  [[nodiscard]] std::vector<Answer> take_answers() { return std::exchange(ready_.answers, {}); }
+  [[nodiscard]] std::vector<Response> take_responses() { return std::exchange(ready_.answers, {}); }
   [[nodiscard]] std::vector<Message> take_messages() { return std::exchange(ready_.messages, {}); }
 
   // --- the log ------------------------------------------------------------------------------------------
@@ -118,7 +118,7 @@ class Coordinator {
   // What may be said when a command is committed.
   struct Completion {
     std::string id;  // that it changes, if any
-    std::vector<Answer> answers{};
+    std::vector<Response> answers{};
     std::vector<Message> messages{};
     std::optional<std::pair<std::int64_t, std::uint64_t>> end{};  // that it decides, see unconfirmed_
     Stats stats{};
@@ -151,19 +151,19 @@ class Coordinator {
   [[nodiscard]] bool add(const Request& request, const Record& known);
   [[nodiscard]] bool end(const Request& request, const Record& known);
   [[nodiscard]] bool is_late(const Request& request) const;
-  bool answer(const Request& request, wire::ErrorCode code, Owner owner = {});
+  bool respond(const Request& request, wire::ErrorCode code, Owner owner = {});
 
   // ends.cpp
   void join(const Message& message);
   void confirm(const Message& message);
-  void widen(const Record& known, const std::vector<GroupId>& groups);
+  void widen(const Record& known, const std::vector<RaftGroupId>& groups);
   // False, here and in what calls it: the epochs are used up and there is no producer id yet.
   [[nodiscard]] bool raise_epoch(Record& record);
   // Proposes `next`, in which the transaction that `known` has open, if any, has ended with next.verdict.
   Completion& decide(const Record& known, Record next);
   [[nodiscard]] Completion* impose_abort(const Record& known);
   void send(Unconfirmed& unconfirmed);
-  [[nodiscard]] static Message message_of(const Unconfirmed& unconfirmed, GroupId group);
+  [[nodiscard]] static Message message_of(const Unconfirmed& unconfirmed, RaftGroupId group);
   [[nodiscard]] bool is_ending(const Record& record) const;
 
   // coordinator.cpp
@@ -179,7 +179,7 @@ class Coordinator {
   void forget_idle(WallMs log_ms);
 
   Options options_;
-  GroupId group_;
+  RaftGroupId group_;
   std::function<std::optional<std::int64_t>()> take_id_;
   State state_;
   Stats stats_;

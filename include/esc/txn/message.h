@@ -13,23 +13,23 @@
 #include <string_view>
 #include <vector>
 
+#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
-#include "esc/base/level.h"
 #include "esc/base/units.h"
 #include "esc/dedup/id.h"
 #include "esc/wire/error_code.h"
 
 namespace esc::txn {
 
-inline constexpr Level kSince{3};
+inline constexpr FeatureLevel kSince{3};
 inline constexpr Nanos kAskAgainAfter = 100 * kMillisecond;
 // A request that meets the end of the transaction before waits this long for it.
-inline constexpr Nanos kPatience = 2 * kSecond;
+inline constexpr Nanos kTimeout = 2 * kSecond;
 
 // A producer id is the number of the group that gave it, and a count.
 inline constexpr std::uint32_t kProducerCountBits = 40;
-[[nodiscard]] constexpr GroupId coordinator_of(std::int64_t producer) {
-  return GroupId(static_cast<std::uint32_t>(static_cast<std::uint64_t>(producer) >> kProducerCountBits));
+[[nodiscard]] constexpr RaftGroupId coordinator_of(std::int64_t producer) {
+  return RaftGroupId(static_cast<std::uint32_t>(static_cast<std::uint64_t>(producer) >> kProducerCountBits));
 }
 
 // Stands for a transactional id in other groups: who may use one id cannot write in the name of another.
@@ -64,13 +64,13 @@ struct Message {
   static constexpr std::size_t kPartitionsMax = 512;
 
   Kind kind = Kind::join;
-  GroupId group;  // that has the share
+  RaftGroupId group;  // that has the share
   Writer writer;
   // end, confirm: counts the ends of the coordinator. join: the last one that the group had when the share
   // began.
   std::uint64_t number = 0;
-  Index share{0};  // join, joined, over: the entry with which it began
-  Term term{0};    // join, joined, over: which join, of which leader
+  Index branch{0};  // join, joined, over: the entry with which it began
+  Term term{0};     // join, joined, over: which join, of which leader
   std::uint64_t question = 0;
   Verdict verdict = Verdict::none;               // end
   wire::ErrorCode code = wire::ErrorCode::none;  // over: what the producer is told
@@ -79,11 +79,11 @@ struct Message {
   [[nodiscard]] bool is_for_coordinator() const {
     return kind == Kind::join || kind == Kind::confirm || kind == Kind::abort;
   }
-  [[nodiscard]] GroupId to() const {
+  [[nodiscard]] RaftGroupId to() const {
     return is_for_coordinator() ? coordinator_of(writer.owner.producer) : group;
   }
   static void describe(auto& fields, auto& self) {
-    fields(self.kind, self.group, self.writer, self.number, self.share, self.term, self.question,
+    fields(self.kind, self.group, self.writer, self.number, self.branch, self.term, self.question,
            self.verdict, self.code, self.partitions);
   }
 };

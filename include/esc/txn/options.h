@@ -2,13 +2,13 @@
 
 #include <cstdint>
 
-#include "esc/base/planted.h"
+#include "esc/base/bug_injection.h"
 #include "esc/base/units.h"
 
 namespace esc::txn {
 
 // Bugs planted on purpose, so that the simulator can show that its checkers find them. Never set in service.
-enum class Plant : std::uint8_t {
+enum class InjectedBug : std::uint8_t {
   none,
   end_before_commit,    // answers EndTxn when the decision is proposed
   ends_not_resent,      // a new leader takes every end for confirmed
@@ -23,7 +23,7 @@ struct Options {
   std::int32_t timeout_max_ms = 3'600'000;
   std::int64_t id_expiration_ms = 604'800'000;  // after its last use
   std::uint64_t state_bytes_max = 32 * kMiB;    // of one Raft group; above it idle ids go early, oldest first
-  Planted<Plant> plant;
+  BugInjection<InjectedBug> injected_bug;
 };
 
 }  // namespace esc::txn

@@ -23,7 +23,7 @@ struct End {
   std::uint64_t number = 0;
   Owner owner;
   Verdict verdict = Verdict::none;
-  std::vector<GroupId> groups;
+  std::vector<RaftGroupId> groups;
   static void describe(auto& fields, auto& self) {
     fields(self.number, self.owner, self.verdict, self.groups);
   }
@@ -36,9 +36,9 @@ struct Record {
   // Who may repeat its last request, and how that transaction ended.
   Owner previous;
   Verdict verdict = Verdict::none;
-  bool imposed = false;         // by a timeout or an operator: `previous` has yet to hear of it
-  std::vector<GroupId> groups;  // of the open transaction, ascending; empty: none is open
-  WallMs started_ms = -1;       // of that, or of the last one
+  bool imposed = false;             // by a timeout or an operator: `previous` has yet to hear of it
+  std::vector<RaftGroupId> groups;  // of the open transaction, ascending; empty: none is open
+  WallMs started_ms = -1;           // of that, or of the last one
   std::vector<End> ends;
 
   [[nodiscard]] bool open() const { return !groups.empty(); }

@@ -21,8 +21,8 @@
 #include <string>
 #include <string_view>
 
+#include "esc/base/bug_injection.h"
 #include "esc/base/ids.h"
-#include "esc/base/planted.h"
 #include "esc/base/result.h"
 #include "esc/base/units.h"
 #include "esc/io/clock.h"
@@ -31,7 +31,7 @@
 namespace esc::wal {
 
 // Bugs planted on purpose, so that the simulator can show that its checkers find them. Never set in service.
-enum class Plant : std::uint8_t {
+enum class InjectedBug : std::uint8_t {
   none,
   vote_not_repeated,      // frames after the one that saved the vote forget it
   commit_recorded_early,  // frames record everything written as committed
@@ -47,7 +47,7 @@ struct Options {
   std::string directory;
   std::uint64_t cluster_id = 0;
   NodeId node{1};
-  GroupId group{0};
+  RaftGroupId group{0};
   std::uint64_t segment_bytes = 32 * kMiB;  // a multiple of kBlockBytes, at least 64 KiB
   std::uint64_t initial_segment_bytes =
       16 * kMiB;                             // of the two segments of a new log; capped by segment_bytes
@@ -55,7 +55,7 @@ struct Options {
   std::uint32_t spares_min = 1;              // pre-zeroed segments kept ready; grows with the write rate
   std::uint32_t depth = 2;                   // frames in flight
   Nanos watermark_after = 5 * kMillisecond;  // idle time after which a watermark frame is written
-  Planted<Plant> plant;
+  BugInjection<InjectedBug> injected_bug;
 };
 
 struct HardState {

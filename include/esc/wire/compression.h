@@ -14,7 +14,7 @@
 namespace esc::wire {
 
 // A codec, and how hard it tries: the numbers of Kafka's compression.*.level.
-struct Packing {
+struct CompressionSettings {
   static constexpr int kGzipLevel = -1;
   static constexpr int kLz4Level = 9;
   static constexpr int kZstdLevel = 3;
@@ -23,7 +23,7 @@ struct Packing {
   int level = 0;  // not of snappy
 
   // With the level that it has unless told otherwise.
-  [[nodiscard]] static constexpr Packing usual(Codec codec) {
+  [[nodiscard]] static constexpr CompressionSettings usual(Codec codec) {
     switch (codec) {
       case Codec::gzip: return {codec, kGzipLevel};
       case Codec::lz4: return {codec, kLz4Level};
@@ -38,9 +38,10 @@ struct Packing {
 //
 // Snappy is written with the block framing of Java clients (xerial) and read with or without it; lz4 is the
 // frame format with independent blocks, as Java requires.
-[[nodiscard]] std::expected<ByteView, Errc> compress(const Packing& packing, ByteView from, ByteSpan out);
+[[nodiscard]] std::expected<ByteView, Errc> compress(const CompressionSettings& compression, ByteView from,
+                                                     ByteSpan out);
 [[nodiscard]] inline std::expected<ByteView, Errc> compress(Codec codec, ByteView from, ByteSpan out) {
-  return compress(Packing::usual(codec), from, out);
+  return compress(CompressionSettings::usual(codec), from, out);
 }
 [[nodiscard]] std::expected<ByteView, Errc> decompress(Codec codec, ByteView from, ByteSpan out);
 
@@ -49,8 +50,9 @@ struct Packing {
 
 // The batch with its own records, which are given uncompressed, in another codec: header, new length, new
 // CRC. `out` has kBatchHeaderBytes and compressed_bytes_max() of the records.
-[[nodiscard]] std::expected<ByteView, Errc> pack_batch(const Packing& packing, BatchView batch,
-                                                       ByteView records, ByteSpan out);
+[[nodiscard]] std::expected<ByteView, Errc> compress_batch_into(const CompressionSettings& compression,
+                                                                BatchView batch, ByteView records,
+                                                                ByteSpan out);
 // Rewrites a whole uncompressed batch as a compressed one: header, new length, new CRC.
 [[nodiscard]] std::expected<ByteView, Errc> compress_batch(Codec codec, BatchView batch, ByteSpan out);
 // The records of a batch, ready for a RecordIterator: the payload itself when it is not compressed, else

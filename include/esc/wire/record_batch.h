@@ -152,7 +152,7 @@ struct ProduceBatchLimits {
   bool log_append_time = false;  // message.timestamp.type
   bool compacted = false;        // every record needs a key
   // Of one record in a compressed batch (max.decompressed.message.bytes).
-  std::size_t unpacked_record_bytes_max = std::numeric_limits<std::size_t>::max();
+  std::size_t decompressed_record_bytes_max = std::numeric_limits<std::size_t>::max();
   bool transactions_supported = false;
   bool verify_crc = true;      // false when the caller fuses the CRC with its copy
   bool verify_records = true;  // check_records() when they are not compressed; else the caller may

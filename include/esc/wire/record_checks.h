@@ -34,7 +34,7 @@ BatchVerdict check_records(BatchView batch, ByteView records, const ProduceBatch
       return {ErrorCode::invalid_timestamp, "record timestamp is out of range", index};
     if (limits.compacted && !record->key.has_value())
       return {ErrorCode::invalid_record, "compacted topic needs a key in every record", index};
-    if (batch.codec() != Codec::none && record->bytes > limits.unpacked_record_bytes_max)
+    if (batch.codec() != Codec::none && record->bytes > limits.decompressed_record_bytes_max)
       return {ErrorCode::invalid_record, "a record exceeds max.decompressed.message.bytes", index};
     if (!read_headers(index, *record)) return {ErrorCode::invalid_record, "malformed record headers", index};
     max_timestamp = std::max(max_timestamp, timestamp);

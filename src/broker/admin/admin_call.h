@@ -9,9 +9,9 @@
 #include <optional>
 #include <vector>
 
+#include "admin_requests.h"
 #include "esc/broker/broker.h"
 #include "esc/replica/commit_waiter.h"
-#include "orders.h"
 
 namespace esc::broker {
 
@@ -25,10 +25,10 @@ struct AdminCall : Call, ListNode<AdminCall> {
   Request* request = nullptr;  // null: a node's own wish
   ClientIdentity client{};     // who may be gone when the orders are carried out
   // Up to here, when the client was found to have the right; nothing: it needs none.
-  std::optional<Index> rights_known{};
+  std::optional<Index> authorization_known{};
   bool validate_only = false;
   bool automatic = false;  // topics on first use: whoever asks for metadata does not wait for a controller
-  std::vector<CatalogOrder> orders;
+  std::vector<CatalogRequest> admin_requests;
   Finish finish = nullptr;  // on the origin; the call is deleted afterwards
   // Of the controller.
   std::size_t cursor = 0;
@@ -37,17 +37,17 @@ struct AdminCall : Call, ListNode<AdminCall> {
   replica::CommitWaiter led;  // while `asking`: whether this node led when it judged the others
   bool asking = false;
   Index last_index;
-  Term term;                      // in which the orders are proposed; 0: none yet
-  Nanos out_of_office_since = 0;  // this node led when it proposed the last one, and leads no longer
-  bool carried_out = false;
+  Term term;                     // in which the orders are proposed; 0: none yet
+  Nanos lost_leadership_at = 0;  // this node led when it proposed the last one, and leads no longer
+  bool was_applied = false;
   Nanos known_since = 0;  // every core here has the change; 0: not yet
   // Rights have been taken away by then (io::Clock::since_boot()), here: the answer waits. 0: none have.
   Nanos revoked_at = 0;
   // Of the relay, where the call came in: whom it is asked of.
   std::uint64_t tag = 0;
-  NodeId asked;                  // 0: nobody now
-  Nanos last_word_until = 0;     // of that one when it leads no longer
-  std::size_t asked_orders = 0;  // the first of those that have no outcome
+  NodeId asked;                       // 0: nobody now
+  Nanos last_word_until = 0;          // of that one when it leads no longer
+  std::size_t requested_changes = 0;  // the first of those that have no outcome
   Nanos ask_at = 0;
   Nanos find_until = 0;  // somebody who carries it out
   Nanos find_for = 0;    // while somebody is asked: what was left of that
@@ -60,7 +60,7 @@ struct AdminCall : Call, ListNode<AdminCall> {
 // may end meanwhile.
 [[nodiscard]] bool still_allowed(const CoreContext& context, const AdminCall& call);
 // Refuses what has no outcome yet: the client may ask anew.
-void refuse_outdated(AdminCall& call);
+void reject_outdated(AdminCall& call);
 
 // Sends the call to the controller's core; `finish` runs on this core.
 void submit_admin_call(CoreContext& context, std::unique_ptr<AdminCall> call);

@@ -5,31 +5,30 @@
 
 #include "../core/waiting_calls.h"
 #include "../settings/node_settings.h"
-#include "order_judge.h"
+#include "admin_validation.h"
 
 namespace esc::broker {
 namespace {
 
 // Whether the order has, or may have, taken a right from somebody. So may one that finds nothing to take: who
 // asks again after a lost answer must not hear earlier that it is gone.
-bool revokes(const BrokerOptions& options, const CatalogOrder& order) {
-  const bool is_gone = order.outcome.code == wire::ErrorCode::resource_not_found;
-  if (order.outcome.code != wire::ErrorCode::none && !is_gone) return false;
+bool revokes(const BrokerOptions& options, const CatalogRequest& admin_request) {
+  const bool is_gone = admin_request.outcome.code == wire::ErrorCode::resource_not_found;
+  if (admin_request.outcome.code != wire::ErrorCode::none && !is_gone) return false;
   // A new user keeps out who came under his name by a token; a locked one, by a certificate, too.
   // A group can bring DENY ACLs.
-  if (const auto* const user = std::get_if<ChangeUser>(&order.asked)) {
-    return user->existing != ChangeUser::Existing::refused || options.tokens != nullptr ||
-           user->locked == Wish::yes || user->changes_groups();
+  if (const auto* const user = std::get_if<ChangeUser>(&admin_request.asked)) {
+    return user->existing != ChangeUser::Existing::rejected || options.tokens != nullptr ||
+           user->locked == FlagChange::yes || user->changes_groups();
   }
-  if (const auto* const rules = std::get_if<ChangeRules>(&order.asked)) {
+  if (const auto* const rules = std::get_if<ChangeAcls>(&admin_request.asked)) {
     return !rules->removed.empty() || rules->added.empty() ||
-           std::ranges::any_of(rules->added, [](const auth::Rule& rule) {
-             return rule.permission == auth::Permission::deny;
-           });
+           std::ranges::any_of(
+               rules->added, [](const auth::Acl& rule) { return rule.permission == auth::Permission::deny; });
   }
-  if (const auto* const settings = std::get_if<ConfigureOwner>(&order.asked))
+  if (const auto* const settings = std::get_if<ConfigureOwner>(&admin_request.asked))
     return std::ranges::any_of(settings->wanted.changes, is_about_access, &ConfigChange::key);
-  return std::holds_alternative<RemoveUser>(order.asked);
+  return std::holds_alternative<RemoveUser>(admin_request.asked);
 }
 
 }  // namespace
@@ -37,9 +36,9 @@ bool revokes(const BrokerOptions& options, const CatalogOrder& order) {
 void AdminQueue::enqueue(AdminCall& call) {
   call.cursor = call.committed = call.expected = 0;
   call.term = Term(0);
-  call.out_of_office_since = 0;
-  for (CatalogOrder& order : call.orders)
-    order.settled = order.settled || order.outcome.code != wire::ErrorCode::none;
+  call.lost_leadership_at = 0;
+  for (CatalogRequest& admin_request : call.admin_requests)
+    admin_request.settled = admin_request.settled || admin_request.outcome.code != wire::ErrorCode::none;
   calls_.push_back(call);
 }
 
@@ -47,22 +46,22 @@ std::uint32_t AdminQueue::do_work(Nanos now, Index known) {
   const std::uint32_t replied = reply_to_revocations(known);
   if (replied > 0 || calls_.empty() || calls_.front().asking) return replied;
   AdminCall& call = calls_.front();
-  const replica::Group& group = *context_.group(GroupId(0));
-  if (!call.carried_out) {
-    if (call.cursor == 0 && !still_allowed(context_, call)) refuse_outdated(call);
+  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
+  if (!call.was_applied) {
+    if (call.cursor == 0 && !still_allowed(context_, call)) reject_outdated(call);
     if (group.leading() && (call.term == Term(0) || call.term == group.term())) {
       call.term = group.term();
       if (upgrade_.new_log_waits() || !propose(call)) return 0;
     } else {
       if (!settle_last(call, now)) return 0;
       if (hand_over(call)) return 1;
-      refuse_rest(call);
+      reject_rest(call);
     }
-    call.carried_out = true;
+    call.was_applied = true;
   }
   if (call.last_index > known || !known_everywhere(call, now)) return 0;
   calls_.pop_front();
-  note_revocations(call, call.orders.size());
+  note_revocations(call, call.admin_requests.size());
   reply(call);
   return 1;
 }
@@ -70,11 +69,12 @@ std::uint32_t AdminQueue::do_work(Nanos now, Index known) {
 // --- changes that take rights away ------------------------------------------------------------------------
 
 // Of the first orders of the call, which are carried out.
-void AdminQueue::note_revocations(AdminCall& call, std::size_t orders) const {
+void AdminQueue::note_revocations(AdminCall& call, std::size_t admin_requests) const {
   const BrokerOptions& options = context_.options();
-  if (call.validate_only || options.plant == Plant::revoked_early) return;
-  if (std::ranges::none_of(std::span(call.orders).first(orders),
-                           [&](const CatalogOrder& order) { return revokes(options, order); }))
+  if (call.validate_only || options.injected_bug == InjectedBug::revoked_early) return;
+  if (std::ranges::none_of(
+          std::span(call.admin_requests).first(admin_requests),
+          [&](const CatalogRequest& admin_request) { return revokes(options, admin_request); }))
     return;
   call.revoked_at = context_.env().clock.since_boot();
   // What was to be taken away may have been gone already, and other nodes may not know that yet.
@@ -90,11 +90,12 @@ std::uint32_t AdminQueue::reply_to_revocations(Index known) {
   return look_again(revocations_, [&](AdminCall& call) {
     if (!holds_everywhere(call, known)) {
       if (!context_.shutting_down()) return false;
-      for (CatalogOrder& order : call.orders) {
-        if (!revokes(context_.options(), order)) continue;
-        order.refuse(wire::ErrorCode::request_timed_out,
-                     "the change was applied, but this node is shutting down; an isolated node may use the "
-                     "previous state for up to 6 seconds");
+      for (CatalogRequest& admin_request : call.admin_requests) {
+        if (!revokes(context_.options(), admin_request)) continue;
+        admin_request.reject(
+            wire::ErrorCode::request_timed_out,
+            "the change was applied, but this node is shutting down; an isolated node may use the "
+            "previous state for up to 6 seconds");
       }
     }
     context_.router().reply(call);
@@ -105,11 +106,11 @@ std::uint32_t AdminQueue::reply_to_revocations(Index known) {
 // Every node knows the change, or goes by nothing older any more.
 bool AdminQueue::holds_everywhere(const AdminCall& call, Index known) const {
   const Nanos now = context_.env().clock.since_boot();
-  if (now >= call.revoked_at + RightsLease::kOver) return true;
+  if (now >= call.revoked_at + AuthorizationLease::kOver) return true;
   if (call.last_index > known) return false;
   return std::ranges::all_of(context_.cluster().nodes(), [&](const NodeView& node) {
     const NodeId id = node.record.node;
-    return id == context_.options().node || news_.knows(id, call.last_index) ||
+    return id == context_.options().node || update_.knows(id, call.last_index) ||
            leases_.are_over(id, call.revoked_at, now);
   });
 }
@@ -121,21 +122,21 @@ bool AdminQueue::propose(AdminCall& call) {
   if (call.validate_only && master_.applied() >= call.last_index) validate(call);
   while (master_.applied() >= call.last_index) {
     call.committed = std::max(call.committed, call.expected);
-    if (call.cursor == call.orders.size()) return stands(call);
-    CatalogOrder& order = call.orders[call.cursor];
+    if (call.cursor == call.admin_requests.size()) return stands(call);
+    CatalogRequest& admin_request = call.admin_requests[call.cursor];
     std::optional<replica::CatalogCommand> command;
-    if (!order.settled) command = judge(context_, master_, order, false);
+    if (!admin_request.settled) command = validate_request(context_, master_, admin_request, false);
     if (command) {
       const auto index =
-          context_.group(GroupId(0))
+          context_.group(RaftGroupId(0))
               ->append_command(logfmt::EntryKind::metadata, PartitionId(0), replica::encode(*command));
       if (!index && index.error() == Errc::busy) return false;  // try again next turn
       if (index) {
         call.last_index = *index;
         call.expected = call.cursor + 1;
       } else {
-        order.refuse(wire::ErrorCode::not_controller,
-                     "Raft group 0 cannot accept changes: " + std::string(to_string(index.error())));
+        admin_request.reject(wire::ErrorCode::not_controller,
+                             "Raft group 0 cannot accept changes: " + std::string(to_string(index.error())));
       }
     }
     ++call.cursor;
@@ -146,11 +147,11 @@ bool AdminQueue::propose(AdminCall& call) {
 // As in the real call, each order meets the effects of the earlier ones. A copy of the catalog receives them.
 void AdminQueue::validate(AdminCall& call) {
   std::optional<replica::Catalog> copy;
-  while (call.cursor < call.orders.size()) {
-    CatalogOrder& order = call.orders[call.cursor++];
-    if (order.settled) continue;
-    const auto command = judge(context_, copy ? *copy : master_, order, true);
-    if (!command || call.cursor == call.orders.size()) continue;
+  while (call.cursor < call.admin_requests.size()) {
+    CatalogRequest& admin_request = call.admin_requests[call.cursor++];
+    if (admin_request.settled) continue;
+    const auto command = validate_request(context_, copy ? *copy : master_, admin_request, true);
+    if (!command || call.cursor == call.admin_requests.size()) continue;
     if (!copy) copy = master_;
     copy->apply(copy->applied().next(), replica::encode(*command));
   }
@@ -159,16 +160,16 @@ void AdminQueue::validate(AdminCall& call) {
 // Refusals, and changes that change nothing, are judged by the catalog as this node has it. A leader that was
 // deposed and does not know it yet has an old one.
 bool AdminQueue::stands(AdminCall& call) {
-  if (call.committed == call.orders.size()) return true;
+  if (call.committed == call.admin_requests.size()) return true;
   call.asking = true;
   call.led.context = &call;
   call.led.done = [](replica::CommitWaiter& waiter, Errc code) {
     AdminCall& asked = *static_cast<AdminCall*>(waiter.context);
     asked.asking = false;
-    if (code == Errc::ok) asked.committed = asked.orders.size();
+    if (code == Errc::ok) asked.committed = asked.admin_requests.size();
   };
-  context_.group(GroupId(0))->confirm_leadership(call.led);
-  return !call.asking && call.committed == call.orders.size();
+  context_.group(RaftGroupId(0))->confirm_leadership(call.led);
+  return !call.asking && call.committed == call.admin_requests.size();
 }
 
 // What was proposed last by a leader that lost its office is in the log of the next one, or never will be.
@@ -176,15 +177,15 @@ bool AdminQueue::stands(AdminCall& call) {
 // before it; whatever was judged later is for the next leader, who may know more.
 bool AdminQueue::settle_last(AdminCall& call, Nanos now) {
   if (call.expected > call.committed) {
-    CatalogOrder& last = call.orders[call.expected - 1];
-    const replica::Group& group = *context_.group(GroupId(0));
-    if (call.out_of_office_since == 0) call.out_of_office_since = now;
-    const bool patient = now - call.out_of_office_since < AdminRelay::kLeaderPatience &&
+    CatalogRequest& last = call.admin_requests[call.expected - 1];
+    const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
+    if (call.lost_leadership_at == 0) call.lost_leadership_at = now;
+    const bool patient = now - call.lost_leadership_at < AdminRelay::kLeaderTimeout &&
                          !context_.shutting_down() && !(call.automatic && group.leader() == NodeId(0));
     if (!group.caught_up() && patient) return false;
-    const bool forgets = context_.options().plant == Plant::last_change_forgotten;
+    const bool forgets = context_.options().injected_bug == InjectedBug::last_change_forgotten;
     if (!group.caught_up()) {
-      last.refuse(
+      last.reject(
           wire::ErrorCode::request_timed_out,
           "this node lost leadership before the change was confirmed; check whether the change was applied");
       last.settled = true;
@@ -193,8 +194,8 @@ bool AdminQueue::settle_last(AdminCall& call, Nanos now) {
     }
     call.expected = call.committed;
   }
-  for (std::size_t i = call.committed; i < call.orders.size(); ++i) {
-    if (!call.orders[i].settled) call.orders[i].reopen();
+  for (std::size_t i = call.committed; i < call.admin_requests.size(); ++i) {
+    if (!call.admin_requests[i].settled) call.admin_requests[i].reopen();
   }
   return true;
 }
@@ -203,8 +204,8 @@ bool AdminQueue::settle_last(AdminCall& call, Nanos now) {
 // a node.
 bool AdminQueue::hand_over(AdminCall& call) {
   if (call.for_node != NodeId(0)) return false;
-  if (call.automatic && context_.group(GroupId(0))->leader() == NodeId(0)) return false;
-  for (std::size_t i = 0; i < call.committed; ++i) call.orders[i].settled = true;
+  if (call.automatic && context_.group(RaftGroupId(0))->leader() == NodeId(0)) return false;
+  for (std::size_t i = 0; i < call.committed; ++i) call.admin_requests[i].settled = true;
   note_revocations(call, call.committed);
   call.last_index = master_.applied();
   calls_.pop_front();
@@ -213,12 +214,12 @@ bool AdminQueue::hand_over(AdminCall& call) {
 }
 
 // This node does not, or no longer, lead group 0: what it says so of was not done, and never will be.
-void AdminQueue::refuse_rest(AdminCall& call) {
-  for (std::size_t i = call.committed; i < call.orders.size(); ++i) {
-    CatalogOrder& order = call.orders[i];
-    if (!order.settled)
-      order.refuse(wire::ErrorCode::not_controller,
-                   "this node is not the controller; see controller_id in the metadata");
+void AdminQueue::reject_rest(AdminCall& call) {
+  for (std::size_t i = call.committed; i < call.admin_requests.size(); ++i) {
+    CatalogRequest& admin_request = call.admin_requests[i];
+    if (!admin_request.settled)
+      admin_request.reject(wire::ErrorCode::not_controller,
+                           "this node is not the controller; see controller_id in the metadata");
   }
   call.last_index = call.committed == 0 ? Index(0) : master_.applied();
 }
@@ -227,11 +228,12 @@ void AdminQueue::refuse_rest(AdminCall& call) {
 bool AdminQueue::known_everywhere(AdminCall& call, Nanos now) {
   if (call.last_index == Index(0)) return true;
   if (call.known_since == 0) call.known_since = now;
-  const replica::Group& group = *context_.group(GroupId(0));
+  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   return std::ranges::all_of(context_.cluster().nodes(), [&](const NodeView& node) {
     const NodeId id = node.record.node;
-    return id == context_.options().node || !group.linked(id) || group.level_max(id) < kLevelOfCatalogNews ||
-           news_.has(id, call.last_index, call.known_since, now);
+    return id == context_.options().node || !group.linked(id) ||
+           group.level_max(id) < kLevelOfCatalogProgress ||
+           update_.has(id, call.last_index, call.known_since, now);
   });
 }
 

@@ -5,22 +5,22 @@
 //
 // What a node has not done when it loses its office is for the next leader.
 //
-// A change that takes rights away is answered when no node goes by the old ones any more (rights_lease.h).
-// The calls behind it do not wait for that.
+// A change that takes rights away is answered when no node goes by the old ones any more
+// (authorization_lease.h). The calls behind it do not wait for that.
 //
 // Threading: the core of group 0. Cold: allocates.
 #pragma once
 
 #include "admin_call.h"
 #include "admin_relay.h"
-#include "catalog_news.h"
-#include "rights_lease.h"
+#include "authorization_lease.h"
+#include "catalog_progress.h"
 #include "upgrade.h"
 
 namespace esc::broker {
 
 // Nodes that can do this say up to where they know the catalog, and are sure of what they have not done.
-inline constexpr Level kLevelOfCatalogNews{2};
+inline constexpr FeatureLevel kLevelOfCatalogProgress{2};
 
 class AdminQueue {
  public:
@@ -39,7 +39,7 @@ class AdminQueue {
   // Everything that was asked for has its outcome, here or at the node that leads.
   void reply(AdminCall& call);
   // That node knows the catalog up to here.
-  void known_at(NodeId node, Index index) { news_.hear(node, index); }
+  void known_at(NodeId node, Index index) { update_.hear(node, index); }
 
  private:
   [[nodiscard]] bool propose(AdminCall& call);
@@ -47,9 +47,9 @@ class AdminQueue {
   [[nodiscard]] bool stands(AdminCall& call);
   [[nodiscard]] bool settle_last(AdminCall& call, Nanos now);
   [[nodiscard]] bool hand_over(AdminCall& call);
-  void refuse_rest(AdminCall& call);
+  void reject_rest(AdminCall& call);
   [[nodiscard]] bool known_everywhere(AdminCall& call, Nanos now);
-  void note_revocations(AdminCall& call, std::size_t orders) const;
+  void note_revocations(AdminCall& call, std::size_t admin_requests) const;
   [[nodiscard]] bool holds_everywhere(const AdminCall& call, Index known) const;
   std::uint32_t reply_to_revocations(Index known);
 
@@ -58,7 +58,7 @@ class AdminQueue {
   const Upgrade& upgrade_;
   AdminRelay& relay_;
   const GivenLeases& leases_;
-  CatalogNews news_;
+  CatalogProgress update_;
   IntrusiveList<AdminCall> calls_;
   IntrusiveList<AdminCall> revocations_;  // that have been made
 };

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "../core/waiting_calls.h"
+#include "admin_codec.h"
+#include "authorization_lease.h"
 #include "esc/broker/services.h"
-#include "order_codec.h"
-#include "rights_lease.h"
 
 namespace esc::broker {
 namespace {
@@ -13,56 +13,59 @@ namespace {
 constexpr std::size_t kPayloadBytesMax = 1024 * 1024;  // what a link takes in one message, and some less
 constexpr Nanos kTryAgainAfter = kMillisecond;         // the link has one message of ours at a time
 
-bool open(const CatalogOrder& order) {
-  return !order.settled;
+bool open(const CatalogRequest& admin_request) {
+  return !admin_request.settled;
 }
 
 // Clients do not give metadata half a minute.
-Nanos answer_patience(const AdminCall& call) {
-  return call.automatic ? AdminRelay::kLeaderPatience : AdminRelay::kAnswerPatience;
+Nanos response_timeout(const AdminCall& call) {
+  return call.automatic ? AdminRelay::kLeaderTimeout : AdminRelay::kResponseTimeout;
 }
 
 // What takes a user's rights away is answered when all nodes know of it. Who leads no longer is not told that
 // they do, and waits until their leases are over.
-Nanos last_word_patience(const AdminCall& call) {
-  const bool of_users = std::ranges::any_of(call.orders, [](const CatalogOrder& order) {
-    return std::holds_alternative<ChangeUser>(order.asked) || std::holds_alternative<RemoveUser>(order.asked);
+Nanos final_response_timeout(const AdminCall& call) {
+  const bool of_users = std::ranges::any_of(call.admin_requests, [](const CatalogRequest& admin_request) {
+    return std::holds_alternative<ChangeUser>(admin_request.asked) ||
+           std::holds_alternative<RemoveUser>(admin_request.asked);
   });
-  return AdminRelay::kLastWordPatience + (of_users ? RightsLease::kOver : 0);
+  return AdminRelay::kFinalResponseTimeout + (of_users ? AuthorizationLease::kOver : 0);
 }
 
-void settle(CatalogOrder& order, wire::ErrorCode code, std::string message) {
-  order.refuse(code, std::move(message));
-  order.settled = true;
+void settle(CatalogRequest& admin_request, wire::ErrorCode code, std::string message) {
+  admin_request.reject(code, std::move(message));
+  admin_request.settled = true;
 }
 
 void settle_all(AdminCall& call, wire::ErrorCode code, std::string_view message) {
-  for (CatalogOrder& order : call.orders) {
-    if (open(order)) settle(order, code, std::string(message));
+  for (CatalogRequest& admin_request : call.admin_requests) {
+    if (open(admin_request)) settle(admin_request, code, std::string(message));
   }
 }
 
 // The next orders that fit into a message. One that fits into none is settled.
-std::vector<std::byte> encode_orders(AdminCall& call) {
+std::vector<std::byte> encode_admin_requests(AdminCall& call) {
   std::vector<std::byte> payload;
   std::vector<std::byte> one;
   ByteWriter writer(payload);
   writer.number(static_cast<std::uint8_t>(call.validate_only));
-  call.asked_orders = 0;
-  for (CatalogOrder& order : call.orders) {
-    if (!open(order)) continue;
+  call.requested_changes = 0;
+  for (CatalogRequest& admin_request : call.admin_requests) {
+    if (!open(admin_request)) continue;
     one.clear();
     ByteWriter of_one(one);
-    encode(order.asked, of_one);
+    encode(admin_request.asked, of_one);
     if (one.size() > kPayloadBytesMax / 2) {
       settle(
-          order, wire::ErrorCode::not_controller,
+          admin_request, wire::ErrorCode::not_controller,
           "the request is too large to forward; send it to the controller (controller_id in the metadata)");
       continue;
     }
-    if (payload.size() + one.size() > kPayloadBytesMax || call.asked_orders == AdminRelay::kOrdersMax) break;
+    if (payload.size() + one.size() > kPayloadBytesMax ||
+        call.requested_changes == AdminRelay::kAdminRequestsMax)
+      break;
     writer.bytes(one);
-    ++call.asked_orders;
+    ++call.requested_changes;
   }
   return payload;
 }
@@ -70,28 +73,28 @@ std::vector<std::byte> encode_orders(AdminCall& call) {
 }  // namespace
 
 void AdminRelay::take(AdminCall& call, Nanos now) {
-  for (CatalogOrder& order : call.orders)
-    order.settled = order.settled || order.outcome.code != wire::ErrorCode::none;
+  for (CatalogRequest& admin_request : call.admin_requests)
+    admin_request.settled = admin_request.settled || admin_request.outcome.code != wire::ErrorCode::none;
   call.asked = NodeId(0);
   call.ask_at = now;
-  call.find_until = now + kLeaderPatience;
-  call.deadline = now + answer_patience(call);
+  call.find_until = now + kLeaderTimeout;
+  call.deadline = now + response_timeout(call);
   waiting_.push_back(call);
 }
 
 std::uint32_t AdminRelay::do_work(const View& view) {
   last_now_ = view.now;
   std::uint32_t work = look_again(waiting_, [&](AdminCall& call) { return advance(call, view); });
-  for (std::size_t count = answers_.size(); count > 0; --count) {
-    Answer answer = std::move(answers_.front());
-    answers_.pop_front();
+  for (std::size_t count = responses_.size(); count > 0; --count) {
+    Response answer = std::move(responses_.front());
+    responses_.pop_front();
     // One whose link is down has nobody to go to: that node asks again, or says that it does not know.
     if (!hooks_.linked(answer.to)) continue;
     const peer::Service service{.kind = kServiceAdminDone, .tag = answer.tag};
     if (hooks_.send(answer.to, service, answer.payload)) {
       ++work;
     } else {
-      answers_.push_back(std::move(answer));
+      responses_.push_back(std::move(answer));
     }
   }
   return work;
@@ -102,7 +105,7 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
   if (call.asked != NodeId(0) && (view.shutting_down || asked_in_vain(call, view))) lost(call, view.now);
   if (view.shutting_down)
     settle_all(call, wire::ErrorCode::not_controller, "this node is shutting down; retry on another node");
-  if (std::ranges::none_of(call.orders, open)) {
+  if (std::ranges::none_of(call.admin_requests, open)) {
     const bool patient = view.now < call.deadline && !view.shutting_down;
     if (call.last_index > view.known && patient) return false;
     hooks_.reply(call);
@@ -115,11 +118,11 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
     return false;
   }
   if (!hooks_.allowed(call)) {
-    refuse_outdated(call);
+    reject_outdated(call);
     return false;
   }
   if (view.leading) {
-    hooks_.carry_out(call);
+    hooks_.apply_change(call);
     return true;
   }
   if (view.now >= call.find_until) {
@@ -136,21 +139,23 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
 bool AdminRelay::asked_in_vain(AdminCall& call, const View& view) {
   if (!hooks_.linked(call.asked)) return true;
   if (call.asked == view.leader) return false;
-  const auto may_repeat = [](const CatalogOrder& order) { return order.settled || order.repeatable(); };
-  if (!hooks_.sure(call.asked) || std::ranges::all_of(call.orders, may_repeat)) return true;
-  if (call.last_word_until == 0) call.last_word_until = view.now + last_word_patience(call);
+  const auto may_repeat = [](const CatalogRequest& admin_request) {
+    return admin_request.settled || admin_request.repeatable();
+  };
+  if (!hooks_.sure(call.asked) || std::ranges::all_of(call.admin_requests, may_repeat)) return true;
+  if (call.last_word_until == 0) call.last_word_until = view.now + final_response_timeout(call);
   return view.now >= call.last_word_until;
 }
 
 void AdminRelay::ask(AdminCall& call, const View& view) {
-  const std::vector<std::byte> payload = encode_orders(call);
-  if (call.asked_orders == 0) return;
+  const std::vector<std::byte> payload = encode_admin_requests(call);
+  if (call.requested_changes == 0) return;
   call.tag = ++last_tag_;
   if (hooks_.send(view.leader, {.kind = kServiceAdmin, .tag = call.tag}, payload)) {
     call.asked = view.leader;
     call.find_for = call.find_until - view.now;
     call.last_word_until = 0;
-    call.deadline = view.now + answer_patience(call);
+    call.deadline = view.now + response_timeout(call);
   } else {
     call.ask_at = view.now + kTryAgainAfter;
   }
@@ -159,14 +164,14 @@ void AdminRelay::ask(AdminCall& call, const View& view) {
 void AdminRelay::lost(AdminCall& call, Nanos now) {
   call.asked = NodeId(0);
   call.ask_at = now;
-  call.find_until = now + kLeaderPatience;
-  std::size_t left = call.asked_orders;
-  for (CatalogOrder& order : call.orders) {
+  call.find_until = now + kLeaderTimeout;
+  std::size_t left = call.requested_changes;
+  for (CatalogRequest& admin_request : call.admin_requests) {
     if (left == 0) return;
-    if (!open(order)) continue;
+    if (!open(admin_request)) continue;
     --left;
-    if (order.repeatable()) continue;
-    settle(order, wire::ErrorCode::request_timed_out,
+    if (admin_request.repeatable()) continue;
+    settle(admin_request, wire::ErrorCode::request_timed_out,
            "the controller became unavailable before it responded; check whether the change was applied");
   }
 }
@@ -180,26 +185,26 @@ void AdminRelay::on_outcomes(std::uint64_t tag, ByteView payload) {
   AdminCall& call = *found;
   ByteReader reader(payload);
   const Index index(reader.number<std::uint64_t>());
-  std::vector<OrderOutcome> outcomes;
-  while (!reader.failed() && !reader.at_end() && outcomes.size() < call.asked_orders)
+  std::vector<AdminOutcome> outcomes;
+  while (!reader.failed() && !reader.at_end() && outcomes.size() < call.requested_changes)
     outcomes.push_back(decode_outcome(reader));
-  if (!reader.at_end() || outcomes.size() != call.asked_orders) return;  // the deadline ends it
+  if (!reader.at_end() || outcomes.size() != call.requested_changes) return;  // the deadline ends it
   const bool sure = hooks_.sure(call.asked);
   call.asked = NodeId(0);
   call.find_until = last_now_ + call.find_for;  // its work does not count as a search
   call.last_index = std::max(call.last_index, index);
   auto outcome = outcomes.begin();
-  for (CatalogOrder& order : call.orders) {
+  for (CatalogRequest& admin_request : call.admin_requests) {
     if (outcome == outcomes.end()) break;
-    if (!open(order)) continue;
-    OrderOutcome& told = *outcome++;
+    if (!open(admin_request)) continue;
+    AdminOutcome& told = *outcome++;
     // It led no longer: whoever does is asked.
-    if (told.code == wire::ErrorCode::not_controller && (sure || order.repeatable())) {
+    if (told.code == wire::ErrorCode::not_controller && (sure || admin_request.repeatable())) {
       call.ask_at = last_now_ + kAskAgainAfter;
       continue;
     }
-    order.outcome = std::move(told);
-    order.settled = true;
+    admin_request.outcome = std::move(told);
+    admin_request.settled = true;
   }
 }
 
@@ -211,26 +216,26 @@ std::unique_ptr<AdminCall> AdminRelay::accept(NodeId from, std::uint64_t tag, By
   ByteReader reader(payload);
   call->validate_only = reader.number<std::uint8_t>() != 0;
   while (!reader.at_end()) {
-    std::optional<CatalogOrder> order = decode_order(reader);
-    if (!order || call->orders.size() == kOrdersMax) return nullptr;
-    call->orders.push_back(*std::move(order));
+    std::optional<CatalogRequest> admin_request = decode_admin_request(reader);
+    if (!admin_request || call->admin_requests.size() == kAdminRequestsMax) return nullptr;
+    call->admin_requests.push_back(*std::move(admin_request));
   }
-  if (call->orders.empty()) return nullptr;
+  if (call->admin_requests.empty()) return nullptr;
   call->for_node = from;
   call->tag = tag;
   ++for_others_;
   return call;
 }
 
-void AdminRelay::answer(const AdminCall& call) {
+void AdminRelay::respond(const AdminCall& call) {
   ESC_ASSERT(for_others_ > 0);
   --for_others_;
-  Answer& answer = answers_.emplace_back();
+  Response& answer = responses_.emplace_back();
   answer.to = call.for_node;
   answer.tag = call.tag;
   ByteWriter writer(answer.payload);
   writer.number(call.last_index.value());
-  for (const CatalogOrder& order : call.orders) encode(order.outcome, writer);
+  for (const CatalogRequest& admin_request : call.admin_requests) encode(admin_request.outcome, writer);
 }
 
 }  // namespace esc::broker

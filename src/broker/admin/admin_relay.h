@@ -24,12 +24,12 @@ namespace esc::broker {
 
 class AdminRelay {
  public:
-  static constexpr Nanos kLeaderPatience = 2 * kSecond;   // until somebody leads group 0
-  static constexpr Nanos kAnswerPatience = 30 * kSecond;  // until the leader has answered: its link is up
-  static constexpr Nanos kLastWordPatience =
+  static constexpr Nanos kLeaderTimeout = 2 * kSecond;     // until somebody leads group 0
+  static constexpr Nanos kResponseTimeout = 30 * kSecond;  // until the leader has answered: its link is up
+  static constexpr Nanos kFinalResponseTimeout =
       3 * kSecond;  // with one that leads no longer, and may stand still
   static constexpr Nanos kAskAgainAfter = 20 * kMillisecond;
-  static constexpr std::size_t kOrdersMax = 1000;  // in one message
+  static constexpr std::size_t kAdminRequestsMax = 1000;  // in one message
   static constexpr std::size_t kForOthersMax = 256;
 
   // The world outside.
@@ -39,8 +39,8 @@ class AdminRelay {
     std::function<bool(NodeId)> linked;
     // What this node did not do because it leads no longer will never be done. Release 0.1.0 did not know.
     std::function<bool(NodeId)> sure;
-    std::function<void(AdminCall&)> carry_out;  // here: this node leads
-    std::function<void(AdminCall&)> reply;      // its orders have outcomes
+    std::function<void(AdminCall&)> apply_change;  // here: this node leads
+    std::function<void(AdminCall&)> reply;         // its orders have outcomes
     // Whether the client still has the right to what it has ordered.
     std::function<bool(const AdminCall&)> allowed = [](const AdminCall&) { return true; };
   };
@@ -65,10 +65,10 @@ class AdminRelay {
   // kServiceAdmin: the call of another node, to be carried out here and brought to answer(). Null: there are
   // too many, or it does not decode.
   [[nodiscard]] std::unique_ptr<AdminCall> accept(NodeId from, std::uint64_t tag, ByteView payload);
-  void answer(const AdminCall& call);
+  void respond(const AdminCall& call);
 
  private:
-  struct Answer {
+  struct Response {
     NodeId to;
     std::uint64_t tag = 0;
     std::vector<std::byte> payload;
@@ -84,8 +84,8 @@ class AdminRelay {
   IntrusiveList<AdminCall> waiting_;
   std::uint64_t last_tag_;
   Nanos last_now_ = 0;
-  std::size_t for_others_ = 0;  // accepted, not answered
-  std::deque<Answer> answers_;  // that the link had no room for yet
+  std::size_t for_others_ = 0;      // accepted, not answered
+  std::deque<Response> responses_;  // that the link had no room for yet
 };
 
 }  // namespace esc::broker

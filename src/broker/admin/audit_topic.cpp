@@ -17,7 +17,7 @@ namespace {
 constexpr Nanos kAuditBatchEvery = 100 * kMillisecond;
 constexpr std::size_t kAuditBatchBytes = 32 * kKiB;
 constexpr Nanos kAuditTopicMadeAgainAfter = 5 * kSecond;
-constexpr Nanos kAuditPatience = 5 * kSecond;
+constexpr Nanos kAuditTimeout = 5 * kSecond;
 constexpr Nanos kAuditAskAgainAfter = 500 * kMillisecond;
 // The link is down, or has a message of ours already.
 constexpr Nanos kAuditSendAgainAfter = kMillisecond;
@@ -27,7 +27,7 @@ constexpr std::size_t kAuditStoringMax = 256;
 constexpr const char* kAuditRetentionMs = "7776000000";  // 90 days
 constexpr const char* kAuditRetentionBytes = "1073741824";
 
-std::string audit_event(const Audit::Told& told, NodeId node) {
+std::string audit_event(const Audit::Reported& told, NodeId node) {
   const Audit::Line& line = told.line;
   const std::string operation =
       line.operation.empty() ? "" : R"(,"operation":)" + json_string(line.operation);
@@ -72,7 +72,7 @@ void AuditTopic::send_next(Nanos now) {
     return create_topic();
   }
   if (producer_ < 0) return ask_for_producer(partition->group);
-  pack();
+  build_batch();
   call_.group = partition->group;
   call_.partition = partition->id;
   call_.batch = batch_;
@@ -89,7 +89,7 @@ void AuditTopic::send_next(Nanos now) {
 void AuditTopic::create_topic() {
   auto call = std::make_unique<AdminCall>();
   call->automatic = true;
-  call->orders.emplace_back(CreateTopic{
+  call->admin_requests.emplace_back(CreateTopic{
       .topic = std::string(kAuditTopic),
       .partitions = 1,
       .settings = {{"retention.bytes", kAuditRetentionBytes}, {"retention.ms", kAuditRetentionMs}}});
@@ -102,7 +102,7 @@ void AuditTopic::create_topic() {
   submit_admin_call(context_, std::move(call));
 }
 
-void AuditTopic::ask_for_producer(GroupId group) {
+void AuditTopic::ask_for_producer(RaftGroupId group) {
   producer_call_.group = group;
   producer_call_.id = -1;
   producer_call_.code = wire::ErrorCode::none;
@@ -116,22 +116,22 @@ void AuditTopic::ask_for_producer(GroupId group) {
     self.under_way_ = false;
     self.producer_ = static_cast<ProducerIdCall&>(call).id;
     self.sequence_ = 0;
-    self.packed_ = 0;
+    self.compressed_ = 0;
   };
   under_way_ = true;
   context_.router().send(producer_call_);
 }
 
 // What was not stored has to come with the same lines again.
-void AuditTopic::pack() {
-  const std::deque<Audit::Told>& lines = context_.audit().for_topic();
-  const std::size_t wanted = packed_ > 0 ? packed_ : lines.size();
+void AuditTopic::build_batch() {
+  const std::deque<Audit::Reported>& lines = context_.audit().for_topic();
+  const std::size_t wanted = compressed_ > 0 ? compressed_ : lines.size();
   batch_.resize(kAuditBatchBytes);
   wire::BatchBuilder builder(batch_,
                              {.producer_id = producer_, .producer_epoch = 0, .base_sequence = sequence_});
-  for (packed_ = 0; packed_ < wanted; ++packed_) {
-    const std::string event = audit_event(lines[packed_], context_.options().node);
-    if (!builder.append(lines[packed_].time, {}, wire::NullableBytes(as_bytes(event)))) break;
+  for (compressed_ = 0; compressed_ < wanted; ++compressed_) {
+    const std::string event = audit_event(lines[compressed_], context_.options().node);
+    if (!builder.append(lines[compressed_].time, {}, wire::NullableBytes(as_bytes(event)))) break;
   }
   batch_.resize(builder.finish().size());
 }
@@ -140,11 +140,11 @@ void AuditTopic::sent(AuditCall::Outcome outcome) {
   under_way_ = false;
   if (outcome == AuditCall::Outcome::no_such_producer) producer_ = -1;
   if (outcome != AuditCall::Outcome::stored) return;
-  std::deque<Audit::Told>& lines = context_.audit().for_topic();
-  lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(packed_));
+  std::deque<Audit::Reported>& lines = context_.audit().for_topic();
+  lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(compressed_));
   // Sequences wrap from 2147483647 to 0.
-  sequence_ = static_cast<std::int32_t>((static_cast<std::uint32_t>(sequence_) + packed_) & INT32_MAX);
-  packed_ = 0;
+  sequence_ = static_cast<std::int32_t>((static_cast<std::uint32_t>(sequence_) + compressed_) & INT32_MAX);
+  compressed_ = 0;
 }
 
 // --- the groups of this core ------------------------------------------------------------------------------
@@ -153,14 +153,14 @@ void AuditTopic::enqueue(AuditCall& call) {
   call.outcome = AuditCall::Outcome::none;
   if (context_.shutting_down()) return context_.router().reply(call);
   call.tag = ++last_tag_;
-  call.deadline = context_.env().clock.now() + kAuditPatience;
+  call.deadline = context_.env().clock.now() + kAuditTimeout;
   call.ask_again_at = 0;
   waiting_.push_back(call);
 }
 
 void AuditTopic::ask_leader(AuditCall& call, Nanos now) {
   if (now < call.ask_again_at || call.outcome != AuditCall::Outcome::none) return;
-  replica::Group& group = *context_.group(call.group);
+  replica::RaftGroup& group = *context_.group(call.group);
   const NodeId leader = group.leader();
   if (leader == NodeId(0)) return;
   call.ask_again_at = now + kAuditAskAgainAfter;
@@ -173,7 +173,7 @@ void AuditTopic::ask_leader(AuditCall& call, Nanos now) {
     call.ask_again_at = now + kAuditSendAgainAfter;
 }
 
-void AuditTopic::on_service(GroupId group, NodeId from, peer::Service service, ByteView payload) {
+void AuditTopic::on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) {
   if (service.kind == kServiceAudit) return store(group, from, service.tag, payload);
   ByteReader reader(payload);
   const auto outcome = static_cast<AuditCall::Outcome>(reader.number<std::uint8_t>());
@@ -181,8 +181,8 @@ void AuditTopic::on_service(GroupId group, NodeId from, peer::Service service, B
 }
 
 // Whoever is not answered asks again: there is no room, no partition yet, or another leader.
-void AuditTopic::store(GroupId id, NodeId from, std::uint64_t tag, ByteView payload) {
-  replica::Group& group = *context_.group(id);
+void AuditTopic::store(RaftGroupId id, NodeId from, std::uint64_t tag, ByteView payload) {
+  replica::RaftGroup& group = *context_.group(id);
   ByteReader reader(payload);
   const PartitionId partition_id(reader.number<std::uint32_t>());
   const ByteView batch = reader.blob();
@@ -193,7 +193,7 @@ void AuditTopic::store(GroupId id, NodeId from, std::uint64_t tag, ByteView payl
   const auto appended = group.append_batch(*partition, batch);
   if (!appended) {
     const bool unknown = appended.error() == Errc::out_of_order || appended.error() == Errc::stale_epoch;
-    if (unknown) answer(id, from, tag, AuditCall::Outcome::no_such_producer);
+    if (unknown) respond(id, from, tag, AuditCall::Outcome::no_such_producer);
     return;
   }
   Storing& storing = *storing_.emplace_back(std::make_unique<Storing>());
@@ -210,11 +210,11 @@ void AuditTopic::store(GroupId id, NodeId from, std::uint64_t tag, ByteView payl
 }
 
 void AuditTopic::committed(Storing& storing, Errc code) {
-  if (code == Errc::ok) answer(storing.group, storing.from, storing.tag, AuditCall::Outcome::stored);
+  if (code == Errc::ok) respond(storing.group, storing.from, storing.tag, AuditCall::Outcome::stored);
   std::erase_if(storing_, [&](const auto& each) { return each.get() == &storing; });
 }
 
-void AuditTopic::answer(GroupId group, NodeId to, std::uint64_t tag, AuditCall::Outcome outcome) {
+void AuditTopic::respond(RaftGroupId group, NodeId to, std::uint64_t tag, AuditCall::Outcome outcome) {
   if (to == context_.options().node) return heard(tag, outcome);
   std::vector<std::byte> told;
   ByteWriter(told).number(static_cast<std::uint8_t>(outcome));

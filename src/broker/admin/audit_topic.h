@@ -21,7 +21,7 @@ namespace esc::broker {
 
 struct AuditCall : Call {
   enum class Outcome : std::uint8_t { none, stored, no_such_producer };
-  GroupId group;
+  RaftGroupId group;
   PartitionId partition;
   ByteView batch;
   Outcome outcome = Outcome::none;
@@ -38,27 +38,27 @@ class AuditTopic {
   std::uint32_t do_work(Nanos now);
   // On the core of the call's group. Replied to when the batch is stored, or after some seconds without.
   void enqueue(AuditCall& call);
-  void on_service(GroupId group, NodeId from, peer::Service service, ByteView payload);
+  void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload);
 
  private:
   // A batch in the log of a group that this node leads.
   struct Storing : replica::CommitWaiter {
     AuditTopic* topic = nullptr;
-    GroupId group;
+    RaftGroupId group;
     NodeId from;
     std::uint64_t tag = 0;
   };
 
   void send_next(Nanos now);
   void create_topic();
-  void ask_for_producer(GroupId group);
-  void pack();
+  void ask_for_producer(RaftGroupId group);
+  void build_batch();
   void sent(AuditCall::Outcome outcome);
 
   void ask_leader(AuditCall& call, Nanos now);
-  void store(GroupId group, NodeId from, std::uint64_t tag, ByteView payload);
+  void store(RaftGroupId group, NodeId from, std::uint64_t tag, ByteView payload);
   void committed(Storing& storing, Errc code);
-  void answer(GroupId group, NodeId to, std::uint64_t tag, AuditCall::Outcome outcome);
+  void respond(RaftGroupId group, NodeId to, std::uint64_t tag, AuditCall::Outcome outcome);
   void heard(std::uint64_t tag, AuditCall::Outcome outcome);
 
   CoreContext& context_;
@@ -70,7 +70,7 @@ class AuditTopic {
   std::int64_t producer_ = -1;
   std::int32_t sequence_ = 0;
   std::vector<std::byte> batch_;
-  std::size_t packed_ = 0;  // so many lines are in the batch, from the oldest on
+  std::size_t compressed_ = 0;  // so many lines are in the batch, from the oldest on
   // The groups of this core.
   IntrusiveList<Call> waiting_;
   std::uint64_t last_tag_;

@@ -8,9 +8,9 @@
 #include "../core/waiting_calls.h"
 #include "../produce/produce_call.h"
 #include "admin_call.h"
+#include "admin_validation.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/record_batch.h"
-#include "order_judge.h"
 
 namespace esc::broker {
 namespace {
@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kCanaryEvent = "canary";
 constexpr std::size_t kCanaryBatchBytes = 256;
 // For room in the ring and for replicas, as a client would wait.
-constexpr Nanos kCanaryPatience = kSecond;
+constexpr Nanos kCanaryTimeout = kSecond;
 // Another node has made the topic, and this one hears of it in a moment.
 constexpr Nanos kCanaryTopicAgainAfter = 10 * kMillisecond;
 // Whoever deals out partitions has yet to hear that the group has begun: they must not pile up in the others.
@@ -36,7 +36,7 @@ struct CanaryRound {
   Gather gather;
 };
 
-const replica::PartitionAssignment* canary_partition(const TopicView* topic, GroupId group) {
+const replica::PartitionAssignment* canary_partition(const TopicView* topic, RaftGroupId group) {
   if (topic == nullptr) return nullptr;
   const auto& all = topic->topic->partitions;
   const auto found = std::ranges::find(all, group, &replica::PartitionAssignment::group);
@@ -45,13 +45,13 @@ const replica::PartitionAssignment* canary_partition(const TopicView* topic, Gro
 
 }  // namespace
 
-void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos patience,
+void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos time_limit,
                      std::function<void(CanaryOutcomes)> then) {
   CanaryRound& round =
       *std::make_unique<CanaryRound>(std::move(wanted), std::move(then), router.cores()).release();
   for (CanaryCall& call : round.calls) {
     call.outcomes = round.outcomes;
-    call.patience = patience;
+    call.time_limit = time_limit;
   }
   round.gather.begin(&round, [](void* context) {
     const std::unique_ptr<CanaryRound> owned(static_cast<CanaryRound*>(context));
@@ -64,9 +64,9 @@ void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos patience,
 
 // Stays until the next one is sent: whoever says that it has landed may still look at it.
 struct Canaries::Canary : ProduceCall {
-  explicit Canary(GroupId id) : group(id), room(id.value() + 1) {}
+  explicit Canary(RaftGroupId id) : group(id), room(id.value() + 1) {}
 
-  GroupId group;
+  RaftGroupId group;
   bool landed = false;
   ProduceItem event;
   std::vector<replica::CommitWaiter> room;  // for `waiters`
@@ -78,8 +78,8 @@ Canaries::Canaries(CoreContext& context) : context_(context), canaries_(context.
 Canaries::~Canaries() = default;
 
 std::uint32_t Canaries::do_work(Nanos now) {
-  if (waiting_.empty() || (!any_news_ && now < look_at_)) return 0;
-  any_news_ = false;
+  if (waiting_.empty() || (!any_update_ && now < look_at_)) return 0;
+  any_update_ = false;
   look_at_ = now + kCanaryLookEvery;
   look_after(now);
   return look_again(waiting_, [&](Call& each) {
@@ -92,7 +92,7 @@ std::uint32_t Canaries::do_work(Nanos now) {
 void Canaries::enqueue(CanaryCall& call) {
   call.asked = context_.env().clock.now();
   waiting_.push_back(call);
-  any_news_ = true;
+  any_update_ = true;
 }
 
 // --- events -----------------------------------------------------------------------------------------------
@@ -100,16 +100,16 @@ void Canaries::enqueue(CanaryCall& call) {
 void Canaries::look_after(Nanos now) {
   if (context_.shutting_down()) return;
   for (std::uint32_t id = 0; id < canaries_.size(); ++id) {
-    if (context_.group(GroupId(id)) == nullptr) continue;
+    if (context_.group(RaftGroupId(id)) == nullptr) continue;
     const Call* const asker = waiting_.find_if([id](Call& each) {
       const CanaryOutcome& outcome = static_cast<CanaryCall&>(each).outcomes[id];
       return outcome.wanted && !outcome.known;
     });
-    if (asker != nullptr) look_after(GroupId(id), now);
+    if (asker != nullptr) look_after(RaftGroupId(id), now);
   }
 }
 
-void Canaries::look_after(GroupId group, Nanos now) {
+void Canaries::look_after(RaftGroupId group, Nanos now) {
   const Canary* const last = canaries_[group.value()].get();
   if (last != nullptr && !last->landed) return;
   if (!context_.group(group)->leading())
@@ -120,7 +120,7 @@ void Canaries::look_after(GroupId group, Nanos now) {
   send(group, *topic, partition->id, now);
 }
 
-void Canaries::send(GroupId group, const TopicView& topic, PartitionId partition, Nanos now) {
+void Canaries::send(RaftGroupId group, const TopicView& topic, PartitionId partition, Nanos now) {
   auto& place = canaries_[group.value()];
   place = std::make_unique<Canary>(group);
   Canary& canary = *place;
@@ -136,7 +136,7 @@ void Canaries::send(GroupId group, const TopicView& topic, PartitionId partition
   canary.first = &canary.event;
   canary.waiters = canary.room;
   canary.started = now;
-  canary.deadline = now + kCanaryPatience;
+  canary.deadline = now + kCanaryTimeout;
   canary.target = context_.router().self();
   canary.run = &run_produce;
   canary.done = [](Call& call, Broker& origin) { origin.canaries().landed(static_cast<Canary&>(call)); };
@@ -149,13 +149,13 @@ void Canaries::landed(Canary& canary) {
   // So that an idle cluster is measured, too: esctl cluster slow.
   context_.metrics().produce_latency.record(static_cast<std::uint64_t>(took));
   settle(canary.group, {.code = canary.event.code,
-                        .trouble = canary.event.reason == nullptr ? "" : canary.event.reason,
+                        .failure = canary.event.reason == nullptr ? "" : canary.event.reason,
                         .took = took});
 }
 
 // For all who wait. They are answered in the next turn.
-void Canaries::settle(GroupId group, CanaryOutcome outcome) {
-  any_news_ = true;
+void Canaries::settle(RaftGroupId group, CanaryOutcome outcome) {
+  any_update_ = true;
   outcome.wanted = outcome.known = true;
   waiting_.for_each([&](Call& each) {
     CanaryOutcome& told = static_cast<CanaryCall&>(each).outcomes[group.value()];
@@ -164,10 +164,10 @@ void Canaries::settle(GroupId group, CanaryOutcome outcome) {
 }
 
 bool Canaries::finished(CanaryCall& call, Nanos now) {
-  const bool over = now - call.asked >= call.patience || context_.shutting_down();
+  const bool over = now - call.asked >= call.time_limit || context_.shutting_down();
   for (std::uint32_t id = 0; id < canaries_.size(); ++id) {
     CanaryOutcome& outcome = call.outcomes[id];
-    if (context_.group(GroupId(id)) == nullptr || !outcome.wanted || outcome.known) continue;
+    if (context_.group(RaftGroupId(id)) == nullptr || !outcome.wanted || outcome.known) continue;
     if (!over) return false;
     outcome.known = true;
     outcome.code = wire::ErrorCode::request_timed_out;
@@ -181,30 +181,34 @@ bool Canaries::finished(CanaryCall& call, Nanos now) {
 void Canaries::make_partitions(Nanos now) {
   if (making_ || now < make_again_at_ || !context_.cluster().current()) return;
   const TopicView* const topic = context_.cluster().find(wire::kCanaryTopic);
-  const auto missing = static_cast<std::int32_t>(std::ranges::count_if(
-      groups_in_use(context_), [topic](GroupId group) { return canary_partition(topic, group) == nullptr; }));
+  const auto missing =
+      static_cast<std::int32_t>(std::ranges::count_if(groups_in_use(context_), [topic](RaftGroupId group) {
+        return canary_partition(topic, group) == nullptr;
+      }));
   if (missing == 0) return;  // the group has just begun
   auto call = std::make_unique<AdminCall>();
   call->automatic = true;
   if (topic == nullptr) {
-    CreateTopic order{.topic = std::string(wire::kCanaryTopic), .partitions = missing};
+    CreateTopic admin_request{.topic = std::string(wire::kCanaryTopic), .partitions = missing};
     for (const auto& [key, value] : wire::kCanarySettings)
-      order.settings.emplace_back(std::string(key), std::string(value));
-    call->orders.emplace_back(std::move(order));
+      admin_request.settings.emplace_back(std::string(key), std::string(value));
+    call->admin_requests.emplace_back(std::move(admin_request));
   } else {
     const auto existing = static_cast<std::int32_t>(topic->topic->partitions.size());
-    call->orders.emplace_back(
+    call->admin_requests.emplace_back(
         AddPartitions{.topic = std::string(wire::kCanaryTopic), .total = existing + missing});
   }
-  call->finish = [](Broker& origin, AdminCall& done) { origin.canaries().made(done.orders[0].outcome); };
+  call->finish = [](Broker& origin, AdminCall& done) {
+    origin.canaries().made(done.admin_requests[0].outcome);
+  };
   making_ = true;
   submit_admin_call(context_, std::move(call));
 }
 
 // Every node that needs partitions asks for them, and one is the first.
-void Canaries::made(const OrderOutcome& outcome) {
+void Canaries::made(const AdminOutcome& outcome) {
   making_ = false;
-  any_news_ = true;
+  any_update_ = true;
   const bool is_done = outcome.code == wire::ErrorCode::none;
   make_again_at_ =
       context_.env().clock.now() + (is_done ? kCanaryPartitionsAgainAfter : kCanaryTopicAgainAfter);
@@ -213,9 +217,10 @@ void Canaries::made(const OrderOutcome& outcome) {
   if (is_done || by_another) return;
   const TopicView* const topic = context_.cluster().find(wire::kCanaryTopic);
   for (std::uint32_t id = 0; id < canaries_.size(); ++id) {
-    if (context_.group(GroupId(id)) == nullptr || canary_partition(topic, GroupId(id)) != nullptr) continue;
-    settle(GroupId(id),
-           {.code = outcome.code, .trouble = "cannot create the canary topic: " + outcome.message});
+    if (context_.group(RaftGroupId(id)) == nullptr || canary_partition(topic, RaftGroupId(id)) != nullptr)
+      continue;
+    settle(RaftGroupId(id),
+           {.code = outcome.code, .failure = "cannot create the canary topic: " + outcome.message});
   }
 }
 

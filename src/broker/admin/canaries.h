@@ -15,9 +15,9 @@
 #include <string>
 #include <vector>
 
+#include "admin_requests.h"
 #include "esc/broker/core_context.h"
 #include "esc/wire/error_code.h"
-#include "orders.h"
 
 namespace esc::broker {
 
@@ -25,7 +25,7 @@ struct CanaryOutcome {
   bool wanted = false;
   bool known = false;  // what follows
   wire::ErrorCode code = wire::ErrorCode::none;
-  std::string trouble{};  // for people, beside the code; may be empty
+  std::string failure{};  // for people, beside the code; may be empty
   Nanos took = 0;         // the event, or waiting for it in vain
 };
 
@@ -33,12 +33,12 @@ struct CanaryOutcome {
 using CanaryOutcomes = std::vector<CanaryOutcome>;
 
 // Finds out what is wanted within so much time. `then` runs on this core, within the call at the earliest.
-void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos patience,
+void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos time_limit,
                      std::function<void(CanaryOutcomes)> then);
 
 struct CanaryCall : Call {
   std::span<CanaryOutcome> outcomes;  // each core touches those of its own groups
-  Nanos patience = 0;
+  Nanos time_limit = 0;
   Nanos asked = 0;
 };
 
@@ -55,19 +55,19 @@ class Canaries {
   struct Canary;
 
   void look_after(Nanos now);  // what somebody waits for
-  void look_after(GroupId group, Nanos now);
-  void send(GroupId group, const TopicView& topic, PartitionId partition, Nanos now);
+  void look_after(RaftGroupId group, Nanos now);
+  void send(RaftGroupId group, const TopicView& topic, PartitionId partition, Nanos now);
   void landed(Canary& canary);
-  void settle(GroupId group, CanaryOutcome outcome);
+  void settle(RaftGroupId group, CanaryOutcome outcome);
   [[nodiscard]] bool finished(CanaryCall& call, Nanos now);
 
   void make_partitions(Nanos now);
-  void made(const OrderOutcome& outcome);
+  void made(const AdminOutcome& outcome);
 
   CoreContext& context_;
   IntrusiveList<Call> waiting_;
-  bool any_news_ = false;  // for somebody who waits, since the last look at all of them
-  Nanos look_at_ = 0;      // again, without any
+  bool any_update_ = false;  // for somebody who waits, since the last look at all of them
+  Nanos look_at_ = 0;        // again, without any
   std::vector<std::unique_ptr<Canary>> canaries_;  // the last one, by group; null: none yet
   bool making_ = false;                            // the topic, or partitions of it
   Nanos make_again_at_ = 0;

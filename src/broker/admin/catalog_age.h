@@ -24,7 +24,7 @@ class CatalogAge {
     Nanos now = 0;
     bool leader_known = false;  // of group 0
     bool caught_up = false;     // group 0 here, with what that leader has told of
-    Index carried_out;          // the newest change of the catalog that is committed here...
+    Index was_applied;          // the newest change of the catalog that is committed here...
     Index known;                // ...and the newest that every core has
   };
 
@@ -39,7 +39,7 @@ class CatalogAge {
     if (lost_at_ != 0 && seen.now - lost_at_ >= kAwayAfter) away_ = true;
     lost_at_ = 0;
     if (current_ && !away_) return false;
-    if (seen.caught_up && !wanted_) wanted_ = seen.carried_out;
+    if (seen.caught_up && !wanted_) wanted_ = seen.was_applied;
     const bool current = wanted_ && seen.known >= *wanted_;
     if (current) {
       away_ = false;

@@ -2,17 +2,17 @@
 
 #include <algorithm>
 
-#include "../cluster/elsewhere.h"
+#include "../cluster/redirect.h"
 #include "../core/every_core.h"
+#include "admin_audit.h"
+#include "admin_validation.h"
 #include "esc/base/byte_codec.h"
 #include "esc/broker/services.h"
-#include "order_audit.h"
-#include "order_judge.h"
 
 namespace esc::broker {
 namespace {
 
-constexpr std::size_t kWishesMax = 256;
+constexpr std::size_t kRequestedChangesMax = 256;
 constexpr Nanos kWatchInterval = 10 * kMillisecond;
 
 }  // namespace
@@ -30,26 +30,26 @@ Controller::Controller(CoreContext& context)
       watch_(context_.options().node),
       upgrade_(context_, master_),
       node_admin_(context_, upgrade_),
-      rights_(context_, master_),
+      authorization_(context_, master_),
       relay_(relay_hooks(), static_cast<std::uint64_t>(context_.env().clock.wall_ms()) << 16),
-      queue_(context_, master_, upgrade_, relay_, rights_.given()) {}
+      queue_(context_, master_, upgrade_, relay_, authorization_.given()) {}
 
 Controller::~Controller() = default;
 
 bool still_allowed(const CoreContext& context, const AdminCall& call) {
-  return !call.rights_known ||
-         (context.knows_rights() &&
-          context.cluster().rights_changed_at(call.client.principal, !call.client.groups.empty()) <=
-              *call.rights_known);
+  return !call.authorization_known ||
+         (context.knows_authorization() &&
+          context.cluster().authorization_changed_at(call.client.principal, !call.client.groups.empty()) <=
+              *call.authorization_known);
 }
 
-void refuse_outdated(AdminCall& call) {
-  for (CatalogOrder& order : call.orders) {
-    if (order.settled) continue;
-    order.refuse(
+void reject_outdated(AdminCall& call) {
+  for (CatalogRequest& admin_request : call.admin_requests) {
+    if (admin_request.settled) continue;
+    admin_request.reject(
         wire::ErrorCode::not_controller,
         "the client's permissions may have changed while the request was waiting; retry the request");
-    order.settled = true;
+    admin_request.settled = true;
   }
 }
 
@@ -57,18 +57,20 @@ void submit_admin_call(CoreContext& context, std::unique_ptr<AdminCall> call) {
   AdminCall& sent = *call.release();
   if (sent.request != nullptr) {
     sent.client = sent.request->client();
-    if (is_judged(context, *sent.request)) sent.rights_known = context.cluster().rights_changed_at();
+    if (depends_on_catalog(context, *sent.request))
+      sent.authorization_known = context.cluster().authorization_changed_at();
   }
   // It may take long, and has copies of what was asked; Metadata reads its request again.
-  if (sent.request != nullptr && !sent.automatic) sent.request->broker->desk().release_frame(*sent.request);
-  sent.target = context.router().core_of(GroupId(0));
+  if (sent.request != nullptr && !sent.automatic)
+    sent.request->broker->request_manager().release_frame(*sent.request);
+  sent.target = context.router().core_of(RaftGroupId(0));
   sent.run = [](Call& base, Broker& target) {
     target.controller().queue().enqueue(static_cast<AdminCall&>(base));
   };
   sent.done = [](Call& base, Broker& origin) {
     std::unique_ptr<AdminCall> owned(&static_cast<AdminCall&>(base));
     if (owned->request != nullptr && !owned->validate_only)
-      note_orders(origin.context(), owned->client, owned->orders);
+      audit_admin_requests(origin.context(), owned->client, owned->admin_requests);
     owned->finish(origin, *owned);
   };
   context.router().send(sent);
@@ -100,7 +102,7 @@ void Controller::start() {
   live_ = true;
   started_at_ = context_.env().clock.now();
   compare_nodes();
-  upgrade_.on_level(context_.group(GroupId(0))->level());
+  upgrade_.on_level(context_.group(RaftGroupId(0))->level());
   MetadataChange all{master_.applied(), {}, true};
   master_.save(all.bytes);
   broadcast(std::move(all));
@@ -128,7 +130,7 @@ void Controller::broadcast_done(Broadcast& sent) {
 }
 
 std::uint32_t Controller::do_work(Nanos now) {
-  if (context_.group(GroupId(0)) == nullptr) return 0;
+  if (context_.group(RaftGroupId(0)) == nullptr) return 0;
   watch_age(now);
   watch_nodes(now);
   std::uint32_t work = upgrade_.do_work(now);
@@ -138,8 +140,8 @@ std::uint32_t Controller::do_work(Nanos now) {
     broadcast(std::move(change));
     ++work;
   }
-  if (live_) work += rights_.do_work() + node_admin_.do_work(now, master_, finished_);
-  tell_leader();
+  if (live_) work += authorization_.do_work() + node_admin_.do_work(now, master_, finished_);
+  notify_leader();
   if (live_) work += queue_.do_work(now, finished_);
   return work + relay_work(now);
 }
@@ -148,12 +150,14 @@ AdminRelay::Hooks Controller::relay_hooks() {
   return {
       .send =
           [this](NodeId to, peer::Service service, ByteView payload) {
-            return context_.group(GroupId(0))->send_service(to, service, payload);
+            return context_.group(RaftGroupId(0))->send_service(to, service, payload);
           },
-      .linked = [this](NodeId node) { return context_.group(GroupId(0))->linked(node); },
+      .linked = [this](NodeId node) { return context_.group(RaftGroupId(0))->linked(node); },
       .sure =
-          [this](NodeId node) { return context_.group(GroupId(0))->level_max(node) >= kLevelOfCatalogNews; },
-      .carry_out = [this](AdminCall& call) { queue_.enqueue(call); },
+          [this](NodeId node) {
+            return context_.group(RaftGroupId(0))->level_max(node) >= kLevelOfCatalogProgress;
+          },
+      .apply_change = [this](AdminCall& call) { queue_.enqueue(call); },
       .reply = [this](AdminCall& call) { queue_.reply(call); },
       .allowed = [this](const AdminCall& call) { return still_allowed(context_, call); },
   };
@@ -161,7 +165,7 @@ AdminRelay::Hooks Controller::relay_hooks() {
 
 std::uint32_t Controller::relay_work(Nanos now) {
   if (!live_) return 0;
-  const replica::Group& group = *context_.group(GroupId(0));
+  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   const NodeId leader = group.leader();
   return relay_.do_work({.now = now,
                          .leader = leader == context_.options().node ? NodeId(0) : leader,
@@ -174,73 +178,73 @@ std::uint32_t Controller::relay_work(Nanos now) {
 void Controller::watch_nodes(Nanos now) {
   if (!live_ || now < next_watch_) return;
   next_watch_ = now + kWatchInterval;
-  const replica::Group& group = *context_.group(GroupId(0));
+  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   watched_.clear();
   for (const NodeView& node : context_.cluster().nodes()) watched_.push_back(node.record.node);
   if (!watch_.look(now, watched_, [&](NodeId node) { return group.linked(node); })) return;
-  tell_every_core(context_.router(),
-                  [gone = watch_.gone()](Broker& target) { target.context().cluster().set_gone(gone); });
+  notify_every_core(context_.router(),
+                    [gone = watch_.gone()](Broker& target) { target.context().cluster().set_gone(gone); });
 }
 
 void Controller::watch_age(Nanos now) {
   if (!ready_) return;
-  const replica::Group& group = *context_.group(GroupId(0));
+  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   if (!age_.look({.now = now,
                   .leader_known = group.leader() != NodeId(0),
                   .caught_up = group.caught_up() && !upgrade_.new_log_waits(),  // its level comes first
-                  .carried_out = master_.applied(),
+                  .was_applied = master_.applied(),
                   .known = finished_}))
     return;
   has_caught_up_ = has_caught_up_ || age_.current();
   context_.log().info("catalog_current", {{"current", age_.current()}, {"index", master_.applied()}});
-  tell_every_core(context_.router(), [current = age_.current()](Broker& target) {
+  notify_every_core(context_.router(), [current = age_.current()](Broker& target) {
     target.context().set_catalog_current(current);
   });
 }
 
-std::optional<OtherGroups> Controller::other_groups() const {
+std::optional<OtherRaftGroups> Controller::other_groups() const {
   const BrokerOptions& here = context_.options();
-  const replica::GroupCount count = group_count(master_, here);
+  const replica::RaftGroupCount count = group_count(master_, here);
   const bool same_first = count.groups - count.later == here.first_groups();
   if (count.groups <= here.groups && same_first) return std::nullopt;
   // A partition without its group: this node was not there when all others began that group.
-  const bool lacks_partitions = master_.groups_used() > GroupId(here.groups);
-  return OtherGroups{.count = count, .at_once = !has_caught_up_ || lacks_partitions};
+  const bool lacks_partitions = master_.groups_used() > RaftGroupId(here.groups);
+  return OtherRaftGroups{.count = count, .at_once = !has_caught_up_ || lacks_partitions};
 }
 
-void Controller::tell_leader() {
-  replica::Group& group = *context_.group(GroupId(0));
+void Controller::notify_leader() {
+  replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   const NodeId leader = group.leader();
   if (leader == NodeId(0) || leader == context_.options().node ||
-      (leader == told_ && told_until_ == finished_))
+      (leader == reported_ && reported_until_ == finished_))
     return;
   if (!group.send_service(leader, {.kind = kServiceCatalogKnown, .tag = finished_.value()}, {})) return;
-  told_ = leader;
-  told_until_ = finished_;
+  reported_ = leader;
+  reported_until_ = finished_;
 }
 
-void Controller::on_orders(NodeId from, std::uint64_t tag, ByteView payload) {
+void Controller::on_admin_requests(NodeId from, std::uint64_t tag, ByteView payload) {
   std::unique_ptr<AdminCall> call = relay_.accept(from, tag, payload);
   if (call == nullptr) return;
-  call->finish = [](Broker& origin, AdminCall& done) { origin.controller().relay_.answer(done); };
+  call->finish = [](Broker& origin, AdminCall& done) { origin.controller().relay_.respond(done); };
   submit_admin_call(context_, std::move(call));
 }
 
 // Topics that clients of a node of release 0.1 want on first use. It hears no answer.
-void Controller::on_wishes(ByteView payload) {
+void Controller::on_requested_changes(ByteView payload) {
   if (!context_.options().auto_create_topics) return;
-  if (!context_.group(GroupId(0))->leading() || wishes_in_queue_ == kWishesMax) return;
+  if (!context_.group(RaftGroupId(0))->leading() || queued_changes_ == kRequestedChangesMax) return;
   ByteReader reader(payload);
   const std::uint32_t count = reader.count(sizeof(std::uint32_t));
   auto call = std::make_unique<AdminCall>();
-  for (std::uint32_t i = 0; i < count && i < kWishesMax; ++i) {
+  for (std::uint32_t i = 0; i < count && i < kRequestedChangesMax; ++i) {
     std::string name = reader.text();
     if (master_.find(std::string_view(name)) == nullptr)
-      call->orders.emplace_back(CreateTopic{.topic = std::move(name)});
+      call->admin_requests.emplace_back(CreateTopic{.topic = std::move(name)});
   }
-  if (!reader.at_end() || call->orders.empty()) return;
-  ++wishes_in_queue_;
-  call->finish = [](Broker& origin, AdminCall&) { --origin.controller().wishes_in_queue_; };
+  if (!reader.at_end() || call->admin_requests.empty()) return;
+  ++queued_changes_;
+  call->finish = [](Broker& origin, AdminCall&) { --origin.controller().queued_changes_; };
   submit_admin_call(context_, std::move(call));
 }
 

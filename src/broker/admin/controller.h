@@ -15,12 +15,12 @@
 #include "admin_call.h"
 #include "admin_queue.h"
 #include "admin_relay.h"
+#include "authorization_watch.h"
 #include "catalog_age.h"
 #include "esc/broker/core_context.h"
 #include "esc/broker/lifecycle.h"
 #include "metadata_receiver.h"
 #include "node_admin.h"
-#include "rights_watch.h"
 #include "upgrade.h"
 
 namespace esc::broker {
@@ -42,15 +42,15 @@ class Controller {
   [[nodiscard]] bool ready() const { return ready_; }
   [[nodiscard]] Nanos started_at() const { return started_at_; }
   // See lifecycle.h.
-  [[nodiscard]] std::optional<OtherGroups> other_groups() const;
+  [[nodiscard]] std::optional<OtherRaftGroups> other_groups() const;
   [[nodiscard]] AdminQueue& queue() { return queue_; }
   [[nodiscard]] NodeAdmin& node_admin() { return node_admin_; }
   [[nodiscard]] Upgrade& upgrade() { return upgrade_; }
   [[nodiscard]] AdminRelay& relay() { return relay_; }
-  [[nodiscard]] RightsWatch& rights() { return rights_; }
+  [[nodiscard]] AuthorizationWatch& authorization() { return authorization_; }
   // Of another node's controller.
-  void on_orders(NodeId from, std::uint64_t tag, ByteView payload);
-  void on_wishes(ByteView payload);
+  void on_admin_requests(NodeId from, std::uint64_t tag, ByteView payload);
+  void on_requested_changes(ByteView payload);
   std::uint32_t do_work(Nanos now);
 
  private:
@@ -60,7 +60,7 @@ class Controller {
   void broadcast_done(Broadcast& sent);
   void watch_nodes(Nanos now);
   void watch_age(Nanos now);
-  void tell_leader();
+  void notify_leader();
   void compare_nodes();
   std::uint32_t relay_work(Nanos now);
   [[nodiscard]] AdminRelay::Hooks relay_hooks();
@@ -71,8 +71,8 @@ class Controller {
   NodeWatch watch_;
   CatalogAge age_;
   bool has_caught_up_ = false;  // since the start
-  NodeId told_;                 // the leader of group 0, up to where every core here knows the catalog
-  Index told_until_;
+  NodeId reported_;             // the leader of group 0, up to where every core here knows the catalog
+  Index reported_until_;
   Upgrade upgrade_;
   NodeAdmin node_admin_;
   std::vector<NodeId> watched_;  // kept for its memory
@@ -80,10 +80,10 @@ class Controller {
   bool live_ = false;
   bool ready_ = false;
   Nanos started_at_ = 0;
-  RightsWatch rights_;
+  AuthorizationWatch authorization_;
   AdminRelay relay_;
   AdminQueue queue_;
-  std::uint32_t wishes_in_queue_ = 0;                   // of other nodes
+  std::uint32_t queued_changes_ = 0;                    // of other nodes
   std::deque<MetadataChange> changes_;                  // not broadcast yet
   std::vector<std::unique_ptr<Broadcast>> broadcasts_;  // under way
   Index finished_;                                      // broadcasts up to here have ended

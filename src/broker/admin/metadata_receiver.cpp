@@ -26,16 +26,16 @@ void MetadataReceiver::receive(MetadataCall& call) {
     ESC_ASSERT_MSG(status.has_value(), "cannot decode the catalog that this process encoded");
     adopt_settings();
     clients_.users_changed();
-    tell_all_partitions();
+    notify_all_partitions();
   } else {
     ClusterChange applied = context_.cluster().apply(change.index, change.bytes);
-    if (context_.options().plant == Plant::old_rights_stay) context_.cluster().keep_old_rights();
-    if (applied.node_settings && adopt_settings()) tell_all_partitions();
+    if (context_.options().injected_bug == InjectedBug::old_acls_stay) context_.cluster().keep_old_acls();
+    if (applied.node_settings && adopt_settings()) notify_all_partitions();
     if (applied.users) clients_.users_changed();
-    if (const TopicView* view = context_.cluster().find(applied.topic)) tell_partitions(*view);
+    if (const TopicView* view = context_.cluster().find(applied.topic)) notify_partitions(*view);
     reconciler_.cluster_changed(std::move(applied));
   }
-  tell_groups();
+  notify_groups();
   call.version = reconciler_.version();
   received_.push_back(&call);
 }
@@ -66,34 +66,34 @@ std::uint32_t MetadataReceiver::do_work() {
 }
 
 // Every member compacts on its own, so not only the leader's partitions must know the topic's settings.
-void MetadataReceiver::tell_partitions(const TopicView& view) {
+void MetadataReceiver::notify_partitions(const TopicView& view) {
   for (const replica::PartitionAssignment& assignment : view.topic->partitions) {
-    replica::Group* const group = context_.group(assignment.group);
+    replica::RaftGroup* const group = context_.group(assignment.group);
     replica::Partition* const partition = group == nullptr ? nullptr : group->find(assignment.id);
     if (partition != nullptr) apply_to(view.settings, *partition);
   }
 }
 
-void MetadataReceiver::tell_all_partitions() {
-  for (const auto& [name, view] : context_.cluster().topics()) tell_partitions(view);
+void MetadataReceiver::notify_all_partitions() {
+  for (const auto& [name, view] : context_.cluster().topics()) notify_partitions(view);
   reconciler_.cluster_changed();
 }
 
 // Of other nodes, and of who shall lead them.
-void MetadataReceiver::tell_groups() {
+void MetadataReceiver::notify_groups() {
   const ClusterView& cluster = context_.cluster();
   const bool new_nodes = cluster.nodes_version() != nodes_version_;
   nodes_version_ = cluster.nodes_version();
   for (std::uint32_t id = 0; id < context_.options().groups; ++id) {
-    replica::Group* const group = context_.group(GroupId(id));
+    replica::RaftGroup* const group = context_.group(RaftGroupId(id));
     if (group == nullptr) continue;
     if (new_nodes) group->set_nodes(cluster.catalog().nodes());
-    group->set_preferred_leader(cluster.chosen_leader(GroupId(id)));
+    group->set_preferred_leader(cluster.chosen_leader(RaftGroupId(id)));
     // Groups that came later. As long as the catalog does not name them it is not this cluster's newest.
     if (id >= context_.options().first_groups() && id < cluster.catalog().groups().groups)
-      group->set_founders(staying_nodes(cluster));
+      group->set_initial_voters(staying_nodes(cluster));
   }
-  if (new_nodes && context_.group(GroupId(0)) != nullptr) warn_if_leaving();
+  if (new_nodes && context_.group(RaftGroupId(0)) != nullptr) warn_if_leaving();
 }
 
 void MetadataReceiver::warn_if_leaving() {
@@ -112,16 +112,16 @@ void MetadataReceiver::warn_if_leaving() {
 }
 
 void MetadataReceiver::raise_levels() {
-  const Level level = context_.cluster().level();
+  const FeatureLevel level = context_.cluster().level();
   for (std::uint32_t id = 0; id < context_.options().groups; ++id) {
-    replica::Group* const group = context_.group(GroupId(id));
+    replica::RaftGroup* const group = context_.group(RaftGroupId(id));
     if (group != nullptr && group->level() < level) group->raise_level(level);
   }
 }
 
 bool MetadataReceiver::levels_settled() const {
   for (std::uint32_t id = 0; id < context_.options().groups; ++id) {
-    const replica::Group* const group = context_.group(GroupId(id));
+    const replica::RaftGroup* const group = context_.group(RaftGroupId(id));
     if (group != nullptr && group->leading() && group->level() < context_.cluster().level()) return false;
   }
   return true;

@@ -39,9 +39,9 @@ class MetadataReceiver {
  private:
   // False: topics have the same defaults as before.
   bool adopt_settings();
-  void tell_partitions(const TopicView& view);
-  void tell_all_partitions();
-  void tell_groups();
+  void notify_partitions(const TopicView& view);
+  void notify_all_partitions();
+  void notify_groups();
   void warn_if_leaving();
   void raise_levels();
   // The groups that are led here have the level of the cluster.

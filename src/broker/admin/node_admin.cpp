@@ -26,7 +26,7 @@ replica::NodeRecord own_record(const BrokerOptions& options) {
 // Whether a group of this core may still count the node as a member.
 bool counts(CoreContext& here, NodeId node) {
   for (std::uint32_t id = 0; id < here.options().groups; ++id) {
-    const replica::Group* group = here.group(GroupId(id));
+    const replica::RaftGroup* group = here.group(RaftGroupId(id));
     if (group != nullptr && group->may_count(node)) return true;
   }
   return false;
@@ -43,49 +43,50 @@ replica::NodeList NodeAdmin::current(const replica::Catalog& master, const Broke
 }
 
 std::uint32_t NodeAdmin::do_work(Nanos now, const replica::Catalog& master, Index known) {
-  const replica::Group& group = *context_.group(GroupId(0));
+  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   if (!group.leading() || group.term() != term_) {
     // What was proposed and is not committed may be lost with the leadership.
     pending_ = Index(0);
     nobody_counts_ = NodeId(0);
     term_ = group.leading() ? group.term() : Term(0);
-    if (!orders_.empty() && orders_.front().index > master.applied()) {
-      orders_.front().index = Index(0);
-      orders_.front().code = wire::ErrorCode::not_controller;
-      orders_.front().message = "the controller has changed; check whether the change was applied";
+    if (!admin_requests_.empty() && admin_requests_.front().index > master.applied()) {
+      admin_requests_.front().index = Index(0);
+      admin_requests_.front().code = wire::ErrorCode::not_controller;
+      admin_requests_.front().message = "the controller has changed; check whether the change was applied";
     }
   }
-  const std::uint32_t work = answer(master, known);
+  const std::uint32_t work = respond(master, known);
   if (group.leading() && pending_ <= master.applied()) finish_removal(now, master);
   if (group.leading() && pending_ <= master.applied()) follow_homes(now, master);
-  tell_home(now, master);
+  report_address(now, master);
   return work;
 }
 
-std::uint32_t NodeAdmin::answer(const replica::Catalog& master, Index known) {
+std::uint32_t NodeAdmin::respond(const replica::Catalog& master, Index known) {
   std::uint32_t work = 0;
-  while (!orders_.empty()) {
-    NodeOrder& order = orders_.front();
-    if (order.index == Index(0) && order.code == wire::ErrorCode::none) {
-      if (pending_ > master.applied() || !carry_out(order, master)) return work;
+  while (!admin_requests_.empty()) {
+    NodeChangeRequest& admin_request = admin_requests_.front();
+    if (admin_request.index == Index(0) && admin_request.code == wire::ErrorCode::none) {
+      if (pending_ > master.applied() || !apply_change(admin_request, master)) return work;
     }
-    if (order.index > known && context_.options().plant != Plant::nodes_changed_early) return work;
-    orders_.pop_front();
-    context_.router().reply(order);
+    if (admin_request.index > known && context_.options().injected_bug != InjectedBug::nodes_changed_early)
+      return work;
+    admin_requests_.pop_front();
+    context_.router().reply(admin_request);
     ++work;
   }
   return work;
 }
 
-bool NodeAdmin::carry_out(NodeOrder& order, const replica::Catalog& master) {
-  if (!context_.group(GroupId(0))->leading()) {
-    order.code = wire::ErrorCode::not_controller;
-    order.message = "this node is not the controller; see controller_id in the metadata";
+bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const replica::Catalog& master) {
+  if (!context_.group(RaftGroupId(0))->leading()) {
+    admin_request.code = wire::ErrorCode::not_controller;
+    admin_request.message = "this node is not the controller; see controller_id in the metadata";
     return true;
   }
   if (context_.options().nodes.size() < 2) {
-    order.code = wire::ErrorCode::invalid_request;
-    order.message =
+    admin_request.code = wire::ErrorCode::invalid_request;
+    admin_request.message =
         "this node is configured as a single node. To add nodes, write a [cluster] section with cluster.id = "
         "\"" +
         context_.options().cluster_id +
@@ -95,17 +96,17 @@ bool NodeAdmin::carry_out(NodeOrder& order, const replica::Catalog& master) {
     return true;
   }
   replica::NodeList nodes = current(master, context_.options());
-  if (order.remove) {
-    order_remove(order, nodes);
+  if (admin_request.remove) {
+    request_remove(admin_request, nodes);
   } else {
-    order_add(order, nodes);
+    request_add(admin_request, nodes);
   }
   // What is as it was asked for is committed once more: only a leader that was not deposed meanwhile may say
   // so.
-  return order.code != wire::ErrorCode::none || propose(nodes, order.index);
+  return admin_request.code != wire::ErrorCode::none || propose(nodes, admin_request.index);
 }
 
-std::string NodeAdmin::refuse_add(const replica::NodeList& nodes, const replica::NodeRecord& added) {
+std::string NodeAdmin::reject_add(const replica::NodeList& nodes, const replica::NodeRecord& added) {
   if (nodes.find(added.node) != nullptr)
     return name_of(added.node) +
            " already exists with different addresses or a different rack. To move it, change cluster.nodes "
@@ -129,39 +130,39 @@ std::string NodeAdmin::refuse_add(const replica::NodeList& nodes, const replica:
   return {};
 }
 
-void NodeAdmin::order_add(NodeOrder& order, replica::NodeList& nodes) {
-  const auto known = std::ranges::find(nodes.nodes, order.record.node, &replica::NodeRecord::node);
-  if (known != nodes.nodes.end() && *known == order.record) return;  // asked again
-  replica::NodeRecord staying = order.record;
+void NodeAdmin::request_add(NodeChangeRequest& admin_request, replica::NodeList& nodes) {
+  const auto known = std::ranges::find(nodes.nodes, admin_request.record.node, &replica::NodeRecord::node);
+  if (known != nodes.nodes.end() && *known == admin_request.record) return;  // asked again
+  replica::NodeRecord staying = admin_request.record;
   staying.leaving = true;
   if (known != nodes.nodes.end() && *known == staying) {  // it was to be removed, and stays
     known->leaving = false;
     return;
   }
-  std::string problem = refuse_add(nodes, order.record);
+  std::string problem = reject_add(nodes, admin_request.record);
   if (problem.empty() && context_.cluster().level() < kLevelWithNames &&
-      !numeric_address(order.record.peer_host)) {
+      !numeric_address(admin_request.record.peer_host)) {
     problem =
         "the peer address must be an IP address until you run esctl cluster upgrade --finalize, because "
         "earlier releases do not resolve host names";
   }
   if (!problem.empty()) {
-    order.code = wire::ErrorCode::invalid_request;
-    order.message = std::move(problem);
+    admin_request.code = wire::ErrorCode::invalid_request;
+    admin_request.message = std::move(problem);
     return;
   }
-  nodes.nodes.push_back(order.record);
+  nodes.nodes.push_back(admin_request.record);
   std::ranges::sort(nodes.nodes, {}, &replica::NodeRecord::node);
-  std::erase(nodes.removed, order.record.node);
+  std::erase(nodes.removed, admin_request.record.node);
 }
 
-std::string NodeAdmin::refuse_remove(const replica::NodeList& nodes, NodeId node) const {
+std::string NodeAdmin::reject_remove(const replica::NodeList& nodes, NodeId node) const {
   for (const replica::NodeRecord& other : nodes.nodes) {
     if (other.leaving) return name_of(other.node) + " is being decommissioned; wait until that has finished";
   }
   if (nodes.nodes.size() == 1) return "the only node of a cluster cannot be removed";
   // As its leader sees group 0, and all groups have the same members.
-  const replica::Group& group = *context_.group(GroupId(0));
+  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   const raft::Core& core = group.core();
   const Nanos now = context_.env().clock.now();
   std::size_t remaining = 0;
@@ -181,24 +182,24 @@ std::string NodeAdmin::refuse_remove(const replica::NodeList& nodes, NodeId node
          " voters would be up, which is not a majority; first start the other nodes or add a node";
 }
 
-void NodeAdmin::order_remove(NodeOrder& order, replica::NodeList& nodes) {
-  const auto found = std::ranges::find(nodes.nodes, order.record.node, &replica::NodeRecord::node);
+void NodeAdmin::request_remove(NodeChangeRequest& admin_request, replica::NodeList& nodes) {
+  const auto found = std::ranges::find(nodes.nodes, admin_request.record.node, &replica::NodeRecord::node);
   if (found == nodes.nodes.end()) {
-    order.code = wire::ErrorCode::resource_not_found;
-    order.message = "no such node";
+    admin_request.code = wire::ErrorCode::resource_not_found;
+    admin_request.message = "no such node";
     return;
   }
   if (found->leaving) return;  // asked again
-  if (std::string problem = refuse_remove(nodes, order.record.node); !problem.empty()) {
-    order.code = wire::ErrorCode::policy_violation;
-    order.message = std::move(problem);
+  if (std::string problem = reject_remove(nodes, admin_request.record.node); !problem.empty()) {
+    admin_request.code = wire::ErrorCode::policy_violation;
+    admin_request.message = std::move(problem);
     return;
   }
   found->leaving = true;
 }
 
 bool NodeAdmin::propose(const replica::NodeList& nodes, Index& index) {
-  const auto proposed = context_.group(GroupId(0))
+  const auto proposed = context_.group(RaftGroupId(0))
                             ->append_command(logfmt::EntryKind::metadata, PartitionId(0),
                                              replica::encode(replica::SetNodes{nodes}));
   if (!proposed) return false;  // no room now; not the leader any more: the next turn sees it
@@ -208,18 +209,20 @@ bool NodeAdmin::propose(const replica::NodeList& nodes, Index& index) {
 
 // --- where nodes live -------------------------------------------------------------------------------------
 
-void NodeAdmin::tell_home(Nanos now, const replica::Catalog& master) {
-  replica::Group& group = *context_.group(GroupId(0));
+void NodeAdmin::report_address(Nanos now, const replica::Catalog& master) {
+  replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   const NodeId leader = group.leader();
   const NodeId told = leader == context_.options().node || !group.linked(leader) ? NodeId(0) : leader;
-  const std::vector<std::byte> news = homes_.news({.now = now, .leader = told, .list = &master.nodes()});
-  if (!news.empty() && !group.send_service(told, {.kind = kServiceHome, .tag = 0}, news)) homes_.not_told();
+  const std::vector<std::byte> next_update =
+      homes_.next_update({.now = now, .leader = told, .list = &master.nodes()});
+  if (!next_update.empty() && !group.send_service(told, {.kind = kServiceHome, .tag = 0}, next_update))
+    homes_.on_send_failed();
 }
 
 // The first list is that of this node's file. It has to have every member, or the one that it lacks would
 // have to go.
 bool NodeAdmin::has_all_members(const replica::NodeList& nodes) const {
-  const raft::Configuration& members = context_.group(GroupId(0))->core().configuration();
+  const raft::Configuration& members = context_.group(RaftGroupId(0))->core().configuration();
   return std::ranges::all_of(members.incarnations, [&](const raft::MemberIncarnation& member) {
     return nodes.find(member.node) != nullptr;
   });
@@ -230,15 +233,15 @@ void NodeAdmin::follow_homes(Nanos now, const replica::Catalog& master) {
   next_settling_ = now + kSettleInterval;
   // A log that is new gets its level first.
   if (upgrade_.new_log_waits()) return;
-  const replica::Group& group = *context_.group(GroupId(0));
+  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   const replica::NodeList before = current(master, context_.options());
   replica::NodeList nodes = before;
-  const auto refused = homes_.settle(nodes, context_.cluster().level(), [&](NodeId node) {
+  const auto rejected = homes_.settle(nodes, context_.cluster().level(), [&](NodeId node) {
     return node == context_.options().node || group.linked(node);
   });
-  for (const NodeHomes::Refused& each : refused)
+  for (const NodeAddresses::Rejected& each : rejected)
     context_.log().log_limited(
-        refusal_limiter_, obs::Level::error, "address_refused",
+        rejection_limiter_, obs::LogLevel::error, "address_refused",
         {{"node", each.node},
          {"cause", std::string_view(each.why)},
          {"next", "the cluster continues to advertise the previous address to clients and nodes"},

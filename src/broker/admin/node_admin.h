@@ -11,14 +11,14 @@
 
 #include "esc/broker/core_context.h"
 #include "esc/wire/error_code.h"
-#include "node_homes.h"
+#include "node_addresses.h"
 #include "upgrade.h"
 
 namespace esc::broker {
 
 struct Request;
 
-struct NodeOrder : Call, ListNode<NodeOrder> {
+struct NodeChangeRequest : Call, ListNode<NodeChangeRequest> {
   Request* request = nullptr;
   bool remove = false;
   replica::NodeRecord record;  // to remove: only the id
@@ -32,29 +32,29 @@ class NodeAdmin {
   // `upgrade`: what depends on the level of a new log waits for it.
   NodeAdmin(CoreContext& context, const Upgrade& upgrade);
 
-  void enqueue(NodeOrder& order) { orders_.push_back(order); }
+  void enqueue(NodeChangeRequest& admin_request) { admin_requests_.push_back(admin_request); }
   // `master`: what group 0 has committed; `known`: up to where every core of this node knows it.
   std::uint32_t do_work(Nanos now, const replica::Catalog& master, Index known);
 
   // kServiceHome: where another node lives.
-  void on_home(NodeId from, ByteView payload) { homes_.on_told(from, payload); }
+  void on_home(NodeId from, ByteView payload) { homes_.on_report(from, payload); }
 
   // The nodes now: those of the log, or of the configuration as long as the log has none.
   [[nodiscard]] static replica::NodeList current(const replica::Catalog& master,
                                                  const BrokerOptions& options);
   // What is wrong with adding this node to those; empty: nothing. Pure.
-  [[nodiscard]] static std::string refuse_add(const replica::NodeList& nodes,
+  [[nodiscard]] static std::string reject_add(const replica::NodeList& nodes,
                                               const replica::NodeRecord& added);
 
  private:
-  std::uint32_t answer(const replica::Catalog& master, Index known);
+  std::uint32_t respond(const replica::Catalog& master, Index known);
   // False: no room now, try again.
-  [[nodiscard]] bool carry_out(NodeOrder& order, const replica::Catalog& master);
-  void order_add(NodeOrder& order, replica::NodeList& nodes);
-  void order_remove(NodeOrder& order, replica::NodeList& nodes);
-  [[nodiscard]] std::string refuse_remove(const replica::NodeList& nodes, NodeId node) const;
+  [[nodiscard]] bool apply_change(NodeChangeRequest& admin_request, const replica::Catalog& master);
+  void request_add(NodeChangeRequest& admin_request, replica::NodeList& nodes);
+  void request_remove(NodeChangeRequest& admin_request, replica::NodeList& nodes);
+  [[nodiscard]] std::string reject_remove(const replica::NodeList& nodes, NodeId node) const;
   [[nodiscard]] bool propose(const replica::NodeList& nodes, Index& index);
-  void tell_home(Nanos now, const replica::Catalog& master);
+  void report_address(Nanos now, const replica::Catalog& master);
   void follow_homes(Nanos now, const replica::Catalog& master);
   [[nodiscard]] bool has_all_members(const replica::NodeList& nodes) const;
   void finish_removal(Nanos now, const replica::Catalog& master);
@@ -62,15 +62,15 @@ class NodeAdmin {
 
   CoreContext& context_;
   const Upgrade& upgrade_;
-  IntrusiveList<NodeOrder> orders_;
+  IntrusiveList<NodeChangeRequest> admin_requests_;
   Index pending_;  // proposed last; the next one waits for it
   Term term_;
   bool checking_ = false;
   NodeId nobody_counts_;  // a node that is leaving, and has left every group
   Nanos next_check_ = 0;
-  NodeHomes homes_;
+  NodeAddresses homes_;
   Nanos next_settling_ = 0;
-  obs::LogLimiter refusal_limiter_{.burst = 1, .interval = 60 * kSecond};
+  obs::LogLimiter rejection_limiter_{.burst = 1, .interval = 60 * kSecond};
 };
 
 }  // namespace esc::broker

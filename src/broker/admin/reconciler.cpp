@@ -9,7 +9,7 @@ namespace esc::broker {
 
 bool Reconciler::settled(std::uint64_t version) const {
   for (std::uint32_t id = 0; id < context_.options().groups; ++id) {
-    const replica::Group* group = context_.group(GroupId(id));
+    const replica::RaftGroup* group = context_.group(RaftGroupId(id));
     if (group == nullptr || !group->leading()) continue;
     if (id >= groups_.size() || groups_[id].term != group->term() || groups_[id].done < version) return false;
   }
@@ -21,12 +21,12 @@ std::uint32_t Reconciler::do_work() {
   groups_.resize(context_.options().groups);
   std::uint32_t work = 0;
   for (std::uint32_t id = 0; id < groups_.size(); ++id) {
-    replica::Group* group = context_.group(GroupId(id));
+    replica::RaftGroup* group = context_.group(RaftGroupId(id));
     if (group == nullptr) continue;
-    GroupState& state = groups_[id];
+    RaftGroupState& state = groups_[id];
     const Term term = group->leading() ? group->term() : Term(0);
     if (state.term != term) {
-      state = GroupState{};
+      state = RaftGroupState{};
       state.term = term;
     }
     if (term != Term(0) && state.done != version_) work += advance(*group, state);
@@ -37,13 +37,13 @@ std::uint32_t Reconciler::do_work() {
 
 void Reconciler::drop_old_changes() {
   std::uint64_t followed = version_;
-  for (const GroupState& state : groups_) {
+  for (const RaftGroupState& state : groups_) {
     if (state.term != Term(0)) followed = std::min(followed, state.done);
   }
   while (!changes_.empty() && changes_.front().version <= followed) changes_.pop_front();
 }
 
-std::uint32_t Reconciler::advance(replica::Group& group, GroupState& state) const {
+std::uint32_t Reconciler::advance(replica::RaftGroup& group, RaftGroupState& state) const {
   if (state.planned == 0) {
     plan(group, state);
     state.planned = version_;
@@ -64,7 +64,7 @@ std::uint32_t Reconciler::advance(replica::Group& group, GroupState& state) cons
   return work + 1;
 }
 
-std::expected<Index, Errc> Reconciler::propose(replica::Group& group, const Work& work) {
+std::expected<Index, Errc> Reconciler::propose(replica::RaftGroup& group, const Work& work) {
   switch (work.kind) {
     case Work::Kind::create: return group.create_partition(work.identity);
     case Work::Kind::remove: return group.delete_partition(work.identity.id);
@@ -74,7 +74,7 @@ std::expected<Index, Errc> Reconciler::propose(replica::Group& group, const Work
 }
 
 // What the group has too few or too many of, and which segments end by other rules.
-void Reconciler::plan(replica::Group& group, GroupState& state) const {
+void Reconciler::plan(replica::RaftGroup& group, RaftGroupState& state) const {
   // An earlier leader of the group may have known more than this cluster view; when that has caught up, what
   // is in none of its changes has gone.
   const bool ahead = group.partition_max() >= context_.cluster().catalog().next_partition_id();
@@ -87,7 +87,7 @@ void Reconciler::plan(replica::Group& group, GroupState& state) const {
   }
 }
 
-void Reconciler::plan_all(replica::Group& group, GroupState& state) const {
+void Reconciler::plan_all(replica::RaftGroup& group, RaftGroupState& state) const {
   const ClusterView& cluster = context_.cluster();
   const PartitionId next = cluster.catalog().next_partition_id();
   std::vector<bool> wanted(next.value(), false);
@@ -102,7 +102,7 @@ void Reconciler::plan_all(replica::Group& group, GroupState& state) const {
   }
 }
 
-void Reconciler::plan_changes(replica::Group& group, GroupState& state) const {
+void Reconciler::plan_changes(replica::RaftGroup& group, RaftGroupState& state) const {
   std::set<std::string_view> topics;
   for (const Change& change : changes_) {
     if (change.version > state.done) topics.insert(change.what.topic);
@@ -119,7 +119,7 @@ void Reconciler::plan_changes(replica::Group& group, GroupState& state) const {
   }
 }
 
-void Reconciler::plan_topic(replica::Group& group, const TopicView& view, GroupState& state) {
+void Reconciler::plan_topic(replica::RaftGroup& group, const TopicView& view, RaftGroupState& state) {
   const replica::Topic& topic = *view.topic;
   const store::RollRules rules = roll_rules(view.settings);
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
@@ -140,13 +140,13 @@ void Reconciler::plan_topic(replica::Group& group, const TopicView& view, GroupS
   }
 }
 
-void Reconciler::plan_removal(PartitionId id, GroupState& state) const {
-  if (context_.options().plant == Plant::deleted_partitions_stay) return;
+void Reconciler::plan_removal(PartitionId id, RaftGroupState& state) const {
+  if (context_.options().injected_bug == InjectedBug::deleted_partitions_stay) return;
   state.work.emplace_back().identity.id = id;
 }
 
 // Partitions are created in the order of their numbers.
-void Reconciler::sort_by_id(GroupState& state) {
+void Reconciler::sort_by_id(RaftGroupState& state) {
   std::ranges::sort(state.work, {}, [](const Work& work) { return work.identity.id; });
 }
 

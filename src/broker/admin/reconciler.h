@@ -43,7 +43,7 @@ class Reconciler {
     Kind kind = Kind::remove;
     replica::PartitionIdentity identity;  // only the id counts for a deletion
   };
-  struct GroupState {
+  struct RaftGroupState {
     Term term;                  // of our leadership; 0: not led here
     std::uint64_t done = 0;     // version reached
     std::uint64_t planned = 0;  // version of `work`; 0: no plan
@@ -52,18 +52,18 @@ class Reconciler {
     Index last;          // of the proposals
     bool ahead = false;  // the group has had partitions that the cluster view does not know yet
   };
-  [[nodiscard]] static std::expected<Index, Errc> propose(replica::Group& group, const Work& work);
-  void plan(replica::Group& group, GroupState& state) const;
-  void plan_all(replica::Group& group, GroupState& state) const;
-  void plan_changes(replica::Group& group, GroupState& state) const;
-  static void plan_topic(replica::Group& group, const TopicView& view, GroupState& state);
-  void plan_removal(PartitionId id, GroupState& state) const;
-  static void sort_by_id(GroupState& state);
+  [[nodiscard]] static std::expected<Index, Errc> propose(replica::RaftGroup& group, const Work& work);
+  void plan(replica::RaftGroup& group, RaftGroupState& state) const;
+  void plan_all(replica::RaftGroup& group, RaftGroupState& state) const;
+  void plan_changes(replica::RaftGroup& group, RaftGroupState& state) const;
+  static void plan_topic(replica::RaftGroup& group, const TopicView& view, RaftGroupState& state);
+  void plan_removal(PartitionId id, RaftGroupState& state) const;
+  static void sort_by_id(RaftGroupState& state);
   void drop_old_changes();
-  [[nodiscard]] std::uint32_t advance(replica::Group& group, GroupState& state) const;
+  [[nodiscard]] std::uint32_t advance(replica::RaftGroup& group, RaftGroupState& state) const;
 
   CoreContext& context_;
-  std::vector<GroupState> groups_;  // by id
+  std::vector<RaftGroupState> groups_;  // by id
   std::uint64_t version_ = 0;
   std::uint64_t whole_ = 0;  // the newest version that is not among the changes
   struct Change {

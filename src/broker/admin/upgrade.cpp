@@ -11,14 +11,14 @@ namespace esc::broker {
 namespace {
 
 constexpr Nanos kLookInterval = 100 * kMillisecond;
-constexpr Nanos kTellInterval = 2 * kSecond;
+constexpr Nanos kReportInterval = 2 * kSecond;
 
 }  // namespace
 
 std::uint32_t Upgrade::do_work(Nanos now) {
-  replica::Group* const first = context_.group(GroupId(0));
-  if (now >= next_look_ || !orders_.empty()) look(now);
-  if (context_.options().plant == Plant::level_raised_early)
+  replica::RaftGroup* const first = context_.group(RaftGroupId(0));
+  if (now >= next_look_ || !admin_requests_.empty()) look(now);
+  if (context_.options().injected_bug == InjectedBug::level_raised_early)
     first->raise_level(first->level_max(context_.options().node));
   if (new_log_waits()) {
     look(now);  // those who have just elected a leader are linked
@@ -26,18 +26,18 @@ std::uint32_t Upgrade::do_work(Nanos now) {
   }
   // That it is new is known by its first entry.
   first->keep_whole_log(first->core().commit_index() == Index(0) || new_log_waits());
-  if (now >= next_tell_) tell(now);
-  return answer();
+  if (now >= next_report_) notify(now);
+  return respond();
 }
 
-void Upgrade::on_level(Level level) {
+void Upgrade::on_level(FeatureLevel level) {
   ask_every_core(
       context_.router(), [level](Broker& target) { target.context().cluster().set_level(level); },
       [this, level](const auto&) { known_level_ = std::max(known_level_, level); });
 }
 
 bool Upgrade::new_log_waits() const {
-  const replica::Group* const first = context_.group(GroupId(0));
+  const replica::RaftGroup* const first = context_.group(RaftGroupId(0));
   return first != nullptr && master_.applied() == Index(0) && first->level() < first->begun_at() &&
          first->level() < level_of_seen();
 }
@@ -46,13 +46,13 @@ bool Upgrade::new_log_waits() const {
 
 void Upgrade::look(Nanos now) {
   next_look_ = now + kLookInterval;
-  const replica::Group& first = *context_.group(GroupId(0));
+  const replica::RaftGroup& first = *context_.group(RaftGroupId(0));
   const NodeId self = context_.options().node;
   const std::vector<replica::NodeRecord>& changed = master_.nodes().nodes;
   looked_.clear();
   for (const replica::NodeRecord& record : changed.empty() ? context_.options().nodes : changed) {
-    const auto known = std::ranges::find(nodes_, record.node, &NodeLevel::node);
-    looked_.push_back(known != nodes_.end() ? *known : NodeLevel{.node = record.node});
+    const auto known = std::ranges::find(nodes_, record.node, &NodeFeatureLevel::node);
+    looked_.push_back(known != nodes_.end() ? *known : NodeFeatureLevel{.node = record.node});
     if (record.node == self || first.linked(record.node))
       looked_.back() = {record.node, first.level_max(record.node), now};
   }
@@ -61,22 +61,22 @@ void Upgrade::look(Nanos now) {
 }
 
 // A leader that began after a node went down has never heard it.
-void Upgrade::tell(Nanos now) {
-  next_tell_ = now + kTellInterval;
+void Upgrade::notify(Nanos now) {
+  next_report_ = now + kReportInterval;
   if (nodes_.size() < 2) return;
-  replica::Group& first = *context_.group(GroupId(0));
-  told_.clear();
-  ByteWriter writer(told_);
-  for (const NodeLevel& node : nodes_) {
-    if (node.seen_at == now || node.level_max == Level(0)) continue;
+  replica::RaftGroup& first = *context_.group(RaftGroupId(0));
+  reported_.clear();
+  ByteWriter writer(reported_);
+  for (const NodeFeatureLevel& node : nodes_) {
+    if (node.seen_at == now || node.level_max == FeatureLevel(0)) continue;
     writer.number(node.node.value());
     writer.number(node.level_max.value());
     writer.number((now - node.seen_at) / kMillisecond);
   }
-  if (told_.empty()) return;
-  for (const NodeLevel& node : nodes_) {
+  if (reported_.empty()) return;
+  for (const NodeFeatureLevel& node : nodes_) {
     if (first.linked(node.node))
-      static_cast<void>(first.send_service(node.node, {.kind = kServiceLevels, .tag = 0}, told_));
+      static_cast<void>(first.send_service(node.node, {.kind = kServiceLevels, .tag = 0}, reported_));
   }
 }
 
@@ -85,61 +85,62 @@ void Upgrade::on_heard(ByteView payload) {
   ByteReader reader(payload);
   while (!reader.failed() && !reader.at_end()) {
     const NodeId node(reader.number<std::uint32_t>());
-    const Level level_max(reader.number<std::uint16_t>());
+    const FeatureLevel level_max(reader.number<std::uint16_t>());
     const auto ago_ms = reader.number<std::int64_t>();
-    const auto known = std::ranges::find(nodes_, node, &NodeLevel::node);
+    const auto known = std::ranges::find(nodes_, node, &NodeFeatureLevel::node);
     if (reader.failed() || known == nodes_.end() || ago_ms < 0 || ago_ms > now / kMillisecond) continue;
     const Nanos seen_at = now - ago_ms * kMillisecond;
-    if (known->level_max == Level(0) || seen_at > known->seen_at) *known = {node, level_max, seen_at};
+    if (known->level_max == FeatureLevel(0) || seen_at > known->seen_at) *known = {node, level_max, seen_at};
   }
 }
 
-Level Upgrade::level_of_seen() const {
-  Level level = kLevelMax;
-  for (const NodeLevel& node : nodes_) {
-    if (node.level_max != Level(0)) level = std::min(level, node.level_max);
+FeatureLevel Upgrade::level_of_seen() const {
+  FeatureLevel level = kFeatureLevelMax;
+  for (const NodeFeatureLevel& node : nodes_) {
+    if (node.level_max != FeatureLevel(0)) level = std::min(level, node.level_max);
   }
   return level;
 }
 
-std::string Upgrade::who_cannot(Level level) const {
+std::string Upgrade::describe_blockers(FeatureLevel level) const {
   std::string who;
-  for (const NodeLevel& node : nodes_) {
+  for (const NodeFeatureLevel& node : nodes_) {
     if (node.level_max >= level) continue;
     who += (who.empty() ? "node " : "; node ") + std::to_string(node.node.value());
-    who += node.level_max == Level(0) ? " is down, so its highest supported feature level is unknown"
-                                      : " runs a release that supports feature level " +
-                                            std::to_string(node.level_max.value()) + " at most";
+    who += node.level_max == FeatureLevel(0) ? " is down, so its highest supported feature level is unknown"
+                                             : " runs a release that supports feature level " +
+                                                   std::to_string(node.level_max.value()) + " at most";
   }
   return who;
 }
 
 // --- orders ---------------------------------------------------------------------------------------------
 
-std::uint32_t Upgrade::answer() {
+std::uint32_t Upgrade::respond() {
   std::uint32_t work = 0;
-  while (!orders_.empty() && (!orders_.front().finalize || carry_out(orders_.front()))) {
-    UpgradeOrder& order = orders_.pop_front();
-    order.nodes = nodes_;
-    context_.router().reply(order);
+  while (!admin_requests_.empty() &&
+         (!admin_requests_.front().finalize || apply_change(admin_requests_.front()))) {
+    FeatureLevelRequest& admin_request = admin_requests_.pop_front();
+    admin_request.nodes = nodes_;
+    context_.router().reply(admin_request);
     ++work;
   }
   return work;
 }
 
 // False: it is on its way.
-bool Upgrade::carry_out(UpgradeOrder& order) {
-  replica::Group& first = *context_.group(GroupId(0));
-  const Level wanted = first.level_max(context_.options().node);
+bool Upgrade::apply_change(FeatureLevelRequest& admin_request) {
+  replica::RaftGroup& first = *context_.group(RaftGroupId(0));
+  const FeatureLevel wanted = first.level_max(context_.options().node);
   if (!first.leading()) {
-    order.code = wire::ErrorCode::not_controller;
-    order.message = "this node is not the controller; see controller_id in the metadata";
+    admin_request.code = wire::ErrorCode::not_controller;
+    admin_request.message = "this node is not the controller; see controller_id in the metadata";
     return true;
   }
   if (known_level_ >= wanted) return true;
-  if (const std::string who = who_cannot(wanted); !who.empty()) {
-    order.code = wire::ErrorCode::policy_violation;
-    order.message =
+  if (const std::string who = describe_blockers(wanted); !who.empty()) {
+    admin_request.code = wire::ErrorCode::policy_violation;
+    admin_request.message =
         who + ". Start this release on every node, or decommission lost nodes with esctl node remove";
     return true;
   }

@@ -27,31 +27,32 @@ bool is_administrator(const BrokerOptions& options, const replica::User& user) {
          });
 }
 
-replica::User changed_user(replica::User user, const ChangeUser& order) {
-  if (order.administrator != Wish::as_it_is) user.administrator = order.administrator == Wish::yes;
-  if (order.locked != Wish::as_it_is) user.locked = order.locked == Wish::yes;
+replica::User changed_user(replica::User user, const ChangeUser& admin_request) {
+  if (admin_request.administrator != FlagChange::as_it_is)
+    user.administrator = admin_request.administrator == FlagChange::yes;
+  if (admin_request.locked != FlagChange::as_it_is) user.locked = admin_request.locked == FlagChange::yes;
   std::set<std::string> groups(user.groups.begin(), user.groups.end());
-  for (const std::string& group : order.groups_removed) groups.erase(group);
-  groups.insert(order.groups_added.begin(), order.groups_added.end());
+  for (const std::string& group : admin_request.groups_removed) groups.erase(group);
+  groups.insert(admin_request.groups_added.begin(), admin_request.groups_added.end());
   user.groups.assign(groups.begin(), groups.end());
   const auto drop = [&user](auth::Hash hash) {
     std::erase_if(user.credentials, [hash](const auth::Credential& each) { return each.hash == hash; });
     std::erase_if(user.former, [hash](const auto& each) { return each.credential.hash == hash; });
   };
   // The server never sees the new password, so it cannot derive the other mechanisms' credentials again.
-  if (order.credentials.size() == 1 && has_one_password(user)) {
-    const auth::Credential& fresh = order.credentials.front();
+  if (admin_request.credentials.size() == 1 && has_one_password(user)) {
+    const auth::Credential& fresh = admin_request.credentials.front();
     if (std::ranges::find(user.credentials, fresh) == user.credentials.end())
       drop(fresh.hash == auth::Hash::sha_256 ? auth::Hash::sha_512 : auth::Hash::sha_256);
   }
-  std::ranges::for_each(order.removed, drop);
-  for (const auth::Credential& credential : order.credentials) {
+  std::ranges::for_each(admin_request.removed, drop);
+  for (const auth::Credential& credential : admin_request.credentials) {
     const auto before = std::ranges::find(user.credentials, credential.hash, &auth::Credential::hash);
     const bool is_there = before != user.credentials.end();
     if (is_there && *before == credential) continue;  // the change is already applied
     std::optional<auth::FormerCredential> former;
-    if (is_there && order.former_until != 0)
-      former.emplace(auth::FormerCredential{.credential = *before, .ends_ms = order.former_until});
+    if (is_there && admin_request.former_until != 0)
+      former.emplace(auth::FormerCredential{.credential = *before, .ends_ms = admin_request.former_until});
     drop(credential.hash);
     user.credentials.push_back(credential);
     if (former) user.former.push_back(std::move(*former));
@@ -62,9 +63,9 @@ replica::User changed_user(replica::User user, const ChangeUser& order) {
 }
 
 // Kafka's API sets one credential of a user per request, so several at once come from esctl.
-replica::CredentialOrigin origin_after(const replica::User& before, const ChangeUser& order) {
+replica::CredentialOrigin origin_after(const replica::User& before, const ChangeUser& admin_request) {
   const bool one_password =
-      order.credentials.empty() ? has_one_password(before) : order.credentials.size() > 1;
+      admin_request.credentials.empty() ? has_one_password(before) : admin_request.credentials.size() > 1;
   return one_password ? replica::CredentialOrigin::one_password : replica::CredentialOrigin::separate;
 }
 

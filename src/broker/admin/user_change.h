@@ -1,15 +1,15 @@
 // How admin requests change a user's credentials, groups and sessions. Pure.
 #pragma once
 
-#include "esc/base/level.h"
+#include "admin_requests.h"
+#include "esc/base/feature_level.h"
 #include "esc/broker/options.h"
-#include "orders.h"
 
 namespace esc::broker {
 
-inline constexpr Level kLevelOfCredentialOrigins{4};
-inline constexpr Level kLevelOfLogouts{4};
-inline constexpr Level kLevelOfUserGroups{4};
+inline constexpr FeatureLevel kLevelOfCredentialOrigins{4};
+inline constexpr FeatureLevel kLevelOfLogouts{4};
+inline constexpr FeatureLevel kLevelOfUserGroups{4};
 inline constexpr std::size_t kLogoutsMax = 256;  // per user, of sessions that have not expired
 inline constexpr std::size_t kUsersWithLogoutsMax = 20'000;
 // A logout is kept this much longer than its session, for nodes whose clocks are behind.
@@ -21,8 +21,9 @@ inline constexpr std::string_view kTooManyGroups =
 [[nodiscard]] bool is_administrator(const BrokerOptions& options, const replica::User& user);
 
 // Applying a change twice has the same result as applying it once. The origin stays as it was.
-[[nodiscard]] replica::User changed_user(replica::User user, const ChangeUser& order);
-[[nodiscard]] replica::CredentialOrigin origin_after(const replica::User& before, const ChangeUser& order);
+[[nodiscard]] replica::User changed_user(replica::User user, const ChangeUser& admin_request);
+[[nodiscard]] replica::CredentialOrigin origin_after(const replica::User& before,
+                                                     const ChangeUser& admin_request);
 
 // Adds the session and drops expired ones. Above kLogoutsMax, all sessions of the user end.
 [[nodiscard]] replica::Logouts with_logout(replica::Logouts logouts, WallMs session, WallMs now);

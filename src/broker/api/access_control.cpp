@@ -16,9 +16,9 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr Level kLevelOfRules{3};
+constexpr FeatureLevel kLevelOfAcls{3};
 // With the longest names these still fit into what nodes pass on.
-constexpr std::size_t kRulesOfOrder = 300;
+constexpr std::size_t kAclsPerRequest = 300;
 // For one request, before others have to wait for it.
 constexpr std::size_t kComparisonsMax = 2'000'000;
 
@@ -44,18 +44,19 @@ constexpr std::string_view kAclTooEarly =
 
 // What keeps the client from rules at all.
 Obstacle obstacle(const CoreContext& context, const Request& request) {
-  if (context.cluster().level() < kLevelOfRules) return kTooEarly;
-  const bool off = context.options().rights == RightsMode::off;
+  if (context.cluster().level() < kLevelOfAcls) return kTooEarly;
+  const bool off = context.options().authorization == AuthorizationMode::off;
   return off && !request.client().administrator ? kOff : Obstacle{};
 }
 
 // What keeps it from changing them. While no rights hold, whoever comes could give himself some.
 Obstacle obstacle_to_changes(CoreContext& context, const Request& request) {
-  if (const Obstacle refusal = obstacle(context, request); refusal.code != ErrorCode::none) return refusal;
-  const ErrorCode refusal = Access(context, request).check_cluster(auth::Operation::alter);
-  if (context.options().rights == RightsMode::observe && !request.client().administrator)
+  if (const Obstacle rejection = obstacle(context, request); rejection.code != ErrorCode::none)
+    return rejection;
+  const ErrorCode rejection = Access(context, request).check_cluster(auth::Operation::alter);
+  if (context.options().authorization == AuthorizationMode::observe && !request.client().administrator)
     return kOnlyObserved;
-  return {refusal, refusal == ErrorCode::none ? std::string_view() : kNoRight};
+  return {rejection, rejection == ErrorCode::none ? std::string_view() : kNotAuthorized};
 }
 
 // --- filters ----------------------------------------------------------------------------------------------
@@ -65,76 +66,76 @@ std::optional<std::string> text_of(const wire::NullableString& text) {
 }
 
 // Nothing: Kafka has no such numbers.
-std::optional<auth::RuleFilter> filter_of(const wire::AclFilter& asked) {
+std::optional<auth::AclFilter> filter_of(const wire::AclFilter& asked) {
   const bool known = asked.resource_type_filter > 0 && asked.pattern_type_filter > 0 &&
                      asked.pattern_type_filter <= 4 && asked.operation > 0 && asked.permission_type > 0;
   if (!known) return std::nullopt;
   std::optional<std::string> host = text_of(asked.host_filter);
   if (host) host = auth::canonical_host(*host).value_or(*host);
-  return auth::RuleFilter{.type = static_cast<auth::ResourceType>(asked.resource_type_filter),
-                          .pattern = static_cast<auth::PatternType>(asked.pattern_type_filter),
-                          .resource = text_of(asked.resource_name_filter),
-                          .principal = text_of(asked.principal_filter),
-                          .host = std::move(host),
-                          .operation = static_cast<auth::Operation>(asked.operation),
-                          .permission = static_cast<auth::Permission>(asked.permission_type)};
+  return auth::AclFilter{.type = static_cast<auth::ResourceType>(asked.resource_type_filter),
+                         .pattern = static_cast<auth::PatternType>(asked.pattern_type_filter),
+                         .resource = text_of(asked.resource_name_filter),
+                         .principal = text_of(asked.principal_filter),
+                         .host = std::move(host),
+                         .operation = static_cast<auth::Operation>(asked.operation),
+                         .permission = static_cast<auth::Permission>(asked.permission_type)};
 }
 
 // By type, pattern and name of the resource. `compared` counts the rules that were looked at.
-std::vector<const auth::Rule*> find_rules(const replica::Catalog& catalog, const auth::RuleFilter& filter,
-                                          std::size_t& compared) {
-  std::vector<const auth::Rule*> found;
-  const auto look_at = [&](const std::set<auth::Rule>& rules) {
+std::vector<const auth::Acl*> find_acls(const replica::Catalog& catalog, const auth::AclFilter& filter,
+                                        std::size_t& compared) {
+  std::vector<const auth::Acl*> found;
+  const auto look_at = [&](const std::set<auth::Acl>& rules) {
     compared += rules.size();
-    for (const auth::Rule& rule : rules)
-      if (auth::matches(filter, rule)) found.push_back(&rule);
+    for (const auth::Acl& acl : rules)
+      if (auth::matches(filter, acl)) found.push_back(&acl);
   };
   if (filter.principal) {
     look_at(catalog.rules_of(*filter.principal));
   } else {
     for (const auto& [principal, rules] : catalog.rules()) look_at(rules);
   }
-  std::ranges::sort(found, {}, [](const auth::Rule* rule) -> const auth::Rule& { return *rule; });
+  std::ranges::sort(found, {}, [](const auth::Acl* acl) -> const auth::Acl& { return *acl; });
   return found;
 }
 
-void answer_rules(Broker& broker, Request& request, const std::vector<const auth::Rule*>& rules) {
+void respond_with_acls(Broker& broker, Request& request, const std::vector<const auth::Acl*>& rules) {
   using Response = wire::DescribeAclsResponse;
   std::vector<Response::Resource> resources;
   std::vector<Response::Acl> acls;
   acls.reserve(rules.size());  // it must not move
-  const auth::Rule* last = nullptr;
+  const auth::Acl* last = nullptr;
   std::size_t first = 0;
-  for (const auth::Rule* const rule : rules) {
-    const bool same = last != nullptr && last->type == rule->type && last->pattern == rule->pattern &&
-                      last->resource == rule->resource;
+  for (const auth::Acl* const acl : rules) {
+    const bool same = last != nullptr && last->type == acl->type && last->pattern == acl->pattern &&
+                      last->resource == acl->resource;
     if (!same) {
       first = acls.size();
-      resources.push_back({.resource_type = std::to_underlying(rule->type),
-                           .resource_name = rule->resource,
-                           .pattern_type = std::to_underlying(rule->pattern)});
+      resources.push_back({.resource_type = std::to_underlying(acl->type),
+                           .resource_name = acl->resource,
+                           .pattern_type = std::to_underlying(acl->pattern)});
     }
-    last = rule;
-    acls.push_back({.principal = rule->principal,
-                    .host = rule->host,
-                    .operation = std::to_underlying(rule->operation),
-                    .permission_type = std::to_underlying(rule->permission)});
+    last = acl;
+    acls.push_back({.principal = acl->principal,
+                    .host = acl->host,
+                    .operation = std::to_underlying(acl->operation),
+                    .permission_type = std::to_underlying(acl->permission)});
     resources.back().acls = std::span(acls).subspan(first);
   }
   Response response;
   response.resources = resources;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 // --- changes ----------------------------------------------------------------------------------------------
 
 // Where nothing is left to be done, nobody else is asked.
-void submit_rules(Broker& broker, std::unique_ptr<AdminCall> call) {
-  if (call->orders.empty()) return call->finish(broker, *call);
+void submit_acls(Broker& broker, std::unique_ptr<AdminCall> call) {
+  if (call->admin_requests.empty()) return call->finish(broker, *call);
   submit_admin_call(broker.context(), std::move(call));
 }
 
-auth::Rule rule_of(const wire::CreateAclsRequest::Creation& asked) {
+auth::Acl acl_of(const wire::CreateAclsRequest::Creation& asked) {
   return {.type = static_cast<auth::ResourceType>(asked.resource_type),
           .pattern = static_cast<auth::PatternType>(asked.resource_pattern_type),
           .resource = std::string(asked.resource_name),
@@ -148,30 +149,30 @@ constexpr std::size_t kNotAsked = SIZE_MAX;
 
 struct Creations {
   std::span<wire::CreateAclsResponse::Result> results;
-  std::span<std::size_t> orders;  // of the results: their places in the call
+  std::span<std::size_t> admin_requests;  // of the results: their places in the call
 };
 
-void answer_creations(Broker& broker, AdminCall& call) {
+void respond_to_creations(Broker& broker, AdminCall& call) {
   const auto& state = *static_cast<const Creations*>(call.request->state);
   for (std::size_t i = 0; i < state.results.size(); ++i) {
-    if (state.orders[i] == kNotAsked) continue;
-    const OrderOutcome& outcome = call.orders[state.orders[i]].outcome;
+    if (state.admin_requests[i] == kNotAsked) continue;
+    const AdminOutcome& outcome = call.admin_requests[state.admin_requests[i]].outcome;
     state.results[i].error_code = outcome.code;
     if (!outcome.message.empty()) state.results[i].error_message = std::string_view(outcome.message);
   }
   wire::CreateAclsResponse response;
   response.results = state.results;
-  broker.desk().respond(*call.request, response);
+  broker.request_manager().respond(*call.request, response);
 }
 
 // Of one filter.
 struct Deletion {
-  Obstacle refusal;
-  std::size_t orders_end = 0;  // those of the call from the end of the one before up to here
-  bool found_nothing = false;  // the last order of the call is for all of these
+  Obstacle rejection;
+  std::size_t admin_requests_end = 0;  // those of the call from the end of the one before up to here
+  bool found_nothing = false;          // the last order of the call is for all of these
 };
 
-void answer_deletions(Broker& broker, AdminCall& call) {
+void respond_to_deletions(Broker& broker, AdminCall& call) {
   using Response = wire::DeleteAclsResponse;
   const auto& deletions = *static_cast<const std::span<Deletion>*>(call.request->state);
   std::vector<Response::FilterResult> results;
@@ -179,127 +180,127 @@ void answer_deletions(Broker& broker, AdminCall& call) {
   std::size_t at = 0;
   for (std::size_t i = 0; i < deletions.size(); ++i) {
     Response::FilterResult& result = results.emplace_back();
-    result.error_code = deletions[i].refusal.code;
-    if (!deletions[i].refusal.message.empty()) result.error_message = deletions[i].refusal.message;
+    result.error_code = deletions[i].rejection.code;
+    if (!deletions[i].rejection.message.empty()) result.error_message = deletions[i].rejection.message;
     if (deletions[i].found_nothing) {
-      const OrderOutcome& outcome = call.orders.back().outcome;
+      const AdminOutcome& outcome = call.admin_requests.back().outcome;
       result.error_code = outcome.code;
       if (!outcome.message.empty()) result.error_message = std::string_view(outcome.message);
     }
-    for (; at < deletions[i].orders_end; ++at) {
-      const auto& [asked, outcome, settled] = call.orders[at];
-      for (const auth::Rule& rule : std::get<ChangeRules>(asked).removed) {
-        Response::MatchingAcl& acl = matching[i].emplace_back();
-        acl.error_code = outcome.code;
-        if (!outcome.message.empty()) acl.error_message = std::string_view(outcome.message);
-        acl.resource_type = std::to_underlying(rule.type);
-        acl.resource_name = rule.resource;
-        acl.pattern_type = std::to_underlying(rule.pattern);
-        acl.principal = rule.principal;
-        acl.host = rule.host;
-        acl.operation = std::to_underlying(rule.operation);
-        acl.permission_type = std::to_underlying(rule.permission);
+    for (; at < deletions[i].admin_requests_end; ++at) {
+      const auto& [asked, outcome, settled] = call.admin_requests[at];
+      for (const auth::Acl& acl : std::get<ChangeAcls>(asked).removed) {
+        Response::MatchingAcl& listed_acl = matching[i].emplace_back();
+        listed_acl.error_code = outcome.code;
+        if (!outcome.message.empty()) listed_acl.error_message = std::string_view(outcome.message);
+        listed_acl.resource_type = std::to_underlying(acl.type);
+        listed_acl.resource_name = acl.resource;
+        listed_acl.pattern_type = std::to_underlying(acl.pattern);
+        listed_acl.principal = acl.principal;
+        listed_acl.host = acl.host;
+        listed_acl.operation = std::to_underlying(acl.operation);
+        listed_acl.permission_type = std::to_underlying(acl.permission);
       }
     }
     result.matching_acls = matching[i];
   }
   Response response;
   response.filter_results = results;
-  broker.desk().respond(*call.request, response);
+  broker.request_manager().respond(*call.request, response);
 }
 
 }  // namespace
 
 void handle_describe_acls(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::DescribeAclsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::DescribeAclsRequest>(request);
   if (asked == nullptr) return;
   const auto filter = filter_of(*asked);
-  Obstacle refusal = obstacle(broker.context(), request);
-  if (refusal.code == ErrorCode::none && !filter) refusal = kUnknownFilter;
-  if (refusal.code != ErrorCode::none) {
+  Obstacle rejection = obstacle(broker.context(), request);
+  if (rejection.code == ErrorCode::none && !filter) rejection = kUnknownFilter;
+  if (rejection.code != ErrorCode::none) {
     wire::DescribeAclsResponse response;
-    response.error_code = refusal.code;
-    response.error_message = refusal.message;
-    return broker.desk().respond(request, response);
+    response.error_code = rejection.code;
+    response.error_message = rejection.message;
+    return broker.request_manager().respond(request, response);
   }
   std::size_t compared = 0;
-  answer_rules(broker, request, find_rules(broker.context().cluster().catalog(), *filter, compared));
+  respond_with_acls(broker, request, find_acls(broker.context().cluster().catalog(), *filter, compared));
 }
 
 void handle_create_acls(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::CreateAclsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::CreateAclsRequest>(request);
   if (asked == nullptr) return;
   const std::size_t count = asked->creations.size();
   const auto states = request.memory.allocate<Creations>(1);
   const auto results = request.memory.allocate<wire::CreateAclsResponse::Result>(count);
-  const auto orders = request.memory.allocate<std::size_t>(count);
-  if (states.data() == nullptr || results.data() == nullptr || orders.data() == nullptr)
-    return broker.desk().protocol_error(request, "no memory for the response");
-  auto call = std::make_unique<AdminCall>(request, &answer_creations);
-  const Obstacle refusal = obstacle_to_changes(broker.context(), request);
+  const auto admin_requests = request.memory.allocate<std::size_t>(count);
+  if (states.data() == nullptr || results.data() == nullptr || admin_requests.data() == nullptr)
+    return broker.request_manager().protocol_error(request, "no memory for the response");
+  auto call = std::make_unique<AdminCall>(request, &respond_to_creations);
+  const Obstacle rejection = obstacle_to_changes(broker.context(), request);
   const bool takes_all = broker.context().cluster().level() >= kLevelOfAllAcls;
   for (std::size_t i = 0; i < count; ++i) {
-    orders[i] = kNotAsked;
-    if (refusal.code != ErrorCode::none) {
-      results[i] = {refusal.code, refusal.message};
+    admin_requests[i] = kNotAsked;
+    if (rejection.code != ErrorCode::none) {
+      results[i] = {rejection.code, rejection.message};
       continue;
     }
-    auth::Rule rule = rule_of(asked->creations[i]);
-    if (const Status status = takes_all ? auth::check(rule) : auth::check_effective(rule); !status) {
+    auth::Acl acl = acl_of(asked->creations[i]);
+    if (const Status status = takes_all ? auth::check(acl) : auth::check_effective(acl); !status) {
       results[i] = {ErrorCode::invalid_request, request.memory.keep(status.error().message)};
       continue;
     }
     if (!takes_all &&
-        (auth::has_host_range(rule) || auth::is_for_group(rule) || auth::is_cluster_delete(rule))) {
+        (auth::has_host_range(acl) || auth::is_for_group(acl) || auth::is_cluster_delete(acl))) {
       results[i] = {ErrorCode::unsupported_version, kAclTooEarly};
       continue;
     }
-    const bool full = call->orders.empty() ||
-                      std::get<ChangeRules>(call->orders.back().asked).added.size() == kRulesOfOrder;
-    if (full) call->orders.emplace_back(ChangeRules{});
-    std::get<ChangeRules>(call->orders.back().asked).added.push_back(std::move(rule));
-    orders[i] = call->orders.size() - 1;
+    const bool full = call->admin_requests.empty() ||
+                      std::get<ChangeAcls>(call->admin_requests.back().asked).added.size() == kAclsPerRequest;
+    if (full) call->admin_requests.emplace_back(ChangeAcls{});
+    std::get<ChangeAcls>(call->admin_requests.back().asked).added.push_back(std::move(acl));
+    admin_requests[i] = call->admin_requests.size() - 1;
   }
-  states[0] = {results, orders};
+  states[0] = {results, admin_requests};
   request.state = states.data();
-  submit_rules(broker, std::move(call));
+  submit_acls(broker, std::move(call));
 }
 
 void handle_delete_acls(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::DeleteAclsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::DeleteAclsRequest>(request);
   if (asked == nullptr) return;
   const auto states = request.memory.allocate<std::span<Deletion>>(1);
   const auto deletions = request.memory.allocate<Deletion>(asked->filters.size());
   if (states.data() == nullptr || deletions.data() == nullptr)
-    return broker.desk().protocol_error(request, "no memory for the response");
-  auto call = std::make_unique<AdminCall>(request, &answer_deletions);
-  const Obstacle refusal = obstacle_to_changes(broker.context(), request);
+    return broker.request_manager().protocol_error(request, "no memory for the response");
+  auto call = std::make_unique<AdminCall>(request, &respond_to_deletions);
+  const Obstacle rejection = obstacle_to_changes(broker.context(), request);
   std::size_t compared = 0;
   bool any_found_nothing = false;
   for (std::size_t i = 0; i < deletions.size(); ++i) {
-    deletions[i].refusal = refusal;
+    deletions[i].rejection = rejection;
     const auto filter = filter_of(asked->filters[i]);
-    if (refusal.code == ErrorCode::none && !filter) deletions[i].refusal = kUnknownFilter;
-    if (refusal.code == ErrorCode::none && compared > kComparisonsMax)
-      deletions[i].refusal = {ErrorCode::policy_violation,
-                              "the request has too many filters; split it into smaller requests"};
-    if (deletions[i].refusal.code == ErrorCode::none) {
-      const auto rules = find_rules(broker.context().cluster().catalog(), *filter, compared);
+    if (rejection.code == ErrorCode::none && !filter) deletions[i].rejection = kUnknownFilter;
+    if (rejection.code == ErrorCode::none && compared > kComparisonsMax)
+      deletions[i].rejection = {ErrorCode::policy_violation,
+                                "the request has too many filters; split it into smaller requests"};
+    if (deletions[i].rejection.code == ErrorCode::none) {
+      const auto rules = find_acls(broker.context().cluster().catalog(), *filter, compared);
       deletions[i].found_nothing = rules.empty();
       any_found_nothing = any_found_nothing || rules.empty();
       for (std::size_t at = 0; at < rules.size(); ++at) {
-        if (at % kRulesOfOrder == 0) call->orders.emplace_back(ChangeRules{});
-        std::get<ChangeRules>(call->orders.back().asked).removed.push_back(*rules[at]);
+        if (at % kAclsPerRequest == 0) call->admin_requests.emplace_back(ChangeAcls{});
+        std::get<ChangeAcls>(call->admin_requests.back().asked).removed.push_back(*rules[at]);
       }
     }
-    deletions[i].orders_end = call->orders.size();
+    deletions[i].admin_requests_end = call->admin_requests.size();
   }
   // What is gone here may have gone a moment ago, and a node that is cut off still go by it: this order takes
   // nothing away, and is answered when nobody does.
-  if (any_found_nothing) call->orders.emplace_back(ChangeRules{});
+  if (any_found_nothing) call->admin_requests.emplace_back(ChangeAcls{});
   states[0] = deletions;
   request.state = states.data();
-  submit_rules(broker, std::move(call));
+  submit_acls(broker, std::move(call));
 }
 
 }  // namespace esc::broker

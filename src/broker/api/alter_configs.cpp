@@ -8,7 +8,7 @@
 #include "../admin/controller.h"
 #include "../core/access.h"
 #include "../handlers.h"
-#include "../requests/login.h"
+#include "../requests/authentication.h"
 #include "../requests/respond.h"
 #include "../settings/node_settings.h"
 #include "esc/auth/node_access.h"
@@ -22,12 +22,13 @@ namespace {
 using Operation = ConfigChange::Operation;
 
 template <class Response>
-void answer_alteration(Broker& broker, AdminCall& call) {
-  const auto results = call.request->memory.allocate<typename Response::Resource>(call.orders.size() + 1);
+void respond_to_alteration(Broker& broker, AdminCall& call) {
+  const auto results =
+      call.request->memory.allocate<typename Response::Resource>(call.admin_requests.size() + 1);
   if (results.data() == nullptr)
-    return broker.desk().protocol_error(*call.request, "no memory for the response");
-  for (std::size_t i = 0; i < call.orders.size(); ++i) {
-    const auto& [asked, outcome, settled] = call.orders[i];
+    return broker.request_manager().protocol_error(*call.request, "no memory for the response");
+  for (std::size_t i = 0; i < call.admin_requests.size(); ++i) {
+    const auto& [asked, outcome, settled] = call.admin_requests[i];
     results[i].error_code = outcome.code;
     if (!outcome.message.empty()) results[i].error_message = std::string_view(outcome.message);
     if (const auto* of_topic = std::get_if<ConfigureTopic>(&asked)) {
@@ -40,8 +41,8 @@ void answer_alteration(Broker& broker, AdminCall& call) {
     }
   }
   Response response;
-  response.responses = results.first(call.orders.size());
-  broker.desk().respond(*call.request, response);
+  response.responses = results.first(call.admin_requests.size());
+  broker.request_manager().respond(*call.request, response);
 }
 
 // What a request has named so far, and which order that is. Names are of the request.
@@ -49,7 +50,7 @@ using Named = std::map<std::pair<std::int8_t, std::string_view>, std::size_t>;
 
 // An order whose changes are being read.
 struct Draft {
-  CatalogOrder& order;
+  CatalogRequest& admin_request;
   SettingsChange& wanted;  // of that order
   const BrokerOptions& of_file;
   bool may_change_access = false;
@@ -58,18 +59,20 @@ struct Draft {
   void add(Operation operation, std::string_view name, wire::NullableString value);
 };
 
-Draft add_order(CoreContext& context, AdminCall& call, Named& named, std::int8_t type, std::string_view name);
+Draft add_admin_request(CoreContext& context, AdminCall& call, Named& named, std::int8_t type,
+                        std::string_view name);
 
 }  // namespace
 
 void handle_alter_configs(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::AlterConfigsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::AlterConfigsRequest>(request);
   if (asked == nullptr) return;
-  auto call = std::make_unique<AdminCall>(request, &answer_alteration<wire::AlterConfigsResponse>,
+  auto call = std::make_unique<AdminCall>(request, &respond_to_alteration<wire::AlterConfigsResponse>,
                                           asked->validate_only);
   Named named;
   for (const auto& resource : asked->resources) {
-    Draft draft = add_order(broker.context(), *call, named, resource.resource_type, resource.resource_name);
+    Draft draft =
+        add_admin_request(broker.context(), *call, named, resource.resource_type, resource.resource_name);
     draft.wanted.replaces_all = true;
     for (const auto& config : resource.configs) {
       if (config.value) draft.add(Operation::set, config.name, config.value);
@@ -79,18 +82,19 @@ void handle_alter_configs(Broker& broker, Request& request) {
 }
 
 void handle_incremental_alter_configs(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::IncrementalAlterConfigsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::IncrementalAlterConfigsRequest>(request);
   if (asked == nullptr) return;
-  auto call = std::make_unique<AdminCall>(request, &answer_alteration<wire::IncrementalAlterConfigsResponse>,
-                                          asked->validate_only);
+  auto call = std::make_unique<AdminCall>(
+      request, &respond_to_alteration<wire::IncrementalAlterConfigsResponse>, asked->validate_only);
   Named named;
   for (const auto& resource : asked->resources) {
-    Draft draft = add_order(broker.context(), *call, named, resource.resource_type, resource.resource_name);
+    Draft draft =
+        add_admin_request(broker.context(), *call, named, resource.resource_type, resource.resource_name);
     for (const auto& config : resource.configs) {
       const std::int8_t operation = config.config_operation;
       if (operation < 0 || operation > static_cast<std::int8_t>(Operation::subtract)) {
-        draft.order.refuse(wire::ErrorCode::invalid_request,
-                           shown(config.name) + ": unknown operation " + std::to_string(operation));
+        draft.admin_request.reject(wire::ErrorCode::invalid_request,
+                                   shown(config.name) + ": unknown operation " + std::to_string(operation));
       } else {
         draft.add(static_cast<Operation>(operation), config.name, config.value);
       }
@@ -103,24 +107,24 @@ namespace {
 
 void Draft::add(Operation operation, std::string_view name, wire::NullableString value) {
   // The checks below, the catalog and nodes of earlier releases know only the released name of a setting.
-  const auto* const configure = std::get_if<ConfigureOwner>(&order.asked);
+  const auto* const configure = std::get_if<ConfigureOwner>(&admin_request.asked);
   const bool is_node_setting = configure != nullptr && configure->owner.type == kResourceBroker;
   const std::string_view key = is_node_setting ? released_setting_name(name) : name;
   if (!keys.insert(key).second)
-    order.refuse(wire::ErrorCode::invalid_request, shown(name) + " is specified more than once");
+    admin_request.reject(wire::ErrorCode::invalid_request, shown(name) + " is specified more than once");
   if (!value && operation != Operation::remove)
-    order.refuse(wire::ErrorCode::invalid_config, shown(name) + " has no value");
+    admin_request.reject(wire::ErrorCode::invalid_config, shown(name) + " has no value");
   if (is_about_access(key) && !may_change_access) {
-    order.refuse(wire::ErrorCode::cluster_authorization_failed,
-                 "only an administrator may change " + std::string(standard_setting_name(key)) +
-                     "; authenticate as an administrator, or run esctl config set with --socket "
-                     "DATA_DIR/admin.sock on a node");
+    admin_request.reject(wire::ErrorCode::cluster_authorization_failed,
+                         "only an administrator may change " + std::string(standard_setting_name(key)) +
+                             "; authenticate as an administrator, or run esctl config set with --socket "
+                             "DATA_DIR/admin.sock on a node");
   }
   const bool with_value = value && operation != Operation::remove;
   // The controller checks its own file, which may differ from this node's.
   if (with_value && may_change_access) {
     if (const Status status = check_against_file(of_file, key, *value); !status)
-      order.refuse(wire::ErrorCode::invalid_config, status.error().message);
+      admin_request.reject(wire::ErrorCode::invalid_config, status.error().message);
   }
   wanted.changes.push_back(
       {.operation = operation, .key = std::string(key), .value = std::string(with_value ? *value : "")});
@@ -132,34 +136,36 @@ bool is_person(const ClientIdentity& client) {
   return !user.starts_with(auth::kNodeUserPrefix) || client.principal == kSocketPrincipal;
 }
 
-Draft add_order(CoreContext& context, AdminCall& call, Named& named, std::int8_t type,
-                std::string_view name) {
+Draft add_admin_request(CoreContext& context, AdminCall& call, Named& named, std::int8_t type,
+                        std::string_view name) {
   const Request& request = *call.request;
-  const wire::ErrorCode refusal =
+  const wire::ErrorCode rejection =
       Access(context, request).check_settings(auth::Operation::alter_configs, type, name);
-  const auto [before, added] = named.try_emplace({type, name}, call.orders.size());
+  const auto [before, added] = named.try_emplace({type, name}, call.admin_requests.size());
   if (!added) {
-    call.orders[before->second].refuse(wire::ErrorCode::invalid_request,
-                                       "the request names this resource more than once");
+    call.admin_requests[before->second].reject(wire::ErrorCode::invalid_request,
+                                               "the request names this resource more than once");
   }
   if (type == kResourceTopic) {
-    CatalogOrder& order = call.orders.emplace_back(ConfigureTopic{.topic = std::string(name)});
-    if (refusal != wire::ErrorCode::none) order.refuse(refusal, std::string(kNoRight));
-    return {order, std::get<ConfigureTopic>(order.asked).wanted, context.file_options()};
+    CatalogRequest& admin_request =
+        call.admin_requests.emplace_back(ConfigureTopic{.topic = std::string(name)});
+    if (rejection != wire::ErrorCode::none) admin_request.reject(rejection, std::string(kNotAuthorized));
+    return {admin_request, std::get<ConfigureTopic>(admin_request.asked).wanted, context.file_options()};
   }
-  CatalogOrder& order =
-      call.orders.emplace_back(ConfigureOwner{.owner = {.type = type, .name = std::string(name)}});
-  if (refusal != wire::ErrorCode::none) {
-    order.refuse(refusal, std::string(kNoRight));
+  CatalogRequest& admin_request =
+      call.admin_requests.emplace_back(ConfigureOwner{.owner = {.type = type, .name = std::string(name)}});
+  if (rejection != wire::ErrorCode::none) {
+    admin_request.reject(rejection, std::string(kNotAuthorized));
   } else if (type != kResourceBroker && (type != kResourceGroup || name.empty())) {
-    order.refuse(wire::ErrorCode::invalid_request,
-                 "only topics (2), brokers (4) and named consumer groups (32) can be configured");
-  } else if (context.cluster().level() < Level(2)) {
-    order.refuse(wire::ErrorCode::invalid_request,
-                 "dynamic settings of nodes and consumer groups need feature level 2: upgrade all nodes, "
-                 "then run esctl cluster upgrade --finalize. Until then, use the configuration file");
+    admin_request.reject(wire::ErrorCode::invalid_request,
+                         "only topics (2), brokers (4) and named consumer groups (32) can be configured");
+  } else if (context.cluster().level() < FeatureLevel(2)) {
+    admin_request.reject(
+        wire::ErrorCode::invalid_request,
+        "dynamic settings of nodes and consumer groups need feature level 2: upgrade all nodes, "
+        "then run esctl cluster upgrade --finalize. Until then, use the configuration file");
   }
-  return {order, std::get<ConfigureOwner>(order.asked).wanted, context.file_options(),
+  return {admin_request, std::get<ConfigureOwner>(admin_request.asked).wanted, context.file_options(),
           request.client().administrator && is_person(request.client())};
 }
 

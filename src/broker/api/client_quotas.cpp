@@ -3,12 +3,12 @@
 #include <array>
 #include <memory>
 
+#include "../admin/admin_audit.h"
 #include "../admin/admin_call.h"
-#include "../admin/order_audit.h"
 #include "../core/access.h"
 #include "../handlers.h"
 #include "../requests/respond.h"
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 #include "esc/base/text.h"
 #include "esc/wire/api/alter_client_quotas.h"
 #include "esc/wire/api/describe_client_quotas.h"
@@ -18,7 +18,7 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr Level kLevelOfQuotas{3};
+constexpr FeatureLevel kLevelOfQuotas{3};
 
 // What an entity is made of, in Kafka's words.
 struct EntityPart {
@@ -45,18 +45,19 @@ std::string name_in_quota(const EntityPart& part, std::string_view name) {
 // --- changes ----------------------------------------------------------------------------------------------
 
 // What keeps the client from changing quotas; no code: nothing does.
-OrderOutcome obstacle_to_quotas(CoreContext& context, const Request& request) {
+AdminOutcome obstacle_to_quotas(CoreContext& context, const Request& request) {
   if (context.cluster().level() < kLevelOfQuotas) {
     return {.code = ErrorCode::unsupported_version,
             .message =
                 "quotas need feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize"};
   }
-  const ErrorCode refusal = Access(context, request).check_cluster(auth::Operation::alter_configs);
-  if (refusal == ErrorCode::none) return {};
-  return {.code = refusal, .message = std::string(kNoRight)};
+  const ErrorCode rejection = Access(context, request).check_cluster(auth::Operation::alter_configs);
+  if (rejection == ErrorCode::none) return {};
+  return {.code = rejection, .message = std::string(kNotAuthorized)};
 }
 
-CatalogOrder quota_order(const wire::AlterClientQuotasRequest::Entry& asked, const OrderOutcome& obstacle) {
+CatalogRequest quota_request(const wire::AlterClientQuotasRequest::Entry& asked,
+                             const AdminOutcome& obstacle) {
   ChangeQuota wanted;
   std::string problem;
   for (const auto& [type, name] : asked.entity) {
@@ -73,10 +74,10 @@ CatalogOrder quota_order(const wire::AlterClientQuotasRequest::Entry& asked, con
   }
   for (const auto& op : asked.ops)
     wanted.changes.push_back({.key = std::string(op.key), .value = op.value, .removed = op.remove});
-  CatalogOrder order{.asked = std::move(wanted), .outcome = obstacle};
+  CatalogRequest admin_request{.asked = std::move(wanted), .outcome = obstacle};
   if (obstacle.code == ErrorCode::none && !problem.empty())
-    order.refuse(ErrorCode::invalid_request, std::move(problem));
-  return order;
+    admin_request.reject(ErrorCode::invalid_request, std::move(problem));
+  return admin_request;
 }
 
 using AlteredQuotas = wire::AlterClientQuotasResponse;
@@ -98,16 +99,17 @@ std::span<AlteredQuotas::Entry> keep_entities(Request& request, const wire::Alte
   return entries;
 }
 
-void answer_alter_quotas(Broker& broker, AdminCall& call) {
-  const std::span entries(static_cast<AlteredQuotas::Entry*>(call.request->state), call.orders.size());
+void respond_to_alter_quotas(Broker& broker, AdminCall& call) {
+  const std::span entries(static_cast<AlteredQuotas::Entry*>(call.request->state),
+                          call.admin_requests.size());
   for (std::size_t i = 0; i < entries.size(); ++i) {
-    const OrderOutcome& outcome = call.orders[i].outcome;
+    const AdminOutcome& outcome = call.admin_requests[i].outcome;
     entries[i].error_code = outcome.code;
     if (!outcome.message.empty()) entries[i].error_message = std::string_view(outcome.message);
   }
   AlteredQuotas response;
   response.entries = entries;
-  broker.desk().respond(*call.request, response);
+  broker.request_manager().respond(*call.request, response);
 }
 
 // --- questions --------------------------------------------------------------------------------------------
@@ -156,31 +158,33 @@ bool passes(const QuotaFilter& filter, const replica::QuotaEntity& entity) {
 }  // namespace
 
 void handle_alter_client_quotas(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::AlterClientQuotasRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::AlterClientQuotasRequest>(request);
   if (asked == nullptr) return;
   const auto entries = keep_entities(request, *asked);
-  if (entries.data() == nullptr) return broker.desk().protocol_error(request, "no memory for the response");
-  auto call = std::make_unique<AdminCall>(request, &answer_alter_quotas, asked->validate_only);
+  if (entries.data() == nullptr)
+    return broker.request_manager().protocol_error(request, "no memory for the response");
+  auto call = std::make_unique<AdminCall>(request, &respond_to_alter_quotas, asked->validate_only);
   request.state = entries.data();
-  const OrderOutcome obstacle = obstacle_to_quotas(broker.context(), request);
-  for (const auto& entry : asked->entries) call->orders.push_back(quota_order(entry, obstacle));
+  const AdminOutcome obstacle = obstacle_to_quotas(broker.context(), request);
+  for (const auto& entry : asked->entries) call->admin_requests.push_back(quota_request(entry, obstacle));
   // Where all is refused, nobody else is asked.
-  const bool refused = std::ranges::all_of(
-      call->orders, [](const CatalogOrder& order) { return order.outcome.code != ErrorCode::none; });
-  if (!refused) return submit_admin_call(broker.context(), std::move(call));
-  if (!call->validate_only) note_orders(broker.context(), request.client(), call->orders);
+  const bool rejected = std::ranges::all_of(call->admin_requests, [](const CatalogRequest& admin_request) {
+    return admin_request.outcome.code != ErrorCode::none;
+  });
+  if (!rejected) return submit_admin_call(broker.context(), std::move(call));
+  if (!call->validate_only) audit_admin_requests(broker.context(), request.client(), call->admin_requests);
   call->finish(broker, *call);
 }
 
 void handle_describe_client_quotas(Broker& broker, Request& request) {
   using Response = wire::DescribeClientQuotasResponse;
-  const auto* asked = broker.desk().decode<QuotaFilter>(request);
+  const auto* asked = broker.request_manager().decode<QuotaFilter>(request);
   if (asked == nullptr) return;
   Response response;
   if (const FilterProblem problem = filter_problem(*asked); problem.code != ErrorCode::none) {
     response.error_code = problem.code;
     response.error_message = problem.message;
-    return broker.desk().respond(request, response);
+    return broker.request_manager().respond(request, response);
   }
   std::vector<std::vector<Response::Entity>> entities;
   std::vector<std::vector<Response::Value>> values;
@@ -199,7 +203,7 @@ void handle_describe_client_quotas(Broker& broker, Request& request) {
     entries.push_back({.entity = parts, .values = rates});
   }
   response.entries = entries;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 }  // namespace esc::broker

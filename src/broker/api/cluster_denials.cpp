@@ -1,6 +1,6 @@
 #include "cluster_denials.h"
 
-#include "../core/asked.h"
+#include "../core/request_fields.h"
 #include "../requests/respond.h"
 #include "esc/wire/api/alter_partition_reassignments.h"
 #include "esc/wire/api/describe_user_scram_credentials.h"
@@ -18,7 +18,7 @@ void deny_each_partition(Broker& broker, Request& request, wire::Array<Topic> as
   const std::size_t count = count_partitions(asked);
   const auto partitions = request.memory.allocate<typename Response::Partition>(count);
   if (topics.size() != asked.size() || partitions.size() != count)
-    return broker.desk().protocol_error(request, "no memory for the response");
+    return broker.request_manager().protocol_error(request, "no memory for the response");
   for (std::size_t t = 0, at = 0; t < asked.size(); ++t) {
     const auto& [name, named] = asked[t];
     topics[t] = {name, partitions.subspan(at, named.size())};
@@ -27,13 +27,13 @@ void deny_each_partition(Broker& broker, Request& request, wire::Array<Topic> as
   Response response;
   response.error_code = kClusterDenied;
   response.*results = topics;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 }  // namespace
 
 void deny_elect_leaders(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::ElectLeadersRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::ElectLeadersRequest>(request);
   if (asked == nullptr) return;
   deny_each_partition<wire::ElectLeadersResponse, wire::ElectLeadersRequest::Topic>(
       broker, request, asked->topic_partitions.value_or(wire::Array<wire::ElectLeadersRequest::Topic>()),
@@ -43,7 +43,7 @@ void deny_elect_leaders(Broker& broker, Request& request) {
 void deny_alter_partition_reassignments(Broker& broker, Request& request) {
   using Asked = wire::AlterPartitionReassignmentsRequest;
   using Response = wire::AlterPartitionReassignmentsResponse;
-  const auto* asked = broker.desk().decode<Asked>(request);
+  const auto* asked = broker.request_manager().decode<Asked>(request);
   if (asked == nullptr) return;
   deny_each_partition<Response, Asked::Topic>(
       broker, request, asked->topics, &Response::responses,
@@ -52,11 +52,11 @@ void deny_alter_partition_reassignments(Broker& broker, Request& request) {
 
 void deny_describe_user_scram_credentials(Broker& broker, Request& request) {
   using Response = wire::DescribeUserScramCredentialsResponse;
-  const auto* asked = broker.desk().decode<wire::DescribeUserScramCredentialsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::DescribeUserScramCredentialsRequest>(request);
   if (asked == nullptr) return;
   const auto results = request.memory.allocate<Response::Result>(asked->users ? asked->users->size() : 0);
   for (Response::Result& result : results) result.error_code = kClusterDenied;
-  broker.desk().respond(request, Response{.error_code = kClusterDenied, .results = results});
+  broker.request_manager().respond(request, Response{.error_code = kClusterDenied, .results = results});
 }
 
 }  // namespace esc::broker

@@ -20,10 +20,10 @@ namespace {
 constexpr std::string_view kNoMemory = "no memory for the consumer group response";
 
 // Without the right to it the group is not asked for: the call is finished with how that is refused.
-void submit(Broker& broker, wire::ErrorCode refusal, std::string_view group,
+void submit(Broker& broker, wire::ErrorCode rejection, std::string_view group,
             std::unique_ptr<CoordinatorCall> call) {
-  call->answer.code = refusal;
-  if (refusal != wire::ErrorCode::none) return call->finish(broker);
+  call->answer.code = rejection;
+  if (rejection != wire::ErrorCode::none) return call->finish(broker);
   submit_coordinator_call(broker.context(), group, std::move(call));
 }
 
@@ -32,7 +32,7 @@ void submit(Broker& broker, wire::ErrorCode refusal, std::string_view group,
 
 struct DescribedGroup {
   wire::ErrorCode code = wire::ErrorCode::none;
-  coord::GroupView view;
+  coord::ConsumerGroupView view;
   std::int32_t operations = 0;  // that the client may do
 };
 
@@ -42,20 +42,20 @@ struct DescribeState {
   std::size_t outstanding = 0;
 };
 
-std::string_view or_empty(const coord::GroupView& view, const std::string& text) {
+std::string_view or_empty(const coord::ConsumerGroupView& view, const std::string& text) {
   return view.phase == coord::Phase::stable ? std::string_view(text) : std::string_view();
 }
 
-void answer_describe(Broker& broker, Request& request, const DescribeState& state) {
+void respond_to_describe(Broker& broker, Request& request, const DescribeState& state) {
   using Response = wire::DescribeGroupsResponse;
   std::size_t member_count = 0;
   for (const DescribedGroup& group : state.groups) member_count += group.view.members.size();
   const auto groups = request.memory.allocate<Response::Group>(state.groups.size());
   auto members = request.memory.allocate<Response::Member>(member_count);
   if (groups.size() != state.groups.size() || members.size() != member_count)
-    return broker.desk().protocol_error(request, kNoMemory);
+    return broker.request_manager().protocol_error(request, kNoMemory);
   for (std::size_t i = 0; i < groups.size(); ++i) {
-    const coord::GroupView& view = state.groups[i].view;
+    const coord::ConsumerGroupView& view = state.groups[i].view;
     groups[i].error_code = state.groups[i].code;
     groups[i].group_id = view.id;
     if (state.operations && state.groups[i].code == wire::ErrorCode::none)
@@ -82,11 +82,11 @@ void answer_describe(Broker& broker, Request& request, const DescribeState& stat
   }
   Response response;
   response.groups = groups;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 struct DescribeCall final : CoordinatorCall {
-  coord::GroupView view;
+  coord::ConsumerGroupView view;
   std::shared_ptr<DescribeState> state;
   std::size_t slot = 0;
   std::int16_t version = 0;
@@ -112,7 +112,7 @@ struct DescribeCall final : CoordinatorCall {
       if (member.instance) member.instance = utf8(*member.instance);
     }
     state->groups[slot] = {answer.code, std::move(view), operations};
-    if (--state->outstanding == 0) answer_describe(broker, *request, *state);
+    if (--state->outstanding == 0) respond_to_describe(broker, *request, *state);
   }
 };
 
@@ -140,9 +140,10 @@ bool wanted(const std::vector<std::string>& words, std::string_view word) {
          std::ranges::any_of(words, [word](const std::string& each) { return same_word(each, word); });
 }
 
-void answer_list(Broker& broker, Request& request, const ListState& state) {
+void respond_to_list(Broker& broker, Request& request, const ListState& state) {
   const auto groups = request.memory.allocate<wire::ListGroupsResponse::Group>(state.groups.size());
-  if (groups.size() != state.groups.size()) return broker.desk().protocol_error(request, kNoMemory);
+  if (groups.size() != state.groups.size())
+    return broker.request_manager().protocol_error(request, kNoMemory);
   std::size_t count = 0;
   for (const coord::GroupSummary& group : state.groups) {
     const std::string_view phase = to_string(group.phase);
@@ -156,7 +157,7 @@ void answer_list(Broker& broker, Request& request, const ListState& state) {
   wire::ListGroupsResponse response;
   response.error_code = state.code;
   response.groups = groups.first(count);
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 // The groups of one Raft group. Each node tells of those that it coordinates.
@@ -178,7 +179,7 @@ struct ListCall final : CoordinatorCall {
       return !sees_all && !access.shows(auth::ResourceType::group, told(group.id));
     });
     std::ranges::move(groups, std::back_inserter(state->groups));
-    if (--state->outstanding == 0) answer_list(broker, *request, *state);
+    if (--state->outstanding == 0) respond_to_list(broker, *request, *state);
   }
 };
 
@@ -208,7 +209,7 @@ struct DeleteCall final : CoordinatorCall {
     if (--state->outstanding > 0) return;
     wire::DeleteGroupsResponse response;
     response.results = state->results;
-    broker.desk().respond(*request, response);
+    broker.request_manager().respond(*request, response);
   }
 };
 
@@ -236,21 +237,21 @@ struct OffsetDeleteCall final : CoordinatorCall {
       }
       response.topics = topics;
     }
-    broker.desk().respond(*request, response);
+    broker.request_manager().respond(*request, response);
   }
 };
 
 }  // namespace
 
 void handle_describe_groups(Broker& broker, Request& request) {
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::DescribeGroupsRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::DescribeGroupsRequest>(request);
   if (asked == nullptr) return;
   const auto state = std::make_shared<DescribeState>();
   state->groups.resize(asked->groups.size());
   state->operations = asked->include_authorized_operations;
   state->outstanding = asked->groups.size();
-  if (asked->groups.empty()) return answer_describe(broker, request, *state);
+  if (asked->groups.empty()) return respond_to_describe(broker, request, *state);
   const Access access(broker.context(), request);
   // With the last one the request may be over, and `asked` with it.
   for (std::size_t i = 0, count = asked->groups.size(); i < count; ++i) {
@@ -266,7 +267,7 @@ void handle_describe_groups(Broker& broker, Request& request) {
 }
 
 void handle_list_groups(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::ListGroupsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::ListGroupsRequest>(request);
   if (asked == nullptr) return;
   const auto state = std::make_shared<ListState>();
   state->states.assign(asked->states_filter.begin(), asked->states_filter.end());
@@ -276,19 +277,20 @@ void handle_list_groups(Broker& broker, Request& request) {
     auto call = std::make_unique<ListCall>();
     call->request = &request;
     call->state = state;
-    submit_coordinator_call(broker.context(), GroupId(id), std::move(call));
+    submit_coordinator_call(broker.context(), RaftGroupId(id), std::move(call));
   }
 }
 
 void handle_delete_groups(Broker& broker, Request& request) {
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::DeleteGroupsRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::DeleteGroupsRequest>(request);
   if (asked == nullptr) return;
   const auto state = std::make_shared<DeleteState>();
   state->results = request.memory.allocate<wire::DeleteGroupsResponse::Result>(asked->groups_names.size());
   state->outstanding = asked->groups_names.size();
-  if (state->results.size() != state->outstanding) return broker.desk().protocol_error(request, kNoMemory);
-  if (state->outstanding == 0) return broker.desk().respond(request, wire::DeleteGroupsResponse{});
+  if (state->results.size() != state->outstanding)
+    return broker.request_manager().protocol_error(request, kNoMemory);
+  if (state->outstanding == 0) return broker.request_manager().respond(request, wire::DeleteGroupsResponse{});
   const Access access(broker.context(), request);
   for (std::size_t i = 0, count = asked->groups_names.size(); i < count; ++i) {
     state->results[i].group_id = asked->groups_names[i];
@@ -303,8 +305,8 @@ void handle_delete_groups(Broker& broker, Request& request) {
 }
 
 void handle_offset_delete(Broker& broker, Request& request) {
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::OffsetDeleteRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::OffsetDeleteRequest>(request);
   if (asked == nullptr) return;
   auto call = std::make_unique<OffsetDeleteCall>();
   call->request = &request;
@@ -313,19 +315,19 @@ void handle_offset_delete(Broker& broker, Request& request) {
   call->topics = request.memory.allocate<wire::OffsetDeleteResponse::Topic>(asked->topics.size());
   const auto partitions = request.memory.allocate<wire::OffsetDeleteResponse::Partition>(count);
   if (call->topics.size() != asked->topics.size() || partitions.size() != count)
-    return broker.desk().protocol_error(request, kNoMemory);
+    return broker.request_manager().protocol_error(request, kNoMemory);
   const Access access(broker.context(), request);
   std::size_t at = 0;
   for (std::size_t t = 0; t < asked->topics.size(); ++t) {
     const auto& topic = asked->topics[t];
-    const wire::ErrorCode refusal = access.check_topic(auth::Operation::read, topic.name);
+    const wire::ErrorCode rejection = access.check_topic(auth::Operation::read, topic.name);
     call->topics[t].name = topic.name;
     call->topics[t].partitions = partitions.subspan(at, topic.partitions.size());
     for (const auto& partition : topic.partitions) {
       wire::OffsetDeleteResponse::Partition& answer = partitions[at++];
       answer.partition_index = partition.partition_index;
-      answer.error_code = refusal;
-      if (refusal != wire::ErrorCode::none) continue;
+      answer.error_code = rejection;
+      if (rejection != wire::ErrorCode::none) continue;
       call->offsets.push_back({topic.name, partition.partition_index});
       call->answers.push_back(&answer);
     }

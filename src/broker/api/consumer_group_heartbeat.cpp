@@ -88,8 +88,8 @@ struct ConsumerHeartbeatCall final : CoordinatorCall {
     PartitionLists<wire::HeartbeatAssignment::TopicPartitions> lists(*request);
     if (answer.partitions)
       response.assignment = wire::HeartbeatAssignment{.topic_partitions = lists.of(*answer.partitions)};
-    if (lists.failed()) return broker.desk().protocol_error(*request, kNoHeartbeatMemory);
-    broker.desk().respond(*request, response);
+    if (lists.failed()) return broker.request_manager().protocol_error(*request, kNoHeartbeatMemory);
+    broker.request_manager().respond(*request, response);
   }
 };
 
@@ -99,7 +99,7 @@ struct ConsumerHeartbeatCall final : CoordinatorCall {
 using Described = wire::ConsumerGroupDescribeResponse;
 
 struct ConsumerDescribeState {
-  std::vector<coord::GroupView> groups;
+  std::vector<coord::ConsumerGroupView> groups;
   std::vector<wire::ErrorCode> codes;
   std::vector<std::int32_t> operations;  // that the client may do; empty: they are not asked for
   std::size_t outstanding = 0;
@@ -111,7 +111,7 @@ class Describer {
   Describer(const ClusterView& cluster, Request& request)
       : cluster_(cluster), request_(request), lists_(request) {}
 
-  bool describe(const coord::GroupView& view, Described::Group& group) {
+  bool describe(const coord::ConsumerGroupView& view, Described::Group& group) {
     group.group_state = to_string(view.phase);
     group.group_epoch = view.generation;
     group.assignment_epoch = view.assigned_epoch;
@@ -157,7 +157,7 @@ class Describer {
   PartitionLists<Described::TopicPartitions> lists_;
 };
 
-void answer_describe(Broker& broker, Request& request, const ConsumerDescribeState& state) {
+void respond_to_describe(Broker& broker, Request& request, const ConsumerDescribeState& state) {
   const auto groups = request.memory.allocate<Described::Group>(state.groups.size());
   bool room = groups.size() == state.groups.size();
   Describer describer(broker.context().cluster(), request);
@@ -170,14 +170,14 @@ void answer_describe(Broker& broker, Request& request, const ConsumerDescribeSta
       groups[i].error_message = "the consumer group does not exist or uses the classic protocol";
     if (state.codes[i] == wire::ErrorCode::none) room = describer.describe(state.groups[i], groups[i]);
   }
-  if (!room) return broker.desk().protocol_error(request, kNoHeartbeatMemory);
+  if (!room) return broker.request_manager().protocol_error(request, kNoHeartbeatMemory);
   Described response;
   response.groups = groups;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 struct ConsumerDescribeCall final : CoordinatorCall {
-  coord::GroupView view;
+  coord::ConsumerGroupView view;
   std::shared_ptr<ConsumerDescribeState> state;
   std::size_t slot = 0;
 
@@ -207,7 +207,7 @@ struct ConsumerDescribeCall final : CoordinatorCall {
     }
     state->codes[slot] = answer.code;
     state->groups[slot] = std::move(view);
-    if (--state->outstanding == 0) answer_describe(broker, *request, *state);
+    if (--state->outstanding == 0) respond_to_describe(broker, *request, *state);
   }
 
  private:
@@ -245,8 +245,8 @@ wire::ErrorCode check_member(const Access& access, const wire::ConsumerGroupHear
 }  // namespace
 
 void handle_consumer_group_heartbeat(Broker& broker, Request& request) {
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::ConsumerGroupHeartbeatRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::ConsumerGroupHeartbeatRequest>(request);
   if (asked == nullptr) return;
   auto call = std::make_unique<ConsumerHeartbeatCall>();
   call->request = &request;
@@ -261,15 +261,15 @@ void handle_consumer_group_heartbeat(Broker& broker, Request& request) {
 }
 
 void handle_consumer_group_describe(Broker& broker, Request& request) {
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::ConsumerGroupDescribeRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::ConsumerGroupDescribeRequest>(request);
   if (asked == nullptr) return;
   const auto state = std::make_shared<ConsumerDescribeState>();
   state->groups.resize(asked->group_ids.size());
   state->codes.resize(asked->group_ids.size());
   state->outstanding = asked->group_ids.size();
   if (asked->include_authorized_operations) state->operations.resize(asked->group_ids.size());
-  if (asked->group_ids.empty()) return answer_describe(broker, request, *state);
+  if (asked->group_ids.empty()) return respond_to_describe(broker, request, *state);
   const Access access(broker.context(), request);
   // With the last one the request may be over, and `asked` with it.
   for (std::size_t i = 0, count = asked->group_ids.size(); i < count; ++i) {

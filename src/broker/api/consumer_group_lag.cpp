@@ -19,22 +19,22 @@ namespace {
 constexpr std::size_t kBatchBytesMax = 2 * 1024 * 1024;
 
 // Of a detached request, so it outlives the connection; deletes itself.
-struct LagAnswer final : LagSurvey {
+struct LagResponse final : LagSurvey {
   Request* request = nullptr;
-  coord::GroupView view;
+  coord::ConsumerGroupView view;
   wire::ErrorCode code = wire::ErrorCode::none;
 
  private:
   void done() override;
 };
 
-void LagAnswer::done() {
-  const std::unique_ptr<LagAnswer> self(this);
+void LagResponse::done() {
+  const std::unique_ptr<LagResponse> self(this);
   Broker& broker = *request->broker;
   using Response = wire::GroupLagResponse;
   const auto partitions = request->memory.allocate<Response::Partition>(items.size());
   if (partitions.size() != items.size())
-    return broker.desk().protocol_error(*request, "no memory for the consumer lag response");
+    return broker.request_manager().protocol_error(*request, "no memory for the consumer lag response");
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     const LagItem& item = items[i];
     partitions[i].error_code = item.code;
@@ -52,11 +52,11 @@ void LagAnswer::done() {
   response.generation_id = view.generation;
   response.group_state = to_string(view.phase);
   response.partitions = partitions;
-  broker.desk().respond(*request, response);
+  broker.request_manager().respond(*request, response);
 }
 
 struct LagOffsetsCall final : CoordinatorCall {
-  std::unique_ptr<LagAnswer> state;
+  std::unique_ptr<LagResponse> state;
 
   void begin(coord::Coordinator& coordinator, Broker& owner) override {
     state->view = coordinator.describe(state->view.id);
@@ -74,19 +74,19 @@ struct LagOffsetsCall final : CoordinatorCall {
     const Access access(broker.context(), *request);
     std::erase_if(state->items, [&](const LagItem& item) { return !access.shows_topic(item.topic); });
     state->code = answer.code;
-    state.release()->measure(broker.context(), broker.desk().response_pool(), kBatchBytesMax);
+    state.release()->measure(broker.context(), broker.request_manager().response_pool(), kBatchBytesMax);
   }
 };
 
 }  // namespace
 
 void handle_group_lag(Broker& broker, Request& request) {
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::GroupLagRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::GroupLagRequest>(request);
   if (asked == nullptr) return;
   auto call = std::make_unique<LagOffsetsCall>();
   call->request = &request;
-  call->state = std::make_unique<LagAnswer>();
+  call->state = std::make_unique<LagResponse>();
   call->state->request = &request;
   call->state->view.id = asked->group_id;
   call->answer.code =

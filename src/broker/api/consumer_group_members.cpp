@@ -2,7 +2,7 @@
 #include <string>
 #include <type_traits>
 
-#include "../cluster/elsewhere.h"
+#include "../cluster/redirect.h"
 #include "../core/access.h"
 #include "../groups/coordinators.h"
 #include "../handlers.h"
@@ -18,18 +18,19 @@ std::optional<std::string_view> view(const std::optional<std::string>& text) {
 
 // A call whose answer waits for the other members: minutes, if they take their time.
 struct WaitingCall : CoordinatorCall {
-  Index rights_known;  // up to here, when the client was found to have the right
+  Index authorization_known;  // up to here, when the client was found to have the right
 
   // False: the client is not known any more, and gets no answer. Who has lost the right is refused.
-  [[nodiscard]] bool judge_again(Broker& broker, std::string_view group_id) {
+  [[nodiscard]] bool reauthorize(Broker& broker, std::string_view group_id) {
     CoreContext& context = broker.context();
-    if (!still_knows(context, broker.desk(), *request)) return false;
-    if (answer.code != wire::ErrorCode::none || context.cluster().rights_changed_at() == rights_known)
+    if (!still_knows(context, broker.request_manager(), *request)) return false;
+    if (answer.code != wire::ErrorCode::none ||
+        context.cluster().authorization_changed_at() == authorization_known)
       return true;
-    const auto refusal = Access(context, *request).check_group(auth::Operation::read, group_id);
-    if (refusal != wire::ErrorCode::none) {
+    const auto rejection = Access(context, *request).check_group(auth::Operation::read, group_id);
+    if (rejection != wire::ErrorCode::none) {
       answer = {};
-      answer.code = refusal;
+      answer.code = rejection;
     }
     return true;
   }
@@ -48,10 +49,10 @@ struct JoinCall final : WaitingCall {
   }
 
   void finish(Broker& broker) override {
-    if (!judge_again(broker, asked->group_id)) return;
+    if (!reauthorize(broker, asked->group_id)) return;
     const auto members = request->memory.allocate<wire::JoinGroupResponse::Member>(answer.members.size());
     if (members.data() == nullptr && !answer.members.empty())
-      return broker.desk().protocol_error(*request, "no memory for the JoinGroup response");
+      return broker.request_manager().protocol_error(*request, "no memory for the JoinGroup response");
     for (std::size_t i = 0; i < members.size(); ++i) {
       members[i].member_id = answer.members[i].id;
       members[i].group_instance_id = view(answer.members[i].instance);
@@ -68,7 +69,7 @@ struct JoinCall final : WaitingCall {
     if (answer.code != wire::ErrorCode::none && answer.member_id.empty())
       response.member_id = asked->member_id;
     response.members = members;
-    broker.desk().respond(*request, response);
+    broker.request_manager().respond(*request, response);
   }
 };
 
@@ -82,7 +83,7 @@ struct SyncCall final : WaitingCall {
     coordinator.sync(token(), *asked, owner.context().env().clock.now());
   }
   void finish(Broker& broker) override {
-    if (!judge_again(broker, asked->group_id)) return;
+    if (!reauthorize(broker, asked->group_id)) return;
     wire::SyncGroupResponse response;
     // The Java client's poll throws when it is told so. It is as if the assignment had been lost.
     const bool loading = answer.code == wire::ErrorCode::coordinator_load_in_progress;
@@ -90,7 +91,7 @@ struct SyncCall final : WaitingCall {
     response.protocol_type = view(answer.protocol_type);
     response.protocol_name = view(answer.protocol_name);
     response.assignment = answer.assignment;
-    broker.desk().respond(*request, response);
+    broker.request_manager().respond(*request, response);
   }
 };
 
@@ -109,7 +110,7 @@ struct HeartbeatCall final : CoordinatorCall {
     // aiokafka sends no more heartbeats when it is told so. Sessions begin anew with a new coordinator.
     const bool loading = answer.code == wire::ErrorCode::coordinator_load_in_progress;
     response.error_code = loading ? wire::ErrorCode::none : answer.code;
-    broker.desk().respond(*request, response);
+    broker.request_manager().respond(*request, response);
   }
 };
 
@@ -128,7 +129,7 @@ struct LeaveCall final : CoordinatorCall {
   void finish(Broker& broker) override {
     const auto members = request->memory.allocate<wire::LeaveGroupResponse::Member>(codes.size());
     if (members.data() == nullptr && !codes.empty())
-      return broker.desk().protocol_error(*request, "no memory for the LeaveGroup response");
+      return broker.request_manager().protocol_error(*request, "no memory for the LeaveGroup response");
     for (std::size_t i = 0; i < members.size(); ++i) {
       members[i].member_id = asked->members[i].member_id;
       members[i].group_instance_id = asked->members[i].group_instance_id;
@@ -137,15 +138,15 @@ struct LeaveCall final : CoordinatorCall {
     wire::LeaveGroupResponse response;
     response.error_code = answer.code;
     response.members = members;
-    broker.desk().respond(*request, response);
+    broker.request_manager().respond(*request, response);
   }
 };
 
 // A call for the decoded request; null: it was refused.
 template <class CallType, class Message>
 std::unique_ptr<CallType> make_call(Broker& broker, Request& request) {
-  if (!broker.desk().detach_frame(request)) return nullptr;
-  const auto* asked = broker.desk().decode<Message>(request);
+  if (!broker.request_manager().detach_frame(request)) return nullptr;
+  const auto* asked = broker.request_manager().decode<Message>(request);
   if (asked == nullptr) return nullptr;
   auto call = std::make_unique<CallType>();
   call->request = &request;
@@ -159,7 +160,7 @@ void submit(Broker& broker, std::unique_ptr<CallType> call) {
   const std::string_view group = call->asked->group_id;
   const Access access(broker.context(), *call->request);
   if constexpr (std::is_base_of_v<WaitingCall, CallType>)
-    call->rights_known = broker.context().cluster().rights_changed_at();
+    call->authorization_known = broker.context().cluster().authorization_changed_at();
   call->answer.code = access.check_group(auth::Operation::read, group);
   if (call->answer.code != wire::ErrorCode::none) return call->finish(broker);
   submit_coordinator_call(broker.context(), group, std::move(call));

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "../cluster/elsewhere.h"
+#include "../cluster/redirect.h"
 #include "../core/access.h"
 #include "../groups/coordinators.h"
 #include "../handlers.h"
@@ -43,7 +43,7 @@ struct CommitCall : CoordinatorCall {
     }
     Response response;
     response.topics = topics;
-    broker.desk().respond(*request, response);
+    broker.request_manager().respond(*request, response);
   }
 };
 
@@ -52,14 +52,14 @@ struct StagingCall final : CommitCall<wire::TxnOffsetCommitResponse> {
   txn::Writer writer;
   std::int16_t version = 0;
   Nanos deadline = 0;
-  Index share{0};
+  Index branch{0};
 
   bool may_begin(CoreContext& context) override {
     return !context.group(group)->participant().holds_up(writer) || context.env().clock.now() >= deadline;
   }
   void begin(coord::Coordinator& coordinator, Broker& where) override {
     const auto entered = where.context().group(group)->participant().enter(writer);
-    share = entered.value_or(Index(0));
+    branch = entered.value_or(Index(0));
     if (entered) return CommitCall::begin(coordinator, where);
     answer.code = entered.error() == Errc::stale_epoch ? wire::ErrorCode::invalid_producer_epoch
                                                        : wire::ErrorCode::coordinator_load_in_progress;
@@ -67,7 +67,7 @@ struct StagingCall final : CommitCall<wire::TxnOffsetCommitResponse> {
   }
   bool may_finish(CoreContext& context) override {
     if (answer.code != wire::ErrorCode::none) return true;
-    const auto standing = context.group(group)->participant().standing(writer.owner.producer, share);
+    const auto standing = context.group(group)->participant().standing(writer.owner.producer, branch);
     if (!standing && context.env().clock.now() < deadline && !context.shutting_down()) return false;
     answer.code = standing.value_or(wire::ErrorCode::coordinator_load_in_progress);
     if (answer.code == wire::ErrorCode::not_leader_or_follower)
@@ -106,16 +106,16 @@ bool resolve_commit(CoreContext& context, Request& request, const Asked& asked, 
         view != nullptr && by_id(request) ? request.memory.keep(view->topic->name) : topic.name;
     if (view != nullptr && name.size() != view->topic->name.size()) return false;
     // The topic is checked even if the group was denied, so that both permissions are reported.
-    wire::ErrorCode refusal =
+    wire::ErrorCode rejection =
         name.empty() ? wire::ErrorCode::none : access.check_topic(auth::Operation::read, name);
-    if (call.answer.code != wire::ErrorCode::none) refusal = call.answer.code;
+    if (call.answer.code != wire::ErrorCode::none) rejection = call.answer.code;
     const std::size_t first = at;
     for (const auto& partition : topic.partitions) {
       auto& answer = call.partitions[at++];
       answer.partition_index = partition.partition_index;
       const std::string_view metadata = partition.committed_metadata.value_or("");
-      if (refusal != wire::ErrorCode::none) {
-        answer.error_code = refusal;
+      if (rejection != wire::ErrorCode::none) {
+        answer.error_code = rejection;
       } else if (ClusterView::partition(view, partition.partition_index) == nullptr) {
         answer.error_code = view == nullptr && by_id(request) ? wire::ErrorCode::unknown_topic_id
                                                               : wire::ErrorCode::unknown_topic_or_partition;
@@ -146,7 +146,7 @@ void submit_commit(Broker& broker, Request& request, const Asked& asked, std::un
   call->wanted.member = asked.member_id;
   call->wanted.instance = asked.group_instance_id;
   if (!resolve_commit(broker.context(), request, asked, *call))
-    return broker.desk().protocol_error(request, "no memory for the offsets to commit");
+    return broker.request_manager().protocol_error(request, "no memory for the offsets to commit");
   if (call->answer.code != wire::ErrorCode::none) return call->finish(broker);
   submit_coordinator_call(broker.context(), asked.group_id, std::move(call));
 }
@@ -218,7 +218,7 @@ struct OffsetFetchCall final : CoordinatorCall {
   void read_offsets() override {
     const coord::State& stored = owner->coordinators().of(group).state();
     read(stored.find(name), owner->context().cluster());
-    if (require_stable && owner->context().options().plant != Plant::staged_offsets_stable)
+    if (require_stable && owner->context().options().injected_bug != InjectedBug::staged_offsets_stable)
       hide_staged(stored);
   }
   void finish(Broker& broker) override;
@@ -305,10 +305,10 @@ struct TopicFiller {
   }
 };
 
-void answer_offset_fetch(Broker& broker, Request& request, const OffsetFetchState& state) {
+void respond_to_offset_fetch(Broker& broker, Request& request, const OffsetFetchState& state) {
   const bool moved = std::ranges::find(state.groups, wire::ErrorCode::not_coordinator, &FetchedGroup::code) !=
                      state.groups.end();
-  if (moved && send_to_coordinator(broker.context(), broker.desk(), request)) return;
+  if (moved && send_to_coordinator(broker.context(), broker.request_manager(), request)) return;
   using Response = wire::OffsetFetchResponse;
   Response response;
   bool room = true;
@@ -328,8 +328,8 @@ void answer_offset_fetch(Broker& broker, Request& request, const OffsetFetchStat
     }
     response.groups = groups;
   }
-  if (!room) return broker.desk().protocol_error(request, "no memory for the offsets");
-  broker.desk().respond(request, response);
+  if (!room) return broker.request_manager().protocol_error(request, "no memory for the offsets");
+  broker.request_manager().respond(request, response);
 }
 
 void OffsetFetchCall::finish(Broker& broker) {
@@ -341,29 +341,29 @@ void OffsetFetchCall::finish(Broker& broker) {
   if (answer.code == wire::ErrorCode::group_authorization_failed && request->header.version > 1)
     topics.clear();
   state->groups[slot] = {name, answer.code, std::move(topics)};
-  if (--state->outstanding == 0) answer_offset_fetch(broker, *request, *state);
+  if (--state->outstanding == 0) respond_to_offset_fetch(broker, *request, *state);
 }
 
 }  // namespace
 
 void handle_offset_commit(Broker& broker, Request& request) {
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::OffsetCommitRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::OffsetCommitRequest>(request);
   if (asked == nullptr) return;
   submit_commit(broker, request, *asked, std::make_unique<CommitCall<wire::OffsetCommitResponse>>());
 }
 
 void handle_txn_offset_commit(Broker& broker, Request& request) {
   constexpr std::int16_t kSecondVersionSince = 5;
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::TxnOffsetCommitRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::TxnOffsetCommitRequest>(request);
   if (asked == nullptr) return;
   auto call = std::make_unique<StagingCall>();
   call->version = request.header.version;
   call->writer = {{asked->producer_id, asked->producer_epoch},
                   txn::hash_of(asked->transactional_id),
                   call->version >= kSecondVersionSince};
-  call->deadline = broker.context().env().clock.now() + txn::kPatience;
+  call->deadline = broker.context().env().clock.now() + txn::kTimeout;
   call->wanted.producer = asked->producer_id;
   call->answer.code = check_transactional_id(broker.context(), request, asked->transactional_id);
   if (call->answer.code == wire::ErrorCode::none &&
@@ -373,8 +373,8 @@ void handle_txn_offset_commit(Broker& broker, Request& request) {
 }
 
 void handle_offset_fetch(Broker& broker, Request& request) {
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::OffsetFetchRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::OffsetFetchRequest>(request);
   if (asked == nullptr) return;
   const Access access(broker.context(), request);
   std::vector<std::unique_ptr<OffsetFetchCall>> calls;
@@ -412,7 +412,7 @@ void handle_offset_fetch(Broker& broker, Request& request) {
   const auto state = std::make_shared<OffsetFetchState>();
   state->groups.resize(calls.size());
   state->outstanding = calls.size();
-  if (calls.empty()) return answer_offset_fetch(broker, request, *state);
+  if (calls.empty()) return respond_to_offset_fetch(broker, request, *state);
   for (std::size_t i = 0; i < calls.size(); ++i) {
     calls[i]->state = state;
     calls[i]->slot = i;

@@ -15,7 +15,7 @@ using DeletePart = Part<DeleteItem>;
 
 struct DeleteItem : replica::CommitWaiter {
   PartitionId partition;
-  GroupId group;
+  RaftGroupId group;
   wire::ErrorCode code = wire::ErrorCode::none;
   Offset start;
   bool deletes = false;  // the topic's cleanup.policy has `delete`
@@ -36,7 +36,7 @@ void finish_delete(Broker& broker, Request& request);
 }  // namespace
 
 void handle_delete_records(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::DeleteRecordsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::DeleteRecordsRequest>(request);
   if (asked == nullptr) return;
   using Asked = wire::DeleteRecordsRequest::Partition;
   auto* const state = scatter_partitions<DeleteRecordsState>(
@@ -45,7 +45,7 @@ void handle_delete_records(Broker& broker, Request& request) {
         item.start = Offset(partition.offset);
         item.deletes = topic != nullptr && topic->settings.cleanup_delete;
       });
-  if (state == nullptr) return broker.desk().protocol_error(request, "no memory for the request");
+  if (state == nullptr) return broker.request_manager().protocol_error(request, "no memory for the request");
   state->send(broker, request, &visit_items<DeletePart, &visit>, &finish_delete);
 }
 
@@ -57,11 +57,11 @@ void finish_delete(Broker& broker, Request& request) {
     item.answer->error_code = item.code;
     item.answer->low_watermark = item.code == wire::ErrorCode::none ? item.start.value() : -1;
   }
-  broker.desk().respond(request, state.response);
+  broker.request_manager().respond(request, state.response);
 }
 
 void visit(DeletePart& call, DeleteItem& item) {
-  replica::Group& group = *call.owner->context().group(item.group);
+  replica::RaftGroup& group = *call.owner->context().group(item.group);
   const replica::Partition* partition = group.find(item.partition);
   item.code = check_reader(group, partition, -1);
   if (item.code != wire::ErrorCode::none) return;

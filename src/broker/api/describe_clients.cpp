@@ -12,7 +12,7 @@
 namespace esc::broker {
 
 void handle_describe_clients(Broker& broker, Request& request) {
-  if (broker.desk().decode<wire::DescribeClientsRequest>(request) == nullptr) return;
+  if (broker.request_manager().decode<wire::DescribeClientsRequest>(request) == nullptr) return;
   ask_every_core(
       broker.context().router(), [](Broker& target) { return target.clients().history(); },
       [&broker, &request](const auto& cores) {
@@ -36,7 +36,7 @@ void handle_describe_clients(Broker& broker, Request& request) {
         response.uptime_ms = (now - broker.context().started_at()) / kMillisecond;
         response.clients = listed;
         response.dropped = static_cast<std::int64_t>(all.dropped());
-        broker.desk().respond(request, response);
+        broker.request_manager().respond(request, response);
       });
 }
 

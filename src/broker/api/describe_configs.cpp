@@ -19,15 +19,15 @@
 namespace esc::broker {
 namespace {
 
-using Answer = wire::DescribeConfigsResponse;
+using Response = wire::DescribeConfigsResponse;
 
 using Resource = wire::DescribeConfigsRequest::Resource;
 
 // Many resources are configured alike: they share what is found out about them, and its encoding.
 struct DescribedResource {
   std::vector<Setting> settings;
-  std::vector<Answer::Config> answers;
-  std::vector<Answer::Synonym> synonyms;
+  std::vector<Response::Config> answers;
+  std::vector<Response::Synonym> synonyms;
 };
 
 // An empty list is as good as none.
@@ -65,11 +65,11 @@ void add_fixed(std::vector<Setting>& all, const FileSetting& of_file);
 }  // namespace
 
 void handle_describe_configs(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::DescribeConfigsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::DescribeConfigsRequest>(request);
   if (asked == nullptr) return;
-  const auto results = request.memory.allocate<Answer::Resource>(asked->resources.size());
+  const auto results = request.memory.allocate<Response::Resource>(asked->resources.size());
   if (results.data() == nullptr && !asked->resources.empty())
-    return broker.desk().protocol_error(request, "no memory for the response");
+    return broker.request_manager().protocol_error(request, "no memory for the response");
   const Access access(broker.context(), request);
   std::map<Alike, DescribedResource> described;
   const std::string other_node = "send the request to the node that it names; this is node " +
@@ -81,25 +81,25 @@ void handle_describe_configs(Broker& broker, Request& request) {
       if (names_keys(resource)) add_standard_names(found->second.settings);
       encode(*asked, resource, found->second);
     }
-    return std::span<const Answer::Config>(found->second.answers);
+    return std::span<const Response::Config>(found->second.answers);
   };
   for (std::size_t i = 0; i < results.size(); ++i) {
     const Resource& resource = asked->resources[i];
     const std::string_view name = resource.resource_name;
     results[i].resource_type = resource.resource_type;
     results[i].resource_name = name;
-    const auto refuse = [&](wire::ErrorCode code, std::string_view message) {
+    const auto reject = [&](wire::ErrorCode code, std::string_view message) {
       results[i].error_code = code;
       results[i].error_message = message;
     };
-    const wire::ErrorCode refusal =
+    const wire::ErrorCode rejection =
         access.check_settings(auth::Operation::describe_configs, resource.resource_type, name);
-    if (refusal != wire::ErrorCode::none) {
-      refuse(refusal, kNoRight);
+    if (rejection != wire::ErrorCode::none) {
+      reject(rejection, kNotAuthorized);
     } else if (resource.resource_type == kResourceTopic) {
       const TopicView* view = broker.context().cluster().find(name);
       if (view == nullptr) {
-        refuse(wire::ErrorCode::unknown_topic_or_partition, "no such topic");
+        reject(wire::ErrorCode::unknown_topic_or_partition, "no such topic");
         continue;
       }
       results[i].configs = describe_as(resource, &view->topic->overrides, [&] {
@@ -111,29 +111,29 @@ void handle_describe_configs(Broker& broker, Request& request) {
       results[i].configs =
           describe_as(resource, &own, [&] { return settings_of_group(broker.context().options(), own); });
     } else if (resource.resource_type != kResourceBroker) {
-      refuse(wire::ErrorCode::invalid_request,
+      reject(wire::ErrorCode::invalid_request,
              "only topics (2), brokers (4) and consumer groups (32) have configurations");
     } else if (!is_this_node(broker.context(), name)) {
-      refuse(wire::ErrorCode::invalid_request, other_node);
+      reject(wire::ErrorCode::invalid_request, other_node);
     } else {
       results[i].configs =
           describe_as(resource, nullptr, [&] { return settings_of_node(broker.context(), !name.empty()); });
     }
   }
-  Answer response;
+  Response response;
   response.results = results;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 void handle_list_config_resources(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::ListConfigResourcesRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::ListConfigResourcesRequest>(request);
   if (asked == nullptr) return;
   constexpr std::array<std::int8_t, 5> kKinds = {kResourceTopic, kResourceBroker, 8, 16, kResourceGroup};
   const auto is_known = [&](std::int8_t type) { return std::ranges::find(kKinds, type) != kKinds.end(); };
   if (!std::ranges::all_of(asked->resource_types, is_known)) {
-    wire::ListConfigResourcesResponse refusal;
-    refusal.error_code = wire::ErrorCode::unsupported_version;
-    return broker.desk().respond(request, refusal);
+    wire::ListConfigResourcesResponse rejection;
+    rejection.error_code = wire::ErrorCode::unsupported_version;
+    return broker.request_manager().respond(request, rejection);
   }
   const auto wants = [&](std::int8_t type) {
     const auto& types = asked->resource_types;
@@ -158,7 +158,7 @@ void handle_list_config_resources(Broker& broker, Request& request) {
   }
   wire::ListConfigResourcesResponse response;
   response.config_resources = found;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 namespace {
@@ -191,7 +191,7 @@ void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
     if (names_keys(resource) &&
         std::ranges::find(*resource.configuration_keys, setting.key) == resource.configuration_keys->end())
       continue;
-    Answer::Config& answer = described.answers.emplace_back();
+    Response::Config& answer = described.answers.emplace_back();
     const Setting::Layer& in_force = setting.layers.front();
     answer.name = setting.key;
     if (!setting.secret) answer.value = std::string_view(in_force.value);
@@ -214,7 +214,7 @@ void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
 std::vector<Setting> settings_of_group(const BrokerOptions& options, const replica::Settings& own) {
   std::vector<Setting> all;
   const coord::ConsumerTimes built_in;
-  for (const GroupKey& key : group_keys()) {
+  for (const ConsumerGroupKey& key : group_keys()) {
     Setting& setting = all.emplace_back();
     setting.key = key.name;
     setting.type = ConfigType::int32;

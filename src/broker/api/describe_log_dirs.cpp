@@ -8,7 +8,7 @@
 #include "../handlers.h"
 #include "../requests/respond.h"
 #include "esc/io/disk_report.h"
-#include "esc/replica/group_directory.h"
+#include "esc/replica/raft_group_directory.h"
 
 namespace esc::broker {
 namespace {
@@ -28,13 +28,13 @@ struct LogDirs {
   std::vector<Row> rows;
 };
 
-void answer(Broker& broker, LogDirs& all);
+void respond(Broker& broker, LogDirs& all);
 std::vector<Row> collect(Broker& broker);
 
 }  // namespace
 
 void handle_describe_log_dirs(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::DescribeLogDirsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::DescribeLogDirsRequest>(request);
   if (asked == nullptr) return;
   LogDirs dirs;
   dirs.request = &request;
@@ -46,13 +46,13 @@ void handle_describe_log_dirs(Broker& broker, Request& request) {
   }
   ask_every_core(broker.context().router(), &collect, [&broker, dirs = std::move(dirs)](auto& cores) mutable {
     for (auto& core : cores) std::ranges::move(core.answer, std::back_inserter(dirs.rows));
-    answer(broker, dirs);
+    respond(broker, dirs);
   });
 }
 
 namespace {
 
-void answer(Broker& broker, LogDirs& all) {
+void respond(Broker& broker, LogDirs& all) {
   if (!all.all) {
     std::erase_if(all.rows, [&](const Row& row) {
       return !std::ranges::binary_search(all.wanted, std::pair(row.topic, row.index));
@@ -67,7 +67,7 @@ void answer(Broker& broker, LogDirs& all) {
   std::vector<wire::DescribeLogDirsResponse::Partition> partitions;
   partitions.reserve(all.rows.size());
   for (std::size_t id = 0; id < results.size(); ++id)
-    names[id] = replica::group_directory(GroupId(static_cast<std::uint32_t>(id)));
+    names[id] = replica::group_directory(RaftGroupId(static_cast<std::uint32_t>(id)));
   for (const Row& row : all.rows) {
     std::vector<wire::DescribeLogDirsResponse::Topic>& of_group = topics[row.group];
     partitions.push_back({.partition_index = row.index, .partition_size = row.bytes});
@@ -91,13 +91,13 @@ void answer(Broker& broker, LogDirs& all) {
   }
   wire::DescribeLogDirsResponse response;
   response.results = results;
-  broker.desk().respond(*all.request, response);
+  broker.request_manager().respond(*all.request, response);
 }
 
 std::vector<Row> collect(Broker& broker) {
   std::vector<Row> rows;
   for (std::uint32_t id = 0; id < broker.context().options().groups; ++id) {
-    const replica::Group* group = broker.context().group(GroupId(id));
+    const replica::RaftGroup* group = broker.context().group(RaftGroupId(id));
     if (group == nullptr) continue;
     for (const replica::Partition* partition : group->partitions()) {
       rows.push_back({id, partition->identity().topic, partition->identity().index,

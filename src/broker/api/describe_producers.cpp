@@ -11,7 +11,7 @@ namespace {
 
 struct Asked {
   PartitionId partition;
-  GroupId group;
+  RaftGroupId group;
   wire::ErrorCode code = wire::ErrorCode::none;
 };
 // What one core knows of a partition that was asked for.
@@ -27,25 +27,25 @@ bool take(Request& request, const Found& found, wire::DescribeProducersResponse:
 }  // namespace
 
 void handle_describe_producers(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::DescribeProducersRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::DescribeProducersRequest>(request);
   if (asked == nullptr) return;
   const std::size_t count = count_partitions(asked->topics);
   const auto items = request.memory.allocate<Asked>(count);
   const auto answers = request.memory.allocate<wire::DescribeProducersResponse::Partition>(count);
   const auto topics = request.memory.allocate<wire::DescribeProducersResponse::Topic>(asked->topics.size());
   if (items.data() == nullptr || answers.data() == nullptr || topics.data() == nullptr)
-    return broker.desk().protocol_error(request, "no memory for the request");
+    return broker.request_manager().protocol_error(request, "no memory for the request");
   const Access access(broker.context(), request);
   std::size_t at = 0;
   for (std::size_t t = 0; t < topics.size(); ++t) {
     const auto& topic = asked->topics[t];
     const TopicView* view = broker.context().cluster().find(topic.name);
-    const wire::ErrorCode refusal = access.check_topic(auth::Operation::read, topic.name);
+    const wire::ErrorCode rejection = access.check_topic(auth::Operation::read, topic.name);
     topics[t] = {topic.name, answers.subspan(at, topic.partition_indexes.size())};
     for (const std::int32_t index : topic.partition_indexes) {
       answers[at].partition_index = index;
       (void)locate(view, index, items[at]);
-      if (refusal != wire::ErrorCode::none) items[at].code = refusal;
+      if (rejection != wire::ErrorCode::none) items[at].code = rejection;
       answers[at].error_code = items[at].code;
       ++at;
     }
@@ -56,10 +56,10 @@ void handle_describe_producers(Broker& broker, Request& request) {
         bool enough = true;
         for (const auto& core : cores)
           for (const Found& found : core.answer) enough = enough && take(request, found, answers[found.at]);
-        if (!enough) return broker.desk().protocol_error(request, "no memory for the response");
+        if (!enough) return broker.request_manager().protocol_error(request, "no memory for the response");
         wire::DescribeProducersResponse response;
         response.topics = topics;
-        broker.desk().respond(request, response);
+        broker.request_manager().respond(request, response);
       });
 }
 
@@ -88,7 +88,7 @@ std::vector<Found> collect(CoreContext& context, std::span<const Asked> asked) {
   std::vector<Found> all;
   for (std::size_t at = 0; at < asked.size(); ++at) {
     if (asked[at].code != wire::ErrorCode::none) continue;
-    const replica::Group* group = context.group(asked[at].group);
+    const replica::RaftGroup* group = context.group(asked[at].group);
     if (group == nullptr) continue;  // another core's
     const replica::Partition* partition = group->find(asked[at].partition);
     Found& found = all.emplace_back();

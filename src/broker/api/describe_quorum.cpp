@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "../cluster/quorum_news.h"
+#include "../cluster/quorum_status.h"
 #include "../handlers.h"
 #include "../requests/respond.h"
 
@@ -28,7 +28,7 @@ struct QuorumRoom {
   }
 };
 
-void answer(Broker& broker, const QuorumCall& call);
+void respond(Broker& broker, const QuorumCall& call);
 std::span<const wire::DescribeQuorumResponse::Node> describe_nodes(const ClusterView& cluster,
                                                                    const QuorumRoom& room);
 void describe_group(CoreContext& context, const QuorumView& view,
@@ -41,22 +41,25 @@ wire::Uuid id_of(raft::Incarnation incarnation);
 }  // namespace
 
 void handle_describe_quorum(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::DescribeQuorumRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::DescribeQuorumRequest>(request);
   if (asked == nullptr) return;
   const auto calls = request.memory.allocate<QuorumCall>(1);
-  if (calls.data() == nullptr) return broker.desk().protocol_error(request, "no memory for the request");
+  if (calls.data() == nullptr)
+    return broker.request_manager().protocol_error(request, "no memory for the request");
   request.state = const_cast<wire::DescribeQuorumRequest*>(asked);
   QuorumCall& call = calls[0];
   call.request = &request;
-  call.target = broker.context().router().core_of(GroupId(0));
-  call.run = [](Call& base, Broker& target) { target.quorum_news().enqueue(static_cast<QuorumCall&>(base)); };
-  call.done = [](Call& base, Broker& origin) { answer(origin, static_cast<QuorumCall&>(base)); };
+  call.target = broker.context().router().core_of(RaftGroupId(0));
+  call.run = [](Call& base, Broker& target) {
+    target.quorum_status().enqueue(static_cast<QuorumCall&>(base));
+  };
+  call.done = [](Call& base, Broker& origin) { respond(origin, static_cast<QuorumCall&>(base)); };
   broker.context().router().send(call);
 }
 
 namespace {
 
-void answer(Broker& broker, const QuorumCall& call) {
+void respond(Broker& broker, const QuorumCall& call) {
   Request& request = *call.request;
   const auto& asked = *static_cast<const wire::DescribeQuorumRequest*>(request.state);
   const std::size_t count = count_partitions(asked.topics);
@@ -67,7 +70,7 @@ void answer(Broker& broker, const QuorumCall& call) {
       .members = request.memory.allocate<wire::DescribeQuorumResponse::Replica>(call.view.members.size()),
       .nodes = request.memory.allocate<wire::DescribeQuorumResponse::Node>(nodes),
       .listeners = request.memory.allocate<wire::DescribeQuorumResponse::Listener>(nodes)};
-  if (!room.complete()) return broker.desk().protocol_error(request, "no memory for the response");
+  if (!room.complete()) return broker.request_manager().protocol_error(request, "no memory for the response");
   std::size_t at = 0;
   for (std::size_t t = 0; t < asked.topics.size(); ++t) {
     const auto& topic = asked.topics[t];
@@ -86,7 +89,7 @@ void answer(Broker& broker, const QuorumCall& call) {
   wire::DescribeQuorumResponse response;
   response.topics = room.topics;
   response.nodes = describe_nodes(broker.context().cluster(), room);
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 std::span<const wire::DescribeQuorumResponse::Node> describe_nodes(const ClusterView& cluster,

@@ -66,7 +66,7 @@ std::span<wire::String> names_from(const CoreContext& context, const Access& acc
 }  // namespace
 
 void handle_describe_topic_partitions(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::DescribeTopicPartitionsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::DescribeTopicPartitionsRequest>(request);
   if (asked == nullptr) return;
   const Access access(broker.context(), request);
   const auto names = names_to_describe(broker.context(), access, request, *asked);
@@ -89,9 +89,9 @@ void handle_describe_topic_partitions(Broker& broker, Request& request) {
     const std::size_t next = first + describer.describe(names[count], first, topics[count], enough);
     if (next < all) response.next_cursor = wire::TopicCursor{names[count], static_cast<std::int32_t>(next)};
   }
-  if (!enough) return broker.desk().protocol_error(request, "no memory for the response");
+  if (!enough) return broker.request_manager().protocol_error(request, "no memory for the response");
   response.topics = topics.first(count);
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 namespace {

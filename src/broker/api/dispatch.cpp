@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
-#include "../cluster/elsewhere.h"
-#include "../cluster/late_catalog.h"
+#include "../cluster/catalog_waiters.h"
+#include "../cluster/redirect.h"
 #include "../core/access.h"
 #include "../groups/coordinators.h"
 #include "../handlers.h"
@@ -41,7 +41,7 @@ constexpr std::array<Handler, wire::kApis.size()> kHandlers = {ESC_APIS(ESC_HAND
 // What a client must be allowed to do before the handler runs.
 struct Need {
   auth::Operation of_cluster = auth::Operation::any;  // any: nothing
-  void (*refuse)(Broker&, Request&) = nullptr;
+  void (*reject)(Broker&, Request&) = nullptr;
 };
 
 template <class Response>
@@ -49,7 +49,7 @@ constexpr Need cluster(auth::Operation operation) {
   return {operation, [](Broker& broker, Request& request) {
             Response response;
             response.error_code = wire::ErrorCode::cluster_authorization_failed;
-            broker.desk().respond(request, response);
+            broker.request_manager().respond(request, response);
           }};
 }
 
@@ -152,13 +152,13 @@ constexpr bool is_of_transactions(wire::ApiKey key) {
 }
 
 // The level of the cluster from which on clients are told of it.
-constexpr Level since(wire::ApiKey key) {
+constexpr FeatureLevel since(wire::ApiKey key) {
   const bool assigns =
       key == wire::ApiKey::consumer_group_heartbeat || key == wire::ApiKey::consumer_group_describe;
   const bool of_level_3 = key == wire::ApiKey::describe_user_scram_credentials ||
                           key == wire::ApiKey::alter_user_scram_credentials ||
                           key == wire::ApiKey::alter_client_quotas || is_of_transactions(key);
-  return assigns ? kConsumerGroupsSince : of_level_3 ? Level(3) : kLevelFirst;
+  return assigns ? kConsumerGroupsSince : of_level_3 ? FeatureLevel(3) : kFeatureLevelFirst;
 }
 
 // As Kafka says it. The lowest version is 1 because older Java clients refuse an answer with 0.
@@ -172,19 +172,20 @@ constexpr std::array<wire::ApiVersionsResponse::FinalizedFeature, 2> kFinalized 
      {.name = kTransactionFeature, .max_version_level = 2, .min_version_level = 2}}};
 
 void end_session(Broker& broker, Request& request);
-void answer_api_versions(Broker& broker, Request& request, wire::ErrorCode code);
+void respond_to_api_versions(Broker& broker, Request& request, wire::ErrorCode code);
 bool is_meant(const CoreContext& context, const wire::ApiVersionsRequest& asked);
-wire::ErrorCode judge(const CoreContext& context, std::int16_t version,
-                      const wire::ApiVersionsRequest& asked);
+wire::ErrorCode authorize(const CoreContext& context, std::int16_t version,
+                          const wire::ApiVersionsRequest& asked);
 
 }  // namespace
 
 void handle_request(Broker& broker, Request& request) {
   if (request.connection != nullptr) request.connection->note_client_id(request.header.client_id);
-  const bool stranger = request.connection != nullptr && request.connection->login().missing;
-  if (stranger && !comes_before_login(request.header.api->key)) {
+  const bool unrecognized = request.connection != nullptr && request.connection->login().missing;
+  if (unrecognized && !allowed_before_authentication(request.header.api->key)) {
     const bool was_here = request.connection->login().done != nullptr;
-    return was_here ? end_session(broker, request) : broker.desk().protocol_error(request, kLogInFirst);
+    return was_here ? end_session(broker, request)
+                    : broker.request_manager().protocol_error(request, kLogInFirst);
   }
   if (broker.late_catalog().holds_up(request)) return broker.late_catalog().hold(request);
   run_handler(broker, request);
@@ -195,22 +196,22 @@ void run_handler(Broker& broker, Request& request) {
   const auto place = static_cast<std::size_t>(api - wire::kApis.data());
   if (request.header.version_supported) {
     const Need& need = kNeeds[place];
-    const bool refused =
-        need.refuse != nullptr &&
+    const bool rejected =
+        need.reject != nullptr &&
         Access(broker.context(), request).check_cluster(need.of_cluster) != wire::ErrorCode::none;
-    return refused ? need.refuse(broker, request) : kHandlers[place](broker, request);
+    return rejected ? need.reject(broker, request) : kHandlers[place](broker, request);
   }
   if (api->key != wire::ApiKey::api_versions)
-    return broker.desk().protocol_error(request, "this version of the API is not supported");
+    return broker.request_manager().protocol_error(request, "this version of the API is not supported");
   request.header.version = 0;  // KIP-511: the client reads the ranges and asks again
-  answer_api_versions(broker, request, wire::ErrorCode::unsupported_version);
+  respond_to_api_versions(broker, request, wire::ErrorCode::unsupported_version);
 }
 
 void handle_api_versions(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::ApiVersionsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::ApiVersionsRequest>(request);
   if (asked == nullptr) return;
   note_software(request, asked->client_software_name, asked->client_software_version);
-  answer_api_versions(broker, request, judge(broker.context(), request.header.version, *asked));
+  respond_to_api_versions(broker, request, authorize(broker.context(), request.header.version, *asked));
 }
 
 namespace {
@@ -218,15 +219,15 @@ namespace {
 // Some clients never log in again on the same connection: they dial once it ends.
 void end_session(Broker& broker, Request& request) {
   CoreContext& context = broker.context();
-  context.log().log_limited(context.client_limiter(), obs::Level::info, "client_closed",
+  context.log().log_limited(context.client_limiter(), obs::LogLevel::info, "client_closed",
                             {{"reason", kLogInAgain}, {"client", request.client().address}});
   request.respond = false;
   request.close_after = true;
-  broker.desk().complete(request);
+  broker.request_manager().complete(request);
 }
 
-wire::ErrorCode judge(const CoreContext& context, std::int16_t version,
-                      const wire::ApiVersionsRequest& asked) {
+wire::ErrorCode authorize(const CoreContext& context, std::int16_t version,
+                          const wire::ApiVersionsRequest& asked) {
   const bool valid = version < 3 || (wire::valid_client_software(asked.client_software_name) &&
                                      wire::valid_client_software(asked.client_software_version));
   if (!valid) return wire::ErrorCode::invalid_request;
@@ -239,10 +240,10 @@ bool is_meant(const CoreContext& context, const wire::ApiVersionsRequest& asked)
          (asked.node_id < 0 || asked.node_id == to_wire(context.options().node));
 }
 
-void answer_api_versions(Broker& broker, Request& request, wire::ErrorCode code) {
+void respond_to_api_versions(Broker& broker, Request& request, wire::ErrorCode code) {
   wire::ApiVersionsResponse response;
   response.error_code = code;
-  const Level level = broker.context().cluster().level();
+  const FeatureLevel level = broker.context().cluster().level();
   std::vector<wire::ApiKey> keys;
   for (const wire::ApiInfo& api : wire::kApis) {
     // A client keeps this answer, and a node that has just begun with a blank disk may be its coordinator
@@ -258,7 +259,7 @@ void answer_api_versions(Broker& broker, Request& request, wire::ErrorCode code)
     response.finalized_features = std::span(kFinalized).first(features);
     response.finalized_features_epoch = level.value();
   }
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 }  // namespace

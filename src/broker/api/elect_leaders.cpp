@@ -1,5 +1,5 @@
-// ElectLeaders: groups go to the nodes that shall lead them (ClusterView::leader_order), at once instead of a
-// few seconds after these have caught up. All partitions of a group have its leader.
+// ElectLeaders: groups go to the nodes that shall lead them (ClusterView::leader_preference), at once instead
+// of a few seconds after these have caught up. All partitions of a group have its leader.
 #include "esc/wire/api/elect_leaders.h"
 
 #include <algorithm>
@@ -30,7 +30,7 @@ constexpr std::string_view kNoMajority =
 struct ElectState {
   wire::ElectLeadersResponse response;
   std::span<wire::ElectLeadersResponse::Partition> partitions;
-  std::span<GroupId> groups;            // of the partitions
+  std::span<RaftGroupId> groups;        // of the partitions
   std::span<wire::ErrorCode> outcomes;  // by group
   Nanos deadline = 0;
 };
@@ -46,26 +46,26 @@ ElectState* make_state(CoreContext& context, Request& request, const std::vector
                        bool unclean);
 std::vector<Election> rows_of(const ClusterView& cluster, const wire::ElectLeadersRequest& asked);
 void look(io::Timer& timer);
-void answer(Broker& broker, Request& request, ElectState& state);
-void ask_leaders(CoreContext& context, std::vector<GroupId> groups);
-wire::ErrorCode judge(const ClusterView& cluster, GroupId group, bool unclean);
-NodeId wanted_leader(const ClusterView& cluster, GroupId group);
+void respond(Broker& broker, Request& request, ElectState& state);
+void ask_leaders(CoreContext& context, std::vector<RaftGroupId> groups);
+wire::ErrorCode evaluate(const ClusterView& cluster, RaftGroupId group, bool unclean);
+NodeId wanted_leader(const ClusterView& cluster, RaftGroupId group);
 
 }  // namespace
 
 void handle_elect_leaders(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::ElectLeadersRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::ElectLeadersRequest>(request);
   if (asked == nullptr) return;
   ElectState* const state = make_state(broker.context(), request, rows_of(broker.context().cluster(), *asked),
                                        asked->election_type == kUnclean);
-  if (state == nullptr) return broker.desk().protocol_error(request, "no memory for the request");
+  if (state == nullptr) return broker.request_manager().protocol_error(request, "no memory for the request");
   const std::int32_t timeout_ms = std::clamp(asked->timeout_ms, 0, kElectTimeoutMsMax);
   state->deadline = broker.context().env().clock.now() + Nanos{timeout_ms} * kMillisecond;
-  broker.desk().release_frame(request);  // it may take long
+  broker.request_manager().release_frame(request);  // it may take long
   request.state = state;
   request.timer.context = &request;
   request.timer.fire = &look;
-  std::vector<GroupId> groups;
+  std::vector<RaftGroupId> groups;
   for (std::uint32_t id = 0; id < state->outcomes.size(); ++id)
     if (state->outcomes[id] == kWaits) groups.emplace_back(id);
   if (!groups.empty()) ask_leaders(broker.context(), std::move(groups));
@@ -82,7 +82,7 @@ ElectState* make_state(CoreContext& context, Request& request, const std::vector
   if (states.data() == nullptr || topics.data() == nullptr) return nullptr;
   ElectState& state = states[0];
   state.partitions = request.memory.allocate<wire::ElectLeadersResponse::Partition>(rows.size());
-  state.groups = request.memory.allocate<GroupId>(rows.size());
+  state.groups = request.memory.allocate<RaftGroupId>(rows.size());
   state.outcomes = request.memory.allocate<wire::ErrorCode>(context.options().groups);
   if (state.partitions.data() == nullptr || state.groups.data() == nullptr ||
       state.outcomes.data() == nullptr)
@@ -100,7 +100,7 @@ ElectState* make_state(CoreContext& context, Request& request, const std::vector
       continue;
     }
     state.groups[i] = row.partition->group;
-    state.outcomes[row.partition->group.value()] = judge(context.cluster(), row.partition->group, unclean);
+    state.outcomes[row.partition->group.value()] = evaluate(context.cluster(), row.partition->group, unclean);
   }
   state.response.replica_election_results = topics.first(count);
   return &state;
@@ -120,7 +120,7 @@ std::vector<Election> rows_of(const ClusterView& cluster, const wire::ElectLeade
   for (const auto& [name, view] : cluster.topics()) {
     for (std::size_t i = 0; i < view.topic->partitions.size(); ++i) {
       const replica::PartitionAssignment& partition = view.topic->partitions[i];
-      if (judge(cluster, partition.group, asked.election_type == kUnclean) !=
+      if (evaluate(cluster, partition.group, asked.election_type == kUnclean) !=
           wire::ErrorCode::election_not_needed)
         rows.push_back({name, static_cast<std::int32_t>(i), &partition});
     }
@@ -134,17 +134,18 @@ void look(io::Timer& timer) {
   ElectState& state = *static_cast<ElectState*>(request.state);
   const ClusterView& cluster = broker.context().cluster();
   for (std::uint32_t id = 0; id < state.outcomes.size(); ++id) {
-    if (state.outcomes[id] == kWaits && cluster.leader(GroupId(id)) == wanted_leader(cluster, GroupId(id)))
+    if (state.outcomes[id] == kWaits &&
+        cluster.leader(RaftGroupId(id)) == wanted_leader(cluster, RaftGroupId(id)))
       state.outcomes[id] = wire::ErrorCode::none;
   }
   const Nanos now = broker.context().env().clock.now();
   const bool waits = std::ranges::find(state.outcomes, kWaits) != state.outcomes.end();
   if (!waits || now >= state.deadline || broker.context().shutting_down() || request.connection == nullptr)
-    return answer(broker, request, state);
+    return respond(broker, request, state);
   broker.context().env().clock.arm(timer, now + kLookAgainAfter);
 }
 
-void answer(Broker& broker, Request& request, ElectState& state) {
+void respond(Broker& broker, Request& request, ElectState& state) {
   for (std::size_t i = 0; i < state.partitions.size(); ++i) {
     wire::ElectLeadersResponse::Partition& partition = state.partitions[i];
     if (partition.error_code != wire::ErrorCode::none) continue;
@@ -153,14 +154,14 @@ void answer(Broker& broker, Request& request, ElectState& state) {
     if (partition.error_code == wire::ErrorCode::eligible_leaders_not_available)
       partition.error_message = kNoMajority;
   }
-  broker.desk().respond(request, state.response);
+  broker.request_manager().respond(request, state.response);
 }
 
 // Asks whoever leads these groups to hand over.
-void ask_leaders(CoreContext& context, std::vector<GroupId> groups) {
-  tell_every_core(context.router(), [groups = std::move(groups)](Broker& target) {
-    for (const GroupId id : groups) {
-      replica::Group* const group = target.context().group(id);
+void ask_leaders(CoreContext& context, std::vector<RaftGroupId> groups) {
+  notify_every_core(context.router(), [groups = std::move(groups)](Broker& target) {
+    for (const RaftGroupId id : groups) {
+      replica::RaftGroup* const group = target.context().group(id);
       if (group == nullptr) continue;
       if (group->leading()) {
         group->hurry_balance();
@@ -171,14 +172,14 @@ void ask_leaders(CoreContext& context, std::vector<GroupId> groups) {
   });
 }
 
-wire::ErrorCode judge(const ClusterView& cluster, GroupId group, bool unclean) {
+wire::ErrorCode evaluate(const ClusterView& cluster, RaftGroupId group, bool unclean) {
   const NodeId leader = cluster.leader(group);
   if (unclean && leader == NodeId(0)) return wire::ErrorCode::eligible_leaders_not_available;
   return unclean || leader == wanted_leader(cluster, group) ? wire::ErrorCode::election_not_needed : kWaits;
 }
 
-NodeId wanted_leader(const ClusterView& cluster, GroupId group) {
-  return cluster.leader_order(group).front();
+NodeId wanted_leader(const ClusterView& cluster, RaftGroupId group) {
+  return cluster.leader_preference(group).front();
 }
 
 }  // namespace

@@ -12,11 +12,12 @@ constexpr std::string_view kNoFeatures =
 }  // namespace
 
 void handle_update_features(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::UpdateFeaturesRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::UpdateFeaturesRequest>(request);
   if (asked == nullptr) return;
   const auto results =
       request.memory.allocate<wire::UpdateFeaturesResponse::Result>(asked->feature_updates.size());
-  if (results.data() == nullptr) return broker.desk().protocol_error(request, "no memory for the response");
+  if (results.data() == nullptr)
+    return broker.request_manager().protocol_error(request, "no memory for the response");
   for (std::size_t i = 0; i < results.size(); ++i)
     results[i] = {asked->feature_updates[i].feature, wire::ErrorCode::invalid_update_version, kNoFeatures};
   wire::UpdateFeaturesResponse response;
@@ -25,7 +26,7 @@ void handle_update_features(Broker& broker, Request& request) {
     response.error_code = wire::ErrorCode::invalid_update_version;
     response.error_message = kNoFeatures;
   }
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 }  // namespace esc::broker

@@ -6,8 +6,8 @@
 #include <bit>
 #include <memory>
 
-#include "../cluster/elsewhere.h"
-#include "../cluster/leader_news.h"
+#include "../cluster/leader_hints.h"
+#include "../cluster/redirect.h"
 #include "../core/access.h"
 #include "../fetch/fetch_call.h"
 #include "../fetch/fetch_session.h"
@@ -25,10 +25,10 @@ constexpr std::uint32_t kBufferBytesMin = 4096;
 constexpr std::int16_t kTopicIdsSince = 13;  // topics are named by their ids
 
 struct FetchState : Scatter<FetchCall> {
-  std::span<HurryCall> hurries;               // by core
+  std::span<EndWaitCall> hurries;             // by core
   std::span<FetchRead> reads;                 // of all parts
   const wire::FetchRequest* asked = nullptr;  // of a session: not for the items
-  Index rights_known;                         // by which the items have been checked
+  Index authorization_known;                  // by which the items have been checked
   std::int32_t session_id = 0;                // 0: none
   std::int32_t next_epoch = 0;                // of the session, unless it went on without this request
   std::uint32_t parts_used = 0;
@@ -40,9 +40,9 @@ struct FetchState : Scatter<FetchCall> {
 };
 
 // The partitions of an answer, topic by topic.
-class AnswerList {
+class ResponseList {
  public:
-  AnswerList(Request& request, bool committed_only) : request_(request), committed_only_(committed_only) {}
+  ResponseList(Request& request, bool committed_only) : request_(request), committed_only_(committed_only) {}
 
   [[nodiscard]] bool prepare(std::size_t topics, std::size_t partitions) {
     topics_ = request_.memory.allocate<wire::FetchResponse::Topic>(topics);
@@ -62,19 +62,19 @@ class AnswerList {
     if (committed_only_) answer.aborted_transactions = item.aborted;
     answer.log_start_offset = item.log_start.value();
     answer.records.bytes = item.records;
-    LeaderNews::note(request_, item.group, item.code, answer.current_leader);
+    LeaderHints::note(request_, item.group, item.code, answer.current_leader);
     record_bytes_ += item.records.size();
     topics_[topics_used_ - 1].partitions = partitions_.subspan(first_, used_ - first_);
     context.metrics().fetched_bytes.add(item.records.size());
   }
-  void answer(Broker& broker, std::int32_t session_id) const {
+  void respond(Broker& broker, std::int32_t session_id) const {
     wire::FetchResponse response;
     response.session_id = session_id;
     response.responses = topics_.first(topics_used_);
     // The names are the session's, which may end while the answer waits; ids are its own.
     const bool lasts = session_id == 0 || request_.header.version >= kTopicIdsSince;
     broker.quotas().use(request_.connection, QuotaKind::fetched_bytes, static_cast<double>(record_bytes_));
-    broker.leader_news().respond(request_, response, lasts && record_bytes_ == 0);
+    broker.leader_hints().respond(request_, response, lasts && record_bytes_ == 0);
   }
 
  private:
@@ -93,8 +93,8 @@ void keep_aborted(Request& request, FetchCall& call);
 bool take_items(Broker& broker, Request& request, const wire::FetchRequest& fetch, bool by_id,
                 FetchSession* session, FetchState& state);
 void locate_all(const ClusterView& cluster, const wire::FetchRequest& fetch, bool by_id, FetchState& state);
-void check_rights(CoreContext& context, const Request& request, const FetchSession* session,
-                  FetchState& state);
+void check_authorization(CoreContext& context, const Request& request, const FetchSession* session,
+                         FetchState& state);
 void check_again(CoreContext& context, const Request& request, const FetchSession* session,
                  FetchState& state);
 void end_wait(io::Timer& timer);
@@ -105,27 +105,27 @@ void hurry(CoreContext& context, Request& request);
 void begin_read(Broker& broker, Request& request);
 bool give_buffers(Broker& broker, Request& request, FetchState& state);
 bool give_reads(Request& request, FetchState& state);
-std::uint64_t share_of(const BufferPool& pool);
+std::uint64_t branch_of(const BufferPool& pool);
 void finish_read(void* context);
-void answer_fetch(Broker& broker, Request& request);
-void answer_news(Broker& broker, Request& request, FetchState& state);
-void answer_all(Broker& broker, Request& request, FetchState& state);
-void answer_nothing(Broker& broker, Request& request, const wire::FetchRequest& fetch, bool by_id);
+void respond_to_fetch(Broker& broker, Request& request);
+void respond_to_update(Broker& broker, Request& request, FetchState& state);
+void respond_to_all(Broker& broker, Request& request, FetchState& state);
+void respond_with_nothing(Broker& broker, Request& request, const wire::FetchRequest& fetch, bool by_id);
 void no_memory(Broker& broker, Request& request);
-void refuse(Broker& broker, Request& request, wire::ErrorCode code);
+void reject(Broker& broker, Request& request, wire::ErrorCode code);
 FetchState& state_of(Request& request);
 
 }  // namespace
 
 void handle_fetch(Broker& broker, Request& request) {
-  const auto* fetch = broker.desk().decode<wire::FetchRequest>(request);
+  const auto* fetch = broker.request_manager().decode<wire::FetchRequest>(request);
   if (fetch == nullptr) return;
   const bool by_id = request.header.version >= kTopicIdsSince;
   // Others who share the quota have used it up.
   if (broker.quotas().debt(request.connection, QuotaKind::fetched_bytes) >= kMillisecond)
-    return answer_nothing(broker, request, *fetch, by_id);
+    return respond_with_nothing(broker, request, *fetch, by_id);
   const auto session = broker.fetch_sessions().open(*request.connection, *fetch, by_id);
-  if (!session) return refuse(broker, request, session.error());
+  if (!session) return reject(broker, request, session.error());
   const std::size_t count = *session == nullptr ? count_partitions(fetch->topics) : (*session)->wanted();
   auto* const state = make_scatter<FetchState>(broker, request, count);
   if (state == nullptr || !take_items(broker, request, *fetch, by_id, *session, *state) ||
@@ -170,19 +170,20 @@ bool give_waiters(Request& request, FetchState& state) {
 // What is to be read, split among the cores. False: no memory.
 bool take_items(Broker& broker, Request& request, const wire::FetchRequest& fetch, bool by_id,
                 FetchSession* session, FetchState& state) {
-  state.hurries = request.memory.allocate<HurryCall>(state.parts.size());
+  state.hurries = request.memory.allocate<EndWaitCall>(state.parts.size());
   if (state.hurries.data() == nullptr) return false;
   std::size_t first = 0;
   if (session == nullptr) {
     state.asked = &fetch;
     locate_all(broker.context().cluster(), fetch, by_id, state);
-    check_rights(broker.context(), request, nullptr, state);
+    check_authorization(broker.context(), request, nullptr, state);
   } else {
     state.session_id = session->id();
     state.next_epoch = session->epoch();
     first = session->fill(broker.context().cluster(), state.items);
-    check_rights(broker.context(), request, session, state);
-    broker.desk().release_frame(request);  // the session has what it says, and the wait may be long
+    check_authorization(broker.context(), request, session, state);
+    broker.request_manager().release_frame(
+        request);  // the session has what it says, and the wait may be long
   }
   // The parts are built from their ends: those before the first one come last.
   state.parts_used = split(broker.context().router(), state.items.first(first), state.parts);
@@ -209,9 +210,9 @@ void locate_all(const ClusterView& cluster, const wire::FetchRequest& fetch, boo
 }
 
 // Takes away what the client may not read.
-void check_rights(CoreContext& context, const Request& request, const FetchSession* session,
-                  FetchState& state) {
-  state.rights_known = context.cluster().rights_changed_at();
+void check_authorization(CoreContext& context, const Request& request, const FetchSession* session,
+                         FetchState& state) {
+  state.authorization_known = context.cluster().authorization_changed_at();
   const Access access(context, request);
   if (access.unlimited()) return;
   const bool by_id = request.header.version >= kTopicIdsSince;
@@ -219,44 +220,44 @@ void check_rights(CoreContext& context, const Request& request, const FetchSessi
     if (view != nullptr) name = view->topic->name;
     return name.empty() ? wire::ErrorCode::none : access.check_topic(auth::Operation::read, name);
   };
-  const auto refuse_item = [](FetchItem& item, wire::ErrorCode refusal) {
-    if (refusal == wire::ErrorCode::none) return;
-    item.code = refusal;
+  const auto reject_item = [](FetchItem& item, wire::ErrorCode rejection) {
+    if (rejection == wire::ErrorCode::none) return;
+    item.code = rejection;
     item.records = {};
     item.aborted = {};
     item.high_watermark = item.last_stable = item.log_start = Offset(-1);
   };
   if (session != nullptr) {
     const std::string* last = nullptr;
-    wire::ErrorCode refusal{};
+    wire::ErrorCode rejection{};
     session->each_item(state.items, [&](const std::string& topic, FetchItem& item) {
       if (&topic != last) {
         last = &topic;
         wire::Uuid id{};
         if (by_id) std::ranges::copy(as_bytes(topic), id.bytes.begin());
-        refusal =
+        rejection =
             check(find_topic(context.cluster(), by_id, id, topic), by_id ? "" : std::string_view(topic));
       }
-      refuse_item(item, refusal);
+      reject_item(item, rejection);
     });
     return;
   }
   std::size_t at = 0;
   for (const auto& topic : state.asked->topics) {
-    const auto refusal =
+    const auto rejection =
         check(find_topic(context.cluster(), by_id, topic.topic_id, topic.topic), topic.topic);
-    for (std::size_t i = 0; i < topic.partitions.size(); ++i) refuse_item(state.items[at++], refusal);
+    for (std::size_t i = 0; i < topic.partitions.size(); ++i) reject_item(state.items[at++], rejection);
   }
 }
 
 // The fetch may have waited for a minute.
 void check_again(CoreContext& context, const Request& request, const FetchSession* session,
                  FetchState& state) {
-  if (context.options().plant == Plant::parked_fetch_unchecked) return;
+  if (context.options().injected_bug == InjectedBug::parked_fetch_unchecked) return;
   if (request.connection != nullptr && request.connection->login().over)
     for (FetchItem& item : state.items) item.records = {};
-  if (context.cluster().rights_changed_at() != state.rights_known)
-    check_rights(context, request, session, state);
+  if (context.cluster().authorization_changed_at() != state.authorization_known)
+    check_authorization(context, request, session, state);
 }
 
 void end_wait(io::Timer& timer) {
@@ -332,7 +333,7 @@ void begin_read(Broker& broker, Request& request) {
   }
   FetchState& state = state_of(request);
   if (!give_reads(request, state) || !give_buffers(broker, request, state)) {
-    broker.desk().wait_for_response_memory(request, &begin_read);
+    broker.request_manager().wait_for_response_memory(request, &begin_read);
     return;
   }
   state.gather.begin(&request, &finish_read);
@@ -345,13 +346,13 @@ bool give_buffers(Broker& broker, Request& request, FetchState& state) {
   for (FetchCall& call : state.parts) {
     call.buffer = {};
     if (call.first == nullptr || call.bytes_ready == 0) continue;  // offsets and errors only
-    const std::uint64_t limit =
-        std::min<std::uint64_t>(state.bytes_max_per_core, share_of(broker.desk().response_pool()));
+    const std::uint64_t limit = std::min<std::uint64_t>(state.bytes_max_per_core,
+                                                        branch_of(broker.request_manager().response_pool()));
     const auto bytes = std::max<std::uint64_t>(std::min(call.bytes_ready, limit), call.bytes_needed);
     const ByteSpan block =
-        broker.desk().allocate_records(request, std::max<std::size_t>(bytes, kBufferBytesMin));
+        broker.request_manager().allocate_records(request, std::max<std::size_t>(bytes, kBufferBytesMin));
     if (block.empty()) {
-      broker.desk().free_records(request);
+      broker.request_manager().free_records(request);
       return false;
     }
     call.buffer = block.first(bytes);
@@ -375,7 +376,7 @@ bool give_reads(Request& request, FetchState& state) {
 }
 
 // A reader that has fallen behind catches up with large answers; many share what there is.
-std::uint64_t share_of(const BufferPool& pool) {
+std::uint64_t branch_of(const BufferPool& pool) {
   const std::size_t left = pool.capacity() - std::min(pool.used(), pool.capacity());
   return std::bit_floor(std::max(left / 4, pool.capacity() / 32));
 }
@@ -392,10 +393,10 @@ void finish_read(void* context) {
     needed += call.bytes_needed;
   }
   if (read > 0 || needed == 0) {
-    answer_fetch(broker, request);
+    respond_to_fetch(broker, request);
     return;
   }
-  broker.desk().free_records(request);
+  broker.request_manager().free_records(request);
   begin_read(broker, request);
 }
 
@@ -415,27 +416,27 @@ void keep_aborted(Request& request, FetchCall& call) {
   }
 }
 
-void answer_fetch(Broker& broker, Request& request) {
-  const bool unchecked = broker.context().options().plant == Plant::parked_fetch_unchecked;
+void respond_to_fetch(Broker& broker, Request& request) {
+  const bool unchecked = broker.context().options().injected_bug == InjectedBug::parked_fetch_unchecked;
   if (!unchecked && !knows_client(broker.context(), request))
-    return send_elsewhere(broker.context(), broker.desk(), request);
+    return send_elsewhere(broker.context(), broker.request_manager(), request);
   FetchState& state = state_of(request);
-  state.session_id == 0 ? answer_all(broker, request, state) : answer_news(broker, request, state);
+  state.session_id == 0 ? respond_to_all(broker, request, state) : respond_to_update(broker, request, state);
 }
 
 // What the client does not know yet.
-void answer_news(Broker& broker, Request& request, FetchState& state) {
+void respond_to_update(Broker& broker, Request& request, FetchState& state) {
   FetchSession* const session = request.connection == nullptr ? nullptr : request.connection->fetch_session;
   if (session == nullptr || session->id() != state.session_id)
-    return refuse(broker, request, wire::ErrorCode::fetch_session_id_not_found);
+    return reject(broker, request, wire::ErrorCode::fetch_session_id_not_found);
   if (session->epoch() != state.next_epoch)
-    return refuse(broker, request, wire::ErrorCode::invalid_fetch_session_epoch);
+    return reject(broker, request, wire::ErrorCode::invalid_fetch_session_epoch);
   check_again(broker.context(), request, session, state);
-  AnswerList list(request, state.committed_only);
-  const std::size_t news = session->count_news(state.items);
+  ResponseList list(request, state.committed_only);
+  const std::size_t news = session->count_update(state.items);
   if (!list.prepare(news, news)) return no_memory(broker, request);
   const std::string* topic = nullptr;
-  session->take_news(state.items, [&](const std::string& name, std::int32_t index, const FetchItem& item) {
+  session->take_update(state.items, [&](const std::string& name, std::int32_t index, const FetchItem& item) {
     if (&name != topic) {
       topic = &name;
       wire::Uuid id{};
@@ -444,42 +445,42 @@ void answer_news(Broker& broker, Request& request, FetchState& state) {
     }
     list.add(broker.context(), index, item);
   });
-  list.answer(broker, state.session_id);
+  list.respond(broker, state.session_id);
 }
 
 // Everything that was asked for.
-void answer_all(Broker& broker, Request& request, FetchState& state) {
+void respond_to_all(Broker& broker, Request& request, FetchState& state) {
   check_again(broker.context(), request, nullptr, state);
-  AnswerList list(request, state.committed_only);
+  ResponseList list(request, state.committed_only);
   if (!list.prepare(state.asked->topics.size(), state.items.size())) return no_memory(broker, request);
   std::size_t at = 0;
   for (const auto& topic : state.asked->topics) {
     list.begin_topic(topic.topic, topic.topic_id);
     for (const auto& asked : topic.partitions) list.add(broker.context(), asked.partition, state.items[at++]);
   }
-  list.answer(broker, 0);
+  list.respond(broker, 0);
 }
 
 // The client asks again when it may. A session that it wants to begin begins then: it would take this answer
 // for all there is.
-void answer_nothing(Broker& broker, Request& request, const wire::FetchRequest& fetch, bool by_id) {
+void respond_with_nothing(Broker& broker, Request& request, const wire::FetchRequest& fetch, bool by_id) {
   wire::FetchResponse response;
   if (fetch.session_epoch != 0) {
     const auto session = broker.fetch_sessions().open(*request.connection, fetch, by_id);
-    if (!session) return refuse(broker, request, session.error());
+    if (!session) return reject(broker, request, session.error());
     response.session_id = *session == nullptr ? 0 : (*session)->id();
   }
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 void no_memory(Broker& broker, Request& request) {
-  broker.desk().protocol_error(request, "no memory for the fetch request");
+  broker.request_manager().protocol_error(request, "no memory for the fetch request");
 }
 
-void refuse(Broker& broker, Request& request, wire::ErrorCode code) {
+void reject(Broker& broker, Request& request, wire::ErrorCode code) {
   wire::FetchResponse response;
   response.error_code = code;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 FetchState& state_of(Request& request) {

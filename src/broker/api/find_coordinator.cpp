@@ -2,7 +2,7 @@
 #include "esc/wire/api/find_coordinator.h"
 
 #include "../cluster/client_address.h"
-#include "../cluster/elsewhere.h"
+#include "../cluster/redirect.h"
 #include "../core/access.h"
 #include "../groups/coordinators.h"
 #include "../handlers.h"
@@ -18,16 +18,16 @@ constexpr std::int8_t kKeyTypeGroup = 0;
 constexpr std::int8_t kKeyTypeTransaction = 1;
 
 Coordinator locate(CoreContext& context, const Request& request, std::int8_t key_type, std::string_view key);
-Coordinator refuse(wire::ErrorCode code, std::string_view message);
+Coordinator reject(wire::ErrorCode code, std::string_view message);
 
 }  // namespace
 
 void handle_find_coordinator(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::FindCoordinatorRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::FindCoordinatorRequest>(request);
   if (asked == nullptr) return;
   const auto coordinators = request.memory.allocate<Coordinator>(asked->coordinator_keys.size());
   if (coordinators.data() == nullptr && !asked->coordinator_keys.empty()) {
-    broker.desk().protocol_error(request, "no memory for the coordinators");
+    broker.request_manager().protocol_error(request, "no memory for the coordinators");
     return;
   }
   for (std::size_t i = 0; i < coordinators.size(); ++i) {
@@ -45,7 +45,7 @@ void handle_find_coordinator(Broker& broker, Request& request) {
   }
   response.coordinators = coordinators;
   note_search_for_leaders(broker.context(), request);
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 namespace {
@@ -54,32 +54,32 @@ Coordinator locate(CoreContext& context, const Request& request, std::int8_t key
   // Clients begin a transactional producer with this. Final for all of them, and the one code with which Java
   // and librdkafka show the sentence.
   if (key_type == kKeyTypeTransaction && context.cluster().level() < txn::kSince) {
-    return refuse(wire::ErrorCode::cluster_authorization_failed,
+    return reject(wire::ErrorCode::cluster_authorization_failed,
                   "transactions are not supported until the cluster upgrade is finalized; run esctl cluster "
                   "upgrade --finalize, or leave transactional.id unset");
   }
   const bool of_group = key_type == kKeyTypeGroup;
   if (!of_group && key_type != kKeyTypeTransaction)
-    return refuse(wire::ErrorCode::invalid_request, "unknown key type");
-  if (key.empty() && of_group) return refuse(wire::ErrorCode::invalid_group_id, "the group id is empty");
-  if (key.empty()) return refuse(wire::ErrorCode::invalid_request, "the transactional id is empty");
+    return reject(wire::ErrorCode::invalid_request, "unknown key type");
+  if (key.empty() && of_group) return reject(wire::ErrorCode::invalid_group_id, "the group id is empty");
+  if (key.empty()) return reject(wire::ErrorCode::invalid_request, "the transactional id is empty");
   const auto type = of_group ? auth::ResourceType::group : auth::ResourceType::transactional_id;
-  if (const auto refusal = Access(context, request).check(auth::Operation::describe, type, key);
-      refusal != wire::ErrorCode::none) {
-    return refuse(
-        refusal,
+  if (const auto rejection = Access(context, request).check(auth::Operation::describe, type, key);
+      rejection != wire::ErrorCode::none) {
+    return reject(
+        rejection,
         of_group
             ? "Group authorization failed: the ACLs do not allow the client to describe this consumer group"
             : "Transactional id authorization failed: the ACLs do not allow the client to describe this id");
   }
-  const GroupId home = Coordinators::home(key, context.options().first_groups());
+  const RaftGroupId home = Coordinators::home(key, context.options().first_groups());
   const NodeView* leader = context.cluster().find_node(context.cluster().leader(home));
   if (leader == nullptr) {
-    return refuse(wire::ErrorCode::coordinator_not_available, "the coordinator is being elected: try again");
+    return reject(wire::ErrorCode::coordinator_not_available, "the coordinator is being elected: try again");
   }
   const auto address = address_for(request, leader->record);
   if (!address) {
-    return refuse(wire::ErrorCode::coordinator_not_available,
+    return reject(wire::ErrorCode::coordinator_not_available,
                   "this listener has no advertised address for the coordinator's node; add it to advertise "
                   "in kafka.listeners");
   }
@@ -90,7 +90,7 @@ Coordinator locate(CoreContext& context, const Request& request, std::int8_t key
   return answer;
 }
 
-Coordinator refuse(wire::ErrorCode code, std::string_view message) {
+Coordinator reject(wire::ErrorCode code, std::string_view message) {
   Coordinator answer;
   answer.node_id = answer.port = -1;
   answer.error_code = code;

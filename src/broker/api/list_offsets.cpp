@@ -22,7 +22,7 @@ constexpr std::size_t kScratchBytes = 4 * 1024 * 1024;
 
 struct OffsetItem {
   PartitionId partition;
-  GroupId group;
+  RaftGroupId group;
   std::int64_t timestamp = 0;
   std::int32_t leader_epoch = -1;
   bool committed_only = false;
@@ -49,7 +49,7 @@ struct OffsetsState : Scatter<OffsetsCall> {
 
 void take_scratch(Broker& broker, Request& request, OffsetsState& state, CoreId core);
 bool is_by_time(const OffsetItem& item);
-void answer_offsets(Broker& broker, Request& request);
+void respond_to_offsets(Broker& broker, Request& request);
 void run_offsets(Call& base, Broker& broker);
 void on_led(replica::CommitWaiter& waiter, Errc code);
 void continue_lookup(CoreContext& context, OffsetsCall& call);
@@ -58,15 +58,15 @@ void on_found(store::TimeOp& lookup, Errc code);
 void on_batch_read(store::ReadOp& read, Errc code);
 void next_item(OffsetsCall& call);
 void find_in_files(OffsetsCall& call, replica::Partition& partition, Offset from);
-void find_in_tail(replica::Group& group, const replica::Partition& partition, ByteSpan scratch,
-                  OffsetItem& item);
+void find_in_tail_cache(replica::RaftGroup& group, const replica::Partition& partition, ByteSpan scratch,
+                        OffsetItem& item);
 ByteSpan second_half(ByteSpan scratch);
 bool find_in_batch(wire::BatchView batch, Offset from, ByteSpan scratch, OffsetItem& item);
 
 }  // namespace
 
 void handle_list_offsets(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::ListOffsetsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::ListOffsetsRequest>(request);
   if (asked == nullptr) return;
   using Asked = wire::ListOffsetsRequest::Partition;
   auto* const state =
@@ -77,15 +77,15 @@ void handle_list_offsets(Broker& broker, Request& request) {
                                          item.leader_epoch = partition.current_leader_epoch;
                                        });
   if (state == nullptr)
-    return broker.desk().protocol_error(request, "no memory for the list offsets request");
+    return broker.request_manager().protocol_error(request, "no memory for the list offsets request");
   const auto led = request.memory.allocate<replica::CommitWaiter>(broker.context().options().groups);
   if (led.data() == nullptr)
-    return broker.desk().protocol_error(request, "no memory for the list offsets request");
+    return broker.request_manager().protocol_error(request, "no memory for the list offsets request");
   for (std::uint32_t core = 0; core < state->parts.size(); ++core) {
     state->parts[core].led = led;
     take_scratch(broker, request, *state, CoreId(core));
   }
-  state->send(broker, request, &run_offsets, &answer_offsets);
+  state->send(broker, request, &run_offsets, &respond_to_offsets);
 }
 
 namespace {
@@ -98,7 +98,7 @@ void take_scratch(Broker& broker, Request& request, OffsetsState& state, CoreId 
   if (std::ranges::none_of(state.items,
                            [&](const OffsetItem& item) { return here(item) && is_by_time(item); }))
     return;
-  const ByteSpan scratch = broker.desk().response_pool().allocate(kScratchBytes);
+  const ByteSpan scratch = broker.request_manager().response_pool().allocate(kScratchBytes);
   if (!scratch.empty()) {
     request.data.push_back(scratch);
     state.parts[core.value()].scratch = scratch;
@@ -112,7 +112,7 @@ bool is_by_time(const OffsetItem& item) {
   return item.timestamp >= 0 || item.timestamp == wire::kMaxTimestamp;
 }
 
-void answer_offsets(Broker& broker, Request& request) {
+void respond_to_offsets(Broker& broker, Request& request) {
   const auto& state = *static_cast<OffsetsState*>(request.state);
   for (const OffsetItem& item : state.items) {
     const bool told = item.offset < item.until;
@@ -121,7 +121,7 @@ void answer_offsets(Broker& broker, Request& request) {
     item.answer->offset = told ? item.offset.value() : -1;
     item.answer->leader_epoch = told ? item.found_epoch : -1;
   }
-  broker.desk().respond(request, state.response);
+  broker.request_manager().respond(request, state.response);
 }
 
 void run_offsets(Call& base, Broker& broker) {
@@ -146,7 +146,7 @@ void on_led(replica::CommitWaiter& waiter, Errc code) {
   if (--call.waiting == 0) continue_lookup(call.owner->context(), call);
 }
 
-bool is_led(const OffsetsCall& call, GroupId group) {
+bool is_led(const OffsetsCall& call, RaftGroupId group) {
   return call.led[group.value()].context != nullptr;
 }
 
@@ -159,7 +159,7 @@ void continue_lookup(CoreContext& context, OffsetsCall& call) {
 
 // False: an asynchronous lookup has begun.
 bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item) {
-  replica::Group& group = *context.group(item.group);
+  replica::RaftGroup& group = *context.group(item.group);
   replica::Partition* partition = group.find(item.partition);
   const auto epoch = static_cast<std::int32_t>(group.term().value());
   item.code = check_reader(group, partition, item.leader_epoch);
@@ -189,14 +189,14 @@ bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item) {
 void on_found(store::TimeOp& lookup, Errc code) {
   auto& call = *static_cast<OffsetsCall*>(lookup.context);
   OffsetItem& item = *call.cursor;
-  replica::Group& group = *call.owner->context().group(item.group);
+  replica::RaftGroup& group = *call.owner->context().group(item.group);
   replica::Partition* partition = group.find(item.partition);
   if (partition == nullptr) {
     item.code = wire::ErrorCode::unknown_topic_or_partition;
   } else if (code != Errc::ok) {
     item.code = failed_read(call.owner->context(), item.group, item.partition, code);
   } else if (lookup.offset.value() < 0) {
-    find_in_tail(group, *partition, call.scratch, item);
+    find_in_tail_cache(group, *partition, call.scratch, item);
   } else {
     item.offset = lookup.offset;
     item.found_timestamp = lookup.found_timestamp;
@@ -245,8 +245,8 @@ void find_in_files(OffsetsCall& call, replica::Partition& partition, Offset from
   partition.log().find_time(call.lookup);
 }
 
-void find_in_tail(replica::Group& group, const replica::Partition& partition, ByteSpan scratch,
-                  OffsetItem& item) {
+void find_in_tail_cache(replica::RaftGroup& group, const replica::Partition& partition, ByteSpan scratch,
+                        OffsetItem& item) {
   Offset from = partition.log_start_offset();
   while (const replica::EntryRecord* entry = group.tail_at_time(partition, item.timestamp, from)) {
     const auto batch = wire::BatchView::parse(ByteView(entry->body, entry->body_bytes));

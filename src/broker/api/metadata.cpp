@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "../admin/controller.h"
+#include "../cluster/catalog_waiters.h"
 #include "../cluster/client_address.h"
-#include "../cluster/elsewhere.h"
-#include "../cluster/late_catalog.h"
+#include "../cluster/redirect.h"
 #include "../cluster/replica_lists.h"
 #include "../core/access.h"
 #include "../handlers.h"
@@ -72,14 +72,14 @@ struct Builder {
     const wire::NullableString name = name_asked(asked);
     const TopicView* const view = find_topic(cluster, !name, asked.topic_id, name.value_or(""));
     const std::string_view known = view != nullptr ? std::string_view(view->topic->name) : name.value_or("");
-    const wire::ErrorCode refusal =
+    const wire::ErrorCode rejection =
         known.empty() ? wire::ErrorCode::none : access.check_topic(auth::Operation::describe, known);
-    if (refusal == wire::ErrorCode::none) return view == nullptr ? unknown(asked, created) : topic(*view);
-    wire::MetadataResponse::Topic refused;
-    refused.name = name;
-    refused.topic_id = asked.topic_id;
-    refused.error_code = refusal;
-    return refused;
+    if (rejection == wire::ErrorCode::none) return view == nullptr ? unknown(asked, created) : topic(*view);
+    wire::MetadataResponse::Topic rejected;
+    rejected.name = name;
+    rejected.topic_id = asked.topic_id;
+    rejected.error_code = rejection;
+    return rejected;
   }
 
   wire::MetadataResponse::Topic unknown(const wire::MetadataRequest::Topic& asked, const AdminCall* created) {
@@ -97,15 +97,15 @@ struct Builder {
       return answer;
     }
     if (created == nullptr || !answer.name) return answer;
-    const auto rest = std::span(created->orders).subspan(orders_seen);
-    const auto order = std::ranges::find(rest, *answer.name, [](const CatalogOrder& each) {
+    const auto rest = std::span(created->admin_requests).subspan(orders_seen);
+    const auto admin_request = std::ranges::find(rest, *answer.name, [](const CatalogRequest& each) {
       return std::string_view(std::get<CreateTopic>(each.asked).topic);
     });
-    if (order == rest.end()) return answer;
-    orders_seen += static_cast<std::size_t>(order - rest.begin()) + 1;
+    if (admin_request == rest.end()) return answer;
+    orders_seen += static_cast<std::size_t>(admin_request - rest.begin()) + 1;
     // Created, or lost the race to another creation, or there is no controller, or it was lost: the next
     // request finds the topic or creates it.
-    const wire::ErrorCode code = order->outcome.code;
+    const wire::ErrorCode code = admin_request->outcome.code;
     const bool soon = code == wire::ErrorCode::none || code == wire::ErrorCode::topic_already_exists ||
                       code == wire::ErrorCode::not_controller || code == wire::ErrorCode::request_timed_out ||
                       code == wire::ErrorCode::throttling_quota_exceeded;
@@ -114,8 +114,8 @@ struct Builder {
   }
 };
 
-void answer_metadata(Broker& broker, Request& request, const wire::MetadataRequest& asked,
-                     const AdminCall* created);
+void respond_to_metadata(Broker& broker, Request& request, const wire::MetadataRequest& asked,
+                         const AdminCall* created);
 bool wants_all(const wire::MetadataRequest& asked, std::int16_t version);
 std::int32_t controller_id(const ClusterView& cluster);
 std::int32_t cluster_operations(CoreContext& context, const Request& request);
@@ -123,13 +123,13 @@ std::int32_t cluster_operations(CoreContext& context, const Request& request);
 }  // namespace
 
 void handle_metadata(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::MetadataRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::MetadataRequest>(request);
   if (asked == nullptr) return;
   const bool wants_nodes_only = asked->topics && asked->topics->empty() && request.header.version > 0;
   if (!broker.context().cluster().current() && !wants_nodes_only) return broker.late_catalog().hold(request);
   const bool may_create = broker.context().options().auto_create_topics && asked->allow_auto_topic_creation;
   if (wants_all(*asked, request.header.version) || !may_create)
-    return answer_metadata(broker, request, *asked, nullptr);
+    return respond_to_metadata(broker, request, *asked, nullptr);
   const Access access(broker.context(), request);
   auto call = std::make_unique<AdminCall>();
   for (const wire::MetadataRequest::Topic& topic : *asked->topics) {
@@ -140,28 +140,30 @@ void handle_metadata(Broker& broker, Request& request) {
     if (*name == kAuditTopic && broker.context().has_audit_topic()) continue;
     // Without a word: the answer says what the client may see.
     if (!access.allows(auth::Operation::describe, auth::ResourceType::topic, *name)) continue;
-    CatalogOrder& order = call->orders.emplace_back(CreateTopic{.topic = std::string(*name)});
-    if (const auto refusal = access.check_creation(*name); refusal != wire::ErrorCode::none)
-      order.refuse(refusal, {});
+    CatalogRequest& admin_request =
+        call->admin_requests.emplace_back(CreateTopic{.topic = std::string(*name)});
+    if (const auto rejection = access.check_creation(*name); rejection != wire::ErrorCode::none)
+      admin_request.reject(rejection, {});
     call->automatic = true;
   }
-  if (call->orders.empty()) return answer_metadata(broker, request, *asked, nullptr);
+  if (call->admin_requests.empty()) return respond_to_metadata(broker, request, *asked, nullptr);
   request.state = const_cast<wire::MetadataRequest*>(asked);
   call->request = &request;
   count_mutations(broker, *call, true);
   call->finish = [](Broker& origin, AdminCall& finished) {
-    answer_metadata(origin, *finished.request, *static_cast<wire::MetadataRequest*>(finished.request->state),
-                    &finished);
+    respond_to_metadata(origin, *finished.request,
+                        *static_cast<wire::MetadataRequest*>(finished.request->state), &finished);
   };
   submit_admin_call(broker.context(), std::move(call));
 }
 
 void handle_describe_cluster(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::DescribeClusterRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::DescribeClusterRequest>(request);
   if (asked == nullptr) return;
   const ClusterView& cluster = broker.context().cluster();
   const auto brokers = request.memory.allocate<wire::DescribeClusterResponse::Broker>(cluster.nodes().size());
-  if (brokers.data() == nullptr) return broker.desk().protocol_error(request, "no memory for the nodes");
+  if (brokers.data() == nullptr)
+    return broker.request_manager().protocol_error(request, "no memory for the nodes");
   wire::DescribeClusterResponse response;
   response.cluster_id = broker.context().options().cluster_id;
   response.controller_id = controller_id(cluster);
@@ -173,14 +175,15 @@ void handle_describe_cluster(Broker& broker, Request& request) {
   if (asked->include_cluster_authorized_operations)
     response.cluster_authorized_operations = cluster_operations(broker.context(), request);
   response.endpoint_type = asked->endpoint_type;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 void handle_describe_nodes(Broker& broker, Request& request) {
-  if (broker.desk().decode<wire::DescribeNodesRequest>(request) == nullptr) return;
+  if (broker.request_manager().decode<wire::DescribeNodesRequest>(request) == nullptr) return;
   const std::vector<NodeView>& known = broker.context().cluster().nodes();
   const auto nodes = request.memory.allocate<wire::DescribeNodesResponse::Node>(known.size());
-  if (nodes.data() == nullptr) return broker.desk().protocol_error(request, "no memory for the nodes");
+  if (nodes.data() == nullptr)
+    return broker.request_manager().protocol_error(request, "no memory for the nodes");
   for (std::size_t i = 0; i < known.size(); ++i) {
     const replica::NodeRecord& record = known[i].record;
     const auto address = address_for(request, record).value_or(ClientAddress{record.host, record.port});
@@ -197,13 +200,13 @@ void handle_describe_nodes(Broker& broker, Request& request) {
   response.node_id = to_wire(broker.context().options().node);
   response.recorded = !broker.context().cluster().catalog().nodes().nodes.empty();
   response.nodes = nodes;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 namespace {
 
-void answer_metadata(Broker& broker, Request& request, const wire::MetadataRequest& asked,
-                     const AdminCall* created) {
+void respond_to_metadata(Broker& broker, Request& request, const wire::MetadataRequest& asked,
+                         const AdminCall* created) {
   const ClusterView& cluster = broker.context().cluster();
   const std::span<const Replicas> replicas = list_replicas(cluster, request);
   const auto brokers = request.memory.allocate<wire::MetadataResponse::Broker>(cluster.nodes().size());
@@ -211,7 +214,7 @@ void answer_metadata(Broker& broker, Request& request, const wire::MetadataReque
   const auto topics = request.memory.allocate<wire::MetadataResponse::Topic>(all ? cluster.topics().size()
                                                                                  : asked.topics->size());
   if (replicas.empty() || brokers.data() == nullptr || topics.data() == nullptr) {
-    broker.desk().protocol_error(request, "no memory for the metadata response");
+    broker.request_manager().protocol_error(request, "no memory for the metadata response");
     return;
   }
   const Access access(broker.context(), request);
@@ -225,7 +228,7 @@ void answer_metadata(Broker& broker, Request& request, const wire::MetadataReque
       topics[at++] = builder.look_up(topic, created);
   }
   if (builder.failed) {
-    broker.desk().protocol_error(request, "no memory for the metadata response");
+    broker.request_manager().protocol_error(request, "no memory for the metadata response");
     return;
   }
   wire::MetadataResponse response;
@@ -236,7 +239,7 @@ void answer_metadata(Broker& broker, Request& request, const wire::MetadataReque
   if (asked.include_cluster_authorized_operations)
     response.cluster_authorized_operations = cluster_operations(broker.context(), request);
   note_search_for_leaders(broker.context(), request);
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 bool wants_all(const wire::MetadataRequest& asked, std::int16_t version) {
@@ -251,7 +254,7 @@ std::int32_t cluster_operations(CoreContext& context, const Request& request) {
 
 // Who changes metadata: the leader of group 0, -1 when nobody is known.
 std::int32_t controller_id(const ClusterView& cluster) {
-  return to_wire(cluster.leader(GroupId(0)));
+  return to_wire(cluster.leader(RaftGroupId(0)));
 }
 
 }  // namespace

@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "../admin/admin_validation.h"
 #include "../admin/canaries.h"
-#include "../admin/order_judge.h"
-#include "../cluster/elsewhere.h"
+#include "../cluster/redirect.h"
 #include "../cluster/replica_watch.h"
 #include "../core/access.h"
 #include "../core/every_core.h"
@@ -39,29 +39,29 @@ struct Pace {
   std::uint64_t produces = 0;
   std::int64_t produce_ns = 0;
   obs::ShortHistogram waits{};
-  std::int64_t lane_links = 0;
+  std::int64_t datagram_links = 0;
   std::vector<LimitUse> limits{};
 };
 
-bool may_still_be_told(Broker& broker, Request& request, Index rights_known);
-void tell_status(Broker& broker, Request& request, CanaryOutcomes canaries);
+bool is_still_authorized(Broker& broker, Request& request, Index authorization_known);
+void report_status(Broker& broker, Request& request, CanaryOutcomes canaries);
 void describe_canaries(const CanaryOutcomes& canaries, std::span<StatusResponse::Group> groups);
 void describe_topics(ClusterView& cluster, std::span<StatusResponse::Group> groups, StatusResponse& response);
 Pace measure(CoreContext& context);
 void describe_pace(const Pace& total, StatusResponse& response);
-void answer(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total);
+void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total);
 std::size_t describe_disks(const BrokerOptions& options, const io::DiskReport& disk,
                            std::span<StatusResponse::Disk> out);
 void describe_groups(Broker& broker, const StatusRoom& room);
-void describe_group(Broker& broker, const replica::Group& group, std::span<StatusResponse::Peer> room,
+void describe_group(Broker& broker, const replica::RaftGroup& group, std::span<StatusResponse::Peer> room,
                     StatusResponse::Group& answer);
 void describe_members(const raft::Configuration& members, std::span<std::int32_t> room,
                       StatusResponse::Group& answer);
-void describe_links(const CoreContext& context, const replica::Group& group, std::span<std::int32_t> room,
+void describe_links(const CoreContext& context, const replica::RaftGroup& group, std::span<std::int32_t> room,
                     StatusResponse::Group& answer);
-void describe_peers(Broker& broker, const replica::Group& group, std::span<StatusResponse::Peer> room,
+void describe_peers(Broker& broker, const replica::RaftGroup& group, std::span<StatusResponse::Peer> room,
                     StatusResponse::Group& answer);
-std::int8_t describe_disk(Broker& broker, const replica::Group& group);
+std::int8_t describe_disk(Broker& broker, const replica::RaftGroup& group);
 std::int64_t number(Index index);
 
 // Returns the subject of a limit, such as "topic orders", or nothing if the client may not see it. That takes
@@ -84,45 +84,45 @@ std::string_view visible_subject(const Access& access, std::string_view subject)
 }  // namespace
 
 void handle_node_status(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::NodeStatusRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::NodeStatusRequest>(request);
   if (asked == nullptr) return;
-  if (asked->canary_groups.empty()) return tell_status(broker, request, {});
+  if (asked->canary_groups.empty()) return report_status(broker, request, {});
   CanaryOutcomes wanted(broker.context().options().groups);
   for (const std::int32_t group : asked->canary_groups) {
     if (group >= 0 && static_cast<std::size_t>(group) < wanted.size())
       wanted[static_cast<std::size_t>(group)].wanted = true;
   }
-  const Nanos patience = Nanos{std::clamp(asked->canary_ms, 1, kCanaryMsMax)} * kMillisecond;
-  broker.desk().release_frame(request);  // it may take long
-  const Index rights_known = broker.context().cluster().rights_changed_at();
-  commit_canaries(broker.context().router(), std::move(wanted), patience,
-                  [&broker, &request, rights_known](CanaryOutcomes outcomes) {
-                    if (may_still_be_told(broker, request, rights_known))
-                      tell_status(broker, request, std::move(outcomes));
+  const Nanos time_limit = Nanos{std::clamp(asked->canary_ms, 1, kCanaryMsMax)} * kMillisecond;
+  broker.request_manager().release_frame(request);  // it may take long
+  const Index authorization_known = broker.context().cluster().authorization_changed_at();
+  commit_canaries(broker.context().router(), std::move(wanted), time_limit,
+                  [&broker, &request, authorization_known](CanaryOutcomes outcomes) {
+                    if (is_still_authorized(broker, request, authorization_known))
+                      report_status(broker, request, std::move(outcomes));
                   });
 }
 
 namespace {
 
 // The answer has waited. False: the client has lost the right to it, and is told that.
-bool may_still_be_told(Broker& broker, Request& request, Index rights_known) {
+bool is_still_authorized(Broker& broker, Request& request, Index authorization_known) {
   CoreContext& context = broker.context();
-  if (!still_knows(context, broker.desk(), request)) return false;
-  if (context.cluster().rights_changed_at() == rights_known) return true;
-  StatusResponse refused;
-  refused.error_code = Access(context, request).check_cluster(auth::Operation::describe);
-  if (refused.error_code == wire::ErrorCode::none) return true;
-  broker.desk().respond(request, refused);
+  if (!still_knows(context, broker.request_manager(), request)) return false;
+  if (context.cluster().authorization_changed_at() == authorization_known) return true;
+  StatusResponse rejected;
+  rejected.error_code = Access(context, request).check_cluster(auth::Operation::describe);
+  if (rejected.error_code == wire::ErrorCode::none) return true;
+  broker.request_manager().respond(request, rejected);
   return false;
 }
 
-void tell_status(Broker& broker, Request& request, CanaryOutcomes canaries) {
+void report_status(Broker& broker, Request& request, CanaryOutcomes canaries) {
   const std::size_t groups = broker.context().options().groups;
   const StatusRoom room{.groups = request.memory.allocate<StatusResponse::Group>(groups),
                         .peers = request.memory.allocate<StatusResponse::Peer>(groups * raft::kPeersMax),
                         .members = request.memory.allocate<std::int32_t>(2 * groups * kMembersMax)};
   if (room.groups.data() == nullptr || room.peers.data() == nullptr || room.members.data() == nullptr) {
-    broker.desk().protocol_error(request, "no memory for the status");
+    broker.request_manager().protocol_error(request, "no memory for the status");
     return;
   }
   ask_every_core(
@@ -137,14 +137,14 @@ void tell_status(Broker& broker, Request& request, CanaryOutcomes canaries) {
           total.disk.direct_writes += core.answer.disk.direct_writes;
           total.disk.direct_write_ns += core.answer.disk.direct_write_ns;
           total.disk.space = core.answer.disk.space;  // they share the disks
-          total.lane_links += core.answer.lane_links;
+          total.datagram_links += core.answer.datagram_links;
           total.limits.insert(total.limits.end(), core.answer.limits.begin(), core.answer.limits.end());
           total.produces += core.answer.produces;
           total.produce_ns += core.answer.produce_ns;
           std::ranges::transform(core.answer.waits, total.waits, total.waits.begin(), std::plus());
         }
         describe_canaries(canaries, room.groups);
-        answer(broker, request, room.groups, total);
+        respond(broker, request, room.groups, total);
       });
 }
 
@@ -153,7 +153,7 @@ void describe_canaries(const CanaryOutcomes& canaries, std::span<StatusResponse:
     if (!canaries[id].wanted) continue;
     groups[id].canary_us = canaries[id].took / kMicrosecond;
     groups[id].canary_error = canaries[id].code;
-    groups[id].canary_trouble = canaries[id].trouble;
+    groups[id].canary_message = canaries[id].failure;
   }
 }
 
@@ -172,7 +172,7 @@ Pace measure(CoreContext& context) {
   Pace pace{.disk = io::report_disk(context.env().disk),
             .produces = produces.count(),
             .produce_ns = produces.sum(),
-            .lane_links = context.metrics().lane_open_links.value(),
+            .datagram_links = context.metrics().datagram_open_links.value(),
             .limits = context.limits().near()};
   obs::add_to(pace.waits, produces);
   return pace;
@@ -189,7 +189,7 @@ void describe_pace(const Pace& total, StatusResponse& response) {
   response.disk_free_bytes = static_cast<std::int64_t>(total.disk.space.data.free_bytes);
 }
 
-void answer(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total) {
+void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total) {
   const BrokerOptions& options = broker.context().options();
   StatusResponse response;
   response.node_id = to_wire(options.node);
@@ -213,13 +213,14 @@ void answer(Broker& broker, Request& request, std::span<StatusResponse::Group> g
   response.listener_certificates = certificates;
   response.secrets = static_cast<std::int32_t>(options.node_users.size());
   // Where rights hold, who has not logged in may do what a rule says, and nothing else.
-  if (options.rights != RightsMode::on)
+  if (options.authorization != AuthorizationMode::on)
     response.open_addresses = static_cast<std::int32_t>(options.open_addresses);
   std::array<StatusResponse::Disk, 2> disks;
   response.disks = std::span(disks).first(describe_disks(options, total.disk, disks));
   describe_pace(total, response);
-  if (const std::string_view lane = options.of_file("tuning.net.lane"); lane != "off") response.lane = lane;
-  response.lane_links = static_cast<std::int32_t>(total.lane_links);
+  if (const std::string_view datagram_path = options.of_file("tuning.net.lane"); datagram_path != "off")
+    response.datagram_path = datagram_path;
+  response.datagram_links = static_cast<std::int32_t>(total.datagram_links);
   const Access access(broker.context(), request);
   std::vector<StatusResponse::Limit> limits;
   for (const LimitUse& use : total.limits) {
@@ -231,7 +232,7 @@ void answer(Broker& broker, Request& request, std::span<StatusResponse::Group> g
                       .rejected = visible_subject(access, use.rejected)});
   }
   response.limits = limits;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 std::size_t describe_disks(const BrokerOptions& options, const io::DiskReport& disk,
@@ -252,7 +253,7 @@ std::size_t describe_disks(const BrokerOptions& options, const io::DiskReport& d
 
 void describe_groups(Broker& broker, const StatusRoom& room) {
   for (std::size_t id = 0; id < room.groups.size(); ++id) {
-    const replica::Group* group = broker.context().group(GroupId(static_cast<std::uint32_t>(id)));
+    const replica::RaftGroup* group = broker.context().group(RaftGroupId(static_cast<std::uint32_t>(id)));
     if (group == nullptr) continue;
     describe_group(broker, *group, room.peers.subspan(id * raft::kPeersMax, raft::kPeersMax),
                    room.groups[id]);
@@ -262,10 +263,10 @@ void describe_groups(Broker& broker, const StatusRoom& room) {
   }
 }
 
-void describe_group(Broker& broker, const replica::Group& group, std::span<StatusResponse::Peer> room,
+void describe_group(Broker& broker, const replica::RaftGroup& group, std::span<StatusResponse::Peer> room,
                     StatusResponse::Group& answer) {
   const raft::Core& core = group.core();
-  const GroupView& view = broker.context().cluster().group(group.id());
+  const RaftGroupView& view = broker.context().cluster().group(group.id());
   const Nanos now = broker.context().env().clock.now();
   answer.group_id = static_cast<std::int32_t>(group.id().value());
   answer.role = static_cast<std::int8_t>(core.role());
@@ -281,7 +282,7 @@ void describe_group(Broker& broker, const replica::Group& group, std::span<Statu
     answer.records += partition->high_watermark().value();
   answer.elected_ms = view.last_leader == NodeId(0) ? -1 : (now - view.elected_at) / kMillisecond;
   answer.previous_leader_id = to_wire(view.previous_leader);
-  answer.preferred_leader_id = to_wire(broker.context().cluster().leader_order(group.id()).front());
+  answer.preferred_leader_id = to_wire(broker.context().cluster().leader_preference(group.id()).front());
   answer.disk = describe_disk(broker, group);
   if (core.is_leader()) describe_peers(broker, group, room, answer);
 }
@@ -297,7 +298,7 @@ void describe_members(const raft::Configuration& members, std::span<std::int32_t
   answer.learners = room.first(count);
 }
 
-void describe_links(const CoreContext& context, const replica::Group& group, std::span<std::int32_t> room,
+void describe_links(const CoreContext& context, const replica::RaftGroup& group, std::span<std::int32_t> room,
                     StatusResponse::Group& answer) {
   std::size_t count = 0;
   for (const NodeView& node : context.cluster().nodes()) {
@@ -306,13 +307,13 @@ void describe_links(const CoreContext& context, const replica::Group& group, std
   answer.linked = room.first(count);
 }
 
-std::int8_t describe_disk(Broker& broker, const replica::Group& group) {
+std::int8_t describe_disk(Broker& broker, const replica::RaftGroup& group) {
   if (group.disk_full()) return StatusResponse::kDiskFull;
   return broker.replica_watch().disk_hangs(group.id()) ? StatusResponse::kDiskHangs
                                                        : StatusResponse::kDiskFine;
 }
 
-void describe_peers(Broker& broker, const replica::Group& group, std::span<StatusResponse::Peer> room,
+void describe_peers(Broker& broker, const replica::RaftGroup& group, std::span<StatusResponse::Peer> room,
                     StatusResponse::Group& answer) {
   const Nanos now = broker.context().env().clock.now();
   std::size_t count = 0;

@@ -11,7 +11,7 @@ namespace {
 
 struct EpochItem {
   PartitionId partition;
-  GroupId group;
+  RaftGroupId group;
   wire::ErrorCode code = wire::ErrorCode::none;
   std::int32_t current_epoch = -1;
   std::int32_t epoch = 0;
@@ -31,7 +31,7 @@ void finish_epochs(Broker& broker, Request& request);
 }  // namespace
 
 void handle_offset_for_leader_epoch(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::OffsetForLeaderEpochRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::OffsetForLeaderEpochRequest>(request);
   if (asked == nullptr) return;
   using Asked = wire::OffsetForLeaderEpochRequest::Partition;
   std::optional<auth::Operation> needed = auth::Operation::describe;
@@ -41,7 +41,7 @@ void handle_offset_for_leader_epoch(Broker& broker, Request& request) {
         item.current_epoch = partition.current_leader_epoch;
         item.epoch = partition.leader_epoch;
       });
-  if (state == nullptr) return broker.desk().protocol_error(request, "no memory for the request");
+  if (state == nullptr) return broker.request_manager().protocol_error(request, "no memory for the request");
   state->send(broker, request, &visit_items<EpochPart, &visit>, &finish_epochs);
 }
 
@@ -54,11 +54,11 @@ void finish_epochs(Broker& broker, Request& request) {
     item.answer->leader_epoch = item.found.epoch;
     item.answer->end_offset = item.found.end.value();
   }
-  broker.desk().respond(request, state.response);
+  broker.request_manager().respond(request, state.response);
 }
 
 void visit(EpochPart& call, EpochItem& item) {
-  const replica::Group& group = *call.owner->context().group(item.group);
+  const replica::RaftGroup& group = *call.owner->context().group(item.group);
   const replica::Partition* partition = group.find(item.partition);
   item.code = check_reader(group, partition, item.current_epoch);
   if (item.code == wire::ErrorCode::none) item.found = group.end_of_epoch(*partition, item.epoch);

@@ -26,12 +26,13 @@ void finish(void* context);
 }  // namespace
 
 void handle_produce(Broker& broker, Request& request) {
-  const auto* produce = broker.desk().decode<wire::ProduceRequest>(request);
+  const auto* produce = broker.request_manager().decode<wire::ProduceRequest>(request);
   if (produce == nullptr) return;
   if (!broker.quotas().admit_produce(request.connection, request.frame_bytes, produce->acks != 0))
-    return broker.desk().protocol_error(request, Quotas::kProduceRejected);
+    return broker.request_manager().protocol_error(request, Quotas::kProduceRejected);
   ProduceState* const state = make_state(broker, request, *produce);
-  if (state == nullptr) return broker.desk().protocol_error(request, "no memory for the produce request");
+  if (state == nullptr)
+    return broker.request_manager().protocol_error(request, "no memory for the produce request");
   state->terms =
       make_terms(broker.context(), request, produce->acks, produce->timeout_ms, produce->transactional_id);
   fill_state(broker, request, *produce, *state);
@@ -45,7 +46,7 @@ void finish(void* context) {
   Broker& broker = *request.broker;
   auto& state = *static_cast<ProduceState*>(request.state);
   const bool any_error = state.round.settle(broker);
-  answer_produce(broker, request, state.terms, state.topics, any_error);
+  respond_to_produce(broker, request, state.terms, state.topics, any_error);
 }
 
 void fill_state(Broker& broker, Request& request, const wire::ProduceRequest& produce, ProduceState& state) {

@@ -8,16 +8,16 @@
 namespace esc::broker {
 
 void handle_raise_groups(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::RaiseGroupsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::RaiseGroupsRequest>(request);
   if (asked == nullptr) return;
   const auto answer = [](Broker& origin, AdminCall& done) {
     wire::RaiseGroupsResponse response;
-    response.error_code = done.orders[0].outcome.code;
-    response.error_message = done.orders[0].outcome.message;
-    origin.desk().respond(*done.request, response);
+    response.error_code = done.admin_requests[0].outcome.code;
+    response.error_message = done.admin_requests[0].outcome.message;
+    origin.request_manager().respond(*done.request, response);
   };
   auto call = std::make_unique<AdminCall>(request, answer);
-  call->orders.emplace_back(RaiseGroupCount{.groups = asked->groups});
+  call->admin_requests.emplace_back(RaiseRaftGroupCount{.groups = asked->groups});
   submit_admin_call(broker.context(), std::move(call));
 }
 

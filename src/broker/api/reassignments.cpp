@@ -23,55 +23,55 @@ constexpr std::string_view kOneLeader =
 
 constexpr std::string_view kNothingMoves = "no reassignment is in progress";
 
-constexpr std::int32_t kNoOrder = -1;
+constexpr std::int32_t kNoAdminRequest = -1;
 
 struct Reassignment {
   wire::AlterPartitionReassignmentsResponse response;
   std::span<wire::AlterPartitionReassignmentsResponse::Partition> partitions;
-  std::span<std::int32_t> orders;  // of the partitions: their places in the call
+  std::span<std::int32_t> admin_requests;  // of the partitions: their places in the call
 };
 
 // The orders of a request: one for each group.
-struct Orders {
+struct AdminRequests {
   const CoreContext& context;
   AdminCall& call;
-  std::vector<std::int32_t> by_group = std::vector<std::int32_t>(context.options().groups, kNoOrder);
+  std::vector<std::int32_t> by_group = std::vector<std::int32_t>(context.options().groups, kNoAdminRequest);
 
-  // The place of the partition's order; kNoOrder: the answer says why there is none.
+  // The place of the partition's order; kNoAdminRequest: the answer says why there is none.
   std::int32_t place(wire::String topic, const TopicView* view,
                      const wire::AlterPartitionReassignmentsRequest::Partition& asked,
                      wire::AlterPartitionReassignmentsResponse::Partition& answer) {
-    const auto refuse = [&](wire::ErrorCode code, std::string_view message) {
+    const auto reject = [&](wire::ErrorCode code, std::string_view message) {
       answer.error_code = code;
       answer.error_message = message;
-      return kNoOrder;
+      return kNoAdminRequest;
     };
     const auto* const partition = ClusterView::partition(view, asked.partition_index);
-    if (partition == nullptr) return refuse(wire::ErrorCode::unknown_topic_or_partition, "no such partition");
-    if (!asked.replicas) return refuse(wire::ErrorCode::no_reassignment_in_progress, kNothingMoves);
+    if (partition == nullptr) return reject(wire::ErrorCode::unknown_topic_or_partition, "no such partition");
+    if (!asked.replicas) return reject(wire::ErrorCode::no_reassignment_in_progress, kNothingMoves);
     if (!names_every_node(context.cluster(), *asked.replicas))
-      return refuse(wire::ErrorCode::invalid_replica_assignment, kEveryNode);
-    ChooseLeader order{.topic = std::string(topic), .partition = asked.partition_index};
+      return reject(wire::ErrorCode::invalid_replica_assignment, kEveryNode);
+    ChooseLeader admin_request{.topic = std::string(topic), .partition = asked.partition_index};
     for (const std::int32_t node : *asked.replicas)
-      order.nodes.emplace_back(static_cast<std::uint32_t>(node));
+      admin_request.nodes.emplace_back(static_cast<std::uint32_t>(node));
     std::int32_t& place = by_group[partition->group.value()];
-    if (place == kNoOrder) {
-      place = static_cast<std::int32_t>(call.orders.size());
-      call.orders.emplace_back(std::move(order));
-    } else if (std::get<ChooseLeader>(call.orders[static_cast<std::size_t>(place)].asked).nodes !=
-               order.nodes) {
-      return refuse(wire::ErrorCode::invalid_replica_assignment, kOneLeader);
+    if (place == kNoAdminRequest) {
+      place = static_cast<std::int32_t>(call.admin_requests.size());
+      call.admin_requests.emplace_back(std::move(admin_request));
+    } else if (std::get<ChooseLeader>(call.admin_requests[static_cast<std::size_t>(place)].asked).nodes !=
+               admin_request.nodes) {
+      return reject(wire::ErrorCode::invalid_replica_assignment, kOneLeader);
     }
     return place;
   }
 };
 
-void answer_reassignments(Broker& broker, AdminCall& call);
+void respond_to_reassignments(Broker& broker, AdminCall& call);
 
 }  // namespace
 
 void handle_alter_partition_reassignments(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::AlterPartitionReassignmentsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::AlterPartitionReassignmentsRequest>(request);
   if (asked == nullptr) return;
   const std::size_t count = count_partitions(asked->topics);
   const auto states = request.memory.allocate<Reassignment>(1);
@@ -82,9 +82,9 @@ void handle_alter_partition_reassignments(Broker& broker, Request& request) {
   const auto places = request.memory.allocate<std::int32_t>(count);
   if (states.data() == nullptr || topics.data() == nullptr || partitions.data() == nullptr ||
       places.data() == nullptr)
-    return broker.desk().protocol_error(request, "no memory for the request");
-  auto call = std::make_unique<AdminCall>(request, &answer_reassignments);
-  Orders orders{broker.context(), *call};
+    return broker.request_manager().protocol_error(request, "no memory for the request");
+  auto call = std::make_unique<AdminCall>(request, &respond_to_reassignments);
+  AdminRequests admin_requests{broker.context(), *call};
   std::size_t at = 0;
   for (std::size_t t = 0; t < topics.size(); ++t) {
     const auto& topic = asked->topics[t];
@@ -92,11 +92,11 @@ void handle_alter_partition_reassignments(Broker& broker, Request& request) {
     topics[t] = {request.memory.keep(topic.name), partitions.subspan(at, topic.partitions.size())};
     for (const auto& partition : topic.partitions) {
       partitions[at].partition_index = partition.partition_index;
-      places[at] = orders.place(topic.name, view, partition, partitions[at]);
+      places[at] = admin_requests.place(topic.name, view, partition, partitions[at]);
       ++at;
     }
   }
-  states[0] = {.response = {}, .partitions = partitions, .orders = places};
+  states[0] = {.response = {}, .partitions = partitions, .admin_requests = places};
   states[0].response.responses = topics;
   states[0].response.allow_replication_factor_change = asked->allow_replication_factor_change;
   request.state = states.data();
@@ -104,21 +104,22 @@ void handle_alter_partition_reassignments(Broker& broker, Request& request) {
 }
 
 void handle_list_partition_reassignments(Broker& broker, Request& request) {
-  if (broker.desk().decode<wire::ListPartitionReassignmentsRequest>(request) == nullptr) return;
-  broker.desk().respond(request, wire::ListPartitionReassignmentsResponse{});
+  if (broker.request_manager().decode<wire::ListPartitionReassignmentsRequest>(request) == nullptr) return;
+  broker.request_manager().respond(request, wire::ListPartitionReassignmentsResponse{});
 }
 
 namespace {
 
-void answer_reassignments(Broker& broker, AdminCall& call) {
+void respond_to_reassignments(Broker& broker, AdminCall& call) {
   auto& state = *static_cast<Reassignment*>(call.request->state);
   for (std::size_t i = 0; i < state.partitions.size(); ++i) {
-    if (state.orders[i] == kNoOrder) continue;
-    const OrderOutcome& outcome = call.orders[static_cast<std::size_t>(state.orders[i])].outcome;
+    if (state.admin_requests[i] == kNoAdminRequest) continue;
+    const AdminOutcome& outcome =
+        call.admin_requests[static_cast<std::size_t>(state.admin_requests[i])].outcome;
     state.partitions[i].error_code = outcome.code;
     if (!outcome.message.empty()) state.partitions[i].error_message = std::string_view(outcome.message);
   }
-  broker.desk().respond(*call.request, state.response);
+  broker.request_manager().respond(*call.request, state.response);
 }
 
 }  // namespace

@@ -2,21 +2,21 @@
 //
 // Who is refused learns a number, by which the log has the cause, and nothing else: not whether there is such
 // a user. Clients take a refusal for final. So whom this node cannot judge now is not refused: it waits
-// for the catalog (late_catalog.h) or for the key of its token, or its connection ends without an answer and
-// it dials again.
+// for the catalog (catalog_waiters.h) or for the key of its token, or its connection ends without an answer
+// and it dials again.
 #include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
 
-#include "../cluster/late_catalog.h"
+#include "../cluster/catalog_waiters.h"
 #include "../handlers.h"
 #include "../requests/connection.h"
 #include "../requests/respond.h"
 #include "esc/auth/node_access.h"
 #include "esc/auth/plain.h"
 #include "esc/base/text.h"
-#include "esc/broker/token_judge.h"
+#include "esc/broker/token_validator.h"
 #include "esc/wire/api/sasl_authenticate.h"
 #include "esc/wire/api/sasl_handshake.h"
 
@@ -26,7 +26,7 @@ namespace {
 constexpr std::size_t kUserBytesShown = 100;  // of a user's name in the log
 constexpr std::size_t kChecksMax = 64;        // beside the cores, where others' work waits too
 // Of a client whose token is by a key that is not known yet.
-constexpr Nanos kKeyPatience = 5 * kSecond;
+constexpr Nanos kKeyTimeout = 5 * kSecond;
 constexpr Nanos kKeyPause = 500 * kMillisecond;
 // Some tokens end in the year 9999, which is too far for nanoseconds, here and in clients.
 constexpr WallMs kSessionMsMax = 365LL * 24 * 3600 * 1000;
@@ -42,7 +42,7 @@ struct PasswordCheck : SideCall {
 // OAUTHBEARER: the same for the signature.
 struct TokenCheck : SideCall {
   Request* request = nullptr;
-  TokenJudge* judge = nullptr;
+  TokenValidator* validate = nullptr;
   auth::Bearer told;
   WallMs time = 0;
   Result<auth::Token> found{};
@@ -51,21 +51,21 @@ struct TokenCheck : SideCall {
 
 std::optional<Mechanism> choose(Broker& broker, const Request& request, std::string_view name);
 void authenticate_scram(Broker& broker, Request& request, std::string_view message);
-void answer_challenge(Broker& broker, Request& request, std::string_view message);
+void respond_to_challenge(Broker& broker, Request& request, std::string_view message);
 void authenticate_plain(Broker& broker, Request& request, std::string_view message);
 void authenticate_bearer(Broker& broker, Request& request, std::string_view message);
 void admit(Broker& broker, Request& request, Claim claim, std::string_view last_message);
-void refuse(Broker& broker, Request& request, std::string_view user, std::string_view cause);
+void reject(Broker& broker, Request& request, std::string_view user, std::string_view cause);
 std::uint32_t log_failure(Broker& broker, const Request& request, std::string_view user,
                           std::string_view cause);
-void answer_refusal(Broker& broker, Request& request, std::uint32_t number);
+void respond_with_rejection(Broker& broker, Request& request, std::uint32_t number);
 
 }  // namespace
 
 void handle_sasl_handshake(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::SaslHandshakeRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::SaslHandshakeRequest>(request);
   if (asked == nullptr) return;
-  Login& login = request.connection->login();
+  Authentication& login = request.connection->login();
   wire::SaslHandshakeResponse response;
   const std::vector<std::string_view> offered =
       mechanisms_of(broker.context().options(), request.connection->listener()).names();
@@ -81,27 +81,28 @@ void handle_sasl_handshake(Broker& broker, Request& request) {
     response.error_code = wire::ErrorCode::unsupported_sasl_mechanism;
   }
   login.bare_tokens = login.chosen && request.header.version == 0;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 void handle_sasl_authenticate(Broker& broker, Request& request) {
   std::string_view message = as_text(request.header.body);
   if (!request.is_bare_token) {
-    const auto* asked = broker.desk().decode<wire::SaslAuthenticateRequest>(request);
+    const auto* asked = broker.request_manager().decode<wire::SaslAuthenticateRequest>(request);
     if (asked == nullptr) return;
     message = as_text(asked->auth_bytes);
   }
-  const Login& login = request.connection->login();
-  if (login.refusal) return answer_refusal(broker, request, *login.refusal);
-  if (login.challenge != nullptr) return answer_challenge(broker, request, message);
+  const Authentication& login = request.connection->login();
+  if (login.rejection) return respond_with_rejection(broker, request, *login.rejection);
+  if (login.challenge != nullptr) return respond_to_challenge(broker, request, message);
   if (login.chosen == Mechanism::plain) return authenticate_plain(broker, request, message);
   if (login.chosen == Mechanism::oauthbearer) return authenticate_bearer(broker, request, message);
   if (login.chosen) return authenticate_scram(broker, request, message);
-  if (request.is_bare_token) return broker.desk().protocol_error(request, "no SASL token is expected now");
+  if (request.is_bare_token)
+    return broker.request_manager().protocol_error(request, "no SASL token is expected now");
   wire::SaslAuthenticateResponse response;
   response.error_code = wire::ErrorCode::illegal_sasl_state;
   response.error_message = "authentication must begin with SaslHandshake version 1";
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 namespace {
@@ -134,7 +135,7 @@ std::optional<Mechanism> choose(Broker& broker, const Request& request, std::str
   const bool is_scram = wanted == Mechanism::scram_sha_256 || wanted == Mechanism::scram_sha_512;
   if (is_scram && request.header.client_id == auth::kNodeClientId) return wanted;
   const std::string fix = fix_for_mechanism(context.options(), listener, wanted);
-  context.log().log_limited(broker.logins().limiter(), obs::Level::warn, "login_impossible",
+  context.log().log_limited(broker.authenticator().limiter(), obs::LogLevel::warn, "login_impossible",
                             {{"reason", "the mechanism is not offered"},
                              {"mechanism", cut(name, kUserBytesShown)},
                              {"client", request.client().address},
@@ -147,11 +148,11 @@ void send_bare_token(Broker& broker, Request& request, std::string_view token) {
   const std::size_t bytes = wire::kSizePrefixBytes + token.size();
   const ByteSpan room = request.answer.next_buffer(bytes);
   if (room.empty() || !request.answer.add_piece(room.first(bytes)))
-    return broker.desk().protocol_error(request, "no memory for the SASL token");
+    return broker.request_manager().protocol_error(request, "no memory for the SASL token");
   store_be(room.data(), static_cast<std::uint32_t>(token.size()));
   std::ranges::copy(as_bytes(token), room.subspan(wire::kSizePrefixBytes).begin());
-  broker.desk().release_frame(request);
-  broker.desk().complete(request);
+  broker.request_manager().release_frame(request);
+  broker.request_manager().complete(request);
 }
 
 // `lifetime`: of the session that begins; 0: it has no end.
@@ -160,7 +161,7 @@ void send_message(Broker& broker, Request& request, std::string_view message, Na
   wire::SaslAuthenticateResponse response;
   response.auth_bytes = as_bytes(message);
   if (lifetime != 0) response.session_lifetime_ms = std::max<std::int64_t>(lifetime / kMillisecond, 1);
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 // The listener's mechanisms do not restrict a node, which also checks the passwords of its HTTP clients here.
@@ -168,16 +169,16 @@ bool may_use_scram(const BrokerOptions& options, Connection& connection, const C
   const Claim* const before = connection.login().done.get();
   return mechanisms_of(options, connection.listener()).contains(claim.mechanism) ||
          claim.name.starts_with(auth::kNodeUserPrefix) ||
-         (before != nullptr && before->known_by == KnownBy::node);
+         (before != nullptr && before->known_by == IdentitySource::node);
 }
 
 void authenticate_scram(Broker& broker, Request& request, std::string_view message) {
-  Login& login = request.connection->login();
-  const bool planted = broker.context().options().plant == Plant::nonce_by_suffix;
-  auth::ScramServer scram(planted ? auth::Plant::nonce_by_suffix : auth::Plant::none);
+  Authentication& login = request.connection->login();
+  const bool is_injected = broker.context().options().injected_bug == InjectedBug::nonce_by_suffix;
+  auth::ScramServer scram(is_injected ? auth::InjectedBug::nonce_by_suffix : auth::InjectedBug::none);
   const auto asker = scram.begin(message);
-  if (!asker) return refuse(broker, request, "", asker.error().message);
-  auto claim = broker.logins().examine(*login.chosen, asker->user, asker->acts_for, asker->extensions);
+  if (!asker) return reject(broker, request, "", asker.error().message);
+  auto claim = broker.authenticator().examine(*login.chosen, asker->user, asker->acts_for, asker->extensions);
   if (!claim) return broker.late_catalog().hold(request);
   const ListenerRules rules = broker.context().options().rules_of(request.connection->listener());
   if (asker->extensions.plaintext && !rules.accepts_plaintext_nodes)
@@ -185,47 +186,47 @@ void authenticate_scram(Broker& broker, Request& request, std::string_view messa
   if (!may_use_scram(broker.context().options(), *request.connection, *claim))
     claim->objection = "the listener does not offer this mechanism";
   const std::string challenge =
-      scram.challenge(claim->credential, broker.logins().new_nonce(), claim->former);
-  login.challenge = std::make_unique<Login::Challenge>(std::move(scram), std::move(*claim));
+      scram.challenge(claim->credential, broker.authenticator().new_nonce(), claim->former);
+  login.challenge = std::make_unique<Authentication::Challenge>(std::move(scram), std::move(*claim));
   send_message(broker, request, challenge);
 }
 
-void answer_challenge(Broker& broker, Request& request, std::string_view message) {
+void respond_to_challenge(Broker& broker, Request& request, std::string_view message) {
   const auto challenge = std::move(request.connection->login().challenge);
   Claim& claim = challenge->claim;
   const auto last = challenge->scram.finish(message);
-  if (!claim.objection.empty()) return refuse(broker, request, claim.name, claim.objection);
-  if (!last) return refuse(broker, request, claim.name, last.error().message);
+  if (!claim.objection.empty()) return reject(broker, request, claim.name, claim.objection);
+  if (!last) return reject(broker, request, claim.name, last.error().message);
   if (challenge->scram.used_former()) claim.ends_at = claim.former_ends_at;
   admit(broker, request, std::move(claim), *last);
 }
 
 // The connection ends, and the client may dial again.
 void leave_unanswered(Broker& broker, Request& request, std::string_view reason) {
-  broker.context().log().log_limited(broker.logins().limiter(), obs::Level::info, "login_put_off",
+  broker.context().log().log_limited(broker.authenticator().limiter(), obs::LogLevel::info, "login_put_off",
                                      {{"reason", reason}, {"client", request.client().address}});
   request.respond = false;
   request.close_after = true;
-  broker.desk().complete(request);
+  broker.request_manager().complete(request);
 }
 
 void end_check(SideCall& call, Broker& broker) {
   const std::unique_ptr<PasswordCheck> check(&static_cast<PasswordCheck&>(call));
   Request& request = *check->request;
   Claim& claim = check->claim;
-  --broker.logins().checks;
-  if (request.connection == nullptr) return broker.desk().complete(request);
-  if (!claim.objection.empty()) return refuse(broker, request, claim.name, claim.objection);
-  if (!check->right) return refuse(broker, request, claim.name, "the password is wrong");
+  --broker.authenticator().checks;
+  if (request.connection == nullptr) return broker.request_manager().complete(request);
+  if (!claim.objection.empty()) return reject(broker, request, claim.name, claim.objection);
+  if (!check->right) return reject(broker, request, claim.name, "the password is wrong");
   admit(broker, request, std::move(claim), {});
 }
 
 void authenticate_plain(Broker& broker, Request& request, std::string_view message) {
   const auto told = auth::parse_plain(message);
-  if (!told) return refuse(broker, request, "", "the client sent a malformed PLAIN message");
-  auto claim = broker.logins().examine(Mechanism::plain, told->user, told->acts_for);
+  if (!told) return reject(broker, request, "", "the client sent a malformed PLAIN message");
+  auto claim = broker.authenticator().examine(Mechanism::plain, told->user, told->acts_for);
   if (!claim) return broker.late_catalog().hold(request);
-  if (broker.logins().checks == kChecksMax)
+  if (broker.authenticator().checks == kChecksMax)
     return leave_unanswered(broker, request, "too many clients are authenticating at the same time");
   auto check = std::make_unique<PasswordCheck>();
   check->request = &request;
@@ -240,25 +241,25 @@ void authenticate_plain(Broker& broker, Request& request, std::string_view messa
     claim.ends_at = claim.former_ends_at;
   };
   check->done = &end_check;
-  check->of_strangers = true;
+  check->unauthenticated = true;
   request.connection->login().chosen.reset();
-  broker.desk().release_frame(request);
-  ++broker.logins().checks;
-  broker.context().router().send_aside(*check.release());
+  broker.request_manager().release_frame(request);
+  ++broker.authenticator().checks;
+  broker.context().router().send_to_side_thread(*check.release());
 }
 
 // --- tokens -------------------------------------------------------------------------------------------
 
 // RFC 7628: the client hears that the token is the reason, has to say that it has, and then is refused.
-void refuse_token(Broker& broker, Request& request, std::string_view user, std::string_view cause) {
-  request.connection->login().refusal = log_failure(broker, request, user, cause);
+void reject_token(Broker& broker, Request& request, std::string_view user, std::string_view cause) {
+  request.connection->login().rejection = log_failure(broker, request, user, cause);
   send_message(broker, request, R"({"status":"invalid_token"})");
 }
 
 void look_at_token(Broker& broker, std::unique_ptr<TokenCheck> check) {
   check->time = broker.context().router().time();
-  ++broker.logins().checks;
-  broker.context().router().send_aside(*check.release());
+  ++broker.authenticator().checks;
+  broker.context().router().send_to_side_thread(*check.release());
 }
 
 // The node reads the issuer's keys again meanwhile. If it cannot, the token may be valid and is not rejected.
@@ -266,17 +267,17 @@ void wait_for_key(Broker& broker, std::unique_ptr<TokenCheck> check) {
   Request& request = *check->request;
   CoreContext& context = broker.context();
   const Nanos now = context.env().clock.now();
-  const bool timed_out = now - request.started >= kKeyPatience;
+  const bool timed_out = now - request.started >= kKeyTimeout;
   if (timed_out && check->issuer_lacks_key)
-    return refuse_token(broker, request, "", check->found.error().message);
+    return reject_token(broker, request, "", check->found.error().message);
   if (timed_out || context.shutting_down())
     return leave_unanswered(broker, request, check->found.error().message);
   request.timer.context = check.release();
   request.timer.fire = [](io::Timer& timer) {
     std::unique_ptr<TokenCheck> waiting(static_cast<TokenCheck*>(timer.context));
     Request& asked = *waiting->request;
-    if (asked.connection == nullptr) return asked.broker->desk().complete(asked);
-    if (asked.broker->logins().checks >= kChecksMax)
+    if (asked.connection == nullptr) return asked.broker->request_manager().complete(asked);
+    if (asked.broker->authenticator().checks >= kChecksMax)
       return leave_unanswered(*asked.broker, asked, "too many clients are authenticating at the same time");
     look_at_token(*asked.broker, std::move(waiting));
   };
@@ -287,16 +288,16 @@ void end_token_check(SideCall& call, Broker& broker) {
   std::unique_ptr<TokenCheck> check(&static_cast<TokenCheck&>(call));
   Request& request = *check->request;
   const Result<auth::Token>& found = check->found;
-  --broker.logins().checks;
-  if (request.connection == nullptr) return broker.desk().complete(request);
+  --broker.authenticator().checks;
+  if (request.connection == nullptr) return broker.request_manager().complete(request);
   if (!found && found.error().code == Errc::not_found) return wait_for_key(broker, std::move(check));
-  if (!found) return refuse_token(broker, request, "", found.error().message);
-  if (!broker.logins().knows_users())
+  if (!found) return reject_token(broker, request, "", found.error().message);
+  if (!broker.authenticator().knows_users())
     return leave_unanswered(broker, request, "the users may have changed during authentication");
-  Claim claim = broker.logins().examine_bearer(*found);
+  Claim claim = broker.authenticator().examine_bearer(*found);
   if (!check->told.acts_for.empty() && check->told.acts_for != claim.name)
     claim.objection = "the user may not impersonate another user";
-  if (!claim.objection.empty()) return refuse_token(broker, request, claim.name, claim.objection);
+  if (!claim.objection.empty()) return reject_token(broker, request, claim.name, claim.objection);
   const WallMs lifetime_ms = std::min(found->ends - check->time, kSessionMsMax);
   claim.ends_at = broker.context().env().clock.now() + lifetime_ms * kMillisecond;
   admit(broker, request, std::move(claim), {});
@@ -304,23 +305,23 @@ void end_token_check(SideCall& call, Broker& broker) {
 
 void authenticate_bearer(Broker& broker, Request& request, std::string_view message) {
   auto told = auth::parse_bearer(message);
-  if (!told) return refuse_token(broker, request, "", told.error().message);
-  if (!broker.logins().knows_users()) return broker.late_catalog().hold(request);
-  if (broker.logins().checks == kChecksMax)
+  if (!told) return reject_token(broker, request, "", told.error().message);
+  if (!broker.authenticator().knows_users()) return broker.late_catalog().hold(request);
+  if (broker.authenticator().checks == kChecksMax)
     return leave_unanswered(broker, request, "too many clients are authenticating at the same time");
   auto check = std::make_unique<TokenCheck>();
   check->request = &request;
-  check->judge = broker.context().options().tokens;
+  check->validate = broker.context().options().tokens;
   check->told = std::move(*told);
   check->run = [](SideCall& call) {
     auto& self = static_cast<TokenCheck&>(call);
-    self.found = self.judge->judge(self.told.token, self.time);
-    self.issuer_lacks_key = !self.found && self.judge->issuer_lacks_key(self.told.token);
+    self.found = self.validate->validate(self.told.token, self.time);
+    self.issuer_lacks_key = !self.found && self.validate->issuer_lacks_key(self.told.token);
   };
   check->done = &end_token_check;
-  check->of_strangers = true;
+  check->unauthenticated = true;
   request.connection->login().chosen.reset();
-  broker.desk().release_frame(request);
+  broker.request_manager().release_frame(request);
   look_at_token(broker, std::move(check));
 }
 
@@ -329,23 +330,23 @@ void authenticate_bearer(Broker& broker, Request& request, std::string_view mess
 void admit(Broker& broker, Request& request, Claim claim, std::string_view last_message) {
   Connection& connection = *request.connection;
   const Claim* const before = connection.login().done.get();
-  const bool is_node = claim.known_by == KnownBy::node;
-  if (!broker.logins().holds(claim) || (!is_node && !broker.context().knows_rights()))
+  const bool is_node = claim.known_by == IdentitySource::node;
+  if (!broker.authenticator().holds(claim) || (!is_node && !broker.context().knows_authorization()))
     return leave_unanswered(broker, request, "the user may have changed during authentication");
   if (before != nullptr && !before->is_provisional() &&
       (before->name != claim.name || before->user.name != claim.user.name))
-    return refuse(broker, request, claim.name, "this connection is already authenticated as another user");
+    return reject(broker, request, claim.name, "this connection is already authenticated as another user");
   CoreContext& context = broker.context();
   const Nanos lifetime = claim.ends_at == 0 ? 0 : claim.ends_at - context.env().clock.now();
   connection.admit(std::move(claim));
   const Claim& admitted = *connection.login().done;
   if (admitted.token_failure.empty())
-    context.metrics().logins.add();
+    context.metrics().authenticator.add();
   else
     log_failure(broker, request, "", admitted.token_failure);
   if (!is_node && context.audit().on()) {
-    std::string detail(
-        mechanism_text(admitted.known_by == KnownBy::token ? Mechanism::oauthbearer : admitted.mechanism));
+    std::string detail(mechanism_text(admitted.known_by == IdentitySource::token ? Mechanism::oauthbearer
+                                                                                 : admitted.mechanism));
     for (const std::string& group : connection.client().groups) detail += " " + group;
     context.audit().note(connection.client(), {.act = "login", .detail = detail});
   }
@@ -356,37 +357,37 @@ void admit(Broker& broker, Request& request, Claim claim, std::string_view last_
 std::uint32_t log_failure(Broker& broker, const Request& request, std::string_view user,
                           std::string_view cause) {
   CoreContext& context = broker.context();
-  const std::uint32_t number = broker.logins().new_number();
-  context.metrics().login_failures.add();
-  context.log().log_limited(broker.logins().limiter(), obs::Level::warn, "login_failed",
+  const std::uint32_t number = broker.authenticator().new_number();
+  context.metrics().authentication_failures.add();
+  context.log().log_limited(broker.authenticator().limiter(), obs::LogLevel::warn, "login_failed",
                             {{"number", number},
                              {"cause", cause},
                              {"user", cut(user, kUserBytesShown)},
                              {"client", request.client().address},
                              {"client_id", request.header.client_id.value_or("")},
-                             {"login_failures_total", context.metrics().login_failures.value()}});
+                             {"login_failures_total", context.metrics().authentication_failures.value()}});
   context.audit().note(request.client(),
                        {.act = "login", .result = "refused", .name = user, .detail = cause});
   return number;
 }
 
-void refuse(Broker& broker, Request& request, std::string_view user, std::string_view cause) {
-  answer_refusal(broker, request, log_failure(broker, request, user, cause));
+void reject(Broker& broker, Request& request, std::string_view user, std::string_view cause) {
+  respond_with_rejection(broker, request, log_failure(broker, request, user, cause));
 }
 
-void answer_refusal(Broker& broker, Request& request, std::uint32_t number) {
+void respond_with_rejection(Broker& broker, Request& request, std::uint32_t number) {
   const std::string message =
       "SASL authentication failed. Check the credentials; the cause is in the server log under number " +
       std::to_string(number);
   request.connection->end();
   if (request.is_bare_token) {  // that framing has no error code
     request.respond = false;
-    return broker.desk().complete(request);
+    return broker.request_manager().complete(request);
   }
   wire::SaslAuthenticateResponse response;
   response.error_code = wire::ErrorCode::sasl_authentication_failed;
   response.error_message = message;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 }  // namespace

@@ -24,8 +24,9 @@ constexpr std::int16_t kStrictGrowth = 3;
 
 template <class T>
 std::span<T> answers(Broker& broker, AdminCall& call) {
-  const auto results = call.request->memory.allocate<T>(call.orders.size());
-  if (results.data() == nullptr) broker.desk().protocol_error(*call.request, "no memory for the response");
+  const auto results = call.request->memory.allocate<T>(call.admin_requests.size());
+  if (results.data() == nullptr)
+    broker.request_manager().protocol_error(*call.request, "no memory for the response");
   return results;
 }
 
@@ -37,22 +38,22 @@ bool names_nodes(const CoreContext& context, std::span<const std::int32_t> ids) 
   });
 }
 
-void refuse(CatalogOrder& order, wire::ErrorCode right);
+void reject(CatalogRequest& admin_request, wire::ErrorCode right);
 bool makes_canaries(const ClusterView& cluster, const Access& access, const CreateTopic& wanted);
-void authorize_deletion(const ClusterView& cluster, const Access& access, CatalogOrder& order);
+void authorize_deletion(const ClusterView& cluster, const Access& access, CatalogRequest& admin_request);
 template <class Asked>
-void refuse_duplicates(std::vector<CatalogOrder>& orders);
-void answer_create_partitions(Broker& broker, AdminCall& call);
-void answer_delete_topics(Broker& broker, AdminCall& call);
-void answer_create_topics(Broker& broker, AdminCall& call);
-wire::NullableString message_of(const OrderOutcome& outcome);
+void reject_duplicates(std::vector<CatalogRequest>& admin_requests);
+void respond_to_create_partitions(Broker& broker, AdminCall& call);
+void respond_to_delete_topics(Broker& broker, AdminCall& call);
+void respond_to_create_topics(Broker& broker, AdminCall& call);
+wire::NullableString message_of(const AdminOutcome& outcome);
 
 }  // namespace
 
 void handle_create_topics(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::CreateTopicsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::CreateTopicsRequest>(request);
   if (asked == nullptr) return;
-  auto call = std::make_unique<AdminCall>(request, &answer_create_topics, asked->validate_only);
+  auto call = std::make_unique<AdminCall>(request, &respond_to_create_topics, asked->validate_only);
   const Access access(broker.context(), request);
   for (const auto& topic : asked->topics) {
     CreateTopic wanted{.topic = std::string(topic.name),
@@ -63,59 +64,60 @@ void handle_create_topics(Broker& broker, Request& request) {
     }
     if (!topic.assignments.empty()) wanted.partitions = static_cast<std::int32_t>(topic.assignments.size());
     const bool for_canaries = makes_canaries(broker.context().cluster(), access, wanted);
-    CatalogOrder& order = call->orders.emplace_back(std::move(wanted));
+    CatalogRequest& admin_request = call->admin_requests.emplace_back(std::move(wanted));
     if (!topic.assignments.empty() && (topic.num_partitions != -1 || topic.replication_factor != -1))
-      order.refuse(
+      admin_request.reject(
           wire::ErrorCode::invalid_request,
           "specify either a partition count and replication factor or a replica assignment, not both");
     for (const auto& assignment : topic.assignments) {
       if (names_every_node(broker.context().cluster(), assignment.broker_ids)) continue;
-      order.refuse(wire::ErrorCode::invalid_replica_assignment,
-                   "every partition is replicated on all " +
-                       std::to_string(broker.context().replication_factor()) +
-                       " nodes; list each node once, in any order");
+      admin_request.reject(wire::ErrorCode::invalid_replica_assignment,
+                           "every partition is replicated on all " +
+                               std::to_string(broker.context().replication_factor()) +
+                               " nodes; list each node once, in any order");
     }
-    if (!for_canaries) refuse(order, access.check_creation(topic.name));
+    if (!for_canaries) reject(admin_request, access.check_creation(topic.name));
   }
-  refuse_duplicates<CreateTopic>(call->orders);
+  reject_duplicates<CreateTopic>(call->admin_requests);
   count_mutations(broker, *call, request.header.version >= kStrictCreation);
   submit_admin_call(broker.context(), std::move(call));
 }
 
 void handle_delete_topics(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::DeleteTopicsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::DeleteTopicsRequest>(request);
   if (asked == nullptr) return;
-  auto call = std::make_unique<AdminCall>(request, &answer_delete_topics);
+  auto call = std::make_unique<AdminCall>(request, &respond_to_delete_topics);
   for (const auto& topic : asked->topics) {
     DeleteTopic wanted{.topic = {}, .id = topic.topic_id.bytes};
     if (topic.name) wanted.topic = std::string(*topic.name);
-    call->orders.emplace_back(std::move(wanted));
+    call->admin_requests.emplace_back(std::move(wanted));
   }
   for (const std::string_view name : asked->topic_names)
-    call->orders.emplace_back(DeleteTopic{.topic = std::string(name)});
+    call->admin_requests.emplace_back(DeleteTopic{.topic = std::string(name)});
   const Access access(broker.context(), request);
-  for (CatalogOrder& order : call->orders) authorize_deletion(broker.context().cluster(), access, order);
-  refuse_duplicates<DeleteTopic>(call->orders);
+  for (CatalogRequest& admin_request : call->admin_requests)
+    authorize_deletion(broker.context().cluster(), access, admin_request);
+  reject_duplicates<DeleteTopic>(call->admin_requests);
   count_mutations(broker, *call, request.header.version >= kStrictDeletion);
   submit_admin_call(broker.context(), std::move(call));
 }
 
 void handle_create_partitions(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::CreatePartitionsRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::CreatePartitionsRequest>(request);
   if (asked == nullptr) return;
-  auto call = std::make_unique<AdminCall>(request, &answer_create_partitions, asked->validate_only);
+  auto call = std::make_unique<AdminCall>(request, &respond_to_create_partitions, asked->validate_only);
   const Access access(broker.context(), request);
   for (const auto& topic : asked->topics) {
-    CatalogOrder& order =
-        call->orders.emplace_back(AddPartitions{.topic = std::string(topic.name), .total = topic.count});
+    CatalogRequest& admin_request = call->admin_requests.emplace_back(
+        AddPartitions{.topic = std::string(topic.name), .total = topic.count});
     for (const auto& assignment : topic.assignments.value_or(wire::Array<AskedAssignment>())) {
       if (names_nodes(broker.context(), assignment.broker_ids)) continue;
-      order.refuse(wire::ErrorCode::invalid_replica_assignment,
-                   "the replica assignment names a node that is not in the cluster");
+      admin_request.reject(wire::ErrorCode::invalid_replica_assignment,
+                           "the replica assignment names a node that is not in the cluster");
     }
-    refuse(order, access.check_topic(auth::Operation::alter, topic.name));
+    reject(admin_request, access.check_topic(auth::Operation::alter, topic.name));
   }
-  refuse_duplicates<AddPartitions>(call->orders);
+  reject_duplicates<AddPartitions>(call->admin_requests);
   count_mutations(broker, *call, request.header.version >= kStrictGrowth);
   submit_admin_call(broker.context(), std::move(call));
 }
@@ -123,8 +125,8 @@ void handle_create_partitions(Broker& broker, Request& request) {
 namespace {
 
 // None: the client has the right.
-void refuse(CatalogOrder& order, wire::ErrorCode right) {
-  if (right != wire::ErrorCode::none) order.refuse(right, std::string(kNoRight));
+void reject(CatalogRequest& admin_request, wire::ErrorCode right) {
+  if (right != wire::ErrorCode::none) admin_request.reject(right, std::string(kNotAuthorized));
 }
 
 // The topic of the canaries as esctl makes it: not larger, and without settings of one's own.
@@ -141,76 +143,78 @@ bool makes_canaries(const ClusterView& cluster, const Access& access, const Crea
 
 // As in Kafka, only a client that may describe the topic learns whether a name exists, or which name an id
 // has.
-void authorize_deletion(const ClusterView& cluster, const Access& access, CatalogOrder& order) {
+void authorize_deletion(const ClusterView& cluster, const Access& access, CatalogRequest& admin_request) {
   if (access.unlimited()) return;
-  const auto& wanted = std::get<DeleteTopic>(order.asked);
+  const auto& wanted = std::get<DeleteTopic>(admin_request.asked);
   const bool by_id = wanted.topic.empty();
   const replica::Topic* const topic =
       by_id ? cluster.catalog().find(wanted.id) : cluster.catalog().find(wanted.topic);
   // ACLs apply to names, so this node cannot authorize an id that it does not know.
-  if (by_id && topic == nullptr) return order.refuse(wire::ErrorCode::unknown_topic_id, "no such topic");
+  if (by_id && topic == nullptr)
+    return admin_request.reject(wire::ErrorCode::unknown_topic_id, "no such topic");
   const std::string& name = topic != nullptr ? topic->name : wanted.topic;
   // Below that level, an operator could not create the DENY that takes this permission away.
   if (cluster.level() >= kLevelOfAllAcls && access.cluster_covers(auth::Operation::remove, name)) return;
   const wire::ErrorCode denial = access.check_topic(auth::Operation::remove, name);
   if (denial == wire::ErrorCode::none) {
-    if (!by_id) refuse(order, access.check_topic(auth::Operation::describe, name));
+    if (!by_id) reject(admin_request, access.check_topic(auth::Operation::describe, name));
     return;
   }
-  refuse(order, denial);
+  reject(admin_request, denial);
   if (!access.allows(auth::Operation::describe, auth::ResourceType::topic, name)) return;
-  if (topic == nullptr) return order.refuse(wire::ErrorCode::unknown_topic_or_partition, "no such topic");
-  order.outcome.topic = name;
+  if (topic == nullptr)
+    return admin_request.reject(wire::ErrorCode::unknown_topic_or_partition, "no such topic");
+  admin_request.outcome.topic = name;
 }
 
 // Kafka answers a name that a request lists twice with an error for it, once.
 template <class Asked>
-void refuse_duplicates(std::vector<CatalogOrder>& orders) {
-  std::vector<CatalogOrder> once;
-  once.reserve(orders.size());
+void reject_duplicates(std::vector<CatalogRequest>& admin_requests) {
+  std::vector<CatalogRequest> once;
+  once.reserve(admin_requests.size());
   std::map<std::string, std::size_t> places;
-  for (CatalogOrder& order : orders) {
-    const std::string& topic = std::get<Asked>(order.asked).topic;
+  for (CatalogRequest& admin_request : admin_requests) {
+    const std::string& topic = std::get<Asked>(admin_request.asked).topic;
     const auto [place, is_new] = places.try_emplace(topic, once.size());
     if (is_new || topic.empty()) {
-      once.push_back(std::move(order));
+      once.push_back(std::move(admin_request));
     } else {
-      once[place->second].refuse(wire::ErrorCode::invalid_request,
+      once[place->second].reject(wire::ErrorCode::invalid_request,
                                  "the request names this topic more than once");
     }
   }
-  orders = std::move(once);
+  admin_requests = std::move(once);
 }
 
-void answer_create_partitions(Broker& broker, AdminCall& call) {
+void respond_to_create_partitions(Broker& broker, AdminCall& call) {
   const auto results = answers<wire::CreatePartitionsResponse::Topic>(broker, call);
   if (results.data() == nullptr) return;
   for (std::size_t i = 0; i < results.size(); ++i) {
-    const auto& [asked, outcome, settled] = call.orders[i];
+    const auto& [asked, outcome, settled] = call.admin_requests[i];
     results[i].name = std::get<AddPartitions>(asked).topic;
     results[i].error_code = outcome.code;
     results[i].error_message = message_of(outcome);
   }
   wire::CreatePartitionsResponse response;
   response.results = results;
-  broker.desk().respond(*call.request, response);
+  broker.request_manager().respond(*call.request, response);
 }
 
-void answer_delete_topics(Broker& broker, AdminCall& call) {
+void respond_to_delete_topics(Broker& broker, AdminCall& call) {
   const auto results = answers<wire::DeleteTopicsResponse::Topic>(broker, call);
   if (results.data() == nullptr) return;
   for (std::size_t i = 0; i < results.size(); ++i) {
-    const auto& [asked, outcome, settled] = call.orders[i];
-    const auto& order = std::get<DeleteTopic>(asked);
-    const std::string& topic = order.topic.empty() ? outcome.topic : order.topic;
+    const auto& [asked, outcome, settled] = call.admin_requests[i];
+    const auto& admin_request = std::get<DeleteTopic>(asked);
+    const std::string& topic = admin_request.topic.empty() ? outcome.topic : admin_request.topic;
     if (!topic.empty()) results[i].name = topic;
-    results[i].topic_id = to_uuid(outcome.id == replica::TopicId{} ? order.id : outcome.id);
+    results[i].topic_id = to_uuid(outcome.id == replica::TopicId{} ? admin_request.id : outcome.id);
     results[i].error_code = outcome.code;
     results[i].error_message = message_of(outcome);
   }
   wire::DeleteTopicsResponse response;
   response.responses = results;
-  broker.desk().respond(*call.request, response);
+  broker.request_manager().respond(*call.request, response);
 }
 
 // With more topics at once their settings would make the answer longer than there may be memory.
@@ -242,36 +246,36 @@ const CreatedConfigs& show_created(const Broker& broker, const TopicOverrides& s
   return created.answers;
 }
 
-void answer_create_topics(Broker& broker, AdminCall& call) {
+void respond_to_create_topics(Broker& broker, AdminCall& call) {
   const auto results = answers<wire::CreateTopicsResponse::Topic>(broker, call);
   if (results.data() == nullptr) return;
   const bool with_settings = call.request->header.version >= 5 && results.size() <= kShownTopicsMax;
   std::map<TopicOverrides, CreatedSettings> shown;
   const Access access(broker.context(), *call.request);
   for (std::size_t i = 0; i < results.size(); ++i) {
-    const auto& [asked, outcome, settled] = call.orders[i];
-    const auto& order = std::get<CreateTopic>(asked);
-    results[i].name = order.topic;
+    const auto& [asked, outcome, settled] = call.admin_requests[i];
+    const auto& admin_request = std::get<CreateTopic>(asked);
+    results[i].name = admin_request.topic;
     results[i].error_code = outcome.code;
     results[i].error_message = message_of(outcome);
     if (outcome.code != wire::ErrorCode::none) continue;
     results[i].topic_id = to_uuid(outcome.id);
     results[i].configs.emplace();
     if (call.request->header.version >= 5 &&
-        !access.shows(auth::ResourceType::topic, order.topic, auth::Operation::describe_configs)) {
+        !access.shows(auth::ResourceType::topic, admin_request.topic, auth::Operation::describe_configs)) {
       results[i].topic_config_error_code = wire::ErrorCode::topic_authorization_failed;
       continue;
     }
     results[i].num_partitions = outcome.partitions;
     results[i].replication_factor = static_cast<std::int16_t>(broker.context().replication_factor());
-    if (with_settings) results[i].configs = show_created(broker, order.settings, shown);
+    if (with_settings) results[i].configs = show_created(broker, admin_request.settings, shown);
   }
   wire::CreateTopicsResponse response;
   response.topics = results;
-  broker.desk().respond(*call.request, response);
+  broker.request_manager().respond(*call.request, response);
 }
 
-wire::NullableString message_of(const OrderOutcome& outcome) {
+wire::NullableString message_of(const AdminOutcome& outcome) {
   if (outcome.message.empty()) return std::nullopt;
   return std::string_view(outcome.message);
 }

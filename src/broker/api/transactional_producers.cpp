@@ -36,8 +36,8 @@ txn::Request request_of(txn::Request::Kind kind, const Request& request, std::st
 
 // Answers with the refusal, or else with what the coordinator says.
 template <class Response>
-void pass_to_coordinator(Broker& broker, Request& request, wire::ErrorCode refusal, txn::Request wanted) {
-  const auto respond = [&request](Broker& origin, const txn::Answer& answer) {
+void pass_to_coordinator(Broker& broker, Request& request, wire::ErrorCode rejection, txn::Request wanted) {
+  const auto respond = [&request](Broker& origin, const txn::Response& answer) {
     Response response;
     response.error_code = in_version_of(request, answer.code);
     if constexpr (requires { response.producer_id; }) {
@@ -45,10 +45,10 @@ void pass_to_coordinator(Broker& broker, Request& request, wire::ErrorCode refus
       response.producer_epoch = answer.owner.epoch;
     }
     request.close_after = answer.hang_up;
-    origin.desk().respond(request, response);
+    origin.request_manager().respond(request, response);
   };
-  if (refusal != wire::ErrorCode::none) return respond(broker, {.code = refusal});
-  broker.desk().release_frame(request);
+  if (rejection != wire::ErrorCode::none) return respond(broker, {.code = rejection});
+  broker.request_manager().release_frame(request);
   ask_coordinator(broker.context(), std::move(wanted), respond);
 }
 
@@ -65,51 +65,52 @@ wire::ErrorCode check_transactional_id(CoreContext& context, const Request& requ
 }
 
 void init_transactional_producer(Broker& broker, Request& request, const wire::InitProducerIdRequest& asked) {
-  wire::ErrorCode refusal = check_transactional_id(broker.context(), request, *asked.transactional_id);
+  wire::ErrorCode rejection = check_transactional_id(broker.context(), request, *asked.transactional_id);
   // Two-phase commit (KIP-939): as a Kafka answers that has it turned off.
-  if (refusal == wire::ErrorCode::none && asked.keep_prepared_txn)
-    refusal = wire::ErrorCode::unsupported_version;
-  if (refusal == wire::ErrorCode::none && asked.enable2_pc)
-    refusal = wire::ErrorCode::transactional_id_authorization_failed;
+  if (rejection == wire::ErrorCode::none && asked.keep_prepared_txn)
+    rejection = wire::ErrorCode::unsupported_version;
+  if (rejection == wire::ErrorCode::none && asked.enable2_pc)
+    rejection = wire::ErrorCode::transactional_id_authorization_failed;
   txn::Request wanted = request_of(txn::Request::Kind::init, request, *asked.transactional_id, asked);
   wanted.timeout_ms = asked.transaction_timeout_ms;
-  pass_to_coordinator<wire::InitProducerIdResponse>(broker, request, refusal, std::move(wanted));
+  pass_to_coordinator<wire::InitProducerIdResponse>(broker, request, rejection, std::move(wanted));
 }
 
 void handle_add_offsets_to_txn(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::AddOffsetsToTxnRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::AddOffsetsToTxnRequest>(request);
   if (asked == nullptr) return;
   CoreContext& context = broker.context();
-  wire::ErrorCode refusal = check_transactional_id(context, request, asked->transactional_id);
-  if (refusal == wire::ErrorCode::none)
-    refusal = Access(context, request).check_group(auth::Operation::read, asked->group_id);
+  wire::ErrorCode rejection = check_transactional_id(context, request, asked->transactional_id);
+  if (rejection == wire::ErrorCode::none)
+    rejection = Access(context, request).check_group(auth::Operation::read, asked->group_id);
   txn::Request wanted = request_of(txn::Request::Kind::add, request, asked->transactional_id, *asked);
   wanted.groups = {Coordinators::home(asked->group_id, context.options().first_groups())};
-  pass_to_coordinator<wire::AddOffsetsToTxnResponse>(broker, request, refusal, std::move(wanted));
+  pass_to_coordinator<wire::AddOffsetsToTxnResponse>(broker, request, rejection, std::move(wanted));
 }
 
 void handle_end_txn(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::EndTxnRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::EndTxnRequest>(request);
   if (asked == nullptr) return;
   txn::Request wanted = request_of(txn::Request::Kind::end, request, asked->transactional_id, *asked);
   wanted.verdict = asked->committed ? txn::Verdict::commit : txn::Verdict::abort;
   wanted.second_version = request.header.version >= kEndTxnRaisesEpochSince;
-  const wire::ErrorCode refusal = check_transactional_id(broker.context(), request, asked->transactional_id);
-  pass_to_coordinator<wire::EndTxnResponse>(broker, request, refusal, std::move(wanted));
+  const wire::ErrorCode rejection =
+      check_transactional_id(broker.context(), request, asked->transactional_id);
+  pass_to_coordinator<wire::EndTxnResponse>(broker, request, rejection, std::move(wanted));
 }
 
 // All or nothing.
 void handle_add_partitions_to_txn(Broker& broker, Request& request) {
   using Response = wire::AddPartitionsToTxnResponse;
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::AddPartitionsToTxnRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::AddPartitionsToTxnRequest>(request);
   if (asked == nullptr) return;
   const auto topics = request.memory.allocate<Response::Topic>(asked->topics.size());
   const auto answers = request.memory.allocate<Response::Partition>(count_partitions(asked->topics));
   if (topics.data() == nullptr || answers.data() == nullptr)
-    return broker.desk().protocol_error(request, "no memory for the response");
+    return broker.request_manager().protocol_error(request, "no memory for the response");
   CoreContext& context = broker.context();
-  const wire::ErrorCode refusal = check_transactional_id(context, request, asked->transactional_id);
+  const wire::ErrorCode rejection = check_transactional_id(context, request, asked->transactional_id);
   txn::Request wanted = request_of(txn::Request::Kind::add, request, asked->transactional_id, *asked);
   const Access access(context, request);
   std::size_t at = 0;
@@ -117,8 +118,9 @@ void handle_add_partitions_to_txn(Broker& broker, Request& request) {
     const auto& topic = asked->topics[t];
     topics[t] = {topic.name, answers.subspan(at, topic.partitions.size())};
     const TopicView* const view = context.cluster().find(topic.name);
-    const auto code =
-        refusal != wire::ErrorCode::none ? refusal : access.check_topic(auth::Operation::write, topic.name);
+    const auto code = rejection != wire::ErrorCode::none
+                          ? rejection
+                          : access.check_topic(auth::Operation::write, topic.name);
     for (const std::int32_t index : topic.partitions) {
       const replica::PartitionAssignment* const found = ClusterView::partition(view, index);
       const bool unknown = code == wire::ErrorCode::none && found == nullptr;
@@ -128,12 +130,12 @@ void handle_add_partitions_to_txn(Broker& broker, Request& request) {
       wanted.partitions.push_back(found->id);
     }
   }
-  const auto respond = [&request, topics, answers](Broker& origin, const txn::Answer& answer) {
+  const auto respond = [&request, topics, answers](Broker& origin, const txn::Response& answer) {
     for (Response::Partition& each : answers)
       if (each.error_code == wire::ErrorCode::none) each.error_code = in_version_of(request, answer.code);
     Response response;
     response.topics = topics;
-    origin.desk().respond(request, response);
+    origin.request_manager().respond(request, response);
   };
   if (answers.empty() || wanted.partitions.size() < answers.size())
     return respond(broker, {.code = wire::ErrorCode::operation_not_attempted});

@@ -42,7 +42,7 @@ ListedIds list_transactions_of(Broker& broker, const wire::ListTransactionsReque
                                const coord::TopicPattern* pattern) {
   ListedIds listed;
   if (broker.context().cluster().level() < txn::kSince) return listed;
-  for (GroupId id(0); id < GroupId(broker.context().options().first_groups()); ++id) {
+  for (RaftGroupId id(0); id < RaftGroupId(broker.context().options().first_groups()); ++id) {
     if (broker.context().group(id) == nullptr) continue;
     const wire::ErrorCode code = broker.transactions().check(id);
     if (code == wire::ErrorCode::coordinator_load_in_progress) listed.code = code;
@@ -63,7 +63,7 @@ ListedIds list_transactions_of(Broker& broker, const wire::ListTransactionsReque
 std::vector<DescribedId> describe_transactions_of(Broker& broker, wire::Array<wire::String> ids) {
   std::vector<DescribedId> all;
   for (std::size_t at = 0; at < ids.size(); ++at) {
-    const GroupId home = home_of_transactions(broker.context(), ids[at]);
+    const RaftGroupId home = home_of_transactions(broker.context(), ids[at]);
     if (broker.context().group(home) == nullptr) continue;
     const txn::Coordinator& coordinator = broker.transactions().of(home);
     const txn::Record* const record = coordinator.state().find(ids[at]);
@@ -115,8 +115,8 @@ class NamedPartitions {
 }  // namespace
 
 void handle_list_transactions(Broker& broker, Request& request) {
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::ListTransactionsRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::ListTransactionsRequest>(request);
   if (asked == nullptr) return;
   std::shared_ptr<const coord::TopicPattern> pattern;
   if (!asked->transactional_id_pattern.value_or("").empty())
@@ -124,7 +124,7 @@ void handle_list_transactions(Broker& broker, Request& request) {
   if (pattern != nullptr && !pattern->error().empty()) {
     wire::ListTransactionsResponse response;
     response.error_code = wire::ErrorCode::invalid_regular_expression;
-    return broker.desk().respond(request, response);
+    return broker.request_manager().respond(request, response);
   }
   ask_every_core(
       broker.context().router(),
@@ -144,13 +144,13 @@ void handle_list_transactions(Broker& broker, Request& request) {
           if (!passes_filter(kStates, state)) unknown.push_back(state);
         response.unknown_state_filters = unknown;
         response.transaction_states = shown;
-        broker.desk().respond(request, response);
+        broker.request_manager().respond(request, response);
       });
 }
 
 void handle_describe_transactions(Broker& broker, Request& request) {
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::DescribeTransactionsRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::DescribeTransactionsRequest>(request);
   if (asked == nullptr) return;
   const auto ids = asked->transactional_ids;
   ask_every_core(
@@ -161,9 +161,9 @@ void handle_describe_transactions(Broker& broker, Request& request) {
         std::vector<wire::DescribeTransactionsResponse::Transaction> states(ids.size());
         for (const auto& core : cores) {
           for (const auto& [at, code, view] : core.answer) {
-            const auto refusal =
+            const auto rejection =
                 access.check(auth::Operation::describe, auth::ResourceType::transactional_id, ids[at]);
-            states[at] = {refusal != wire::ErrorCode::none ? refusal : code, ids[at]};
+            states[at] = {rejection != wire::ErrorCode::none ? rejection : code, ids[at]};
             if (states[at].error_code != wire::ErrorCode::none) continue;
             states[at] = {code,
                           ids[at],
@@ -177,7 +177,7 @@ void handle_describe_transactions(Broker& broker, Request& request) {
         }
         wire::DescribeTransactionsResponse response;
         response.transaction_states = states;
-        broker.desk().respond(request, response);
+        broker.request_manager().respond(request, response);
       });
 }
 

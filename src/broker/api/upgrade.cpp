@@ -9,60 +9,60 @@
 namespace esc::broker {
 namespace {
 
-void upgrade_order_done(Call& base, Broker& broker);
-std::int16_t number(Level level);
+void upgrade_request_done(Call& base, Broker& broker);
+std::int16_t number(FeatureLevel level);
 
 }  // namespace
 
 void handle_upgrade(Broker& broker, Request& request) {
-  const auto* asked = broker.desk().decode<wire::UpgradeRequest>(request);
+  const auto* asked = broker.request_manager().decode<wire::UpgradeRequest>(request);
   if (asked == nullptr) return;
   const Access access(broker.context(), request);
-  const wire::ErrorCode refusal =
+  const wire::ErrorCode rejection =
       access.check_cluster(asked->finalize ? auth::Operation::alter : auth::Operation::describe);
-  if (refusal != wire::ErrorCode::none) {
+  if (rejection != wire::ErrorCode::none) {
     wire::UpgradeResponse response;
-    response.error_code = refusal;
-    response.error_message = kNoRight;
-    return broker.desk().respond(request, response);
+    response.error_code = rejection;
+    response.error_message = kNotAuthorized;
+    return broker.request_manager().respond(request, response);
   }
-  UpgradeOrder& order = *std::make_unique<UpgradeOrder>().release();
-  order.request = &request;
-  order.finalize = asked->finalize;
-  order.target = broker.context().router().core_of(GroupId(0));
-  order.run = [](Call& base, Broker& target) {
-    target.controller().upgrade().enqueue(static_cast<UpgradeOrder&>(base));
+  FeatureLevelRequest& admin_request = *std::make_unique<FeatureLevelRequest>().release();
+  admin_request.request = &request;
+  admin_request.finalize = asked->finalize;
+  admin_request.target = broker.context().router().core_of(RaftGroupId(0));
+  admin_request.run = [](Call& base, Broker& target) {
+    target.controller().upgrade().enqueue(static_cast<FeatureLevelRequest&>(base));
   };
-  order.done = &upgrade_order_done;
-  broker.context().router().send(order);
+  admin_request.done = &upgrade_request_done;
+  broker.context().router().send(admin_request);
 }
 
 namespace {
 
-void upgrade_order_done(Call& base, Broker& broker) {
-  const std::unique_ptr<UpgradeOrder> order(&static_cast<UpgradeOrder&>(base));
+void upgrade_request_done(Call& base, Broker& broker) {
+  const std::unique_ptr<FeatureLevelRequest> admin_request(&static_cast<FeatureLevelRequest&>(base));
   const Nanos now = broker.context().env().clock.now();
-  const Level level = broker.context().cluster().level();
+  const FeatureLevel level = broker.context().cluster().level();
   std::vector<wire::UpgradeResponse::Node> nodes;
-  for (const NodeLevel& node : order->nodes) {
-    const std::int64_t ago = node.level_max == Level(0) ? 0 : std::max<Nanos>(0, now - node.seen_at);
+  for (const NodeFeatureLevel& node : admin_request->nodes) {
+    const std::int64_t ago = node.level_max == FeatureLevel(0) ? 0 : std::max<Nanos>(0, now - node.seen_at);
     nodes.push_back({to_wire(node.node), number(node.level_max), ago / kMillisecond});
   }
   std::vector<wire::String> brings;
-  for (const LevelNews& news : kLevelNews) {
+  for (const FeatureLevelChange& news : kFeatureLevelChanges) {
     if (news.since > level) brings.push_back(news.what);
   }
   wire::UpgradeResponse response;
-  response.error_code = order->code;
-  response.error_message = order->message;
+  response.error_code = admin_request->code;
+  response.error_message = admin_request->message;
   response.level = number(level);
-  response.level_max = number(kLevelMax);
+  response.level_max = number(kFeatureLevelMax);
   response.nodes = nodes;
   response.brings = brings;
-  broker.desk().respond(*order->request, response);
+  broker.request_manager().respond(*admin_request->request, response);
 }
 
-std::int16_t number(Level level) {
+std::int16_t number(FeatureLevel level) {
   return static_cast<std::int16_t>(level.value());
 }
 

@@ -12,7 +12,7 @@
 namespace esc::broker {
 namespace {
 
-constexpr Nanos kAbortPatience = 5 * kSecond;
+constexpr Nanos kAbortTimeout = 5 * kSecond;
 constexpr Nanos kAbortLookEvery = 20 * kMillisecond;
 
 struct Abortion {
@@ -30,7 +30,7 @@ struct AbortState {
 
 // On the core of the coordinator's group. As Kafka, it takes a transaction that is not open for aborted.
 void push_abortion(Broker& broker, Abortion& abortion) {
-  const GroupId home = txn::coordinator_of(abortion.owner.producer);
+  const RaftGroupId home = txn::coordinator_of(abortion.owner.producer);
   if (abortion.outcome || !broker.context().group(home)->caught_up()) return;
   const txn::Record* const record = broker.transactions().of(home).state().find(abortion.owner.producer);
   if (record != nullptr && record->owner == abortion.owner && record->open()) {
@@ -49,7 +49,7 @@ void push_abortion(Broker& broker, Abortion& abortion) {
   }
 }
 
-void answer_abortions(Broker& broker, Request& request, const AbortState& state) {
+void respond_to_abortions(Broker& broker, Request& request, const AbortState& state) {
   for (std::size_t m = 0, at = 0; m < state.markers.size(); ++m) {
     for (const auto& topic : state.markers[m].topics)
       for (std::size_t p = 0; p < topic.partitions.size(); ++p)
@@ -58,7 +58,7 @@ void answer_abortions(Broker& broker, Request& request, const AbortState& state)
   }
   wire::WriteTxnMarkersResponse response;
   response.markers = state.markers;
-  broker.desk().respond(request, response);
+  broker.request_manager().respond(request, response);
 }
 
 void push_abortions(io::Timer& timer) {
@@ -66,7 +66,8 @@ void push_abortions(io::Timer& timer) {
   auto& state = *static_cast<AbortState*>(request.state);
   Broker& broker = *request.broker;
   // Its connection is in a hurry.
-  if (broker.context().env().clock.now() < state.next_look) return answer_abortions(broker, request, state);
+  if (broker.context().env().clock.now() < state.next_look)
+    return respond_to_abortions(broker, request, state);
   ask_every_core(
       broker.context().router(),
       [&state](Broker& target) {
@@ -80,15 +81,15 @@ void push_abortions(io::Timer& timer) {
         io::Clock& clock = broker.context().env().clock;
         const bool all =
             std::ranges::all_of(state.abortions, [](const auto& each) { return each.outcome.has_value(); });
-        if (all || clock.now() - request.started >= kAbortPatience || broker.context().shutting_down())
-          return answer_abortions(broker, request, state);
+        if (all || clock.now() - request.started >= kAbortTimeout || broker.context().shutting_down())
+          return respond_to_abortions(broker, request, state);
         state.next_look = clock.now() + kAbortLookEvery;
         clock.arm(request.timer, state.next_look);
       });
 }
 
-std::optional<wire::ErrorCode> refusal_of_marker(const CoreContext& context,
-                                                 const wire::WriteTxnMarkersRequest::Marker& marker) {
+std::optional<wire::ErrorCode> rejection_of_marker(const CoreContext& context,
+                                                   const wire::WriteTxnMarkersRequest::Marker& marker) {
   if (marker.transaction_result) return wire::ErrorCode::invalid_request;  // only its producer commits
   const bool possible =
       context.cluster().level() >= txn::kSince && has_coordinator(context.options(), marker.producer_id);
@@ -99,8 +100,8 @@ std::optional<wire::ErrorCode> refusal_of_marker(const CoreContext& context,
 
 void handle_write_txn_markers(Broker& broker, Request& request) {
   using Response = wire::WriteTxnMarkersResponse;
-  if (!broker.desk().detach_frame(request)) return;
-  const auto* asked = broker.desk().decode<wire::WriteTxnMarkersRequest>(request);
+  if (!broker.request_manager().detach_frame(request)) return;
+  const auto* asked = broker.request_manager().decode<wire::WriteTxnMarkersRequest>(request);
   if (asked == nullptr) return;
   std::size_t topic_count = 0;
   std::size_t partition_count = 0;
@@ -115,16 +116,16 @@ void handle_write_txn_markers(Broker& broker, Request& request) {
                          request.memory.allocate<Response::Partition>(partition_count)};
   if (states.data() == nullptr || topics.data() == nullptr || state.abortions.data() == nullptr ||
       state.markers.data() == nullptr || state.partitions.data() == nullptr)
-    return broker.desk().protocol_error(request, "no memory for the response");
+    return broker.request_manager().protocol_error(request, "no memory for the response");
   const Access access(broker.context(), request);
-  const auto refusal = access.has_on_cluster(auth::Operation::cluster_action)
-                           ? wire::ErrorCode::none
-                           : access.check_cluster(auth::Operation::alter);
+  const auto rejection = access.has_on_cluster(auth::Operation::cluster_action)
+                             ? wire::ErrorCode::none
+                             : access.check_cluster(auth::Operation::alter);
   for (std::size_t m = 0, at = 0; m < asked->markers.size(); ++m) {
     const auto& marker = asked->markers[m];
     state.abortions[m] = {
         {marker.producer_id, marker.producer_epoch},
-        refusal != wire::ErrorCode::none ? refusal : refusal_of_marker(broker.context(), marker)};
+        rejection != wire::ErrorCode::none ? rejection : rejection_of_marker(broker.context(), marker)};
     state.markers[m] = {marker.producer_id, topics.first(marker.topics.size())};
     for (const auto& topic : marker.topics) {
       topics.front() = {topic.name, state.partitions.subspan(at, topic.partition_indexes.size())};

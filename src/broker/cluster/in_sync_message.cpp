@@ -14,7 +14,7 @@ void encode_in_sync(std::span<const NodeId> nodes, std::vector<std::byte>& paylo
   for (const NodeId node : nodes) writer.number(node.value());
 }
 
-void HeardInSync::take(NodeId from, std::uint64_t term, ByteView payload) {
+void ReportedInSync::take(NodeId from, std::uint64_t term, ByteView payload) {
   ByteReader reader(payload);
   const std::uint32_t count = reader.count(sizeof(std::uint32_t));
   if (count == 0 || count > raft::kVotersMax + raft::kLearnersMax) return;
@@ -28,7 +28,7 @@ void HeardInSync::take(NodeId from, std::uint64_t term, ByteView payload) {
   nodes_ = std::move(nodes);
 }
 
-std::span<const NodeId> HeardInSync::of(NodeId leader, Term term) const {
+std::span<const NodeId> ReportedInSync::of(NodeId leader, Term term) const {
   if (leader == NodeId(0) || leader != from_ || term != term_) return {};
   return nodes_;
 }

@@ -15,7 +15,7 @@ namespace esc::broker {
 // The message that a leader sends in this term; its tag is the term.
 void encode_in_sync(std::span<const NodeId> nodes, std::vector<std::byte>& payload);
 
-class HeardInSync {
+class ReportedInSync {
  public:
   // What does not decode is ignored.
   void take(NodeId from, std::uint64_t term, ByteView payload);

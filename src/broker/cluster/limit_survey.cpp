@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "../admin/order_judge.h"
+#include "../admin/admin_validation.h"
 #include "../groups/coordinators.h"
 #include "../requests/clients.h"
 #include "../transactions/transactions.h"
@@ -41,15 +41,15 @@ void LimitSurvey::do_work(Nanos now) {
   next_ = now + kSecond;
   CoreContext& context = broker_.context();
   bool disk_full = false;
-  for (GroupId id(0); id < GroupId(context.options().groups); ++id) {
-    replica::Group* const group = context.group(id);
+  for (RaftGroupId id(0); id < RaftGroupId(context.options().groups); ++id) {
+    replica::RaftGroup* const group = context.group(id);
     if (group == nullptr) continue;
     disk_full = disk_full || group->disk_full();
     // Only the leader enforces the limits of a Raft group.
     if (!group->leading()) continue;
     measure_transactions(group->participant());
-    if (id >= GroupId(context.options().first_groups())) continue;
-    if (id == GroupId(0)) measure_catalog();
+    if (id >= RaftGroupId(context.options().first_groups())) continue;
+    if (id == RaftGroupId(0)) measure_catalog();
     measure_consumer_groups(id);
     measure_transactional_ids(id);
   }
@@ -69,14 +69,14 @@ void LimitSurvey::measure_catalog() {
                                                   [](const auto& topic) { return topic.partitions.size(); });
                            });
   context.limits().measure(Limit::users, catalog.users().size(), kUsersMax);
-  context.limits().measure(Limit::acls, catalog.rule_count(), kRulesMax, [&] {
+  context.limits().measure(Limit::acls, catalog.acl_count(), kAclsMax, [&] {
     return largest_entry("principal", catalog.rules(), [](const auto& rules) { return rules.size(); });
   });
   context.limits().measure(Limit::quotas, catalog.quotas().size(), kQuotasMax);
   context.limits().measure(Limit::settings, catalog.settings().size(), kSettingsOwnersMax);
 }
 
-void LimitSurvey::measure_consumer_groups(GroupId id) {
+void LimitSurvey::measure_consumer_groups(RaftGroupId id) {
   Limits& limits = broker_.context().limits();
   coord::Coordinator& coordinator = broker_.coordinators().of(id);
   const auto& groups = coordinator.state().groups();
@@ -96,7 +96,7 @@ void LimitSurvey::measure_consumer_groups(GroupId id) {
   }
 }
 
-void LimitSurvey::measure_transactional_ids(GroupId id) {
+void LimitSurvey::measure_transactional_ids(RaftGroupId id) {
   Limits& limits = broker_.context().limits();
   txn::Coordinator& coordinator = broker_.transactions().of(id);
   const txn::State& state = coordinator.state();
@@ -152,7 +152,7 @@ void LimitSurvey::log_exhausted_inodes() {
   const io::DiskSpaces disks = io::report_disk(context.env().disk).space;
   for (const auto& [key, disk] : {std::pair("data_dir", disks.data), std::pair("wal_dir", disks.log)}) {
     if (disk.total_inodes == 0 || disk.free_inodes > 0) continue;
-    context.log().log_limited(inodes_limiter_, obs::Level::warn, "inodes_exhausted",
+    context.log().log_limited(inodes_limiter_, obs::LogLevel::warn, "inodes_exhausted",
                               {{"directory", context.options().of_file(key)}, {"inodes", disk.total_inodes}});
   }
 }

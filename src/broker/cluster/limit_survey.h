@@ -15,8 +15,8 @@ class LimitSurvey {
 
  private:
   void measure_catalog();
-  void measure_consumer_groups(GroupId id);
-  void measure_transactional_ids(GroupId id);
+  void measure_consumer_groups(RaftGroupId id);
+  void measure_transactional_ids(RaftGroupId id);
   void measure_transactions(replica::Participant& participant);
   void measure_connections();
   void measure_http();

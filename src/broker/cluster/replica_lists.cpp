@@ -8,15 +8,15 @@ namespace esc::broker {
 namespace {
 
 // As the group's leader knows it; without one all nodes that are there are believed to be in sync.
-bool is_in_sync(const ClusterView& cluster, GroupId group, const NodeView& node) {
+bool is_in_sync(const ClusterView& cluster, RaftGroupId group, const NodeView& node) {
   const std::vector<NodeId>& known = cluster.in_sync(group);
   return !node.gone && (known.empty() || std::ranges::find(known, node.record.node) != known.end());
 }
 
-Replicas list(const ClusterView& cluster, GroupId group, std::span<std::int32_t> room) {
+Replicas list(const ClusterView& cluster, RaftGroupId group, std::span<std::int32_t> room) {
   const std::vector<NodeView>& nodes = cluster.nodes();
   const auto all = room.first(nodes.size());
-  std::ranges::transform(cluster.leader_order(group), all.begin(), to_wire);
+  std::ranges::transform(cluster.leader_preference(group), all.begin(), to_wire);
   std::size_t in_sync = 0;
   std::size_t offline = 0;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
@@ -43,9 +43,9 @@ std::span<const Replicas> list_replicas(const ClusterView& cluster, Request& req
   const auto room = request.memory.allocate<std::int32_t>(each * cluster.group_count());
   if (lists.data() == nullptr || room.data() == nullptr) return {};
   for (std::uint32_t id = 0; id < lists.size(); ++id) {
-    lists[id] = list(cluster, GroupId(id), room.subspan(each * id, each));
-    const NodeView* const leader = cluster.find_node(cluster.leader(GroupId(id)));
-    lists[id].leader_is_told = leader == nullptr || address_for(request, leader->record).has_value();
+    lists[id] = list(cluster, RaftGroupId(id), room.subspan(each * id, each));
+    const NodeView* const leader = cluster.find_node(cluster.leader(RaftGroupId(id)));
+    lists[id].leader_is_advertised = leader == nullptr || address_for(request, leader->record).has_value();
   }
   return lists;
 }

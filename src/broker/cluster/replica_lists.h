@@ -3,7 +3,7 @@
 // Every partition is on every node, so there is nothing to tell of one that does not hold for its group.
 #pragma once
 
-#include "../core/asked.h"
+#include "../core/request_fields.h"
 #include "esc/broker/request.h"
 #include "esc/wire/error_code.h"
 
@@ -13,7 +13,7 @@ struct Replicas {
   std::span<const std::int32_t> all;  // who shall lead comes first, as in Kafka
   std::span<const std::int32_t> in_sync;
   std::span<const std::int32_t> offline;
-  bool leader_is_told = true;  // false: its node has no address for clients of this listener
+  bool leader_is_advertised = true;  // false: its node has no address for clients of this listener
 };
 
 // Whether a client's assignment is the one that there is: each node once.
@@ -26,12 +26,12 @@ struct Replicas {
 template <class Partition>
 void describe_partition(const ClusterView& cluster, std::span<const Replicas> replicas,
                         const replica::Topic& topic, std::size_t index, Partition& answer) {
-  const GroupId group = topic.partitions[index].group;
+  const RaftGroupId group = topic.partitions[index].group;
   const Replicas& copies = replicas[group.value()];
   answer.partition_index = static_cast<std::int32_t>(index);
   answer.leader_id = to_wire(cluster.leader(group));
   if (answer.leader_id == -1) answer.error_code = wire::ErrorCode::leader_not_available;
-  if (answer.leader_id != -1 && !copies.leader_is_told) {
+  if (answer.leader_id != -1 && !copies.leader_is_advertised) {
     answer.leader_id = -1;
     answer.error_code = wire::ErrorCode::listener_not_found;
   }

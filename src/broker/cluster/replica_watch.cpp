@@ -18,14 +18,14 @@ void ReplicaWatch::do_work(Nanos now) {
   if (now < next_) return;
   next_ = now + kInterval;
   for (std::uint32_t id = 0; id < groups_.size(); ++id) {
-    if (replica::Group* group = context_.group(GroupId(id))) {
+    if (replica::RaftGroup* group = context_.group(RaftGroupId(id))) {
       measure(*group, groups_[id], now);
       look(*group, groups_[id], now);
     }
   }
 }
 
-void ReplicaWatch::measure(const replica::Group& group, Watched& watched, Nanos now) const {
+void ReplicaWatch::measure(const replica::RaftGroup& group, Watched& watched, Nanos now) const {
   const raft::Core& core = group.core();
   watched.disk.look(core.durable_index(), core.last_index());
   const NodeId self = context_.options().node;
@@ -49,13 +49,13 @@ void ReplicaWatch::measure(const replica::Group& group, Watched& watched, Nanos 
   }
 }
 
-std::optional<Nanos> ReplicaWatch::behind(GroupId group, NodeId member, Nanos now) const {
+std::optional<Nanos> ReplicaWatch::behind(RaftGroupId group, NodeId member, Nanos now) const {
   const auto& lags = groups_[group.value()].lags;
   const auto found = lags.find(member);
   return found == lags.end() ? std::nullopt : std::optional(found->second.behind(now));
 }
 
-void ReplicaWatch::look(replica::Group& group, Watched& watched, Nanos now) {
+void ReplicaWatch::look(replica::RaftGroup& group, Watched& watched, Nanos now) {
   seen_.clear();
   if (group.leading()) {
     seen_.push_back(context_.options().node);
@@ -69,17 +69,17 @@ void ReplicaWatch::look(replica::Group& group, Watched& watched, Nanos now) {
     seen_.assign(heard.begin(), heard.end());
   }
   const bool changed = seen_ != watched.told;
-  if (group.leading() && (changed || now >= watched.tell_again) && tell_members(group))
-    watched.tell_again = now + kTellAgain;
+  if (group.leading() && (changed || now >= watched.report_again) && notify_members(group))
+    watched.report_again = now + kReportAgain;
   if (!changed) return;
   watched.told = seen_;
-  tell_every_core(context_.router(), [id = group.id(), nodes = seen_](Broker& target) {
+  notify_every_core(context_.router(), [id = group.id(), nodes = seen_](Broker& target) {
     target.context().cluster().set_in_sync(id, nodes);
   });
 }
 
 // False: a message before this one has not left yet.
-bool ReplicaWatch::tell_members(replica::Group& group) {
+bool ReplicaWatch::notify_members(replica::RaftGroup& group) {
   payload_.clear();
   encode_in_sync(seen_, payload_);
   const peer::Service service{.kind = kServiceInSync, .tag = group.term().value()};

@@ -23,31 +23,31 @@ class ReplicaWatch {
  public:
   static constexpr Nanos kInterval = 100 * kMillisecond;
   // To those that have missed it: new links, messages that found no room.
-  static constexpr Nanos kTellAgain = 500 * kMillisecond;
+  static constexpr Nanos kReportAgain = 500 * kMillisecond;
 
   explicit ReplicaWatch(CoreContext& context) : context_(context), groups_(context.options().groups) {}
   void do_work(Nanos now);
-  void on_in_sync(GroupId group, NodeId from, std::uint64_t term, ByteView payload) {
+  void on_in_sync(RaftGroupId group, NodeId from, std::uint64_t term, ByteView payload) {
     groups_[group.value()].heard.take(from, term, payload);
   }
   // How long ago this member had all that the group had then. Known of the others where this node leads, and
   // everywhere of this node itself.
-  [[nodiscard]] std::optional<Nanos> behind(GroupId group, NodeId member, Nanos now) const;
+  [[nodiscard]] std::optional<Nanos> behind(RaftGroupId group, NodeId member, Nanos now) const;
   // The disk has taken nothing of the group's log for a while.
-  [[nodiscard]] bool disk_hangs(GroupId group) const { return groups_[group.value()].disk.hangs(); }
+  [[nodiscard]] bool disk_hangs(RaftGroupId group) const { return groups_[group.value()].disk.hangs(); }
 
  private:
   struct Watched {
     std::vector<NodeId> told;  // in sync, ascending; empty where nothing is known
-    HeardInSync heard;
-    Nanos tell_again = 0;
+    ReportedInSync heard;
+    Nanos report_again = 0;
     std::map<NodeId, FollowerLag> lags;  // by member
     DiskWatch disk;
   };
 
-  void look(replica::Group& group, Watched& watched, Nanos now);
-  void measure(const replica::Group& group, Watched& watched, Nanos now) const;
-  [[nodiscard]] bool tell_members(replica::Group& group);
+  void look(replica::RaftGroup& group, Watched& watched, Nanos now);
+  void measure(const replica::RaftGroup& group, Watched& watched, Nanos now) const;
+  [[nodiscard]] bool notify_members(replica::RaftGroup& group);
 
   CoreContext& context_;
   std::vector<Watched> groups_;

@@ -30,13 +30,13 @@ Access::Access(CoreContext& context, const Request& request)
     : context_(context),
       request_(request),
       client_(request.client()),
-      mode_(client_.administrator ? RightsMode::off : context.options().rights) {}
+      mode_(client_.administrator ? AuthorizationMode::off : context.options().authorization) {}
 
 wire::ErrorCode Access::check(auth::Operation operation, ResourceType type, std::string_view name) const {
   const bool for_nodes = operation == auth::Operation::write && is_audit(type, name);
-  if (for_nodes) return refuse(operation, type, name, true);
+  if (for_nodes) return reject(operation, type, name, true);
   if (unlimited() || (operations(type, name) & auth::bit(operation)) != 0) return wire::ErrorCode::none;
-  return refuse(operation, type, name, mode_ == RightsMode::on);
+  return reject(operation, type, name, mode_ == AuthorizationMode::on);
 }
 
 wire::ErrorCode Access::check_settings(auth::Operation operation, std::int8_t resource_type,
@@ -57,15 +57,16 @@ bool Access::tries_canaries() const {
 
 wire::ErrorCode Access::check_producer() const {
   if (unlimited()) return wire::ErrorCode::none;
-  const auth::Rights& rights = context_.cluster().rights_for(client_.principals());
-  if (rights.any_resource(client_.principals(), client_.host, ResourceType::topic, auth::Operation::write))
+  const auth::Authorizer& authorization = context_.cluster().authorizer_for(client_.principals());
+  if (authorization.any_resource(client_.principals(), client_.host, ResourceType::topic,
+                                 auth::Operation::write))
     return wire::ErrorCode::none;
   return check_cluster(auth::Operation::idempotent_write);
 }
 
 bool Access::has_on_cluster(auth::Operation operation) const {
   return unlimited() || context_.cluster()
-                            .rights_for(client_.principals())
+                            .authorizer_for(client_.principals())
                             .allows(client_.principals(), client_.host, ResourceType::cluster,
                                     auth::kClusterName, operation);
 }
@@ -75,18 +76,18 @@ bool Access::cluster_covers(auth::Operation operation, std::string_view topic) c
 }
 
 bool Access::allows(auth::Operation operation, ResourceType type, std::string_view name) const {
-  return mode_ != RightsMode::on || (operations(type, name) & auth::bit(operation)) != 0;
+  return mode_ != AuthorizationMode::on || (operations(type, name) & auth::bit(operation)) != 0;
 }
 
 bool Access::shows(ResourceType type, std::string_view name, auth::Operation operation) const {
   if (unlimited() || (operations(type, name) & auth::bit(operation)) != 0) return true;
-  if (mode_ == RightsMode::on) return false;
+  if (mode_ == AuthorizationMode::on) return false;
   if (request_.connection != nullptr) report(context_.omissions(), operation, type, name, false);
   return true;
 }
 
 std::int32_t Access::authorized_operations(ResourceType type, std::string_view name) const {
-  const bool all = mode_ != RightsMode::on;
+  const bool all = mode_ != AuthorizationMode::on;
   return static_cast<std::int32_t>(all ? auth::operations_of(type) : operations(type, name));
 }
 
@@ -95,39 +96,39 @@ bool Access::is_audit(ResourceType type, std::string_view name) const {
 }
 
 std::uint32_t Access::operations(ResourceType type, std::string_view name) const {
-  if (context_.options().plant == Plant::allow_before_deny) {
-    auth::Rights rights;
+  if (context_.options().injected_bug == InjectedBug::allow_before_deny) {
+    auth::Authorizer authorization;
     client_.principals().for_each([&](std::string_view who) {
-      std::set<auth::Rule> rules = context_.cluster().catalog().rules_of(who);
-      std::erase_if(rules, [](const auth::Rule& rule) { return rule.permission != auth::Permission::allow; });
-      rights.set(who, rules);
+      std::set<auth::Acl> rules = context_.cluster().catalog().rules_of(who);
+      std::erase_if(rules, [](const auth::Acl& rule) { return rule.permission != auth::Permission::allow; });
+      authorization.set(who, rules);
     });
-    return rights.operations(client_.principals(), client_.host, type, name);
+    return authorization.operations(client_.principals(), client_.host, type, name);
   }
   const std::uint32_t all = context_.cluster()
-                                .rights_for(client_.principals())
+                                .authorizer_for(client_.principals())
                                 .operations(client_.principals(), client_.host, type, name);
   if (is_audit(type, name)) return all & kOfAudit;
   const bool of_canaries = type == ResourceType::topic && name == wire::kCanaryTopic;
   return of_canaries && tries_canaries() ? all | kTriesCanaries : all;
 }
 
-void Access::report(Refusals& table, auth::Operation operation, ResourceType type, std::string_view name,
+void Access::report(Denials& table, auth::Operation operation, ResourceType type, std::string_view name,
                     bool holds) const {
   table.note(client_, {.operation = operation,
                        .type = type,
                        .name = name,
-                       .refused = holds,
+                       .rejected = holds,
                        .api = request_.header.api->name,
                        .client_id = request_.header.client_id.value_or("")});
 }
 
-wire::ErrorCode Access::refuse(auth::Operation operation, ResourceType type, std::string_view name,
+wire::ErrorCode Access::reject(auth::Operation operation, ResourceType type, std::string_view name,
                                bool holds) const {
   // Who has hung up is not told, and is nobody any more.
   if (request_.connection != nullptr) {
-    context_.metrics().refusals.add();
-    report(context_.refusals(), operation, type, name, holds);
+    context_.metrics().denials.add();
+    report(context_.denials(), operation, type, name, holds);
     if (holds) {
       context_.audit().note(client_, {.act = request_.header.api->name,
                                       .result = "refused",

@@ -1,5 +1,5 @@
-// What the client of a request may do, for the handlers: the rules of the catalog (esc/auth/rights.h), and
-// whether they hold.
+// What the client of a request may do, for the handlers: the rules of the catalog (esc/auth/authorizer.h),
+// and whether they hold.
 //
 //   const Access access(context, request);
 //   item.code = access.check_topic(auth::Operation::read, name);
@@ -15,7 +15,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 #include "esc/broker/core_context.h"
 #include "esc/broker/request.h"
 #include "esc/wire/error_code.h"
@@ -23,18 +23,18 @@
 namespace esc::broker {
 
 // For people, beside the code.
-inline constexpr std::string_view kNoRight = "the ACLs do not allow this operation";
+inline constexpr std::string_view kNotAuthorized = "the ACLs do not allow this operation";
 
 // An older node would ignore a DENY for a CIDR range or a user group, and it rejects ACLs that have no
 // effect.
-inline constexpr Level kLevelOfAllAcls{4};
+inline constexpr FeatureLevel kLevelOfAllAcls{4};
 
 class Access {
  public:
   Access(CoreContext& context, const Request& request);
 
   // No rule counts for this client.
-  [[nodiscard]] bool unlimited() const { return mode_ == RightsMode::off; }
+  [[nodiscard]] bool unlimited() const { return mode_ == AuthorizationMode::off; }
 
   // None, or how Kafka refuses an operation on a resource of this type: 29, 30, 31, 53.
   [[nodiscard]] wire::ErrorCode check(auth::Operation operation, auth::ResourceType type,
@@ -78,16 +78,16 @@ class Access {
  private:
   [[nodiscard]] bool is_audit(auth::ResourceType type, std::string_view name) const;
   [[nodiscard]] std::uint32_t operations(auth::ResourceType type, std::string_view name) const;
-  void report(Refusals& table, auth::Operation operation, auth::ResourceType type, std::string_view name,
+  void report(Denials& table, auth::Operation operation, auth::ResourceType type, std::string_view name,
               bool holds) const;
   // Unless the refusal holds it is only told.
-  [[nodiscard]] wire::ErrorCode refuse(auth::Operation operation, auth::ResourceType type,
+  [[nodiscard]] wire::ErrorCode reject(auth::Operation operation, auth::ResourceType type,
                                        std::string_view name, bool holds) const;
 
   CoreContext& context_;
   const Request& request_;
   const ClientIdentity& client_;
-  RightsMode mode_;
+  AuthorizationMode mode_;
 };
 
 }  // namespace esc::broker

@@ -10,7 +10,7 @@ constexpr Nanos kRepeatsWithin = 10 * kSecond;
 constexpr Nanos kAuditLookEvery = kSecond;
 constexpr std::size_t kLinesMax = 1000;
 // Who is refused may think of ever new names: that must not hide what others do.
-constexpr std::size_t kRefusalsMax = kLinesMax / 2;
+constexpr std::size_t kDenialsMax = kLinesMax / 2;
 constexpr std::size_t kAuditBytesShown = 200;
 constexpr std::size_t kForTopicMax = 5000;
 
@@ -29,10 +29,10 @@ void Audit::note(const ClientIdentity& client, const Deed& deed) {
     ++found->second.repeats;
     return;
   }
-  const bool refused = deed.result != "done";
-  if (seen_.size() >= kLinesMax || (refused && refusals_ >= kRefusalsMax)) return dropped_.add();
+  const bool rejected = deed.result != "done";
+  if (seen_.size() >= kLinesMax || (rejected && denials_ >= kDenialsMax)) return dropped_.add();
   write(line, 1);
-  if (refused) ++refusals_;
+  if (rejected) ++denials_;
   seen_.emplace(std::move(line), Seen{.since = clock_.now()});
 }
 
@@ -43,7 +43,7 @@ void Audit::do_work(Nanos now) {
     const auto& [line, seen] = each;
     if (now - seen.since < kRepeatsWithin) return false;
     if (seen.repeats > 0) write(line, seen.repeats);
-    if (line.result != "done") --refusals_;
+    if (line.result != "done") --denials_;
     return true;
   });
 }

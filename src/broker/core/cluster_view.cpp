@@ -22,15 +22,15 @@ void keep_small(TopicSettings& settings) {
 
 }  // namespace
 
-const auth::Rights& ClusterView::rights_for(const auth::Principals& client) {
-  if (changed_principals_.empty()) return rights_;
+const auth::Authorizer& ClusterView::authorizer_for(const auth::Principals& client) {
+  if (changed_principals_.empty()) return authorization_;
   client.for_each([this](std::string_view who) {
     const auto changed = changed_principals_.find(who);
     if (changed == changed_principals_.end()) return;
-    rights_.set(who, catalog_.rules_of(who));
+    authorization_.set(who, catalog_.rules_of(who));
     changed_principals_.erase(changed);
   });
-  return rights_;
+  return authorization_;
 }
 
 const TopicCount& ClusterView::count_topics() {
@@ -71,10 +71,10 @@ void ClusterView::order_leaders() {
   }
   const auto staying = static_cast<std::size_t>(
       std::ranges::count_if(nodes_, [](const NodeView& node) { return !node.record.leaving; }));
-  leader_orders_.assign(groups_.size(), all);
+  leader_preferences_.assign(groups_.size(), all);
   for (std::uint32_t id = 0; id < groups_.size(); ++id) {
-    std::vector<NodeId>& order = leader_orders_[id];
-    if (const replica::LeaderOrder* chosen = find_leader_order(GroupId(id))) {
+    std::vector<NodeId>& order = leader_preferences_[id];
+    if (const replica::LeaderPreference* chosen = find_leader_preference(RaftGroupId(id))) {
       const auto place = [chosen](NodeId node) { return std::ranges::find(chosen->nodes, node); };
       std::ranges::stable_sort(order, {}, place);
     } else if (staying > 0) {

@@ -19,8 +19,8 @@ CoreContext::CoreContext(io::Env env, obs::LogSource log, obs::Scope& metrics, c
     : env_(env),
       log_(log),
       metrics_(metrics),
-      refusals_(log, env.clock, metrics_.refusals, /*list_only=*/false),
-      omissions_(log, env.clock, metrics_.refusals, /*list_only=*/true),
+      denials_(log, env.clock, metrics_.denials, /*list_only=*/false),
+      omissions_(log, env.clock, metrics_.denials, /*list_only=*/true),
       limits_(log, metrics),
       audit_(log, env.clock, metrics_.audit_dropped, options.audit,
              options.audit_topic ? &metrics_.audit_missing : nullptr),
@@ -29,16 +29,17 @@ CoreContext::CoreContext(io::Env env, obs::LogSource log, obs::Scope& metrics, c
       options_(options),
       cluster_(options.topic_defaults, options.groups, known_nodes(options), options.node),
       groups_(options.groups, nullptr),
-      knows_clients_(std::ranges::any_of(
-          options.listener_rules,
-          [](const ListenerRules& rules) { return rules.needs_login || rules.takes_certificates; })),
+      knows_clients_(std::ranges::any_of(options.listener_rules,
+                                         [](const ListenerRules& rules) {
+                                           return rules.requires_authentication || rules.takes_certificates;
+                                         })),
       started_at_(env.clock.now()) {
   cluster_.set_current(options.nodes.size() <= 1);
 }
 
-void CoreContext::add_group(replica::Group& group) {
+void CoreContext::add_group(replica::RaftGroup& group) {
   groups_[group.id().value()] = &group;
-  if (group.id() != GroupId(0)) group.set_catalog_current(cluster_.current());
+  if (group.id() != RaftGroupId(0)) group.set_catalog_current(cluster_.current());
 }
 
 void CoreContext::set_catalog_current(bool current) {
@@ -51,15 +52,16 @@ void CoreContext::set_catalog_current(bool current) {
 // A cluster below feature level 3 has no users and no ACLs. The file can enforce ACLs before the node knows
 // the feature level; clients then wait, because they take a denial as final.
 bool CoreContext::is_secured() const {
-  const bool enforces = options_.rights == RightsMode::on;
-  if (cluster_.level() < Level(3)) return enforces && !cluster_.current();
+  const bool enforces = options_.authorization == AuthorizationMode::on;
+  if (cluster_.level() < FeatureLevel(3)) return enforces && !cluster_.current();
   return (knows_clients_ || enforces) && !options_.serves_cut_off;
 }
 
 bool CoreContext::adopt_settings() {
-  const obs::Level log_level = options_.log_level;
+  const obs::LogLevel log_level = options_.log_level;
   take_settings(file_options_, cluster_.catalog(), options_);
-  if (group(GroupId(0)) != nullptr) log_settings(log_, file_options_, cluster_.catalog(), told_settings_);
+  if (group(RaftGroupId(0)) != nullptr)
+    log_settings(log_, file_options_, cluster_.catalog(), reported_settings_);
   if (options_.log_level != log_level) log_.set_level(options_.log_level);
   return cluster_.set_defaults(options_.topic_defaults);
 }

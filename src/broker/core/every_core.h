@@ -20,11 +20,11 @@ namespace esc::broker {
 template <class Ask, class Then>
 class EveryCore {
  public:
-  using Told = std::invoke_result_t<const Ask&, Broker&>;
-  using Answer = std::conditional_t<std::is_void_v<Told>, std::monostate, Told>;
+  using Returned = std::invoke_result_t<const Ask&, Broker&>;
+  using CoreResult = std::conditional_t<std::is_void_v<Returned>, std::monostate, Returned>;
   struct CorePart : Call {
     EveryCore* all = nullptr;
-    Answer answer{};
+    CoreResult answer{};
   };
 
   EveryCore(Ask ask, Then then, std::uint32_t cores)
@@ -44,7 +44,7 @@ class EveryCore {
   static void run(Call& base, Broker& target) {
     auto& part = static_cast<CorePart&>(base);
     const Ask& ask = part.all->ask_;
-    if constexpr (std::is_void_v<Told>) {
+    if constexpr (std::is_void_v<Returned>) {
       ask(target);
     } else {
       part.answer = ask(target);
@@ -64,9 +64,9 @@ void ask_every_core(Router& router, Ask ask, Then then) {
   EveryCore<Ask, Then>::start(router, std::move(ask), std::move(then));
 }
 
-template <class Tell>
-void tell_every_core(Router& router, Tell tell) {
-  ask_every_core(router, std::move(tell), [](auto&) {});
+template <class Notify>
+void notify_every_core(Router& router, Notify notify) {
+  ask_every_core(router, std::move(notify), [](auto&) {});
 }
 
 }  // namespace esc::broker

@@ -59,7 +59,7 @@ void Limits::measure(Limit limit, std::uint64_t used, std::uint64_t maximum,
 void Limits::reject(Limit limit, std::string subject, std::uint64_t count) {
   Row& row = rows_[std::to_underlying(limit)];
   row.rejections->add(count);
-  log_.log_limited(row.rejection_limiter, obs::Level::warn, "limit_rejected",
+  log_.log_limited(row.rejection_limiter, obs::LogLevel::warn, "limit_rejected",
                    {{"limit", row.published.name}, {"subject", subject}});
   row.rejected = std::move(subject);
 }
@@ -79,7 +79,7 @@ void Limits::publish(Nanos now) {
     row.maximum->set(use.maximum > 0 ? static_cast<std::int64_t>(use.maximum) : obs::Gauge::kUnknown);
     if (!is_near_limit(use)) continue;
     log_.log_limited(
-        row.limiter, obs::Level::warn, "limit_near",
+        row.limiter, obs::LogLevel::warn, "limit_near",
         {{"limit", use.name}, {"used", use.used}, {"maximum", use.maximum}, {"largest", use.largest}});
   }
 }

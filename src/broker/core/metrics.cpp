@@ -1,6 +1,6 @@
 #include "esc/broker/metrics.h"
 
-#include "esc/peer/lane_setup.h"
+#include "esc/peer/datagram_setup.h"
 
 namespace esc::broker {
 
@@ -30,9 +30,10 @@ BrokerMetrics::BrokerMetrics(obs::Scope& scope)
       connections_idle(
           scope.counter("esc_connections_idle_total",
                         "Connections closed after being idle for tuning.limits.connection_idle_ms.")),
-      logins(scope.counter("esc_logins_total", "Successful authentications of Kafka clients.")),
-      login_failures(scope.counter("esc_login_failures_total", "Failed authentications of Kafka clients.")),
-      refusals(scope.counter(
+      authenticator(scope.counter("esc_logins_total", "Successful authentications of Kafka clients.")),
+      authentication_failures(
+          scope.counter("esc_login_failures_total", "Failed authentications of Kafka clients.")),
+      denials(scope.counter(
           "esc_refusals_total",
           "Operations that ACLs denied, or would have denied while kafka.authorization is observe.")),
       audit_dropped(scope.counter("esc_audit_dropped_total", "Audit records dropped by the rate limit.")),
@@ -41,12 +42,12 @@ BrokerMetrics::BrokerMetrics(obs::Scope& scope)
                                   "not accept them in time.")),
       memory_stalls(scope.counter("esc_memory_stalls_total",
                                   "Times that a client waited for request or response memory.")),
-      connections_refused(
+      connections_rejected(
           scope.counter("esc_connections_refused_total",
                         "Connections rejected because tuning.limits.connections_max was reached.")),
       connections_throttled(scope.counter("esc_connections_throttled_total",
                                           "Connections rejected by the quota of their IP address.")),
-      lane_open_links(peer::LaneMetrics(scope).open),
+      datagram_open_links(peer::DatagramMetrics(scope).open),
       connections(scope.gauge("esc_connections", "Open client connections.")),
       produce_latency(scope.histogram("esc_produce_latency_seconds",
                                       "Produce latency, from the last byte of the request to the response.",

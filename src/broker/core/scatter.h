@@ -6,7 +6,8 @@
 //   scatter_partitions  that state, for a request whose answer has its shape
 //
 // Threading: as Call; an item is touched by its group's core until its part has been replied to. Memory: that
-// of the request, or of whoever prepares it. `Item` has GroupId group, wire::ErrorCode code and Item* next.
+// of the request, or of whoever prepares it. `Item` has RaftGroupId group, wire::ErrorCode code and Item*
+// next.
 #pragma once
 
 #include <algorithm>
@@ -15,9 +16,9 @@
 #include <span>
 
 #include "access.h"
-#include "asked.h"
 #include "esc/broker/broker.h"
 #include "esc/wire/error_code.h"
+#include "request_fields.h"
 
 namespace esc::broker {
 
@@ -154,7 +155,7 @@ template <class State, class Topics, class Take>
   std::size_t at = 0;
   for (std::size_t t = 0; t < asked.size(); ++t) {
     const std::string_view name = name_of(asked[t]);
-    const wire::ErrorCode refusal = needed ? access.check_topic(*needed, name) : wire::ErrorCode::none;
+    const wire::ErrorCode rejection = needed ? access.check_topic(*needed, name) : wire::ErrorCode::none;
     const TopicView* const view = broker.context().cluster().find(name);
     topics[t] = {name, answers.subspan(at, asked[t].partitions.size())};
     for (const auto& partition : asked[t].partitions) {
@@ -162,7 +163,7 @@ template <class State, class Topics, class Take>
       item.answer = &answers[at++];
       index_of(*item.answer) = index_of(partition);
       (void)locate(view, index_of(partition), item);
-      if (refusal != wire::ErrorCode::none) item.code = refusal;
+      if (rejection != wire::ErrorCode::none) item.code = rejection;
       take(partition, item, view);
     }
   }

@@ -2,9 +2,9 @@
 
 namespace esc::broker {
 
-wire::ErrorCode failed_read(CoreContext& context, GroupId group_id, PartitionId partition_id, Errc code) {
+wire::ErrorCode failed_read(CoreContext& context, RaftGroupId group_id, PartitionId partition_id, Errc code) {
   if (code == Errc::out_of_range || code == Errc::not_found) return wire::ErrorCode::offset_out_of_range;
-  replica::Group& group = *context.group(group_id);
+  replica::RaftGroup& group = *context.group(group_id);
   const replica::Partition* const partition = group.find(partition_id);
   const std::string_view detail = partition == nullptr ? std::string_view("") : partition->log().last_error();
   context.log().error("segment_read_failed",

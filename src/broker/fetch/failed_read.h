@@ -9,7 +9,7 @@ namespace esc::broker {
 // `code` is that of a store operation on the partition that has just failed; the partition may be gone by
 // now. Logs it, and reports damage to the partition's group, which then learns the data again from its peers.
 // offset_out_of_range when retention was faster, else kafka_storage_error. On the group's core.
-[[nodiscard]] wire::ErrorCode failed_read(CoreContext& context, GroupId group, PartitionId partition,
+[[nodiscard]] wire::ErrorCode failed_read(CoreContext& context, RaftGroupId group, PartitionId partition,
                                           Errc code);
 
 }  // namespace esc::broker

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "../core/asked.h"
+#include "../core/request_fields.h"
 #include "esc/wire/compression.h"
 #include "esc/wire/record_batch.h"
 #include "failed_read.h"
@@ -16,7 +16,7 @@ constexpr std::size_t kSearchScratchBytes = 256 * kKiB;
 
 // Fills in offsets and errors. Returns the bytes that a read would find, up to `limit`.
 std::uint64_t inspect(CoreContext& context, const FetchCall& call, FetchItem& item, std::uint64_t limit) {
-  replica::Group& group = *context.group(item.group);
+  replica::RaftGroup& group = *context.group(item.group);
   replica::Partition* partition = group.find(item.partition);
   item.code = check_reader(group, partition, item.leader_epoch);
   if (item.code != wire::ErrorCode::none) {
@@ -24,15 +24,15 @@ std::uint64_t inspect(CoreContext& context, const FetchCall& call, FetchItem& it
     return 0;
   }
   item.high_watermark = partition->high_watermark();
-  const bool planted = context.options().plant == Plant::stable_is_high_watermark;
-  item.last_stable = planted ? item.high_watermark : partition->last_stable_offset();
+  const bool is_injected = context.options().injected_bug == InjectedBug::stable_is_high_watermark;
+  item.last_stable = is_injected ? item.high_watermark : partition->last_stable_offset();
   item.log_start = partition->log_start_offset();
   item.until = call.reader == replica::Readers::of_committed ? item.last_stable : item.high_watermark;
   if (item.offset < item.log_start || item.offset > item.high_watermark) {
     item.code = wire::ErrorCode::offset_out_of_range;
   }
   if (item.code != wire::ErrorCode::none || item.offset >= item.until) return 0;
-  if (group.in_tail(*partition, item.offset))
+  if (group.in_tail_cache(*partition, item.offset))
     return group.tail_bytes_from(*partition, item.offset, limit, item.until);
   return limit;  // in the files: plenty
 }
@@ -120,13 +120,13 @@ bool start_read(Broker& broker, FetchCall& call) {
   item.aborted = {};
   item.first_batch_bytes = 0;
   if (inspect(broker.context(), call, item, 1) == 0) return true;
-  replica::Group& group = *broker.context().group(item.group);
+  replica::RaftGroup& group = *broker.context().group(item.group);
   replica::Partition& partition = *group.find(item.partition);
   const ByteSpan left = call.buffer.subspan(call.taken);
   const ByteSpan part = left.first(std::min<std::size_t>(left.size(), item.bytes_max));
   const Offset from = std::max(item.offset, item.skip_to);
-  if (group.in_tail(partition, from)) {
-    const auto read = group.read_tail(partition, from, part, item.until);
+  if (group.in_tail_cache(partition, from)) {
+    const auto read = group.read_tail_cache(partition, from, part, item.until);
     item.records = part.first(read.bytes);
     item.first_batch_bytes = read.bytes == 0 ? read.needed : 0;
     call.taken += read.bytes;
@@ -147,7 +147,7 @@ bool start_read(Broker& broker, FetchCall& call) {
   idle->op.done = &on_file_read;
   const std::size_t bytes = idle->op.buffer.size();
   call.taken += static_cast<std::uint32_t>(
-      broker.context().options().plant == Plant::fetch_parts_overlap ? bytes / 2 : bytes);
+      broker.context().options().injected_bug == InjectedBug::fetch_parts_overlap ? bytes / 2 : bytes);
   ++call.reading;
   group.pin();
   partition.log().read(idle->op);
@@ -259,7 +259,7 @@ void choose_search(Broker& broker, FetchCall& call, FetchItem* item) {
 }
 
 void free_scratch(Broker& broker, FetchCall& call) {
-  if (!call.scratch.empty()) broker.desk().response_pool().free(std::exchange(call.scratch, {}));
+  if (!call.scratch.empty()) broker.request_manager().response_pool().free(std::exchange(call.scratch, {}));
 }
 
 // Evaluates one read of the search. `needed` is the size of a first batch that did not fit. False: the search
@@ -270,7 +270,7 @@ bool take_searched(Broker& broker, FetchCall& call, ByteView bytes, std::uint32_
   if (partition == nullptr) return false;
   if (bytes.empty() && needed > call.scratch.size()) {
     free_scratch(broker, call);
-    call.scratch = broker.desk().response_pool().allocate_batch(needed);
+    call.scratch = broker.request_manager().response_pool().allocate_batch(needed);
     item.skip_to = call.search_from;
     return !call.scratch.empty();
   }
@@ -300,9 +300,9 @@ void on_search_read(store::ReadOp& op, Errc code) {
 void search_on(Broker& broker, FetchCall& call) {
   while (call.cursor != nullptr && !call.scratch.empty() && call.bytes_searched < kFetchSearchBytesMax) {
     FetchItem& item = *call.cursor;
-    replica::Group& group = *broker.context().group(item.group);
+    replica::RaftGroup& group = *broker.context().group(item.group);
     replica::Partition* const partition = group.find(item.partition);
-    if (partition != nullptr && !group.in_tail(*partition, call.search_from)) {
+    if (partition != nullptr && !group.in_tail_cache(*partition, call.search_from)) {
       store::ReadOp& op = call.reads.front().op;
       op = store::ReadOp{};
       op.offset = call.search_from;
@@ -312,8 +312,9 @@ void search_on(Broker& broker, FetchCall& call) {
       group.pin();
       return partition->log().read(op);
     }
-    replica::TailRead read;
-    if (partition != nullptr) read = group.read_tail(*partition, call.search_from, call.scratch, item.until);
+    replica::TailCacheRead read;
+    if (partition != nullptr)
+      read = group.read_tail_cache(*partition, call.search_from, call.scratch, item.until);
     if (!take_searched(broker, call, call.scratch.first(read.bytes), read.needed))
       choose_search(broker, call, item.next);
   }
@@ -326,7 +327,7 @@ bool begin_searches(Broker& broker, FetchCall& call) {
   if (call.bytes_searched >= kFetchSearchBytesMax) return false;
   choose_search(broker, call, call.first);
   if (call.cursor == nullptr) return false;
-  call.scratch = broker.desk().response_pool().allocate(kSearchScratchBytes);
+  call.scratch = broker.request_manager().response_pool().allocate(kSearchScratchBytes);
   if (call.scratch.empty()) return false;
   search_on(broker, call);
   return true;
@@ -377,7 +378,7 @@ void wait_for_records(Call& base, Broker& broker) {
 }
 
 void stop_waiting(Call& base, Broker& broker) {
-  FetchCall& call = *static_cast<HurryCall&>(base).fetch;
+  FetchCall& call = *static_cast<EndWaitCall&>(base).fetch;
   // The call may have been replied to already; then there is nothing parked here.
   call.hurried = true;
   if (call.parked) {

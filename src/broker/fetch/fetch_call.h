@@ -17,7 +17,7 @@ using AbortedRange = wire::FetchResponse::AbortedTransaction;
 
 struct FetchItem {
   PartitionId partition;
-  GroupId group;
+  RaftGroupId group;
   Offset offset{0};
   std::int32_t leader_epoch = -1;  // as the client knows it, -1: unknown
   std::uint32_t bytes_max = 0;
@@ -77,7 +77,7 @@ struct FetchCall : Part<FetchItem> {
 
 // Ends a wait early. Travels separately, because the call itself is with the owner; comes back before the
 // request may be forgotten.
-struct HurryCall : Call {
+struct EndWaitCall : Call {
   FetchCall* fetch = nullptr;
 };
 
@@ -95,7 +95,7 @@ class EndedWaits {
 // What a FetchCall runs on the owner's core.
 void wait_for_records(Call& call, Broker& broker);
 void read_records(Call& call, Broker& broker);
-// What a HurryCall runs there.
+// What a EndWaitCall runs there.
 void stop_waiting(Call& call, Broker& broker);
 // Takes the call off the partitions it waits for.
 void unpark(FetchCall& call);

@@ -4,7 +4,7 @@
 #include <limits>
 #include <memory>
 
-#include "../core/asked.h"
+#include "../core/request_fields.h"
 #include "../requests/connection.h"
 
 namespace esc::broker {
@@ -171,11 +171,11 @@ std::size_t FetchSession::fill(const ClusterView& cluster, std::span<FetchItem> 
   return first;
 }
 
-std::size_t FetchSession::count_news(std::span<const FetchItem> items) const {
+std::size_t FetchSession::count_update(std::span<const FetchItem> items) const {
   std::size_t count = 0;
   auto item = items.begin();
   for (const Partition& partition : partitions_) {
-    if (partition.wanted && is_news(partition, *item++)) ++count;
+    if (partition.wanted && has_update(partition, *item++)) ++count;
   }
   return count;
 }

@@ -31,7 +31,7 @@ class FetchSession : public ListNode<FetchSession> {
     std::int32_t leader_epoch = -1;
     std::uint32_t bytes_max = 0;
     PartitionId partition;
-    GroupId group;
+    RaftGroupId group;
     wire::ErrorCode code = wire::ErrorCode::none;  // why there is no such partition
     bool wanted = true;  // what was taken out often comes back with the next request
     std::int64_t offset = 0;
@@ -71,16 +71,16 @@ class FetchSession : public ListNode<FetchSession> {
       if (partition.wanted) visit(*partition.topic, *item++);
   }
   // Of these items, now read: how many the client has to hear of...
-  [[nodiscard]] std::size_t count_news(std::span<const FetchItem> items) const;
+  [[nodiscard]] std::size_t count_update(std::span<const FetchItem> items) const;
   // ...and each of them, for tell(topic, index, item). Who had records and found no room is the first next
   // time.
-  template <class Tell>
-  void take_news(std::span<const FetchItem> items, Tell&& tell);
+  template <class Notify>
+  void take_update(std::span<const FetchItem> items, Notify&& notify);
 
   Nanos used_at = 0;
 
  private:
-  [[nodiscard]] static bool is_news(const Partition& partition, const FetchItem& item) {
+  [[nodiscard]] static bool has_update(const Partition& partition, const FetchItem& item) {
     return item.code != wire::ErrorCode::none || !item.records.empty() ||
            item.high_watermark.value() != partition.high_watermark ||
            item.last_stable.value() != partition.last_stable || item.log_start.value() != partition.log_start;
@@ -105,8 +105,8 @@ class FetchSession : public ListNode<FetchSession> {
   std::uint64_t located_version_ = 0;  // of the cluster view; 0: look again
 };
 
-template <class Tell>
-void FetchSession::take_news(std::span<const FetchItem> items, Tell&& tell) {
+template <class Notify>
+void FetchSession::take_update(std::span<const FetchItem> items, Notify&& notify) {
   const std::size_t before = first_;
   std::size_t waited_after = partitions_.size();   // the first at or after the one that was first...
   std::size_t waited_before = partitions_.size();  // ...and before it
@@ -117,8 +117,8 @@ void FetchSession::take_news(std::span<const FetchItem> items, Tell&& tell) {
     const FetchItem& item = items[next++];
     std::size_t& waited = i < before ? waited_before : waited_after;
     if (has_waited(item)) waited = std::min(waited, i);
-    if (!is_news(partition, item)) continue;
-    tell(*partition.topic, partition.index, item);
+    if (!has_update(partition, item)) continue;
+    notify(*partition.topic, partition.index, item);
     // An error is told again as long as it lasts, and so is its end.
     const bool sound = item.code == wire::ErrorCode::none;
     partition.high_watermark = sound ? item.high_watermark.value() : -1;

@@ -1,6 +1,6 @@
 #include "coordinators.h"
 
-#include "../core/asked.h"
+#include "../core/request_fields.h"
 #include "../core/waiting_calls.h"
 #include "../settings/node_settings.h"
 #include "esc/base/crc32c.h"
@@ -34,12 +34,12 @@ void KnownTopics::each(const std::function<void(const coord::TopicInfo&)>& visit
 }
 
 bool KnownTopics::shows(const coord::Viewer& viewer, std::string_view topic) const {
-  if (viewer.principal.empty() || context_.options().rights == RightsMode::off) return true;
+  if (viewer.principal.empty() || context_.options().authorization == AuthorizationMode::off) return true;
   const auth::Principals client{viewer.principal, viewer.groups};
   const std::uint32_t operations =
-      cluster_.rights_for(client).operations(client, viewer.host, auth::ResourceType::topic, topic);
+      cluster_.authorizer_for(client).operations(client, viewer.host, auth::ResourceType::topic, topic);
   if ((operations & auth::bit(auth::Operation::describe)) != 0) return true;
-  if (context_.options().rights == RightsMode::on) return false;
+  if (context_.options().authorization == AuthorizationMode::on) return false;
   const std::string host(viewer.host);
   context_.omissions().note({.principal = std::string(viewer.principal), .address = host, .host = host},
                             {.operation = auth::Operation::describe,
@@ -58,8 +58,8 @@ bool is_current(const ClusterView& cluster, std::string_view topic, const coord:
          cluster.catalog().applied().value() < offsets.known_at;
 }
 
-GroupId Coordinators::home(std::string_view group, std::uint32_t first_groups) {
-  return GroupId(crc32c(as_bytes(group)) % first_groups);
+RaftGroupId Coordinators::home(std::string_view group, std::uint32_t first_groups) {
+  return RaftGroupId(crc32c(as_bytes(group)) % first_groups);
 }
 
 void submit_coordinator_call(CoreContext& context, std::string_view group,
@@ -68,7 +68,7 @@ void submit_coordinator_call(CoreContext& context, std::string_view group,
                           std::move(call));
 }
 
-void submit_coordinator_call(CoreContext& context, GroupId group, std::unique_ptr<CoordinatorCall> call) {
+void submit_coordinator_call(CoreContext& context, RaftGroupId group, std::unique_ptr<CoordinatorCall> call) {
   CoordinatorCall& sent = *call.release();
   sent.group = group;
   sent.target = context.router().core_of(group);
@@ -82,7 +82,7 @@ void submit_coordinator_call(CoreContext& context, GroupId group, std::unique_pt
   context.router().send(sent);
 }
 
-Coordinators::Machine& Coordinators::machine(GroupId group) {
+Coordinators::Machine& Coordinators::machine(RaftGroupId group) {
   auto& slot = machines_[group.value()];
   if (slot == nullptr) {
     slot = std::make_unique<Machine>();
@@ -97,7 +97,7 @@ Coordinators::Machine& Coordinators::machine(GroupId group) {
 }
 
 void Coordinators::follow(Machine& machine) {
-  const replica::Group* group = context_.group(machine.group);
+  const replica::RaftGroup* group = context_.group(machine.group);
   const bool leads = group != nullptr && group->leading() && !context_.shutting_down();
   const Term term = leads ? group->term() : Term(0);
   if (term == machine.term) return;
@@ -106,8 +106,8 @@ void Coordinators::follow(Machine& machine) {
   if (leads) machine.coordinator->became_leader(context_.env().clock.now());
 }
 
-wire::ErrorCode Coordinators::check(GroupId id) {
-  const replica::Group* group = context_.group(id);
+wire::ErrorCode Coordinators::check(RaftGroupId id) {
+  const replica::RaftGroup* group = context_.group(id);
   Machine& here = machine(id);
   follow(here);
   if (here.term != Term(0)) return wire::ErrorCode::none;
@@ -133,20 +133,20 @@ void Coordinators::finish(CoordinatorCall& call) {
 }
 
 std::uint32_t Coordinators::flush(Machine& machine) {
-  replica::Group* const group = context_.group(machine.group);
+  replica::RaftGroup* const group = context_.group(machine.group);
   std::uint32_t work = 0;
   while (const std::vector<std::byte>* command = machine.coordinator->proposal()) {
     const auto index = group->append_command(logfmt::EntryKind::coordinator, PartitionId(0), *command);
     if (index) {
       machine.coordinator->proposed(*index);
     } else if (index.error() == Errc::too_large) {
-      machine.coordinator->refused(wire::ErrorCode::invalid_commit_offset_size);
+      machine.coordinator->rejected(wire::ErrorCode::invalid_commit_offset_size);
     } else {
       break;  // no room now: next turn; no longer the leader: follow() sees it
     }
     ++work;
   }
-  for (coord::Answer& answer : machine.coordinator->take_answers()) {
+  for (coord::Response& answer : machine.coordinator->take_responses()) {
     auto& call = *reinterpret_cast<CoordinatorCall*>(answer.token);
     call.answer = std::move(answer);
     finish(call);
@@ -171,24 +171,25 @@ Coordinators::Totals Coordinators::totals() const {
   return all;
 }
 
-bool Coordinators::on_committed(GroupId group, Index index, WallMs timestamp, ByteView command) {
+bool Coordinators::on_committed(RaftGroupId group, Index index, WallMs timestamp, ByteView command) {
   Machine& here = machine(group);
   // One message can end a leadership and commit another leader's entries in the places of our own.
-  if (here.term != Term(0) && context_.options().plant != Plant::deposed_coordinator_answers) follow(here);
+  if (here.term != Term(0) && context_.options().injected_bug != InjectedBug::deposed_coordinator_responds)
+    follow(here);
   // Answers leave with the next turn: we are inside the group's commit here.
   return here.coordinator->committed(index, timestamp, command, context_.env().clock.now());
 }
 
-void Coordinators::save(GroupId group, std::vector<std::byte>& out) {
-  if (context_.options().plant != Plant::groups_not_saved) machine(group).coordinator->save(out);
+void Coordinators::save(RaftGroupId group, std::vector<std::byte>& out) {
+  if (context_.options().injected_bug != InjectedBug::groups_not_saved) machine(group).coordinator->save(out);
 }
 
-void Coordinators::begin_saving(GroupId group, StateRecords& out, bool everything) {
-  if (context_.options().plant != Plant::groups_not_saved)
+void Coordinators::begin_saving(RaftGroupId group, StateRecords& out, bool everything) {
+  if (context_.options().injected_bug != InjectedBug::groups_not_saved)
     machine(group).coordinator->begin_saving(out, everything);
 }
 
-Status Coordinators::load(GroupId group, ByteView state) {
+Status Coordinators::load(RaftGroupId group, ByteView state) {
   return machine(group).coordinator->load(state);
 }
 
@@ -197,10 +198,10 @@ std::uint32_t Coordinators::do_work(Nanos now) {
   const bool check_topics = now >= next_topic_check_;
   if (check_topics) next_topic_check_ = now + kTopicCheckInterval;
   for (std::uint32_t id = 0; id < machines_.size(); ++id) {
-    if (context_.group(GroupId(id)) == nullptr) continue;
-    Machine& here = machine(GroupId(id));
+    if (context_.group(RaftGroupId(id)) == nullptr) continue;
+    Machine& here = machine(RaftGroupId(id));
     follow(here);
-    here.coordinator->tick(now, context_.group(GroupId(id))->time());
+    here.coordinator->tick(now, context_.group(RaftGroupId(id))->time());
     if (check_topics) forget_topics(here);
     work += flush(here);
   }

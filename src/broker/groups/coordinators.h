@@ -25,7 +25,7 @@ namespace esc::broker {
 struct Request;
 
 // From this level of the cluster on there are groups whose partitions the coordinator assigns (KIP-848).
-inline constexpr Level kConsumerGroupsSince{2};
+inline constexpr FeatureLevel kConsumerGroupsSince{2};
 
 // One request, or a part of it, for one coordinator. On the heap: such requests are few and may wait long.
 struct CoordinatorCall : Call {
@@ -47,15 +47,15 @@ struct CoordinatorCall : Call {
 
   Request* request = nullptr;
   Broker* owner = nullptr;  // on the group's core
-  GroupId group;
-  coord::Answer answer;
+  RaftGroupId group;
+  coord::Response answer;
 };
 
 // Sends the call to the core of the Raft group that has the consumer group of this name.
 void submit_coordinator_call(CoreContext& context, std::string_view group,
                              std::unique_ptr<CoordinatorCall> call);
 // To a Raft group by number.
-void submit_coordinator_call(CoreContext& context, GroupId group, std::unique_ptr<CoordinatorCall> call);
+void submit_coordinator_call(CoreContext& context, RaftGroupId group, std::unique_ptr<CoordinatorCall> call);
 
 // The topics of this core's cluster view, for the coordinators.
 class KnownTopics final : public coord::Topics {
@@ -81,16 +81,16 @@ class Coordinators {
   explicit Coordinators(CoreContext& context);
 
   // The Raft group of a consumer group: the same on every node, for ever.
-  [[nodiscard]] static GroupId home(std::string_view group, std::uint32_t first_groups);
+  [[nodiscard]] static RaftGroupId home(std::string_view group, std::uint32_t first_groups);
   // What a node says for a consumer group of this Raft group: none where it is coordinated.
-  [[nodiscard]] wire::ErrorCode check(GroupId group);
+  [[nodiscard]] wire::ErrorCode check(RaftGroupId group);
 
   void begin(Broker& owner, CoordinatorCall& call);
   void finish(CoordinatorCall& call);
-  [[nodiscard]] coord::Coordinator& of(GroupId group) { return *machine(group).coordinator; }
+  [[nodiscard]] coord::Coordinator& of(RaftGroupId group) { return *machine(group).coordinator; }
   [[nodiscard]] ForwardedReads& forwarded_reads() { return forwarded_reads_; }
   // That the log has had no room for so far.
-  [[nodiscard]] bool has_proposals(GroupId group) { return of(group).proposal() != nullptr; }
+  [[nodiscard]] bool has_proposals(RaftGroupId group) { return of(group).proposal() != nullptr; }
 
   // Of the groups that are coordinated on this core, and what was counted here since the start.
   struct Totals {
@@ -101,11 +101,11 @@ class Coordinators {
 
   // --- the log ---
   // False: a command of a later release.
-  [[nodiscard]] bool on_committed(GroupId group, Index index, WallMs timestamp, ByteView command);
-  void save(GroupId group, std::vector<std::byte>& out);
-  void begin_saving(GroupId group, StateRecords& out, bool everything);
-  [[nodiscard]] bool save_some(GroupId group) { return machine(group).coordinator->save_some(); }
-  [[nodiscard]] Status load(GroupId group, ByteView state);
+  [[nodiscard]] bool on_committed(RaftGroupId group, Index index, WallMs timestamp, ByteView command);
+  void save(RaftGroupId group, std::vector<std::byte>& out);
+  void begin_saving(RaftGroupId group, StateRecords& out, bool everything);
+  [[nodiscard]] bool save_some(RaftGroupId group) { return machine(group).coordinator->save_some(); }
+  [[nodiscard]] Status load(RaftGroupId group, ByteView state);
 
   std::uint32_t do_work(Nanos now);
   // Parked requests are answered not_coordinator, and so is everything that comes later.
@@ -113,11 +113,11 @@ class Coordinators {
 
  private:
   struct Machine {
-    GroupId group;
+    RaftGroupId group;
     Term term;  // of our leadership; 0: not led here
     std::unique_ptr<coord::Coordinator> coordinator;
   };
-  [[nodiscard]] Machine& machine(GroupId group);
+  [[nodiscard]] Machine& machine(RaftGroupId group);
   // Follows the Raft group's leadership.
   void follow(Machine& machine);
   // Commands into the log, answers to their calls.

@@ -29,7 +29,7 @@ bool ForwardedReads::forward(CoordinatorCall& call) {
   return true;
 }
 
-void ForwardedReads::on_service(GroupId group, NodeId from, peer::Service service, ByteView payload) {
+void ForwardedReads::on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) {
   ByteReader bytes(payload);
   if (service.kind == kServiceOffsetRead) {
     const auto reader = read_fields<OffsetReader>(bytes);
@@ -45,7 +45,7 @@ void ForwardedReads::on_service(GroupId group, NodeId from, peer::Service servic
 
 // A node that is not the coordinator sends no response: the other node repeats its request to the next
 // leader.
-void ForwardedReads::confirm(GroupId group, NodeId from, std::uint64_t tag, const OffsetReader& reader) {
+void ForwardedReads::confirm(RaftGroupId group, NodeId from, std::uint64_t tag, const OffsetReader& reader) {
   if (coordinators_.check(group) != wire::ErrorCode::none || confirmations_.size() >= kConfirmationsMax)
     return;
   Confirmation& confirmation = confirmations_.emplace_back();
@@ -62,7 +62,7 @@ void ForwardedReads::confirm(GroupId group, NodeId from, std::uint64_t tag, cons
 
 bool ForwardedReads::respond(const Confirmation& confirmation) {
   if (!confirmation.outcome) return false;
-  replica::Group& group = *confirmation.group;
+  replica::RaftGroup& group = *confirmation.group;
   if (*confirmation.outcome != Errc::ok || !group.linked(confirmation.from)) return true;
   std::vector<std::byte> payload;
   ByteWriter writer(payload);
@@ -73,7 +73,7 @@ bool ForwardedReads::respond(const Confirmation& confirmation) {
 
 bool ForwardedReads::advance(std::uint64_t tag, Read& read, Nanos now) {
   CoordinatorCall& call = *read.call;
-  replica::Group& group = *context_.group(call.group);
+  replica::RaftGroup& group = *context_.group(call.group);
   if (read.response && group.commit_index() >= read.response->index) {
     call.answer.code = read.response->code;
     if (call.answer.code == wire::ErrorCode::none) call.read_offsets();

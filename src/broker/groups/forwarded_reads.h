@@ -29,7 +29,7 @@ struct OffsetReader {
 
 class ForwardedReads {
  public:
-  static constexpr Level kSince{4};
+  static constexpr FeatureLevel kSince{4};
   // Longer than an election. A node that is cut off must let its clients look for another one.
   static constexpr Nanos kTimeout = kSecond;
 
@@ -38,7 +38,7 @@ class ForwardedReads {
 
   // Takes over a call that this node cannot coordinate. False: the call cannot be forwarded.
   [[nodiscard]] bool forward(CoordinatorCall& call);
-  void on_service(GroupId group, NodeId from, peer::Service service, ByteView payload);
+  void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload);
   std::uint32_t do_work(Nanos now);
 
  private:
@@ -57,7 +57,7 @@ class ForwardedReads {
   };
   // A read of another node, while this coordinator confirms its leadership.
   struct Confirmation {
-    replica::Group* group = nullptr;
+    replica::RaftGroup* group = nullptr;
     NodeId from;
     std::uint64_t tag = 0;
     wire::ErrorCode code = wire::ErrorCode::none;
@@ -65,7 +65,7 @@ class ForwardedReads {
     replica::CommitWaiter waiter;
   };
 
-  void confirm(GroupId group, NodeId from, std::uint64_t tag, const OffsetReader& reader);
+  void confirm(RaftGroupId group, NodeId from, std::uint64_t tag, const OffsetReader& reader);
   // Both return true when the item is finished.
   [[nodiscard]] bool advance(std::uint64_t tag, Read& read, Nanos now);
   [[nodiscard]] static bool respond(const Confirmation& confirmation);

@@ -30,7 +30,7 @@ void set(obs::Gauge& gauge, std::uint64_t value) {
 }
 
 // Consumer groups have the label "group".
-obs::Labels label(GroupId id) {
+obs::Labels label(RaftGroupId id) {
   return {{"raft_group", std::to_string(id.value())}};
 }
 
@@ -74,7 +74,7 @@ void GroupMetrics::EventIds::follow(const replica::EventIdStats& stats) {
   file_reads.follow(stats.file_reads);
 }
 
-GroupMetrics::RaftGroup::RaftGroup(obs::Scope& scope, GroupId id)
+GroupMetrics::RaftGroup::RaftGroup(obs::Scope& scope, RaftGroupId id)
     : leader(scope.gauge("esc_raft_leader", "1 while this node leads the Raft group, else 0.", label(id))),
       term(scope.gauge("esc_raft_term", "Current Raft term, which increases with each election.", label(id))),
       commit_index(scope.gauge("esc_raft_commit_index",
@@ -95,7 +95,7 @@ GroupMetrics::RaftGroup::RaftGroup(obs::Scope& scope, GroupId id)
                                       "differed from the majority of the nodes.",
                                       label(id))} {}
 
-void GroupMetrics::RaftGroup::show(const replica::Group& group) {
+void GroupMetrics::RaftGroup::show(const replica::RaftGroup& group) {
   leader.set(group.leading() ? 1 : 0);
   set(term, group.term().value());
   set(commit_index, group.commit_index().value());
@@ -107,7 +107,7 @@ void GroupMetrics::RaftGroup::show(const replica::Group& group) {
 }
 
 void GroupMetrics::RaftGroup::show_lags(CoreContext& context, const ReplicaWatch& replicas, obs::Scope& scope,
-                                        const replica::Group& group) {
+                                        const replica::RaftGroup& group) {
   const Nanos now = context.env().clock.now();
   disk_hangs.set(replicas.disk_hangs(group.id()) ? 1 : 0);
   for (const NodeView& node : context.cluster().nodes()) {
@@ -169,14 +169,14 @@ void GroupMetrics::count_raft_groups() {
   replica::CompactionStats compaction;
   replica::EventIdStats ids;
   for (std::uint32_t id = 0; id < context_.options().groups; ++id) {
-    const replica::Group* const group = context_.group(GroupId(id));
+    const replica::RaftGroup* const group = context_.group(RaftGroupId(id));
     // One that came later, and waits for nodes that have not opened it, is no group without a leader.
     const bool waits =
         id >= context_.options().first_groups() && group != nullptr && group->term() == Term(0);
     if (group == nullptr || waits) continue;
     add(compaction, group->stats().compaction);
     add(ids, group->event_id_stats());
-    RaftGroup& shown = raft_groups_.try_emplace(GroupId(id), scope_, GroupId(id)).first->second;
+    RaftGroup& shown = raft_groups_.try_emplace(RaftGroupId(id), scope_, RaftGroupId(id)).first->second;
     shown.show(*group);
     shown.show_lags(context_, replicas_, scope_, *group);
   }

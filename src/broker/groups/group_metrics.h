@@ -47,11 +47,11 @@ class GroupMetrics {
   };
   // Of one Raft group, as this node sees it.
   struct RaftGroup {
-    RaftGroup(obs::Scope& scope, GroupId id);
-    void show(const replica::Group& group);
+    RaftGroup(obs::Scope& scope, RaftGroupId id);
+    void show(const replica::RaftGroup& group);
     // How far its members are behind, as far as this node knows.
     void show_lags(CoreContext& context, const ReplicaWatch& replicas, obs::Scope& scope,
-                   const replica::Group& group);
+                   const replica::RaftGroup& group);
     obs::Gauge& leader;
     obs::Gauge& term;
     obs::Gauge& commit_index;
@@ -80,7 +80,7 @@ class GroupMetrics {
   coord::CoordinatorStats counted_;  // is in the counters
   Compaction compaction_;
   EventIds event_ids_;
-  std::map<GroupId, RaftGroup> raft_groups_;
+  std::map<RaftGroupId, RaftGroup> raft_groups_;
   LagMetrics lag_;
   Nanos next_ = 0;
 };

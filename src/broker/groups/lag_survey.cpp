@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "../core/asked.h"
+#include "../core/request_fields.h"
 #include "coordinators.h"
 #include "esc/coord/assigned.h"
 #include "esc/wire/record_batch.h"
@@ -62,7 +62,7 @@ void LagSurvey::on_read(store::ReadOp& read, Errc code) {
 
 void LagSurvey::read_file(CorePart& part, std::size_t bytes) {
   const LagItem& item = *part.cursor;
-  replica::Group& group = *part.owner->context().group(item.group);
+  replica::RaftGroup& group = *part.owner->context().group(item.group);
   part.read = store::ReadOp{};
   part.read.offset = std::max(Offset(item.committed.offset), item.log_start);
   part.read.buffer = part.scratch.first(std::min(bytes, part.scratch.size()));
@@ -74,7 +74,7 @@ void LagSurvey::read_file(CorePart& part, std::size_t bytes) {
 
 // False: an asynchronous read has begun.
 bool LagSurvey::look_at(CorePart& part, LagItem& item) {
-  replica::Group& group = *part.owner->context().group(item.group);
+  replica::RaftGroup& group = *part.owner->context().group(item.group);
   replica::Partition* const partition = group.find(item.partition);
   if (partition == nullptr) {
     item.code = wire::ErrorCode::unknown_topic_or_partition;
@@ -89,10 +89,10 @@ bool LagSurvey::look_at(CorePart& part, LagItem& item) {
     item.lag_ms = 0;
     return true;
   }
-  if (group.in_tail(*partition, next)) {
-    auto read = group.read_tail(*partition, next, {});
+  if (group.in_tail_cache(*partition, next)) {
+    auto read = group.read_tail_cache(*partition, next, {});
     if (read.needed <= part.scratch.size())
-      read = group.read_tail(*partition, next, part.scratch.first(read.needed));
+      read = group.read_tail_cache(*partition, next, part.scratch.first(read.needed));
     if (read.bytes > 0) take_time(part, item, ByteView(part.scratch).first(read.bytes));
     return true;
   }

@@ -27,7 +27,7 @@ struct LagItem {
   coord::CommittedOffset committed;  // offset -1: none yet, so the lag counts from the log start offset
   // Answers; -1 is not known.
   PartitionId partition;
-  GroupId group;
+  RaftGroupId group;
   wire::ErrorCode code = wire::ErrorCode::none;
   Offset log_start{-1};
   Offset log_end{-1};

@@ -23,7 +23,7 @@ namespace esc::broker {
 
 class ExpectedBatches {
  public:
-  static constexpr Nanos kPatience = 2 * kSecond;
+  static constexpr Nanos kTimeout = 2 * kSecond;
   static constexpr std::size_t kMax = 1'000;
 
   // Why an earlier batch of this producer was refused, when that one has to come first; none: it has not.
@@ -33,10 +33,10 @@ class ExpectedBatches {
     const auto first = find(partition, batch);
     const bool is_behind = first != expected_.end() && first->epoch == batch.producer_epoch() &&
                            follows(batch.base_sequence(), first->sequence);
-    return is_behind ? first->refused : wire::ErrorCode::none;
+    return is_behind ? first->rejected : wire::ErrorCode::none;
   }
   // What has become of a batch that did not come too early.
-  void judged(PartitionId partition, wire::BatchView batch, wire::ErrorCode code, Nanos now) {
+  void evaluated(PartitionId partition, wire::BatchView batch, wire::ErrorCode code, Nanos now) {
     const bool comes_again = code == wire::ErrorCode::not_leader_or_follower ||
                              code == wire::ErrorCode::not_enough_replicas ||
                              code == wire::ErrorCode::request_timed_out;
@@ -48,7 +48,7 @@ class ExpectedBatches {
     if (known != expected_.end()) expected_.erase(known);
     if (!comes_again || expected_.size() == kMax) return;
     expected_.push_back({partition, batch.producer_id(), batch.producer_epoch(), batch.base_sequence(), code,
-                         now + kPatience});
+                         now + kTimeout});
   }
 
  private:
@@ -64,7 +64,7 @@ class ExpectedBatches {
     std::int64_t producer = 0;
     std::int16_t epoch = 0;
     std::int32_t sequence = 0;
-    wire::ErrorCode refused = wire::ErrorCode::none;
+    wire::ErrorCode rejected = wire::ErrorCode::none;
     Nanos until = 0;
   };
   [[nodiscard]] std::vector<Expected>::iterator find(PartitionId partition, wire::BatchView batch) {

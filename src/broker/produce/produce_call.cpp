@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "../cluster/in_sync.h"
-#include "../core/asked.h"
+#include "../core/request_fields.h"
 #include "produce_queue.h"
 
 namespace esc::broker {
 namespace {
 
 // A partition is created a few disk writes after its topic; when that takes longer, something is wrong.
-constexpr Nanos kCreationPatience = kSecond;
+constexpr Nanos kCreationTimeout = kSecond;
 
 wire::ErrorCode to_error_code(Errc code) {
   switch (code) {
@@ -29,7 +29,7 @@ wire::ErrorCode to_error_code(Errc code) {
 }
 
 template <class F>
-std::uint32_t count_replicas(const replica::Group& group, F&& counts) {
+std::uint32_t count_replicas(const replica::RaftGroup& group, F&& counts) {
   std::uint32_t replicas = 1;  // this one
   for (const raft::Progress& peer : group.core().peers()) replicas += counts(peer) ? 1 : 0;
   return replicas;
@@ -46,9 +46,9 @@ void on_committed(replica::CommitWaiter& waiter, Errc code) {
   if (code != Errc::ok) {
     // The batches are in the log, and the others may commit them: whatever has happened here, the outcome is
     // unknown. Only of this group's: what another one has committed must not be sent again.
-    const GroupId group(static_cast<std::uint32_t>(&waiter - call.waiters.data()));
+    const RaftGroupId group(static_cast<std::uint32_t>(&waiter - call.waiters.data()));
     for (ProduceItem* item = call.first; item != nullptr; item = item->next) {
-      const bool open = item->code == wire::ErrorCode::none || item->refused_by_sequence();
+      const bool open = item->code == wire::ErrorCode::none || item->rejected_by_sequence();
       if (item->group == group && open) item->code = wire::ErrorCode::not_leader_or_follower;
     }
   }
@@ -59,10 +59,11 @@ void on_committed(replica::CommitWaiter& waiter, Errc code) {
 void await_commits(CoreContext& context, ProduceCall& call) {
   call.uncommitted = 1;
   for (std::uint32_t id = 0; id < call.waiters.size(); ++id) {
-    replica::Group* const group = context.group(GroupId(id));
+    replica::RaftGroup* const group = context.group(RaftGroupId(id));
     if (group == nullptr) continue;  // another core's, and so is its waiter
     replica::CommitWaiter& waiter = call.waiters[id];
-    if (waiter.index == Index(0) || context.options().plant == Plant::produce_without_commit) continue;
+    if (waiter.index == Index(0) || context.options().injected_bug == InjectedBug::produce_without_commit)
+      continue;
     ++call.uncommitted;
     waiter.context = &call;
     waiter.done = &on_committed;
@@ -74,7 +75,7 @@ void await_commits(CoreContext& context, ProduceCall& call) {
 // That a sequence does not follow ends a producer for good, so it must not be the word of a leader that has
 // been replaced and does not know it: something of its own has to be committed first. False: the ring is
 // full.
-bool confirm_refusal(replica::Group& group, ProduceCall& call, ProduceItem& item) {
+bool confirm_rejection(replica::RaftGroup& group, ProduceCall& call, ProduceItem& item) {
   const auto barrier = group.append_command(logfmt::EntryKind::noop, PartitionId(0), {});
   if (barrier) {
     group.expect(call.waiters[item.group.value()], *barrier);
@@ -86,18 +87,18 @@ bool confirm_refusal(replica::Group& group, ProduceCall& call, ProduceItem& item
 
 // Whether the client may have lost the right to write while the batch waited. It is asked to send it again.
 // What others may do does not concern it.
-bool rights_changed(const CoreContext& context, const ProduceCall& call, const ProduceItem& item) {
-  if (!item.rights_known) return false;
-  if (!context.knows_rights()) return true;
+bool authorization_changed(const CoreContext& context, const ProduceCall& call, const ProduceItem& item) {
+  if (!item.authorization_known) return false;
+  if (!context.knows_authorization()) return true;
   const ClusterView& cluster = context.cluster();
-  return cluster.rights_changed_at() > *item.rights_known &&
+  return cluster.authorization_changed_at() > *item.authorization_known &&
          (call.principal.empty() ||
-          cluster.rights_changed_at(call.principal, call.has_groups) > *item.rights_known);
+          cluster.authorization_changed_at(call.principal, call.has_groups) > *item.authorization_known);
 }
 
 // It has waited for a transaction in vain. Every client sends again after NOT_ENOUGH_REPLICAS; but two
 // transactions may wait for each other's event ids, so one that can is told to abort.
-void refuse_held(ProduceItem& item, Errc why) {
+void reject_held(ProduceItem& item, Errc why) {
   const bool for_ids = why == Errc::already_exists;
   const bool aborts = for_ids && item.transaction != nullptr && item.transaction->knows_abortable;
   item.code = aborts ? wire::ErrorCode::transaction_abortable : wire::ErrorCode::not_enough_replicas;
@@ -108,11 +109,13 @@ void refuse_held(ProduceItem& item, Errc why) {
 // Whether the transaction's coordinator has had its say on the batch, or will not in time.
 bool has_standing(CoreContext& context, ProduceItem& item, bool in_time) {
   TransactionalItem& transaction = *item.transaction;
-  if (transaction.share == Index(0) || context.options().plant == Plant::join_not_awaited) return true;
-  const auto standing =
-      context.group(item.group)->participant().standing(transaction.writer.owner.producer, transaction.share);
+  if (transaction.branch == Index(0) || context.options().injected_bug == InjectedBug::join_not_awaited)
+    return true;
+  const auto standing = context.group(item.group)
+                            ->participant()
+                            .standing(transaction.writer.owner.producer, transaction.branch);
   if (!standing && in_time) return false;
-  transaction.share = Index(0);
+  transaction.branch = Index(0);
   item.code = standing.value_or(wire::ErrorCode::request_timed_out);
   if (item.code != wire::ErrorCode::transaction_abortable) return true;
   item.reason = "the partition was not added to an open transaction";
@@ -122,24 +125,24 @@ bool has_standing(CoreContext& context, ProduceItem& item, bool in_time) {
 
 // Partition numbers only rise: one below the newest has been created before, and deleted.
 bool awaits_partition(CoreContext& context, const ProduceCall& call) {
-  const replica::Group& group = *context.group(call.cursor->group);
+  const replica::RaftGroup& group = *context.group(call.cursor->group);
   return call.cursor->partition > group.partition_max() && group.leading() && !context.shutting_down() &&
-         context.env().clock.now() < std::min(call.deadline, call.started + kCreationPatience);
+         context.env().clock.now() < std::min(call.deadline, call.started + kCreationTimeout);
 }
 
 bool awaits_transaction(CoreContext& context, const ProduceCall& call) {
   const ProduceItem& item = *call.cursor;
   if (item.transaction == nullptr && item.ids.ids.empty()) return false;
-  const replica::Group& group = *context.group(item.group);
+  const replica::RaftGroup& group = *context.group(item.group);
   const replica::Partition* const partition = group.find(item.partition);
   return partition != nullptr && group.holds_up(*partition, item.ids, item.writer()) &&
          !context.shutting_down() &&
-         context.env().clock.now() < std::min(call.deadline, call.started + txn::kPatience);
+         context.env().clock.now() < std::min(call.deadline, call.started + txn::kTimeout);
 }
 
 // Appends one item, whose partition may be missing. False: the ring is full.
 bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
-  replica::Group& group = *context.group(item.group);
+  replica::RaftGroup& group = *context.group(item.group);
   replica::Partition* partition = group.find(item.partition);
   if (partition == nullptr) {
     // The cluster view knows it: another leader has it, or it has just been deleted.
@@ -160,15 +163,15 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
     if (appended.error() == Errc::busy && may_wait) return false;
     item.code = to_error_code(appended.error());
     if (appended.error() == Errc::timeout || appended.error() == Errc::already_exists)
-      refuse_held(item, appended.error());
-    if (item.refused_by_sequence()) return confirm_refusal(group, call, item) || !may_wait;
+      reject_held(item, appended.error());
+    if (item.rejected_by_sequence()) return confirm_rejection(group, call, item) || !may_wait;
     return true;
   }
   item.code = wire::ErrorCode::none;  // after a wait for room
   item.base_offset = appended->base_offset;
   item.log_start = partition->log_start_offset();
   item.append_time = appended->append_time;
-  if (item.transaction != nullptr) item.transaction->share = appended->share;
+  if (item.transaction != nullptr) item.transaction->branch = appended->branch;
   // A repeated batch waits for the original, which may lie before what this request has appended.
   group.expect(call.waiters[item.group.value()], appended->index);
   if (!item.ids.ids.empty()) {
@@ -187,7 +190,7 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
 
 // Then its sequences say what is missing, also after some time with another leader.
 bool knows_producer(CoreContext& context, const ProduceItem& item, std::int64_t producer) {
-  const replica::Group& group = *context.group(item.group);
+  const replica::RaftGroup& group = *context.group(item.group);
   const replica::Partition* const partition = group.find(item.partition);
   return partition != nullptr &&
          std::ranges::any_of(group.producers_of(*partition),
@@ -203,11 +206,11 @@ bool append_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
     item.reason = "an earlier batch from this producer was rejected and must be resent first";
     return true;
   }
-  if (rights_changed(context, call, item))
+  if (authorization_changed(context, call, item))
     item.code = wire::ErrorCode::request_timed_out;
   else if (!try_item(context, call, item))
     return false;
-  expected.judged(item.partition, batch, item.code, now);
+  expected.evaluated(item.partition, batch, item.code, now);
   return true;
 }
 
@@ -228,7 +231,7 @@ bool replicated(CoreContext& context, ProduceCall& call) {
         !has_standing(context, *item, in_time))
       all = false;
     if (item->replicas_min <= 1 || item->code != wire::ErrorCode::none) continue;
-    const replica::Group& group = *context.group(item->group);
+    const replica::RaftGroup& group = *context.group(item->group);
     const Index index = call.waiters[item->group.value()].index;
     const auto has_it = [&](const raft::Progress& peer) { return peer.match >= index; };
     if (group.leading() && count_replicas(group, has_it) >= item->replicas_min) continue;
@@ -254,7 +257,7 @@ AppendedUpTo append_batches(ProduceCall& call) {
     call.cursor = call.cursor->next;
   }
   // The bytes are in the ring; a frame that only this core uses can go back to the network at once.
-  if (call.sole) broker.desk().release_frame(*call.request);
+  if (call.sole) broker.request_manager().release_frame(*call.request);
   await_commits(context, call);
   return AppendedUpTo::end;
 }

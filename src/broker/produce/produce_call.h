@@ -15,21 +15,22 @@ namespace esc::broker {
 // What is still to be done with the records of a batch, beside the core.
 struct RecordWork {
   wire::ProduceBatchLimits limits;
-  bool checked = false;                    // they have been read
-  std::optional<wire::Packing> packing{};  // the codec in which they are stored, if not their own
+  bool checked = false;  // they have been read
+  std::optional<wire::CompressionSettings>
+      compression{};  // the codec in which they are stored, if not their own
   // The batch in that, or the numbers of the records to blame; of `new`, until the core has it.
-  ByteSpan packed{};
+  ByteSpan compressed{};
 };
 
 struct TransactionalItem {
   txn::Writer writer;
   bool knows_abortable = false;  // the request's version has TRANSACTION_ABORTABLE
-  Index share{0};                // that the batch is in, until its coordinator has taken that
+  Index branch{0};               // that the batch is in, until its coordinator has taken that
 };
 
 struct ProduceItem {
   PartitionId partition;
-  GroupId group;
+  RaftGroupId group;
   ByteView batch;  // validated; in the request's frame, in `held`, or packed anew in the request's memory
   std::size_t arrived_bytes = 0;  // of the batch, as the client sent it
   ByteSpan held;                  // request memory of its own, of a batch that came in pieces
@@ -46,12 +47,12 @@ struct ProduceItem {
   WallMs append_time = -1;
   std::optional<WallMs> max_timestamp;  // of the records, when somebody has looked at them
   // Up to here, when the client was found to have the right; nothing: it needs none.
-  std::optional<Index> rights_known;
+  std::optional<Index> authorization_known;
   std::uint32_t replicas_min = 1;  // that must have the batch before it is acknowledged
   wire::ProduceResponse::Partition* answer = nullptr;
   ProduceItem* next = nullptr;  // of the same core
 
-  void judge(const wire::BatchVerdict& verdict) {
+  void evaluate(const wire::BatchVerdict& verdict) {
     code = verdict.code;
     bad_record = verdict.record_index;
     if (verdict.max_timestamp) max_timestamp = verdict.max_timestamp;
@@ -60,7 +61,7 @@ struct ProduceItem {
   [[nodiscard]] const txn::Writer* writer() const {
     return transaction != nullptr ? &transaction->writer : nullptr;
   }
-  [[nodiscard]] bool refused_by_sequence() const {
+  [[nodiscard]] bool rejected_by_sequence() const {
     return code == wire::ErrorCode::out_of_order_sequence_number ||
            code == wire::ErrorCode::invalid_producer_epoch;
   }

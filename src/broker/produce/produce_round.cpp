@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "../cluster/elsewhere.h"
-#include "../cluster/leader_news.h"
+#include "../cluster/leader_hints.h"
+#include "../cluster/redirect.h"
 #include "../core/access.h"
-#include "../core/asked.h"
+#include "../core/request_fields.h"
 #include "../requests/quotas.h"
 #include "../requests/respond.h"
 #include "record_reader.h"
@@ -34,27 +34,28 @@ ProduceTerms make_terms(CoreContext& context, const Request& request, std::int16
   ProduceTerms terms{.version = request.header.version, .acks = acks};
   terms.deadline = context.env().clock.now() + Nanos{std::clamp(timeout_ms, 1, kTimeoutMsMax)} * kMillisecond;
   if (transactional_id && context.cluster().level() < txn::kSince) {
-    terms.refused = context.cluster().current() ? wire::ErrorCode::invalid_txn_state
-                                                : wire::ErrorCode::not_leader_or_follower;
+    terms.rejected = context.cluster().current() ? wire::ErrorCode::invalid_txn_state
+                                                 : wire::ErrorCode::not_leader_or_follower;
   } else if (transactional_id) {
     terms.transactional_id = txn::hash_of(*transactional_id);
-    terms.refused =
+    terms.rejected =
         Access(context, request)
             .check(auth::Operation::write, auth::ResourceType::transactional_id, *transactional_id);
   }
-  if (acks < -1 || acks > 1) terms.refused = wire::ErrorCode::invalid_required_acks;
+  if (acks < -1 || acks > 1) terms.rejected = wire::ErrorCode::invalid_required_acks;
   return terms;
 }
 
 ProduceTerms terms_of_topic(CoreContext& context, const Request& request, ProduceTerms terms,
                             const TopicView* view, std::string_view name) {
   const std::string_view topic = view != nullptr ? std::string_view(view->topic->name) : name;
-  if (is_judged(context, request)) terms.rights_known = context.cluster().rights_changed_at();
+  if (depends_on_catalog(context, request))
+    terms.authorization_known = context.cluster().authorization_changed_at();
   // A long request may have begun before.
-  if (terms.refused == wire::ErrorCode::none && !knows_client(context, request))
-    terms.refused = wire::ErrorCode::request_timed_out;
-  if (terms.refused == wire::ErrorCode::none && !topic.empty())
-    terms.refused = Access(context, request).check_topic(auth::Operation::write, topic);
+  if (terms.rejected == wire::ErrorCode::none && !knows_client(context, request))
+    terms.rejected = wire::ErrorCode::request_timed_out;
+  if (terms.rejected == wire::ErrorCode::none && !topic.empty())
+    terms.rejected = Access(context, request).check_topic(auth::Operation::write, topic);
   return terms;
 }
 
@@ -62,18 +63,19 @@ wire::ProduceBatchLimits produce_limits(CoreContext& context, const TopicView& v
   wire::ProduceBatchLimits limits;
   limits.batch_bytes_max = static_cast<std::size_t>(view.settings.max_message_bytes);
   limits.set_bytes_max = static_cast<std::size_t>(view.settings.segment_bytes);
-  limits.unpacked_record_bytes_max = static_cast<std::size_t>(view.settings.unpacked_record_bytes_max);
+  limits.decompressed_record_bytes_max =
+      static_cast<std::size_t>(view.settings.decompressed_record_bytes_max);
   limits.log_append_time = view.settings.log_append_time;
-  const bool planted = context.options().plant == Plant::own_clock_judges;
-  limits.now_ms = planted ? context.env().clock.wall_ms() : context.router().time();
+  const bool is_injected = context.options().injected_bug == InjectedBug::own_clock_decides;
+  limits.now_ms = is_injected ? context.env().clock.wall_ms() : context.router().time();
   limits.timestamp_before_max_ms = view.settings.timestamp_before_max_ms;
   limits.timestamp_after_max_ms = view.settings.timestamp_after_max_ms;
   return limits;
 }
 
 bool find_target(const ProduceTerms& terms, const TopicView* view, std::int32_t index, ProduceItem& item) {
-  item.code = terms.refused;
-  item.rights_known = terms.rights_known;
+  item.code = terms.rejected;
+  item.authorization_known = terms.authorization_known;
   if (item.code != wire::ErrorCode::none || locate(view, index, item))
     return item.code == wire::ErrorCode::none;
   if (view == nullptr && terms.version >= wire::kProduceTopicIdsSince)
@@ -88,7 +90,7 @@ void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& ter
   limits.produce_version = terms.version;
   limits.transactions_supported = !terms.transactional_id.none();
   limits.verify_records = !RecordReader::wanted(view->settings);
-  item.judge(wire::validate_produce_batch(records, limits));
+  item.evaluate(wire::validate_produce_batch(records, limits));
   if (item.code != wire::ErrorCode::none) return;
   if (terms.acks == -1) item.replicas_min = static_cast<std::uint32_t>(view->settings.min_insync_replicas);
   item.batch = *records;
@@ -97,10 +99,10 @@ void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& ter
   item.record_count = batch.record_count();
   if (batch.transactional()) {
     if (!has_coordinator(broker.context().options(), batch.producer_id()))
-      return item.judge({wire::ErrorCode::invalid_producer_id_mapping,
-                         "this producer id was not assigned by a transaction coordinator"});
+      return item.evaluate({wire::ErrorCode::invalid_producer_id_mapping,
+                            "this producer id was not assigned by a transaction coordinator"});
     const auto kept = memory.allocate<TransactionalItem>(1);
-    if (kept.empty()) return item.judge({wire::ErrorCode::request_timed_out, "no memory for the batch"});
+    if (kept.empty()) return item.evaluate({wire::ErrorCode::request_timed_out, "no memory for the batch"});
     kept[0].writer = {{batch.producer_id(), batch.producer_epoch()},
                       terms.transactional_id,
                       terms.version >= kJoinsByItselfSince};
@@ -122,7 +124,8 @@ void ProduceRound::send(Broker& broker, Request& of, const ProduceTerms& terms, 
   request = &of;
   connection = of.connection;
   // A copy: other cores read it, and the connection may end.
-  principal = is_judged(broker.context(), of) ? memory->keep(of.client().principal) : std::string_view();
+  principal =
+      depends_on_catalog(broker.context(), of) ? memory->keep(of.client().principal) : std::string_view();
   has_groups = !of.client().groups.empty();
   deadline = terms.deadline;
   context = its_context;
@@ -158,7 +161,7 @@ bool ProduceRound::settle(Broker& broker) {
     answer.log_start_offset = ok ? item.log_start.value() : -1;
     answer.log_append_time_ms = ok ? item.append_time : -1;
     any_error = any_error || !ok;
-    LeaderNews::note(*request, item.group, item.code, answer.current_leader);
+    LeaderHints::note(*request, item.group, item.code, answer.current_leader);
     if (!ok) broker.context().metrics().produce_errors.add();
   }
   return any_error;
@@ -181,8 +184,8 @@ void report_large_batches(CoreContext& context, std::span<const wire::ProduceRes
 
 }  // namespace
 
-void answer_produce(Broker& broker, Request& request, const ProduceTerms& terms,
-                    std::span<const wire::ProduceResponse::Topic> topics, bool any_error) {
+void respond_to_produce(Broker& broker, Request& request, const ProduceTerms& terms,
+                        std::span<const wire::ProduceResponse::Topic> topics, bool any_error) {
   if (any_error) report_large_batches(broker.context(), topics);
   broker.context().metrics().produce_latency.record(
       static_cast<std::uint64_t>(broker.context().env().clock.now() - request.started));
@@ -190,12 +193,12 @@ void answer_produce(Broker& broker, Request& request, const ProduceTerms& terms,
     request.respond = false;
     request.close_after = any_error;  // the only way to tell an acks=0 producer
     broker.quotas().hold_up(request.connection, wire::ApiKey::produce);
-    broker.desk().complete(request);
+    broker.request_manager().complete(request);
     return;
   }
   wire::ProduceResponse response;
   response.responses = topics;
-  broker.leader_news().respond(request, response);
+  broker.leader_hints().respond(request, response);
 }
 
 }  // namespace esc::broker

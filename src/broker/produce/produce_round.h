@@ -15,9 +15,9 @@ struct ProduceTerms {
   std::int16_t version = 0;
   std::int16_t acks = 0;
   Nanos deadline = 0;
-  wire::ErrorCode refused = wire::ErrorCode::none;  // all of them
-  std::optional<Index> rights_known;                // by which `refused` says whether the client may write
-  dedup::Id transactional_id{};                     // txn::hash_of() it; none: the request has none
+  wire::ErrorCode rejected = wire::ErrorCode::none;  // all of them
+  std::optional<Index> authorization_known;          // by which `rejected` says whether the client may write
+  dedup::Id transactional_id{};                      // txn::hash_of() it; none: the request has none
 };
 [[nodiscard]] ProduceTerms make_terms(CoreContext& context, const Request& request, std::int16_t acks,
                                       std::int32_t timeout_ms, wire::NullableString transactional_id);
@@ -57,7 +57,7 @@ struct ProduceRound : Scatter<ProduceCall>, ListNode<ProduceRound>, SideCall {
   bool settle(Broker& broker);
 };
 
-void answer_produce(Broker& broker, Request& request, const ProduceTerms& terms,
-                    std::span<const wire::ProduceResponse::Topic> topics, bool any_error);
+void respond_to_produce(Broker& broker, Request& request, const ProduceTerms& terms,
+                        std::span<const wire::ProduceResponse::Topic> topics, bool any_error);
 
 }  // namespace esc::broker

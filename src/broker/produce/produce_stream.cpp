@@ -122,12 +122,13 @@ bool ProduceStream::find_room() {
   const TopicView* const view = topic();
   const bool taken = find_target(terms_now(view), view, item.answer->index, item);
   if (taken && batch_bytes_ > produce_limits(broker_.context(), *view).batch_bytes_max)
-    item.judge({wire::ErrorCode::message_too_large, "batch exceeds max.message.bytes"});
+    item.evaluate({wire::ErrorCode::message_too_large, "batch exceeds max.message.bytes"});
   if (item.code == wire::ErrorCode::none && batch_bytes_ > 0) {
-    filling_ = broker_.desk().request_line().allocate(request_.connection->memory_waiter(), batch_bytes_);
+    filling_ =
+        broker_.request_manager().request_line().allocate(request_.connection->memory_waiter(), batch_bytes_);
     if (filling_.empty()) {
       if (filled_->items > 0) send_round();
-      broker_.desk().wait_for_memory(request_.connection->memory_waiter());
+      broker_.request_manager().wait_for_memory(request_.connection->memory_waiter());
       return false;
     }
   }
@@ -142,10 +143,11 @@ bool ProduceStream::find_round() {
   const auto idle = std::ranges::find(rounds_, false, &Round::out);
   if (idle == rounds_.end()) return false;
   idle->stream = this;
-  idle->memory.open(broker_.desk().request_pool());
+  idle->memory.open(broker_.request_manager().request_pool());
   if (!idle->work.prepare(broker_, idle->memory, kRoundItems)) {
     drop_round(*idle);
-    if (request_.connection != nullptr) broker_.desk().wait_for_memory(request_.connection->memory_waiter());
+    if (request_.connection != nullptr)
+      broker_.request_manager().wait_for_memory(request_.connection->memory_waiter());
     return false;
   }
   filled_ = &*idle;
@@ -164,7 +166,7 @@ void ProduceStream::end_batch() {
   ProduceItem& item = filled_->work.items[filled_->items++];
   item.held = std::exchange(filling_, {});
   if (request_.connection != nullptr)
-    broker_.desk().request_line().settle(request_.connection->memory_waiter());
+    broker_.request_manager().request_line().settle(request_.connection->memory_waiter());
   if (item.code == wire::ErrorCode::none) {
     const TopicView* const view = topic();
     prepare_item(broker_, filled_->memory, terms_now(view), view, item.answer->index,
@@ -200,7 +202,7 @@ void ProduceStream::round_done(Round& round) {
 void ProduceStream::drop_round(Round& round) {
   for (std::size_t i = 0; i < round.items; ++i) {
     const ByteSpan held = round.work.items[i].held;
-    if (!held.empty()) broker_.desk().request_pool().free(held);
+    if (!held.empty()) broker_.request_manager().request_pool().free(held);
   }
   std::construct_at(&round.work);
   round.memory.release();
@@ -212,7 +214,7 @@ void ProduceStream::drop_round(Round& round) {
 void ProduceStream::fail(std::string_view reason) {
   failure_ = reason;
   phase_ = Phase::over;
-  if (!filling_.empty()) broker_.desk().request_pool().free(std::exchange(filling_, {}));
+  if (!filling_.empty()) broker_.request_manager().request_pool().free(std::exchange(filling_, {}));
 }
 
 void ProduceStream::abandon() {
@@ -231,9 +233,9 @@ void ProduceStream::end() {
 
 void ProduceStream::finish() {
   const std::unique_ptr<ProduceStream> self(this);
-  if (request_.connection == nullptr) return broker_.desk().complete(request_);
-  if (!failure_.empty()) return broker_.desk().protocol_error(request_, failure_);
-  answer_produce(broker_, request_, terms_, topics_, any_error_);
+  if (request_.connection == nullptr) return broker_.request_manager().complete(request_);
+  if (!failure_.empty()) return broker_.request_manager().protocol_error(request_, failure_);
+  respond_to_produce(broker_, request_, terms_, topics_, any_error_);
 }
 
 }  // namespace esc::broker

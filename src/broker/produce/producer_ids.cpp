@@ -7,7 +7,7 @@
 namespace esc::broker {
 namespace {
 
-constexpr Nanos kProducerIdPatience = kSecond;
+constexpr Nanos kProducerIdTimeout = kSecond;
 constexpr Nanos kProducerIdAskAgainAfter = 50 * kMillisecond;
 
 }  // namespace
@@ -15,7 +15,7 @@ constexpr Nanos kProducerIdAskAgainAfter = 50 * kMillisecond;
 void ProducerIds::enqueue(ProducerIdCall& call) {
   const Nanos now = context_.env().clock.now();
   call.tag = ++last_tag_;
-  call.deadline = now + kProducerIdPatience;
+  call.deadline = now + kProducerIdTimeout;
   if (advance(call, now)) return context_.router().reply(call);
   waiting_.push_back(call);
 }
@@ -46,14 +46,14 @@ bool ProducerIds::advance(ProducerIdCall& call, Nanos now) {
 }
 
 void ProducerIds::ask_leader(ProducerIdCall& call, Nanos now) {
-  replica::Group& group = *context_.group(call.group);
+  replica::RaftGroup& group = *context_.group(call.group);
   const NodeId leader = group.leader();
   if (now < call.ask_again_at || leader == NodeId(0) || leader == context_.options().node) return;
   static_cast<void>(group.send_service(leader, {.kind = kServiceProducerIdRequest, .tag = call.tag}, {}));
   call.ask_again_at = now + kProducerIdAskAgainAfter;
 }
 
-void ProducerIds::on_service(GroupId group, NodeId from, peer::Service service, ByteView payload) {
+void ProducerIds::on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) {
   if (service.kind == kServiceProducerIdRequest) {
     const auto id = context_.group(group)->take_producer_id();
     if (!id) return;  // a block is on its way, or another node leads: it asks again

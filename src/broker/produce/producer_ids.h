@@ -15,7 +15,7 @@ struct Request;
 
 struct ProducerIdCall : Call {
   Request* request = nullptr;
-  GroupId group;
+  RaftGroupId group;
   std::uint64_t tag = 0;
   Nanos deadline = 0;
   Nanos ask_again_at = 0;
@@ -29,7 +29,7 @@ class ProducerIds {
 
   // On the core of call.group; replied to when there is an id, or after a second without.
   void enqueue(ProducerIdCall& call);
-  void on_service(GroupId group, NodeId from, peer::Service service, ByteView payload);
+  void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload);
   std::uint32_t do_work(Nanos now);
 
  private:

@@ -12,19 +12,19 @@ namespace esc::broker {
 namespace {
 
 // What is longer is unpacked beside the cores: this much takes some tens of microseconds.
-constexpr std::size_t kPackedBytesHere = 64 * 1024;
+constexpr std::size_t kCompressedBytesHere = 64 * 1024;
 constexpr std::size_t kPlainBytesHere = 512 * 1024;
 // Packing takes several times as long.
-constexpr std::size_t kRepackBytesHere = 8 * 1024;
+constexpr std::size_t kRecompressBytesHere = 8 * 1024;
 // What is packed anew is in memory as a whole, one batch at a time: two of the longest messages.
-constexpr std::size_t kRepackedBytesMax = 64 * kMiB;
+constexpr std::size_t kRecompressedBytesMax = 64 * kMiB;
 // Their ids travel with the batch, 16 bytes each, in one log frame.
 constexpr std::size_t kDedupRecordsMax = 65'536;
 
 constexpr wire::BatchVerdict kNoMemoryVerdict{wire::ErrorCode::request_timed_out,
                                               "not enough memory; try again"};
 
-wire::BatchVerdict judge_unread(Errc why) {
+wire::BatchVerdict evaluate_unread(Errc why) {
   if (why == Errc::too_large)
     return {wire::ErrorCode::message_too_large,
             "the decompressed batch is too large for the topic's settings; send smaller batches"};
@@ -49,30 +49,33 @@ ByteSpan copy_to_heap(ByteView bytes) {
 }
 
 // The batch in the codec of its topic, in `room`, which grows. Empty: the item has an error.
-ByteView pack(const RecordWork& work, ByteView records, std::vector<std::byte>& room, ProduceItem& item) {
+ByteView compress_records(const RecordWork& work, ByteView records, std::vector<std::byte>& room,
+                          ProduceItem& item) {
   const std::size_t bytes_max =
-      wire::kBatchHeaderBytes + wire::compressed_bytes_max(work.packing->codec, records.size());
+      wire::kBatchHeaderBytes + wire::compressed_bytes_max(work.compression->codec, records.size());
   if (room.size() < bytes_max) room.resize(bytes_max);
-  const auto packed = wire::pack_batch(*work.packing, *wire::BatchView::parse(item.batch), records, room);
-  if (!packed) {
-    item.judge(kNoMemoryVerdict);
-  } else if (packed->size() > work.limits.batch_bytes_max) {
-    item.judge({wire::ErrorCode::message_too_large, "batch exceeds max.message.bytes in the topic's codec"});
-  } else if (packed->size() > work.limits.set_bytes_max) {
-    item.judge(
+  const auto compressed =
+      wire::compress_batch_into(*work.compression, *wire::BatchView::parse(item.batch), records, room);
+  if (!compressed) {
+    item.evaluate(kNoMemoryVerdict);
+  } else if (compressed->size() > work.limits.batch_bytes_max) {
+    item.evaluate(
+        {wire::ErrorCode::message_too_large, "batch exceeds max.message.bytes in the topic's codec"});
+  } else if (compressed->size() > work.limits.set_bytes_max) {
+    item.evaluate(
         {wire::ErrorCode::record_list_too_large, "batch exceeds the segment size in the topic's codec"});
   } else {
-    return *packed;
+    return *compressed;
   }
   return {};
 }
 
 // It has been packed elsewhere. A long one usually fits where it came from.
-void replace_batch(RequestMemory& memory, ByteView packed, ProduceItem& item) {
-  const ByteSpan room = packed.size() <= item.held.size() ? item.held.first(packed.size())
-                                                          : memory.allocate<std::byte>(packed.size());
-  if (room.empty()) return item.judge(kNoMemoryVerdict);
-  std::ranges::copy(packed, room.begin());
+void replace_batch(RequestMemory& memory, ByteView compressed, ProduceItem& item) {
+  const ByteSpan room = compressed.size() <= item.held.size() ? item.held.first(compressed.size())
+                                                              : memory.allocate<std::byte>(compressed.size());
+  if (room.empty()) return item.evaluate(kNoMemoryVerdict);
+  std::ranges::copy(compressed, room.begin());
   item.batch = room;
 }
 
@@ -81,27 +84,28 @@ wire::BatchVerdict check_long(wire::BatchView batch, const std::expected<ByteVie
                               const RecordWork& work) {
   if (records) return wire::check_records(batch, *records, work.limits);
   // Records that are too many to be held are at least unpacked to their end.
-  const bool unknown = records.error() == Errc::too_large && !work.limits.compacted && !work.packing &&
-                       work.limits.unpacked_record_bytes_max > wire::PlainRecords::kBytesMax;
+  const bool unknown = records.error() == Errc::too_large && !work.limits.compacted && !work.compression &&
+                       work.limits.decompressed_record_bytes_max > wire::PlainRecords::kBytesMax;
   if (unknown && wire::has_whole_records(batch)) return {};
-  return judge_unread(unknown ? Errc::corruption : records.error());
+  return evaluate_unread(unknown ? Errc::corruption : records.error());
 }
 
 void read_long(ProduceItem& item, wire::PlainRecords& plain, std::vector<std::byte>& room) {
   RecordWork& work = *item.work;
   const wire::BatchView batch = *wire::BatchView::parse(item.batch);
-  const auto records = plain.of(batch, work.packing ? kRepackedBytesMax : wire::PlainRecords::kBytesMax);
-  if (!work.checked) item.judge(check_long(batch, records, work));
+  const auto records =
+      plain.of(batch, work.compression ? kRecompressedBytesMax : wire::PlainRecords::kBytesMax);
+  if (!work.checked) item.evaluate(check_long(batch, records, work));
   if (records) {
     const std::vector<std::int32_t> blamed = list_blamed(work.limits, batch, *records, item);
-    if (!blamed.empty()) work.packed = copy_to_heap(std::as_bytes(std::span(blamed)));
+    if (!blamed.empty()) work.compressed = copy_to_heap(std::as_bytes(std::span(blamed)));
   }
-  if (item.code != wire::ErrorCode::none || !work.packing) return;
-  const ByteView packed = pack(work, *records, room, item);
-  if (!packed.empty()) work.packed = copy_to_heap(packed);
+  if (item.code != wire::ErrorCode::none || !work.compression) return;
+  const ByteView compressed = compress_records(work, *records, room, item);
+  if (!compressed.empty()) work.compressed = copy_to_heap(compressed);
 }
 
-void read_aside(SideCall& call) {
+void read_on_side_thread(SideCall& call) {
   thread_local wire::PlainRecords plain;
   thread_local std::vector<std::byte> room;
   for (ProduceItem& item : static_cast<ProduceRound&>(call).items) {
@@ -113,14 +117,14 @@ void read_aside(SideCall& call) {
   }
 }
 
-void take_packed(ProduceRound& round) {
+void take_compressed(ProduceRound& round) {
   for (ProduceItem& item : round.items) {
-    if (item.work == nullptr || item.work->packed.empty()) continue;
-    const std::unique_ptr<std::byte[]> owned(item.work->packed.data());
+    if (item.work == nullptr || item.work->compressed.empty()) continue;
+    const std::unique_ptr<std::byte[]> owned(item.work->compressed.data());
     if (item.code == wire::ErrorCode::none) {
-      replace_batch(*round.memory, item.work->packed, item);
+      replace_batch(*round.memory, item.work->compressed, item);
     } else {
-      const ByteView blamed = item.work->packed;
+      const ByteView blamed = item.work->compressed;
       const auto kept = round.memory->allocate<std::int32_t>(blamed.size() / sizeof(std::int32_t));
       if (!kept.empty()) std::memcpy(kept.data(), blamed.data(), kept.size_bytes());
       item.bad_records = kept;
@@ -135,33 +139,33 @@ void RecordReader::read(RequestMemory& memory, const TopicView& view, wire::Prod
   const wire::BatchView batch = *wire::BatchView::parse(item.batch);
   const bool with_ids = view.settings.dedup_window_ms > 0;
   limits.compacted = view.settings.cleanup_compact;
-  RecordWork work{.limits = limits, .packing = packing_of(view.settings, batch.codec())};
-  const std::size_t plain_bytes_here = work.packing ? kRepackBytesHere : kPlainBytesHere;
-  const bool is_long =
-      !with_ids && (work.packing ? batch.size() > kRepackBytesHere
-                                 : batch.codec() != wire::Codec::none && batch.size() > kPackedBytesHere);
+  RecordWork work{.limits = limits, .compression = compression_of(view.settings, batch.codec())};
+  const std::size_t plain_bytes_here = work.compression ? kRecompressBytesHere : kPlainBytesHere;
+  const bool is_long = !with_ids && (work.compression ? batch.size() > kRecompressBytesHere
+                                                      : batch.codec() != wire::Codec::none &&
+                                                            batch.size() > kCompressedBytesHere);
   const auto records = is_long
                            ? std::unexpected(Errc::too_large)
                            : plain_.of(batch, with_ids ? wire::PlainRecords::kBytesMax : plain_bytes_here);
   if (!records && (with_ids || records.error() != Errc::too_large))
-    return item.judge(judge_unread(records.error()));
+    return item.evaluate(evaluate_unread(records.error()));
   if (records) {
-    item.judge(with_ids ? read_ids(memory, view, limits, batch, *records, item)
-                        : wire::check_records(batch, *records, limits));
+    item.evaluate(with_ids ? read_ids(memory, view, limits, batch, *records, item)
+                           : wire::check_records(batch, *records, limits));
     const std::vector<std::int32_t> blamed = list_blamed(limits, batch, *records, item);
     const auto kept_blamed = memory.allocate<std::int32_t>(blamed.size());
     std::ranges::copy(std::span(blamed).first(kept_blamed.size()), kept_blamed.begin());
     item.bad_records = kept_blamed;
-    if (item.code != wire::ErrorCode::none || !work.packing) return;
+    if (item.code != wire::ErrorCode::none || !work.compression) return;
     work.checked = true;
-    if (records->size() <= kRepackBytesHere) {
-      const ByteView packed = pack(work, *records, packed_, item);
-      if (!packed.empty()) replace_batch(memory, packed, item);
+    if (records->size() <= kRecompressBytesHere) {
+      const ByteView compressed = compress_records(work, *records, compressed_, item);
+      if (!compressed.empty()) replace_batch(memory, compressed, item);
       return;
     }
   }
   const auto kept = memory.allocate<RecordWork>(1);
-  if (kept.empty()) return item.judge(kNoMemoryVerdict);
+  if (kept.empty()) return item.evaluate(kNoMemoryVerdict);
   kept[0] = work;
   item.work = kept.data();
 }
@@ -198,14 +202,14 @@ void RecordReader::pass(ProduceRound& round) {
   if (!round.reading && waiting_.empty()) return round.go_on(context_.router());
   waiting_.push_back(round);
   if (!round.reading) return let_go();
-  round.SideCall::run = &read_aside;
+  round.SideCall::run = &read_on_side_thread;
   round.SideCall::done = [](SideCall& call, Broker& origin) {
     auto& read = static_cast<ProduceRound&>(call);
     read.reading = false;
-    take_packed(read);
+    take_compressed(read);
     origin.record_reader().let_go();
   };
-  context_.router().send_aside(round);
+  context_.router().send_to_side_thread(round);
 }
 
 // Rounds that wait for nothing go on, each connection's in order.

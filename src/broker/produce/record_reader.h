@@ -36,7 +36,7 @@ class RecordReader {
 
   CoreContext& context_;
   wire::PlainRecords plain_;
-  std::vector<std::byte> packed_;
+  std::vector<std::byte> compressed_;
   IntrusiveList<ProduceRound> waiting_;  // in the order in which they came
 };
 

@@ -7,7 +7,8 @@
 
 namespace esc::broker {
 
-Clients::Clients(Broker& broker) : broker_(broker), context_(broker.context()), desk_(broker.desk()) {
+Clients::Clients(Broker& broker)
+    : broker_(broker), context_(broker.context()), request_manager_(broker.request_manager()) {
   store_.reserve(1024);
   free_.reserve(1024);
 }
@@ -22,13 +23,13 @@ void Clients::adopt(io::AcceptedSocket socket) {
   Connection& connection = *free_.back();
   const auto id = context_.env().net.adopt(socket, connection);
   if (!id) {
-    context_.metrics().connections_refused.add();
+    context_.metrics().connections_rejected.add();
     context_.limits().reject(Limit::connections, "a new connection");
-    context_.log().log_limited(context_.client_limiter(), obs::Level::warn, "connection_refused",
+    context_.log().log_limited(context_.client_limiter(), obs::LogLevel::warn, "connection_refused",
                                {{"cause", id.error()},
                                 {"open", open_},
                                 {"fix", "raise tuning.limits.connections_max or close idle clients"},
-                                {"refused_total", context_.metrics().connections_refused.value()}});
+                                {"refused_total", context_.metrics().connections_rejected.value()}});
     return;
   }
   free_.pop_back();
@@ -36,7 +37,7 @@ void Clients::adopt(io::AcceptedSocket socket) {
   connections_.push_back(connection);
   ++open_;
   context_.metrics().connections.set(static_cast<std::int64_t>(open_));
-  const Nanos wait = broker_.quotas().refuse_connection(connection.client().host);
+  const Nanos wait = broker_.quotas().reject_connection(connection.client().host);
   if (wait == 0) return;
   context_.metrics().connections_throttled.add();
   connection.end_after(wait);
@@ -84,23 +85,23 @@ void Clients::do_work(Nanos now) {
     connections_.for_each([](Connection& connection) { connection.let_go(); });
   }
   // Memory that stands still goes to those who wait for it.
-  if (!desk_.is_under_pressure() || now < next_relief_) return;
+  if (!request_manager_.is_under_pressure() || now < next_relief_) return;
   const Nanos pause = context_.options().stall_timeout / 10;
   // After a pause, of the pressure or of this process, the clients get the chance to show that they go on.
   const bool watched = now - std::exchange(next_relief_, now + pause) < 4 * pause;
   if (!watched) return;
-  if (desk_.wants_fetches_to_end())
+  if (request_manager_.wants_fetches_to_end())
     connections_.for_each([](Connection& connection) { connection.hurry(true); });
   evict_stalled(now);
 }
 
-void Clients::end_outdated_logins() {
+void Clients::close_outdated_sessions() {
   if (!std::exchange(users_changed_, false)) return;
   connections_.for_each([this](Connection& connection) {
     const Claim* const login = connection.login().done.get();
-    if (login == nullptr || broker_.logins().holds(*login)) return;
+    if (login == nullptr || broker_.authenticator().holds(*login)) return;
     context_.log().log_limited(
-        context_.client_limiter(), obs::Level::info, "client_closed",
+        context_.client_limiter(), obs::LogLevel::info, "client_closed",
         {{"reason", "the user was changed or deleted, so the client must authenticate again"},
          {"client", connection.client().address},
          {"user", cut(login->user.name, 100)}});
@@ -115,12 +116,12 @@ void Clients::evict_stalled(Nanos now) {
     // A quota has stopped it within a request, whose end sets the memory free.
     if (connection.let_go()) return;
     // Who got its memory after a long wait has had the time to send what it has, or to read.
-    const Nanos patience =
+    const Nanos time_limit =
         connection.is_late() ? context_.options().stall_timeout / 4 : context_.options().stall_timeout;
     const Nanos stalled = now - connection.last_progress(now);
-    if (stalled < patience) return;
+    if (stalled < time_limit) return;
     context_.metrics().evictions.add();
-    context_.log().log_limited(context_.client_limiter(), obs::Level::warn, "client_evicted",
+    context_.log().log_limited(context_.client_limiter(), obs::LogLevel::warn, "client_evicted",
                                {{"client", connection.client().address},
                                 {"reason", connection.sending() ? "the client does not read its responses"
                                                                 : "the client does not finish its request"},

@@ -34,7 +34,7 @@ class Clients {
   // The catalog has other users: the connections are to end whose user is not as it was.
   void users_changed() { users_changed_ = true; }
   // Does so, if there are.
-  void end_outdated_logins();
+  void close_outdated_sessions();
   // Others than before may be idle: the setting has changed.
   void watch_idle();
   void do_work(Nanos now);
@@ -44,7 +44,7 @@ class Clients {
 
   Broker& broker_;
   CoreContext& context_;
-  RequestDesk& desk_;
+  RequestManager& request_manager_;
   std::vector<std::unique_ptr<Connection>> store_;
   std::vector<Connection*> free_;
   IntrusiveList<Connection> connections_;

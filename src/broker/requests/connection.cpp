@@ -7,8 +7,8 @@
 #include "../fetch/fetch_session.h"
 #include "../produce/produce_stream.h"
 #include "clients.h"
+#include "esc/auth/acl.h"
 #include "esc/auth/node_access.h"
-#include "esc/auth/rule.h"
 #include "esc/base/text.h"
 
 namespace esc::broker {
@@ -59,7 +59,8 @@ const ClientIdentity& Request::client() const {
   return connection == nullptr ? kUnknown : connection->client();
 }
 
-Connection::Connection(Broker& broker) : broker_(broker), context_(broker.context()), desk_(broker.desk()) {
+Connection::Connection(Broker& broker)
+    : broker_(broker), context_(broker.context()), request_manager_(broker.request_manager()) {
   memory_waiter_.context = this;
   memory_waiter_.retry = [](MemoryWaiter& waiter) {
     auto& self = *static_cast<Connection*>(waiter.context);
@@ -70,7 +71,7 @@ Connection::Connection(Broker& broker) : broker_(broker), context_(broker.contex
   idle_timer_.context = this;
   idle_timer_.fire = [](io::Timer& timer) { static_cast<Connection*>(timer.context)->watch_idle(); };
   response_timer_.context = this;
-  response_timer_.fire = [](io::Timer& timer) { static_cast<Connection*>(timer.context)->send_answers(); };
+  response_timer_.fire = [](io::Timer& timer) { static_cast<Connection*>(timer.context)->send_responses(); };
 }
 
 Connection::~Connection() {
@@ -86,10 +87,10 @@ void Connection::open(io::ConnectionId id, ListenerId listener, Nanos now) {
   client_ = {.address = context_.env().net.peer_address(id), .administrator = rules.of_administrators};
   client_.host = host_of(client_.address);
   if (rules.of_administrators) client_.principal = kSocketPrincipal;
-  login_ = {.missing = rules.needs_login && !rules.of_administrators};
+  login_ = {.missing = rules.requires_authentication && !rules.of_administrators};
   may_show_certificate_ = rules.takes_certificates;
   closing_ = receive_paused_ = sending_ = streamed_ = deaf_ = lingers_ = is_librdkafka = false;
-  prefix_bytes_ = frame_bytes_ = lead_bytes_ = partial_used_ = request_count_ = answers_in_send_ = 0;
+  prefix_bytes_ = frame_bytes_ = lead_bytes_ = partial_used_ = request_count_ = responses_in_send_ = 0;
   request_bytes_ = 0;
   sending_bytes_ = 0;
   search_since = end_at_ = held_until_ = 0;
@@ -130,14 +131,14 @@ void Connection::on_received(ByteView bytes, io::ReceiveLoan loan) {
     context_.env().net.release(loan);
     return;
   }
-  desk_.retain_loan(loan);
+  request_manager_.retain_loan(loan);
   if (!stalled_.empty()) {
     stall(bytes, loan);
     return;
   }
   const ByteView rest = consume(bytes, loan);
   if (rest.empty() || closing_) {
-    desk_.release_loan(loan);
+    request_manager_.release_loan(loan);
   } else {
     stall(rest, loan);
   }
@@ -165,16 +166,16 @@ void Connection::add_to(ClientHistory& history, bool is_open) const {
 void Connection::log_in_by_certificate() {
   const std::string subject = context_.env().net.peer_subject(id_);
   if (closing_ || subject.empty()) return;
-  if (!broker_.logins().knows_users()) {
+  if (!broker_.authenticator().knows_users()) {
     context_.log().log_limited(
-        broker_.logins().limiter(), obs::Level::info, "login_put_off",
+        broker_.authenticator().limiter(), obs::LogLevel::info, "login_put_off",
         {{"reason", "this node's list of users may be out of date"}, {"client", client_.address}});
     return close();  // it dials again
   }
-  auto claim = broker_.logins().examine_certificate(listener_, subject,
-                                                    context_.env().net.peer_alternative_names(id_));
+  auto claim = broker_.authenticator().examine_certificate(listener_, subject,
+                                                           context_.env().net.peer_alternative_names(id_));
   if (claim) {
-    context_.metrics().logins.add();
+    context_.metrics().authenticator.add();
     admit(std::move(*claim));
     return context_.audit().note(client_, {.act = "login", .detail = "certificate"});
   }
@@ -187,11 +188,11 @@ void Connection::log_in_by_certificate() {
 // A rejected certificate counts as a failed authentication only if the client never tried SASL.
 void Connection::report_rejected_certificate() {
   const std::string_view cause = login_.certificate_problem;
-  context_.metrics().login_failures.add();
-  context_.log().log_limited(broker_.logins().limiter(), obs::Level::warn, "login_failed",
+  context_.metrics().authentication_failures.add();
+  context_.log().log_limited(broker_.authenticator().limiter(), obs::LogLevel::warn, "login_failed",
                              {{"cause", cause},
                               {"client", client_.address},
-                              {"login_failures_total", context_.metrics().login_failures.value()}});
+                              {"login_failures_total", context_.metrics().authentication_failures.value()}});
   context_.audit().note(client_, {.act = "login", .result = "refused", .detail = cause});
 }
 
@@ -201,7 +202,7 @@ void Connection::stall(ByteView rest, io::ReceiveLoan loan) {
     context_.env().net.pause_receive(id_);
   }
   if (stalled_.full()) {  // the kernel delivered far more after the pause than it may: give up on this client
-    desk_.release_loan(loan);
+    request_manager_.release_loan(loan);
     close();
     return;
   }
@@ -211,9 +212,10 @@ void Connection::stall(ByteView rest, io::ReceiveLoan loan) {
 // When memory is short everybody has one request at a time: those who ask for much and read nothing hold
 // little. Strangers never have more.
 bool Connection::may_start_request() const {
-  return request_count_ == 0 || (request_count_ < context_.options().connection_requests_max &&
-                                 request_bytes_ < context_.options().connection_bytes_max &&
-                                 !desk_.is_short_of_memory() && !login_.missing && !login_.bare_tokens);
+  return request_count_ == 0 ||
+         (request_count_ < context_.options().connection_requests_max &&
+          request_bytes_ < context_.options().connection_bytes_max &&
+          !request_manager_.is_short_of_memory() && !login_.missing && !login_.bare_tokens);
 }
 
 ByteView Connection::consume(ByteView bytes, io::ReceiveLoan loan) {
@@ -236,7 +238,7 @@ ByteView Connection::consume(ByteView bytes, io::ReceiveLoan loan) {
       continue;
     }
     if (partial_used_ == partial_.size() && !grow_partial(bytes.size())) {
-      desk_.wait_for_memory(memory_waiter_);
+      request_manager_.wait_for_memory(memory_waiter_);
       break;
     }
     const std::size_t step =
@@ -248,7 +250,7 @@ ByteView Connection::consume(ByteView bytes, io::ReceiveLoan loan) {
       const ByteSpan assembled = partial_;
       partial_ = {};
       partial_used_ = 0;
-      desk_.request_line().settle(memory_waiter_);
+      request_manager_.request_line().settle(memory_waiter_);
       start_request(ByteView(assembled).first(frame_bytes_), {}, assembled);
     }
   }
@@ -276,11 +278,11 @@ bool Connection::begin_frame(ByteView& bytes) {
                                      streamed_ ? kStreamedBytesMax : bytes_max,
                                      login_.bare_tokens ? 1 : wire::kRequestBytesMin);
   if (!size) {
-    refuse_frame(size.error());
+    reject_frame(size.error());
     return false;
   }
-  if ((login_.missing || login_.bare_tokens) && (streamed_ || *size > kStrangerBytesMax)) {
-    refuse_stranger(*size);
+  if ((login_.missing || login_.bare_tokens) && (streamed_ || *size > kUnauthenticatedBytesMax)) {
+    reject_unauthenticated(*size);
     return false;
   }
   frame_bytes_ = *size;
@@ -289,11 +291,11 @@ bool Connection::begin_frame(ByteView& bytes) {
   return true;
 }
 
-void Connection::refuse_frame(const wire::DecodeError& error) {
+void Connection::reject_frame(const wire::DecodeError& error) {
   context_.metrics().protocol_errors.add();
   const auto announced = load_be<std::int32_t>(prefix_.data());
   if (const Foreign* foreign = foreign_protocol(static_cast<std::uint32_t>(announced)); foreign != nullptr) {
-    context_.log().log_limited(context_.client_limiter(), obs::Level::warn, "client_closed",
+    context_.log().log_limited(context_.client_limiter(), obs::LogLevel::warn, "client_closed",
                                {{"reason", foreign->reason},
                                 {"client", client_.address},
                                 {"fix", foreign->fix},
@@ -301,7 +303,7 @@ void Connection::refuse_frame(const wire::DecodeError& error) {
     return close_after_responses();
   }
   context_.limits().reject(Limit::request_bytes, "client " + client_.address);
-  context_.log().log_limited(context_.client_limiter(), obs::Level::warn, "client_closed",
+  context_.log().log_limited(context_.client_limiter(), obs::LogLevel::warn, "client_closed",
                              {{"reason", error.reason},
                               {"client", client_.address},
                               {"announced_bytes", announced},
@@ -311,9 +313,9 @@ void Connection::refuse_frame(const wire::DecodeError& error) {
   close_after_responses();
 }
 
-void Connection::refuse_stranger(std::uint32_t frame_bytes) {
+void Connection::reject_unauthenticated(std::uint32_t frame_bytes) {
   context_.metrics().protocol_errors.add();
-  context_.log().log_limited(context_.client_limiter(), obs::Level::warn, "client_closed",
+  context_.log().log_limited(context_.client_limiter(), obs::LogLevel::warn, "client_closed",
                              {{"reason", login_.done == nullptr ? kLogInFirst : kLogInAgain},
                               {"client", client_.address},
                               {"announced_bytes", frame_bytes},
@@ -325,28 +327,28 @@ void Connection::refuse_stranger(std::uint32_t frame_bytes) {
 // Small ones never take what these need, so that many who send at the same time do not wait for each other.
 bool Connection::grow_partial(std::size_t bytes_here) {
   const bool first = partial_.empty();
-  const BufferPool& pool = desk_.request_pool();
+  const BufferPool& pool = request_manager_.request_pool();
   std::size_t wanted = frame_bytes_;
   if (first && pool.used() < pool.capacity() / 4) {
     wanted = std::min(wanted, kPartialBytesFirst);
   } else if (first && lead_bytes_ + bytes_here <= kPartialBytesLeast) {
     wanted = std::min(wanted, lead_bytes_ + bytes_here);  // it has only begun
   }
-  const ByteSpan larger = desk_.request_line().allocate(memory_waiter_, wanted);
+  const ByteSpan larger = request_manager_.request_line().allocate(memory_waiter_, wanted);
   if (larger.empty()) return false;
   if (first) {
     std::memcpy(larger.data(), prefix_.data() + wire::kSizePrefixBytes, lead_bytes_);
     partial_used_ = lead_bytes_;
   } else {
     std::memcpy(larger.data(), partial_.data(), partial_used_);
-    desk_.request_pool().free(partial_);
+    request_manager_.request_pool().free(partial_);
   }
   partial_ = larger;
   return true;
 }
 
 void Connection::drop_partial() {
-  if (!partial_.empty()) desk_.request_pool().free(partial_);
+  if (!partial_.empty()) request_manager_.request_pool().free(partial_);
   partial_ = {};
   partial_used_ = frame_bytes_ = lead_bytes_ = 0;
 }
@@ -370,7 +372,7 @@ bool Connection::is_late() {
 
 // Null: there are too many, and the connection closes.
 Request* Connection::add_request(std::uint32_t frame_bytes) {
-  Request* const request = desk_.new_request();
+  Request* const request = request_manager_.new_request();
   if (request == nullptr) {
     close();
     return nullptr;
@@ -387,11 +389,11 @@ void Connection::start_request(ByteView frame, io::ReceiveLoan loan, ByteSpan as
   Request* const request = add_request(frame_bytes_);
   frame_bytes_ = lead_bytes_ = 0;
   if (request == nullptr) {
-    if (!assembled.empty()) desk_.request_pool().free(assembled);
+    if (!assembled.empty()) request_manager_.request_pool().free(assembled);
     return;
   }
-  if (assembled.empty() && desk_.has_lent_enough()) {
-    assembled = desk_.request_pool().allocate(frame.size());
+  if (assembled.empty() && request_manager_.has_lent_enough()) {
+    assembled = request_manager_.request_pool().allocate(frame.size());
     if (!assembled.empty()) std::ranges::copy(frame, assembled.begin());
     if (!assembled.empty()) frame = ByteView(assembled).first(frame.size());
   }
@@ -400,16 +402,16 @@ void Connection::start_request(ByteView frame, io::ReceiveLoan loan, ByteSpan as
   request->assembled = assembled;
   if (assembled.empty()) {
     request->loan = loan;
-    desk_.retain_loan(loan);
+    request_manager_.retain_loan(loan);
   }
-  desk_.dispatch(*request);
+  request_manager_.dispatch(*request);
 }
 
 // False: the connection waits, behind requests that have not begun, or closes.
 bool Connection::start_stream() {
   // What this connection has asked before may wait to begin, and comes first.
-  if (request_count_ > 0 ? !desk_.may_begin() : desk_.is_in_debt()) {
-    desk_.wait_for_memory(memory_waiter_);
+  if (request_count_ > 0 ? !request_manager_.may_begin() : request_manager_.is_in_debt()) {
+    request_manager_.wait_for_memory(memory_waiter_);
     return false;
   }
   Request* const request = add_request(kWholeBytesMax);  // it never has more in memory
@@ -447,7 +449,7 @@ void Connection::retry() {
       first.rest = rest;
       return;
     }
-    desk_.release_loan(first.loan);
+    request_manager_.release_loan(first.loan);
     stalled_.erase_at(0);
   }
   if (receive_paused_ && !closing_ && held_until_ == 0) {
@@ -457,19 +459,19 @@ void Connection::retry() {
 }
 
 // Sends every answer at the head of the line that is final, as one gathered write.
-void Connection::send_answers() {
+void Connection::send_responses() {
   if (sending_ || closing_ || response_timer_.armed()) return;
   FixedVector<struct iovec, kPiecesPerSend> pieces;
   bool stop = false;
   std::span<const struct iovec> alone;  // an answer of very many pieces travels by itself
-  answers_in_send_ = 0;
+  responses_in_send_ = 0;
   sending_bytes_ = 0;
   requests_.for_each([&](Request& request) {
-    stop = stop || !request.complete || answers_in_send_ == kAnswersPerSend ||
+    stop = stop || !request.complete || responses_in_send_ == kResponsesPerSend ||
            (request.answer.pieces().size() > pieces.room() && !pieces.empty());
     if (stop) return;
     sending_bytes_ += request.answer.bytes();
-    ++answers_in_send_;
+    ++responses_in_send_;
     stop = request.close_after;
     const std::span<const struct iovec> answer = request.answer.pieces();
     if (answer.size() > pieces.room()) {
@@ -479,7 +481,7 @@ void Connection::send_answers() {
       for (const struct iovec& piece : answer) pieces.push_back(piece);
     }
   });
-  if (answers_in_send_ == 0) return;
+  if (responses_in_send_ == 0) return;
   if (alone.empty()) alone = {pieces.begin(), pieces.size()};
   if (alone.empty()) {  // nothing to say (acks=0)
     on_sent();
@@ -494,13 +496,13 @@ void Connection::on_sent() {
   last_progress_ = context_.env().clock.now();
   bool close_now = false;
   const bool may_reset = !lingers_ || sending_bytes_ == 0;  // a reset could discard the last response
-  for (; answers_in_send_ > 0; --answers_in_send_) {
+  for (; responses_in_send_ > 0; --responses_in_send_) {
     Request& request = requests_.pop_front();
     --request_count_;
     request_bytes_ -= request.frame_bytes;
     close_now = close_now || request.close_after;
     if (request.reset_after && may_reset) context_.env().net.reset_on_close(id_);
-    desk_.release(request);
+    request_manager_.release(request);
   }
   if (close_now || (deaf_ && end_at_ == 0 && requests_.empty())) {
     if (!lingers_ || close_now) return close();
@@ -509,7 +511,7 @@ void Connection::on_sent() {
     held_until_ = 0;
     end_after(kLastWords);
   }
-  send_answers();
+  send_responses();
   start_first();
   retry();
 }
@@ -608,8 +610,8 @@ void Connection::abandon_input() {
   context_.env().clock.disarm(response_timer_);
   if (!login_.certificate_problem.empty()) report_rejected_certificate();
   drop_partial();
-  desk_.request_line().leave(memory_waiter_);
-  for (const Stalled& stalled : stalled_) desk_.release_loan(stalled.loan);
+  request_manager_.request_line().leave(memory_waiter_);
+  for (const Stalled& stalled : stalled_) request_manager_.release_loan(stalled.loan);
   stalled_.clear();
 }
 
@@ -626,7 +628,7 @@ void Connection::on_closed(Errc) {
     Request& request = requests_.pop_front();
     request.connection = nullptr;
     if (request.complete || request.when_first != nullptr || request.memory_waiter.linked()) {
-      desk_.release(request);
+      request_manager_.release(request);
     } else if (request.timer.armed()) {  // a parked fetch need not wait for nobody
       context_.env().clock.disarm(request.timer);
       request.timer.fire(request.timer);

@@ -11,13 +11,13 @@
 #include <optional>
 #include <string_view>
 
+#include "authentication.h"
 #include "client_history.h"
 #include "esc/base/fixed_vector.h"
 #include "esc/base/intrusive_list.h"
 #include "esc/broker/broker.h"
-#include "esc/broker/memory_line.h"
+#include "esc/broker/memory_queue.h"
 #include "esc/io/net.h"
-#include "login.h"
 #include "quotas.h"
 
 namespace esc::broker {
@@ -27,7 +27,7 @@ class ProduceStream;
 
 class Connection : public io::ConnectionHandler, public ListNode<Connection> {
  public:
-  static constexpr std::size_t kAnswersPerSend = 64;
+  static constexpr std::size_t kResponsesPerSend = 64;
   static constexpr std::size_t kPiecesPerSend = 256;
 
   explicit Connection(Broker& broker);
@@ -39,7 +39,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void on_closed(Errc reason) override;
 
   // The answer of one of this connection's requests is final.
-  void answer_ready() { send_answers(); }
+  void response_ready() { send_responses(); }
   void close();
   // The login holds no more: takes nothing more, and ends when the answers that are owed have left.
   void end();
@@ -63,7 +63,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   [[nodiscard]] ListenerId listener() const { return listener_; }
   [[nodiscard]] const ClientIdentity& client() const { return client_; }
   [[nodiscard]] Nanos opened_at() const { return opened_at_; }
-  [[nodiscard]] Login& login() { return login_; }
+  [[nodiscard]] Authentication& login() { return login_; }
   // The client has logged in.
   void admit(Claim claim);
   // The client id of the first request names the connection in the history.
@@ -83,9 +83,9 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   FetchSession* fetch_session = nullptr;
   // Those that count for the client; null: nobody has looked for them.
   std::unique_ptr<ClientQuotas> quotas;
-  // Since when the client looks for leaders in vain, 0: it does not. See elsewhere.h.
+  // Since when the client looks for leaders in vain, 0: it does not. See redirect.h.
   Nanos search_since = 0;
-  // As the client has named itself in ApiVersions. See elsewhere.h.
+  // As the client has named itself in ApiVersions. See redirect.h.
   bool is_librdkafka = false;
 
   // For eviction: the memory that it holds because the client does not go on. Who waits for memory itself has
@@ -109,8 +109,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   ByteView consume(ByteView bytes, io::ReceiveLoan loan);
   [[nodiscard]] bool may_start_request() const;
   [[nodiscard]] bool begin_frame(ByteView& bytes);
-  void refuse_frame(const wire::DecodeError& error);
-  void refuse_stranger(std::uint32_t frame_bytes);
+  void reject_frame(const wire::DecodeError& error);
+  void reject_unauthenticated(std::uint32_t frame_bytes);
   void note_first_request(std::string_view client_id);
   void log_in_by_certificate();
   void report_rejected_certificate();
@@ -121,18 +121,18 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   [[nodiscard]] bool start_stream();
   void feed_stream(ByteView& bytes);
   void stall(ByteView rest, io::ReceiveLoan loan);
-  void send_answers();
+  void send_responses();
   void start_first();
   void drop_partial();
   void abandon_input();
 
   Broker& broker_;
   CoreContext& context_;
-  RequestDesk& desk_;
+  RequestManager& request_manager_;
   io::ConnectionId id_;
   ListenerId listener_;
   ClientIdentity client_;
-  Login login_;
+  Authentication login_;
   std::unique_ptr<ClientHistory::Labels> labels_;  // null: the history omits this connection
   bool has_sent_request_ = false;
   bool may_show_certificate_ = false;  // nothing has been received: it is not known yet
@@ -159,7 +159,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   bool lingers_ = false;  // the connection stays open for a moment after its last response
   bool in_consume_ = false;
   bool sending_ = false;
-  std::uint32_t answers_in_send_ = 0;
+  std::uint32_t responses_in_send_ = 0;
   std::size_t sending_bytes_ = 0;
   Nanos opened_at_ = 0;
   Nanos last_progress_ = 0;

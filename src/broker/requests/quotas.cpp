@@ -6,15 +6,15 @@
 
 #include "../core/every_core.h"
 #include "connection.h"
+#include "esc/auth/acl.h"
 #include "esc/auth/node_access.h"
-#include "esc/auth/rule.h"
 
 namespace esc::broker {
 namespace {
 
 using Entity = replica::QuotaEntity;
 
-constexpr Nanos kTellEvery = 100 * kMillisecond;
+constexpr Nanos kReportEvery = 100 * kMillisecond;
 // Requests are many and small; topics and connections come in bunches, for which Kafka, too, lets ten
 // seconds' worth pass.
 constexpr Nanos kBurstOfRequests = kSecond;
@@ -43,9 +43,9 @@ Nanos throttle_for(QuotaKind kind, Nanos debt) {
   return std::min(debt, kThrottleMax);
 }
 
-const ClientQuotas::Share* quota_share(const Connection* client, QuotaKind kind) {
+const ClientQuotas::CoreShare* quota_share(const Connection* client, QuotaKind kind) {
   if (client == nullptr || client->quotas == nullptr) return nullptr;
-  const ClientQuotas::Share& share = client->quotas->shares[std::to_underlying(kind)];
+  const ClientQuotas::CoreShare& share = client->quotas->shares[std::to_underlying(kind)];
   return share.meter == nullptr ? nullptr : &share;
 }
 
@@ -65,7 +65,7 @@ std::optional<QuotaKind> limited_by(wire::ApiKey api) {
 
 Quotas::Quotas(CoreContext& context) : context_(context) {
   timer_.context = this;
-  timer_.fire = [](io::Timer& timer) { static_cast<Quotas*>(timer.context)->tell(); };
+  timer_.fire = [](io::Timer& timer) { static_cast<Quotas*>(timer.context)->notify(); };
 }
 
 Quotas::~Quotas() {
@@ -107,17 +107,18 @@ bool Quotas::count_produce(Connection* client, std::uint32_t bytes, bool has_res
 }
 
 void Quotas::count(const Connection* client, QuotaKind kind, double amount) {
-  const ClientQuotas::Share* const share = quota_share(client, kind);
+  const ClientQuotas::CoreShare* const share = quota_share(client, kind);
   if (share != nullptr) charge(share->meter, QuotaMeter::price(amount, share->rate));
 }
 
 Nanos Quotas::debt(const Connection* client, QuotaKind kind) const {
-  const ClientQuotas::Share* const share = any() ? quota_share(client, kind) : nullptr;
+  const ClientQuotas::CoreShare* const share = any() ? quota_share(client, kind) : nullptr;
   return share == nullptr ? 0 : share->meter->meter.debt(context_.env().clock.now());
 }
 
 std::uint32_t Quotas::fetch_bytes_max(const Connection* client) const {
-  const ClientQuotas::Share* const share = any() ? quota_share(client, QuotaKind::fetched_bytes) : nullptr;
+  const ClientQuotas::CoreShare* const share =
+      any() ? quota_share(client, QuotaKind::fetched_bytes) : nullptr;
   const double bytes_max = UINT32_MAX;
   return share == nullptr ? UINT32_MAX : static_cast<std::uint32_t>(std::min(share->rate, bytes_max));
 }
@@ -161,14 +162,14 @@ std::unique_ptr<ClientQuotas> Quotas::find(const ClientIdentity& client, std::st
       const auto* const place = std::ranges::find(kQuotaKeys, key);
       if (place == kQuotaKeys.end()) continue;
       const auto kind = static_cast<QuotaKind>(place - kQuotaKeys.begin());
-      ClientQuotas::Share& share = found->shares[std::to_underlying(kind)];
+      ClientQuotas::CoreShare& share = found->shares[std::to_underlying(kind)];
       if (share.meter == nullptr) share = {.meter = meter_at({.kind = kind, .who = who}, rate), .rate = rate};
     }
   }
   return found;
 }
 
-Nanos Quotas::refuse_connection(const std::string& host) {
+Nanos Quotas::reject_connection(const std::string& host) {
   if (!any() || host.empty()) return 0;
   const replica::Catalog::Quotas& quotas = context_.cluster().catalog().quotas();
   const Entity who{.named = Entity::kAddress, .address = host};
@@ -218,15 +219,15 @@ void Quotas::charge(const std::shared_ptr<SharedMeter>& meter, Nanos price) {
   if (price == 0 || context_.router().cores() == 1) return;
   if (meter->untold == 0) untold_.push_back(meter);
   meter->untold = std::min(meter->untold + price, QuotaMeter::kDebtMax);
-  if (!timer_.armed()) context_.env().clock.arm(timer_, now + kTellEvery);
+  if (!timer_.armed()) context_.env().clock.arm(timer_, now + kReportEvery);
 }
 
-void Quotas::tell() {
+void Quotas::notify() {
   std::vector<QuotaUse> uses;
   for (const auto& meter : std::exchange(untold_, {}))
     uses.push_back({.of = meter->of, .price = std::exchange(meter->untold, 0), .rate = meter->rate});
   if (context_.shutting_down()) return;
-  tell_every_core(context_.router(), [from = this, uses = std::move(uses)](Broker& target) {
+  notify_every_core(context_.router(), [from = this, uses = std::move(uses)](Broker& target) {
     if (&target.quotas() != from) target.quotas().add(uses);
   });
 }

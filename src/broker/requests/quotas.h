@@ -52,13 +52,13 @@ struct SharedMeter {
 
 // The quotas that count for the client of a connection.
 struct ClientQuotas {
-  struct Share {
+  struct CoreShare {
     std::shared_ptr<SharedMeter> meter{};  // null: none
     double rate = 0;
   };
   std::uint64_t version = 0;  // of the catalog's quotas
   std::string client_id{};
-  std::array<Share, kQuotaKeys.size()> shares{};  // by QuotaKind
+  std::array<CoreShare, kQuotaKeys.size()> shares{};  // by QuotaKind
   bool has_produced = false;
 };
 
@@ -93,7 +93,7 @@ class Quotas {
   // Returns the milliseconds for the answer.
   std::int32_t hold_up(Connection* client, wire::ApiKey api);
   // A client comes from this address. 0: it may; or how long it shall take until it hears that it may not.
-  [[nodiscard]] Nanos refuse_connection(const std::string& host);
+  [[nodiscard]] Nanos reject_connection(const std::string& host);
 
   // What was used at another core.
   void add(const std::vector<QuotaUse>& uses);
@@ -107,7 +107,7 @@ class Quotas {
   [[nodiscard]] const std::shared_ptr<SharedMeter>& meter_of(QuotaUse::Of of);
   // The same meter, whose debt is paid at this rate from now on.
   [[nodiscard]] const std::shared_ptr<SharedMeter>& meter_at(QuotaUse::Of of, double rate);
-  void tell();
+  void notify();
 
   CoreContext& context_;
   std::map<QuotaUse::Of, std::shared_ptr<SharedMeter>> meters_;

@@ -11,7 +11,7 @@ namespace {
 // The first block holds what most need; each later one is as large as all before it, or four times, up to a
 // limit.
 constexpr std::size_t kArenaBytesFirst = 4 * kKiB;
-constexpr std::size_t kAnswerBytesFirst = kKiB;
+constexpr std::size_t kResponseBytesFirst = kKiB;
 constexpr std::size_t kBlockBytesMax = 256 * kKiB;
 
 }  // namespace
@@ -49,11 +49,11 @@ void RequestMemory::release() {
   arena_ = Arena(*this);
 }
 
-ByteSpan AnswerBuffer::next_buffer(std::size_t bytes) {
-  return blocks_.take(*pool_, bytes, std::clamp(4 * blocks_.bytes(), kAnswerBytesFirst, kBlockBytesMax));
+ByteSpan ResponseBuffer::next_buffer(std::size_t bytes) {
+  return blocks_.take(*pool_, bytes, std::clamp(4 * blocks_.bytes(), kResponseBytesFirst, kBlockBytesMax));
 }
 
-bool AnswerBuffer::add_piece(ByteView piece) {
+bool ResponseBuffer::add_piece(ByteView piece) {
   if (count_ == room_) {
     const ByteSpan larger = blocks_.take(*pool_, 4 * room_ * sizeof(struct iovec));
     if (larger.empty()) return false;
@@ -67,7 +67,7 @@ bool AnswerBuffer::add_piece(ByteView piece) {
   return true;
 }
 
-void AnswerBuffer::release() {
+void ResponseBuffer::release() {
   blocks_.release();
   pieces_ = inline_.data();
   count_ = 0;

@@ -1,15 +1,15 @@
-// The template members of RequestDesk that handlers use. Private to the module.
+// The template members of RequestManager that handlers use. Private to the module.
 #pragma once
 
 #include <algorithm>
 
-#include "esc/broker/request_desk.h"
+#include "esc/broker/request_manager.h"
 #include "esc/wire/message.h"
 
 namespace esc::broker {
 
 template <class Message>
-const Message* RequestDesk::decode(Request& request) {
+const Message* RequestManager::decode(Request& request) {
   auto decoded = wire::decode<Message>(request.header.body, request.header.version, request.memory.arena());
   const auto room = request.memory.allocate<Message>(1);
   if (!decoded || room.data() == nullptr) {
@@ -23,19 +23,19 @@ const Message* RequestDesk::decode(Request& request) {
 }
 
 template <class Message>
-void RequestDesk::respond(Request& request, const Message& message) {
+void RequestManager::respond(Request& request, const Message& message) {
   if constexpr (requires { message.throttle_time_ms; }) {
     if (!context_.cluster().catalog().quotas().empty()) [[unlikely]] {
       Message told = message;
       told.throttle_time_ms = hold_up(request);
-      return write_answer(request, told);
+      return write_response(request, told);
     }
   }
-  write_answer(request, message);
+  write_response(request, message);
 }
 
 template <class Message>
-void RequestDesk::write_answer(Request& request, const Message& message) {
+void RequestManager::write_response(Request& request, const Message& message) {
   wire::Writer writer(request.answer);
   wire::encode_response(writer, message, request.header.version, request.header.correlation_id);
   if (writer.overflowed())

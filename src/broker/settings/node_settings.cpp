@@ -21,8 +21,10 @@ constexpr std::int64_t kCountMax = 1'000'000;
 constexpr std::size_t kShownMax = 200;
 constexpr std::array<std::string_view, 2> kTruth = {"false", "true"};
 constexpr std::array<std::string_view, 2> kCutOffWords = {"refuse", "serve"};
-constexpr std::array<std::string_view, 3> kRightsModes = {"off", "observe", "on"};       // as RightsMode
-constexpr std::array<std::string_view, 4> kLevels = {"debug", "info", "warn", "error"};  // as obs::Level
+constexpr std::array<std::string_view, 3> kAuthorizationModes = {"off", "observe",
+                                                                 "on"};  // as AuthorizationMode
+constexpr std::array<std::string_view, 4> kLevels = {"debug", "info", "warn",
+                                                     "error"};  // as obs::FeatureLevel
 
 // `Access` is a captureless lambda from BrokerOptions& to the field.
 template <class Access>
@@ -61,13 +63,13 @@ constexpr std::array kNodeKeys = {
                "How a node treats clients that need authentication or authorization after 5 seconds without "
                "contact with the controller. With serve, it uses users and ACLs that may be out of date"},
           [](BrokerOptions& options) -> auto& { return options.serves_cut_off; }),
-    field({.name = kRightsKey,
-           .file_key = kRightsKey,
+    field({.name = kAuthorizationKey,
+           .file_key = kAuthorizationKey,
            .type = ConfigType::string,
-           .words = kRightsModes,
+           .words = kAuthorizationModes,
            .documentation =
                "Whether ACLs are enforced. With observe, the node logs denials but allows the operations"},
-          [](BrokerOptions& options) -> auto& { return options.rights; }),
+          [](BrokerOptions& options) -> auto& { return options.authorization; }),
     field({.name = "log.level",
            .file_key = "log.level",
            .type = ConfigType::string,
@@ -136,10 +138,11 @@ constexpr std::array kTopicFileKeys = {
 };
 
 constexpr std::array kGroupKeys = {
-    GroupKey{"consumer.heartbeat.interval.ms", &coord::ConsumerTimes::heartbeat_interval_ms, 100, 60'000,
-             "Heartbeat interval of members that use group.protocol=consumer"},
-    GroupKey{"consumer.session.timeout.ms", &coord::ConsumerTimes::session_timeout_ms, 1'000, 1'800'000,
-             "A member that uses group.protocol=consumer is removed after this time without a heartbeat"},
+    ConsumerGroupKey{"consumer.heartbeat.interval.ms", &coord::ConsumerTimes::heartbeat_interval_ms, 100,
+                     60'000, "Heartbeat interval of members that use group.protocol=consumer"},
+    ConsumerGroupKey{
+        "consumer.session.timeout.ms", &coord::ConsumerTimes::session_timeout_ms, 1'000, 1'800'000,
+        "A member that uses group.protocol=consumer is removed after this time without a heartbeat"},
 };
 
 template <class Keys>
@@ -159,7 +162,7 @@ std::optional<std::int64_t> parse(const NodeKey& key, std::string_view value) {
   return word == key.words.end() ? std::nullopt : std::optional<std::int64_t>(word - key.words.begin());
 }
 
-Status refuse_value(std::string_view name, std::string_view value, const std::string& accepted) {
+Status reject_value(std::string_view name, std::string_view value, const std::string& accepted) {
   return fail(Errc::invalid_argument, std::string(standard_setting_name(name)) + " = " +
                                           shown(cut(value, kShownMax)) + ": the value must be " + accepted);
 }
@@ -174,12 +177,12 @@ Status set(const NodeKey& key, BrokerOptions& options, std::string_view value) {
     std::string accepted;
     for (const std::string_view word : key.words)
       accepted += (accepted.empty() ? "" : word == key.words.back() ? " or " : ", ") + std::string(word);
-    if (!parsed) return refuse_value(key.name, value, accepted);
+    if (!parsed) return reject_value(key.name, value, accepted);
   } else if (!parsed || *parsed < key.min || *parsed > key.max) {
-    return refuse_value(key.name, value, whole_number(key.min, key.max));
+    return reject_value(key.name, value, whole_number(key.min, key.max));
   }
   if (key.name == "connections.max.idle.ms" && *parsed >= 0 && *parsed < kIdleMsMin)
-    return refuse_value(key.name, value, "-1, or " + whole_number(kIdleMsMin, kIdleMsMax));
+    return reject_value(key.name, value, "-1, or " + whole_number(kIdleMsMin, kIdleMsMax));
   key.set(options, *parsed);
   return {};
 }
@@ -191,7 +194,7 @@ Status set_default(const TopicKey& key, BrokerOptions& options, std::string_view
   return set(named, options.topic_defaults, value);
 }
 
-std::unexpected<Error> refuse_key(const BrokerOptions& options, std::string_view name) {
+std::unexpected<Error> reject_key(const BrokerOptions& options, std::string_view name) {
   const auto elsewhere = std::ranges::find(kElsewhere, name, &Elsewhere::kafka);
   const std::string_view file_key = elsewhere == kElsewhere.end() ? name : elsewhere->here;
   const std::string said = shown(cut(standard_setting_name(name), kShownMax));
@@ -250,10 +253,10 @@ Result<std::string> changed_node_value(const BrokerOptions& of_file, BrokerOptio
     if (change.operation != Operation::set) return std::unexpected(no_list(change).error());
     std::string value(trimmed(change.value));
     if (parse_integer(value).value_or(-1) >= 0) return value;
-    return std::unexpected(refuse_value(change.key, value, "a whole number of at least 0").error());
+    return std::unexpected(reject_value(change.key, value, "a whole number of at least 0").error());
   }
   const TopicKey* const key = find_topic_default(change.key);
-  if (key == nullptr) return refuse_key(of_file, change.key);
+  if (key == nullptr) return reject_key(of_file, change.key);
   auto value = changed_value(*key, of_file.topic_defaults, find_setting(before, change.key), change);
   if (!value) return value;
   if (Status status = set_default(*key, options, *value); !status)
@@ -264,7 +267,7 @@ Result<std::string> changed_node_value(const BrokerOptions& of_file, BrokerOptio
 coord::ConsumerTimes with_own(const BrokerOptions& options, const replica::Settings& settings) {
   coord::ConsumerTimes times = options.groups_options.consumer_times;
   for (const auto& [name, value] : settings) {
-    if (const GroupKey* const key = find_key(kGroupKeys, name))
+    if (const ConsumerGroupKey* const key = find_key(kGroupKeys, name))
       times.*key->field = static_cast<std::int32_t>(parse_integer(value).value_or(times.*key->field));
   }
   return times;
@@ -273,7 +276,7 @@ coord::ConsumerTimes with_own(const BrokerOptions& options, const replica::Setti
 }  // namespace
 
 Status check_against_file(const BrokerOptions& of_file, std::string_view name, std::string_view value) {
-  if (name != kRightsKey) return {};
+  if (name != kAuthorizationKey) return {};
   const NodeKey& key = *find_key(kNodeKeys, name);
   const auto wanted = parse(key, trimmed(value));
   if (!wanted || *wanted >= key.get(of_file)) return {};
@@ -324,7 +327,7 @@ void take_settings(const BrokerOptions& of_file, const replica::Catalog& catalog
       }
     }
   }
-  options.rights = std::max(options.rights, of_file.rights);
+  options.authorization = std::max(options.authorization, of_file.authorization);
 }
 
 void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const replica::Catalog& catalog,
@@ -364,7 +367,7 @@ Result<replica::Settings> change_node_settings(const BrokerOptions& of_file, con
       value = std::move(*changed);
     } else if (find_key(kNodeKeys, change.key) == nullptr && find_topic_default(change.key) == nullptr &&
                !is_throttle(change.key)) {
-      return refuse_key(of_file, change.key);
+      return reject_key(of_file, change.key);
     }
     put_setting(after, change.key, std::move(value));
   }
@@ -373,7 +376,7 @@ Result<replica::Settings> change_node_settings(const BrokerOptions& of_file, con
 
 // --- consumer groups ------------------------------------------------------------------------------------
 
-std::span<const GroupKey> group_keys() {
+std::span<const ConsumerGroupKey> group_keys() {
   return kGroupKeys;
 }
 
@@ -386,10 +389,11 @@ Result<replica::Settings> change_group_settings(const BrokerOptions& options, co
                                                 const std::vector<ConfigChange>& changes, bool replaces_all) {
   replica::Settings after = replaces_all ? replica::Settings() : before;
   for (const ConfigChange& change : changes) {
-    const GroupKey* const key = find_key(kGroupKeys, change.key);
+    const ConsumerGroupKey* const key = find_key(kGroupKeys, change.key);
     if (key == nullptr) {
       std::string known;
-      for (const GroupKey& each : kGroupKeys) known += (known.empty() ? "" : ", ") + std::string(each.name);
+      for (const ConsumerGroupKey& each : kGroupKeys)
+        known += (known.empty() ? "" : ", ") + std::string(each.name);
       return fail(Errc::unsupported,
                   shown(cut(change.key, kShownMax)) + ": unknown setting; consumer groups support " + known);
     }
@@ -400,7 +404,7 @@ Result<replica::Settings> change_group_settings(const BrokerOptions& options, co
       value = std::string(trimmed(change.value));
       const auto number = parse_integer(*value);
       if (!number || *number < key->min || *number > key->max)
-        return std::unexpected(refuse_value(key->name, *value, whole_number(key->min, key->max)).error());
+        return std::unexpected(reject_value(key->name, *value, whole_number(key->min, key->max)).error());
     }
     put_setting(after, change.key, std::move(value));
   }

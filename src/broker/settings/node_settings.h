@@ -33,12 +33,12 @@ struct NodeKey {
   std::string_view documentation;
 };
 // Whether clients need rights.
-inline constexpr std::string_view kRightsKey = "kafka.rights";
+inline constexpr std::string_view kAuthorizationKey = "kafka.rights";
 // Whether a node serves by users and rules that may be out of date.
 inline constexpr std::string_view kCutOffKey = "kafka.cut_off";
 // These are for administrators, and the same on all nodes.
 [[nodiscard]] constexpr bool is_about_access(std::string_view key) {
-  return key == kRightsKey || key == kCutOffKey;
+  return key == kAuthorizationKey || key == kCutOffKey;
 }
 // Fails if the configuration file overrides this dynamic value.
 [[nodiscard]] Status check_against_file(const BrokerOptions& of_file, std::string_view name,
@@ -73,14 +73,14 @@ void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const repli
                                                              bool replaces_all);
 
 // Of consumer groups whose partitions the coordinator assigns (KIP-848).
-struct GroupKey {
+struct ConsumerGroupKey {
   std::string_view name;
   std::int32_t coord::ConsumerTimes::* field;
   std::int64_t min;
   std::int64_t max;
   std::string_view documentation;
 };
-[[nodiscard]] std::span<const GroupKey> group_keys();
+[[nodiscard]] std::span<const ConsumerGroupKey> group_keys();
 [[nodiscard]] coord::ConsumerTimes consumer_times(const BrokerOptions& options,
                                                   const replica::Catalog& catalog, std::string_view group);
 [[nodiscard]] Result<replica::Settings> change_group_settings(const BrokerOptions& options,

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 #include "esc/base/text.h"
 
 namespace esc::broker {

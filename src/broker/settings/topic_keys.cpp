@@ -23,7 +23,7 @@ constexpr std::int64_t kRollMsMin = 1000;
 constexpr std::int64_t kMessageBytesMin = 1024;
 constexpr std::string_view kCompressionOfProducer = "producer";
 
-Status refuse(std::string_view value, std::string_view accepted) {
+Status reject(std::string_view value, std::string_view accepted) {
   constexpr std::size_t kShownMax = 200;
   return fail(Errc::invalid_argument,
               shown(cut(value, kShownMax)) + ": the value must be " + std::string(accepted));
@@ -32,7 +32,7 @@ Status refuse(std::string_view value, std::string_view accepted) {
 Status check_number(std::string_view value, std::int64_t min, std::int64_t max, std::int64_t* out = nullptr) {
   const auto number = parse_integer(value);
   if (!number || *number < min || *number > max) {
-    return refuse(value, "a whole number from " + std::to_string(min) + " to " + std::to_string(max));
+    return reject(value, "a whole number from " + std::to_string(min) + " to " + std::to_string(max));
   }
   if (out != nullptr) *out = *number;
   return {};
@@ -52,7 +52,7 @@ std::string max_message_bytes(const TopicSettings& settings) {
 
 Status set_dedup_id(TopicSettings& settings, std::string_view value) {
   const bool header = value.starts_with(kIdHeaderPrefix) && value.size() > kIdHeaderPrefix.size();
-  if (value != "key" && !header) return refuse(value, "key or header:NAME");
+  if (value != "key" && !header) return reject(value, "key or header:NAME");
   settings.dedup_id = value;
   return {};
 }
@@ -65,7 +65,7 @@ Status set_cleanup_policy(TopicSettings& settings, std::string_view value) {
   bool deletes = false;
   bool compacts = false;
   for (const std::string_view word : words_of(value)) {
-    if (word != "delete" && word != "compact") return refuse(value, "delete, compact or compact,delete");
+    if (word != "delete" && word != "compact") return reject(value, "delete, compact or compact,delete");
     (word == "delete" ? deletes : compacts) = true;
   }
   settings.cleanup_delete = deletes;
@@ -81,7 +81,7 @@ Status set_dirty_ratio(TopicSettings& settings, std::string_view value) {
   double ratio = 0;
   const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), ratio);
   if (error != std::errc{} || end != value.data() + value.size() || !(ratio >= 0 && ratio <= 1))
-    return refuse(value, "a number from 0 to 1");
+    return reject(value, "a number from 0 to 1");
   settings.min_cleanable_dirty_ratio = ratio;
   return {};
 }
@@ -97,7 +97,7 @@ constexpr std::array<std::string_view, 5> kCodecNames = {"uncompressed", "gzip",
 Status set_compression(TopicSettings& settings, std::string_view value) {
   const auto* const codec = std::ranges::find(kCodecNames, value);
   if (codec == kCodecNames.end() && value != kCompressionOfProducer)
-    return refuse(value, "producer, uncompressed, gzip, snappy, lz4 or zstd");
+    return reject(value, "producer, uncompressed, gzip, snappy, lz4 or zstd");
   settings.codec.reset();
   if (codec != kCodecNames.end()) settings.codec = static_cast<wire::Codec>(codec - kCodecNames.begin());
   return {};
@@ -114,7 +114,7 @@ Status check_throttled(std::string_view value) {
     const std::size_t colon = pair.find(':');
     if (colon == std::string_view::npos || !parse_integer(pair.substr(0, colon)) ||
         !parse_integer(pair.substr(colon + 1)))
-      return refuse(value, "PARTITION:BROKER,... or *");
+      return reject(value, "PARTITION:BROKER,... or *");
   }
   return {};
 }
@@ -122,7 +122,7 @@ Status check_throttled(std::string_view value) {
 Status check_kept(const TopicKey& key, const KeptRule& rule, std::string_view value) {
   if (rule.max != 0) return check_number(value, rule.min, rule.max);
   if (key.type == ConfigType::list) return check_throttled(value);
-  return value == "true" || value == "false" ? Status() : refuse(value, "true or false");
+  return value == "true" || value == "false" ? Status() : reject(value, "true or false");
 }
 
 constexpr auto kInt32 = ConfigType::int32;
@@ -183,7 +183,7 @@ constexpr std::array kTopicKeys = {
              "A segment older than this is compacted regardless of the dirty ratio; a compacted topic also "
              "rolls segments after this time"},
     TopicKey{"max.decompressed.message.bytes", "max.decompressed.message.bytes", kInt32,
-             NumberRule{&TopicSettings::unpacked_record_bytes_max, 1, kJavaArrayMax},
+             NumberRule{&TopicSettings::decompressed_record_bytes_max, 1, kJavaArrayMax},
              "Maximum size of a record in a compressed batch, after decompression"},
     TopicKey{"max.message.bytes", "message.max.bytes", kInt32,
              OwnRule{set_max_message_bytes, max_message_bytes},
@@ -333,7 +333,7 @@ Status set(const TopicKey& key, TopicSettings& settings, std::string_view value)
     }
     Status operator()(const WordRule& rule) const {
       if (value != rule.on && value != rule.off)
-        return refuse(value, std::string(rule.off) + " or " + std::string(rule.on));
+        return reject(value, std::string(rule.off) + " or " + std::string(rule.on));
       settings.*rule.field = value == rule.on;
       return {};
     }
@@ -341,7 +341,7 @@ Status set(const TopicKey& key, TopicSettings& settings, std::string_view value)
     Status operator()(const KeptRule& rule) const { return check_kept(key, rule, value); }
     Status operator()(const FixedRule& rule) const {
       if (value == rule.value) return {};
-      Status status = refuse(value, rule.value);
+      Status status = reject(value, rule.value);
       status.error().message += ", because " + std::string(rule.why);
       return status;
     }

@@ -87,13 +87,13 @@ store::RollRules roll_rules(const TopicSettings& settings) {
   return {static_cast<std::uint64_t>(settings.segment_bytes), ms};
 }
 
-std::optional<wire::Packing> packing_of(const TopicSettings& settings, wire::Codec codec) {
+std::optional<wire::CompressionSettings> compression_of(const TopicSettings& settings, wire::Codec codec) {
   if (!settings.codec || *settings.codec == codec) return std::nullopt;
-  wire::Packing packing = wire::Packing::usual(*settings.codec);
-  if (packing.codec == wire::Codec::gzip) packing.level = static_cast<int>(settings.gzip_level);
-  if (packing.codec == wire::Codec::lz4) packing.level = static_cast<int>(settings.lz4_level);
-  if (packing.codec == wire::Codec::zstd) packing.level = static_cast<int>(settings.zstd_level);
-  return packing;
+  wire::CompressionSettings compression = wire::CompressionSettings::usual(*settings.codec);
+  if (compression.codec == wire::Codec::gzip) compression.level = static_cast<int>(settings.gzip_level);
+  if (compression.codec == wire::Codec::lz4) compression.level = static_cast<int>(settings.lz4_level);
+  if (compression.codec == wire::Codec::zstd) compression.level = static_cast<int>(settings.zstd_level);
+  return compression;
 }
 
 Result<std::string> changed_value(const TopicKey& key, const TopicSettings& defaults,

@@ -20,7 +20,7 @@ class TransactionMetrics {
                                  "Transactions that were aborted because they timed out.")) {}
 
   // Once a second.
-  void show(GroupId group, const txn::Coordinator& coordinator, bool leading, Nanos now) {
+  void show(RaftGroupId group, const txn::Coordinator& coordinator, bool leading, Nanos now) {
     Shown& shown = groups_.try_emplace(group, scope_, group).first->second;
     if (now < shown.next) return;
     shown.next = now + kSecond;
@@ -35,7 +35,8 @@ class TransactionMetrics {
 
  private:
   struct Shown {
-    Shown(obs::Scope& scope, GroupId group) : Shown(scope, {{"raft_group", std::to_string(group.value())}}) {}
+    Shown(obs::Scope& scope, RaftGroupId group)
+        : Shown(scope, {{"raft_group", std::to_string(group.value())}}) {}
     Shown(obs::Scope& scope, const obs::Labels& labels)
         : open(scope.gauge("esc_transactions_open", "Open transactions that this node coordinates.", labels)),
           oldest(scope.gauge("esc_transaction_oldest_open_seconds",
@@ -53,7 +54,7 @@ class TransactionMetrics {
   obs::Counter& committed_;
   obs::Counter& aborted_;
   obs::Counter& timed_out_;
-  std::map<GroupId, Shown> groups_;
+  std::map<RaftGroupId, Shown> groups_;
 };
 
 }  // namespace esc::broker

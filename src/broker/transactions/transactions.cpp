@@ -5,7 +5,7 @@
 namespace esc::broker {
 
 void ask_coordinator(CoreContext& context, txn::Request request,
-                     std::function<void(Broker&, const txn::Answer&)> finish) {
+                     std::function<void(Broker&, const txn::Response&)> finish) {
   TransactionCall& call = *std::make_unique<TransactionCall>().release();
   call.group = home_of_transactions(context, request.id);
   call.request = std::move(request);
@@ -29,7 +29,7 @@ Transactions::Transactions(CoreContext& context, Coordinators& groups, obs::Scop
       metrics_(metrics),
       machines_(context.options().groups) {}
 
-Transactions::Machine& Transactions::machine(GroupId group) {
+Transactions::Machine& Transactions::machine(RaftGroupId group) {
   auto& slot = machines_[group.value()];
   if (slot != nullptr) return *slot;
   const auto take_id = [this, group]() -> std::optional<std::int64_t> {
@@ -42,7 +42,7 @@ Transactions::Machine& Transactions::machine(GroupId group) {
 }
 
 bool Transactions::follow(Machine& machine) {
-  const replica::Group& group = *context_.group(machine.group);
+  const replica::RaftGroup& group = *context_.group(machine.group);
   const bool leads = group.leading() && group.level() >= txn::kSince && !context_.shutting_down();
   const Term term = leads ? group.term() : Term(0);
   if (leads) machine.coordinator.set_time(context_.env().clock.now(), context_.router().time());
@@ -53,7 +53,7 @@ bool Transactions::follow(Machine& machine) {
   return leads;
 }
 
-wire::ErrorCode Transactions::check(GroupId group) {
+wire::ErrorCode Transactions::check(RaftGroupId group) {
   const wire::ErrorCode code = groups_.check(group);
   if (code != wire::ErrorCode::none || follow(machine(group))) return code;
   return wire::ErrorCode::coordinator_load_in_progress;  // the group's log is about to get the cluster's
@@ -68,23 +68,24 @@ void Transactions::begin(TransactionCall& call) {
 }
 
 // One message can end a leadership and commit another leader's entries in the places of our own.
-bool Transactions::on_committed(GroupId group, Index index, WallMs timestamp, ByteView command) {
+bool Transactions::on_committed(RaftGroupId group, Index index, WallMs timestamp, ByteView command) {
   Machine& here = machine(group);
-  if (here.term != Term(0) && context_.options().plant != Plant::deposed_coordinator_answers) follow(here);
+  if (here.term != Term(0) && context_.options().injected_bug != InjectedBug::deposed_coordinator_responds)
+    follow(here);
   return here.coordinator.committed(index, timestamp, command);
 }
 
 std::uint32_t Transactions::do_work(Nanos now) {
   std::uint32_t work = 0;
-  for (GroupId id(0); id < GroupId(context_.options().groups); ++id) {
-    replica::Group* const group = context_.group(id);
+  for (RaftGroupId id(0); id < RaftGroupId(context_.options().groups); ++id) {
+    replica::RaftGroup* const group = context_.group(id);
     if (group == nullptr) continue;
     for (txn::Message& message : group->participant().take_messages(now)) {
       send(std::move(message));
       ++work;
     }
   }
-  for (GroupId id(0); id < GroupId(context_.options().first_groups()); ++id) {
+  for (RaftGroupId id(0); id < RaftGroupId(context_.options().first_groups()); ++id) {
     if (context_.group(id) == nullptr) continue;
     Machine& here = machine(id);
     if (follow(here)) here.coordinator.tick(context_.group(id)->time());
@@ -107,7 +108,7 @@ std::uint32_t Transactions::flush(Machine& machine) {
     send(std::move(message));
     ++work;
   }
-  for (const txn::Answer& answer : machine.coordinator.take_answers()) {
+  for (const txn::Response& answer : machine.coordinator.take_responses()) {
     auto& call = *reinterpret_cast<TransactionCall*>(answer.token);
     call.answer = answer;
     context_.router().reply(call);
@@ -117,14 +118,14 @@ std::uint32_t Transactions::flush(Machine& machine) {
 }
 
 void Transactions::send(txn::Message message) {
-  if (message.to() >= GroupId(context_.options().groups) || context_.shutting_down()) return;
-  const replica::Group* const group = context_.group(message.to());
+  if (message.to() >= RaftGroupId(context_.options().groups) || context_.shutting_down()) return;
+  const replica::RaftGroup* const group = context_.group(message.to());
   if (group != nullptr && group->leading()) return deliver(message);
   post_.send(std::move(message));
 }
 
-void Transactions::on_service(GroupId group, ByteView payload) {
-  for (const txn::Message& message : TransactionPost::open(payload))
+void Transactions::on_service(RaftGroupId group, ByteView payload) {
+  for (const txn::Message& message : TransactionRouter::open(payload))
     if (message.to() == group) deliver(message);
 }
 

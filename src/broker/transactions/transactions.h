@@ -15,23 +15,23 @@
 #include "../groups/coordinators.h"
 #include "esc/txn/coordinator.h"
 #include "transaction_metrics.h"
-#include "transaction_post.h"
+#include "transaction_router.h"
 
 namespace esc::broker {
 
 struct TransactionCall : Call {
-  GroupId group;
+  RaftGroupId group;
   txn::Request request;
-  txn::Answer answer;
-  std::function<void(Broker& origin, const txn::Answer&)> finish;
+  txn::Response answer;
+  std::function<void(Broker& origin, const txn::Response&)> finish;
 };
 
-[[nodiscard]] inline GroupId home_of_transactions(const CoreContext& context, std::string_view id) {
+[[nodiscard]] inline RaftGroupId home_of_transactions(const CoreContext& context, std::string_view id) {
   return Coordinators::home(id, context.options().first_groups());
 }
 // `finish` runs on this core.
 void ask_coordinator(CoreContext& context, txn::Request request,
-                     std::function<void(Broker&, const txn::Answer&)> finish);
+                     std::function<void(Broker&, const txn::Response&)> finish);
 
 class Transactions {
  public:
@@ -39,23 +39,25 @@ class Transactions {
 
   void begin(TransactionCall& call);
   // What a node says for an id of this Raft group: none where it is coordinated.
-  [[nodiscard]] wire::ErrorCode check(GroupId group);
+  [[nodiscard]] wire::ErrorCode check(RaftGroupId group);
   // On every member; only a leader's knows more than the committed log.
-  [[nodiscard]] txn::Coordinator& of(GroupId group) { return machine(group).coordinator; }
+  [[nodiscard]] txn::Coordinator& of(RaftGroupId group) { return machine(group).coordinator; }
 
   // To whoever leads its group, from any core.
   void send(txn::Message message);
-  void on_service(GroupId group, ByteView payload);
+  void on_service(RaftGroupId group, ByteView payload);
 
   // --- the log ---
   // False: a command of a later release.
-  [[nodiscard]] bool on_committed(GroupId group, Index index, WallMs timestamp, ByteView command);
-  void save(GroupId group, std::vector<std::byte>& out) { machine(group).coordinator.save(out); }
-  void begin_saving(GroupId group, StateRecords& out, bool everything) {
+  [[nodiscard]] bool on_committed(RaftGroupId group, Index index, WallMs timestamp, ByteView command);
+  void save(RaftGroupId group, std::vector<std::byte>& out) { machine(group).coordinator.save(out); }
+  void begin_saving(RaftGroupId group, StateRecords& out, bool everything) {
     machine(group).coordinator.begin_saving(out, everything);
   }
-  [[nodiscard]] bool save_some(GroupId group) { return machine(group).coordinator.save_some(); }
-  [[nodiscard]] Status load(GroupId group, ByteView state) { return machine(group).coordinator.load(state); }
+  [[nodiscard]] bool save_some(RaftGroupId group) { return machine(group).coordinator.save_some(); }
+  [[nodiscard]] Status load(RaftGroupId group, ByteView state) {
+    return machine(group).coordinator.load(state);
+  }
 
   std::uint32_t do_work(Nanos now);
   // Requests that wait are answered not_coordinator, and so is everything that comes later.
@@ -63,11 +65,11 @@ class Transactions {
 
  private:
   struct Machine {
-    GroupId group;
+    RaftGroupId group;
     Term term;  // of our leadership; 0: not led here
     txn::Coordinator coordinator;
   };
-  [[nodiscard]] Machine& machine(GroupId group);
+  [[nodiscard]] Machine& machine(RaftGroupId group);
   // Follows the Raft group's leadership, and the time. False: it is not coordinated here.
   bool follow(Machine& machine);
   // Commands into the log, answers to their calls, messages on their way.
@@ -76,7 +78,7 @@ class Transactions {
 
   CoreContext& context_;
   Coordinators& groups_;
-  TransactionPost post_;
+  TransactionRouter post_;
   TransactionMetrics metrics_;
   std::vector<std::unique_ptr<Machine>> machines_;  // by Raft group; null until the group is known here
 };

@@ -34,15 +34,15 @@ Task<std::optional<bool>> read_enforcement(const Kafka::Lease& broker, std::int3
   co_return std::nullopt;
 }
 
-struct Membership {
+struct UserGroups {
   bool administrator = false;
   std::vector<std::string> groups;  // their principals
 };
 
-Task<std::optional<Membership>> read_membership(const Kafka::Lease& broker,
+Task<std::optional<UserGroups>> read_membership(const Kafka::Lease& broker,
                                                 const async_client::Caller& caller,
                                                 const SiteOptions& options) {
-  Membership membership;
+  UserGroups membership;
   if (const auto& groups = caller.token_groups) {
     membership.administrator =
         std::ranges::find_first_of(*groups, options.administrator_groups) != groups->end();
@@ -61,7 +61,7 @@ Task<std::optional<Membership>> read_membership(const Kafka::Lease& broker,
   co_return std::move(membership);
 }
 
-Task<std::optional<std::set<auth::Rule>>> read_acls(const Kafka::Lease& broker, std::string_view principal) {
+Task<std::optional<std::set<auth::Acl>>> read_acls(const Kafka::Lease& broker, std::string_view principal) {
   wire::DescribeAclsRequest request;
   request.resource_type_filter = std::to_underlying(auth::ResourceType::any);
   request.pattern_type_filter = std::to_underlying(auth::PatternType::any);
@@ -73,20 +73,21 @@ Task<std::optional<std::set<auth::Rule>>> read_acls(const Kafka::Lease& broker, 
   co_return client::acls_in(reply->message);
 }
 
-Task<std::optional<monitor::Permissions>> read_permissions(House& house, const async_client::Caller& caller) {
-  if (!house.options.needs_login()) co_return monitor::Permissions::unrestricted();
-  const auto broker = co_await house.nodes.connect(house.options.kafka_address());
+Task<std::optional<monitor::Permissions>> read_permissions(SharedServices& shared_services,
+                                                           const async_client::Caller& caller) {
+  if (!shared_services.options.requires_authentication()) co_return monitor::Permissions::unrestricted();
+  const auto broker = co_await shared_services.nodes.connect(shared_services.options.kafka_address());
   if (!broker) co_return std::nullopt;
-  const auto membership = co_await read_membership(*broker, caller, house.options);
+  const auto membership = co_await read_membership(*broker, caller, shared_services.options);
   if (!membership) co_return std::nullopt;
   if (membership->administrator) co_return monitor::Permissions::unrestricted();
-  const auto enforced = co_await read_enforcement(*broker, house.options.node);
+  const auto enforced = co_await read_enforcement(*broker, shared_services.options.node);
   if (!enforced) co_return std::nullopt;
   if (!*enforced) co_return monitor::Permissions::unrestricted();
   std::vector<std::string> principals = membership->groups;
   principals.push_back(monitor::principal_of(caller));
-  principals.emplace_back(auth::kEverybody);
-  std::set<auth::Rule> acls;
+  principals.emplace_back(auth::kAllUsers);
+  std::set<auth::Acl> acls;
   for (const std::string& principal : principals) {
     auto own = co_await read_acls(*broker, principal);
     if (!own) co_return std::nullopt;
@@ -98,7 +99,7 @@ Task<std::optional<monitor::Permissions>> read_permissions(House& house, const a
 }  // namespace
 
 Task<std::shared_ptr<const monitor::Permissions>> permissions_of(Services& services) {
-  auto current = co_await read_permissions(services.house, services.kafka.caller());
+  auto current = co_await read_permissions(services.shared_services, services.kafka.caller());
   if (current) services.last_permissions = std::make_shared<const monitor::Permissions>(std::move(*current));
   co_return services.last_permissions;
 }

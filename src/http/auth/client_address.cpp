@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "esc/auth/acl.h"
 #include "esc/auth/credential.h"
-#include "esc/auth/rule.h"
 #include "esc/base/base64.h"
 #include "esc/base/quantity.h"
 
@@ -31,7 +31,7 @@ Outcome<std::string> ClientAddresses::of(const ops::HttpRequest& request, std::s
   // Anonymous requests are served only while ACLs are not enforced. They keep working while the nodes change
   // their secret.
   if (user.empty()) return peer_host(request);
-  return refuse(403, 40301,
+  return reject(403, 40301,
                 fmt::format("the header {} is invalid or has expired; only nodes may send it", kClientField));
 }
 

@@ -43,8 +43,8 @@ bool own_origin(const Access& access, const ops::HttpRequest& request, bool tls)
   return (site == "same-origin" || forwarded) && goes_by(access, host_in(origin));
 }
 
-std::optional<Trouble> forbidden(std::string message) {
-  return Trouble{.status = 403, .code = 40301, .message = std::move(message)};
+std::optional<ApiError> forbidden(std::string message) {
+  return ApiError{.status = 403, .code = 40301, .message = std::move(message)};
 }
 
 }  // namespace
@@ -69,8 +69,8 @@ bool goes_by(const Access& access, std::string_view host) {
          std::ranges::any_of(access.host_names, is_host);
 }
 
-std::optional<Trouble> objection(const Access& access, const ops::HttpRequest& request, Effect effect,
-                                 bool tls) {
+std::optional<ApiError> objection(const Access& access, const ops::HttpRequest& request, Effect effect,
+                                  bool tls) {
   if (effect == Effect::watches) return std::nullopt;
   const std::string_view host = host_in(request.field("Host"));
   if (!host.empty() && !goes_by(access, host)) {
@@ -96,8 +96,8 @@ std::optional<Trouble> objection(const Access& access, const ops::HttpRequest& r
   return std::nullopt;
 }
 
-std::optional<Trouble> login_objection(const Access& access, const ops::HttpRequest& request, Effect effect,
-                                       Proof proof) {
+std::optional<ApiError> login_objection(const Access& access, const ops::HttpRequest& request, Effect effect,
+                                        Proof proof) {
   if (effect == Effect::none) return std::nullopt;
   if (!access.takes_passwords) {
     return forbidden(fmt::format(
@@ -109,11 +109,11 @@ std::optional<Trouble> login_objection(const Access& access, const ops::HttpRequ
   }
   const bool enters = effect == Effect::enters;
   if (proof == Proof::none && !enters) {
-    return Trouble{.status = 401,
-                   .code = 40101,
-                   .message =
-                       "authentication is required: log in to the console, use HTTP Basic, or send a bearer "
-                       "token from an issuer in [oauth]"};
+    return ApiError{.status = 401,
+                    .code = 40101,
+                    .message =
+                        "authentication is required: log in to the console, use HTTP Basic, or send a bearer "
+                        "token from an issuer in [oauth]"};
   }
   const bool needs_own_page = enters || (effect == Effect::changes && proof == Proof::cookie);
   if (needs_own_page && request.field(kConsoleField).empty()) {

@@ -11,8 +11,8 @@
 namespace esc::http {
 
 // Trouble when the request shall not be answered. `tls` is true if the port uses TLS.
-[[nodiscard]] std::optional<Trouble> objection(const Access& access, const ops::HttpRequest& request,
-                                               Effect effect, bool tls = false);
+[[nodiscard]] std::optional<ApiError> objection(const Access& access, const ops::HttpRequest& request,
+                                                Effect effect, bool tls = false);
 
 // "node" of "node:9644", "::1" of "[::1]:9644".
 [[nodiscard]] std::string_view host_in(std::string_view authority);
@@ -27,7 +27,7 @@ inline constexpr std::string_view kConsoleField = "X-EventStreamCore-Console";
 // What shows from whom a request is. Browsers send a cookie by themselves, whichever page makes them ask.
 enum class Proof : std::uint8_t { none, cookie, field, token };
 // Trouble when the request needs a login, and brings none that can count.
-[[nodiscard]] std::optional<Trouble> login_objection(const Access& access, const ops::HttpRequest& request,
-                                                     Effect effect, Proof proof);
+[[nodiscard]] std::optional<ApiError> login_objection(const Access& access, const ops::HttpRequest& request,
+                                                      Effect effect, Proof proof);
 
 }  // namespace esc::http

@@ -34,7 +34,7 @@ std::string part_suffix(std::size_t part) {
 }
 
 // Returns the issuer and the groups as the session has them, or an empty string for a local user.
-std::string token_part(const Visitor& visitor) {
+std::string token_part(const AuthenticatedUser& visitor) {
   if (visitor.is_local()) return {};
   return fmt::format("!{}.{}", to_base64(visitor.issuer), auth::encode_names(visitor.groups));
 }
@@ -47,12 +47,12 @@ std::string_view take_word(std::string_view& text, char separator = '.') {
 
 }  // namespace
 
-std::optional<BasicLogin> basic_login(const ops::HttpRequest& request) {
+std::optional<BasicCredentials> basic_credentials(const ops::HttpRequest& request) {
   const auto text = from_base64(behind_scheme(request.field("Authorization"), kBasic));
   if (!text) return std::nullopt;
   const std::size_t colon = text->find(':');
   if (colon == std::string::npos || colon == 0 || colon + 1 == text->size()) return std::nullopt;
-  return BasicLogin{.user = text->substr(0, colon), .password = text->substr(colon + 1)};
+  return BasicCredentials{.user = text->substr(0, colon), .password = text->substr(colon + 1)};
 }
 
 std::string_view bearer_token(const ops::HttpRequest& request) {
@@ -63,12 +63,12 @@ Sessions::Sessions(std::string key, std::string_view cluster_id, bool tls)
     : key_(std::move(key)), tls_(tls), cookie_(fmt::format("escd-{}", percent_encoded(cluster_id))) {}
 
 // Browsers take a cookie with such a prefix only over TLS, and with the first one for the whole host only.
-std::string Sessions::cookie_name(const BrowserWay& way) const {
+std::string Sessions::cookie_name(const BrowserRoute& way) const {
   const std::string_view prefix = !way.is_encrypted ? "" : way.path.empty() ? "__Host-" : "__Secure-";
   return fmt::format("{}{}", prefix, cookie_);
 }
 
-std::string Sessions::sum(const Visitor& visitor) const {
+std::string Sessions::sum(const AuthenticatedUser& visitor) const {
   const std::string key_of_day =
       auth::keyed_hash(key_, fmt::format("sessions of day {}", visitor.until / kDayMs));
   return to_base64(auth::keyed_hash(
@@ -76,23 +76,23 @@ std::string Sessions::sum(const Visitor& visitor) const {
 }
 
 // The format is UNTIL.SUM.USER, followed by !ISSUER.GROUPS for the user of a token.
-std::string Sessions::seal(const Visitor& visitor) const {
+std::string Sessions::seal(const AuthenticatedUser& visitor) const {
   return fmt::format("{}.{}.{}{}", visitor.until, sum(visitor), percent_encoded(visitor.user),
                      token_part(visitor));
 }
 
-std::optional<Visitor> Sessions::read(std::string_view session) {
+std::optional<AuthenticatedUser> Sessions::read(std::string_view session) {
   const auto until = parse_integer(take_word(session));
   (void)take_word(session);
   auto user = percent_decoded(take_word(session, '!'));
   auto issuer = from_base64(take_word(session));
   auto groups = auth::decode_names(session);
   if (!until || !user || user->empty() || !issuer || !groups) return std::nullopt;
-  return Visitor{
+  return AuthenticatedUser{
       .user = std::move(*user), .until = *until, .issuer = std::move(*issuer), .groups = std::move(*groups)};
 }
 
-bool Sessions::is_genuine(std::string_view session, const Visitor& visitor) const {
+bool Sessions::is_genuine(std::string_view session, const AuthenticatedUser& visitor) const {
   if (key_.empty() || visitor.mark.empty()) return false;
   return auth::same_secret(session, seal(visitor));
 }
@@ -136,7 +136,7 @@ std::vector<ops::HttpField> Sessions::cookie_fields(const ops::HttpRequest& requ
 
 ops::HttpField Sessions::cookie_field(const ops::HttpRequest& request, std::string_view value,
                                       std::string_view suffix) const {
-  const BrowserWay way = browser_way(request, tls_);
+  const BrowserRoute way = browser_way(request, tls_);
   const WallMs life_ms = value.empty() ? 0 : kLifeMs;
   return {.name = "Set-Cookie",
           .value = fmt::format("{}{}={}; Path={}; Max-Age={}; HttpOnly; SameSite=Strict{}", cookie_name(way),

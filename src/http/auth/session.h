@@ -16,7 +16,7 @@
 namespace esc::http {
 
 // Who has shown that the request is his.
-struct Visitor {
+struct AuthenticatedUser {
   std::string user{};                 // empty: nobody has to log in
   std::string mark{};                 // of his passwords, as the cluster has told it (DescribeUsers)
   WallMs until = 0;                   // then the login is over
@@ -27,11 +27,11 @@ struct Visitor {
 };
 
 // HTTP Basic (RFC 7617).
-struct BasicLogin {
+struct BasicCredentials {
   std::string user;
   std::string password;
 };
-[[nodiscard]] std::optional<BasicLogin> basic_login(const ops::HttpRequest& request);
+[[nodiscard]] std::optional<BasicCredentials> basic_credentials(const ops::HttpRequest& request);
 // RFC 6750. Returns an empty string if the request has no token.
 [[nodiscard]] std::string_view bearer_token(const ops::HttpRequest& request);
 
@@ -42,11 +42,11 @@ class Sessions {
   // All nodes have the same key, and nobody else. Without one no session is genuine.
   Sessions(std::string key, std::string_view cluster_id, bool tls);
 
-  [[nodiscard]] std::string seal(const Visitor& visitor) const;
+  [[nodiscard]] std::string seal(const AuthenticatedUser& visitor) const;
   // Without a mark: is_genuine() needs it. Nothing: there is no session in the text.
-  [[nodiscard]] static std::optional<Visitor> read(std::string_view session);
+  [[nodiscard]] static std::optional<AuthenticatedUser> read(std::string_view session);
   // It was sealed for this visitor, with this mark.
-  [[nodiscard]] bool is_genuine(std::string_view session, const Visitor& visitor) const;
+  [[nodiscard]] bool is_genuine(std::string_view session, const AuthenticatedUser& visitor) const;
 
   // That of the cookie, or, from another node, of the field Authorization; empty: there is none.
   [[nodiscard]] std::string in_cookie(const ops::HttpRequest& request) const;
@@ -65,8 +65,8 @@ class Sessions {
                                             std::string_view suffix = {}) const;
 
  private:
-  [[nodiscard]] std::string sum(const Visitor& visitor) const;
-  [[nodiscard]] std::string cookie_name(const BrowserWay& way) const;
+  [[nodiscard]] std::string sum(const AuthenticatedUser& visitor) const;
+  [[nodiscard]] std::string cookie_name(const BrowserRoute& way) const;
 
   const std::string key_;
   const bool tls_;

@@ -67,7 +67,7 @@ std::string member_in(std::string_view body, std::string_view name) {
   return object ? object->string(name).value_or("") : std::string();
 }
 
-Trouble endpoint_error(std::string_view endpoint, const ops::HttpAnswer& response) {
+ApiError endpoint_error(std::string_view endpoint, const ops::HttpResponse& response) {
   const std::string error = member_in(response.body, "error");
   std::string message = fmt::format("the issuer's {} endpoint returned status {}", endpoint, response.status);
   if (!error.empty())
@@ -114,9 +114,9 @@ std::string SingleSignOn::signed_state(const SsoAttempt& attempt, std::string_vi
 
 Outcome<void> SingleSignOn::check_state(const SsoAttempt& attempt, std::string_view state) const {
   if (!auth::same_secret(state, signed_state(attempt, state.substr(0, state.rfind('.')))))
-    return refuse(401, 40101, "this login did not start in this browser. Allow cookies, and log in again");
+    return reject(401, 40101, "this login did not start in this browser. Allow cookies, and log in again");
   if (parse_integer(state.substr(0, state.find('.'))).value_or(0) <= options_.time())
-    return refuse(401, 40101, "the login took more than 30 minutes. Log in again");
+    return reject(401, 40101, "the login took more than 30 minutes. Log in again");
   return {};
 }
 
@@ -144,15 +144,15 @@ Task<Outcome<std::string>> SingleSignOn::begin(const SsoAttempt& attempt) {
 }
 
 Task<Outcome<std::string>> SingleSignOn::send(std::string_view endpoint, const ops::HttpsCall& call) {
-  async::Turns::Place place(requests_);
+  async::Semaphore::Place place(requests_);
   const bool may_send = co_await place.comes(kIssuerRequestTimeout);
-  if (!may_send) co_return refuse(503, 50302, "too many logins are in progress. Try again");
+  if (!may_send) co_return reject(503, 50302, "too many logins are in progress. Try again");
   ops::HttpClient client(nodes_.context());
-  auto response = co_await async::ended<Result<ops::HttpAnswer>>(
+  auto response = co_await async::ended<Result<ops::HttpResponse>>(
       [&](auto done) { client.send(call.options, call.request, done); });
   client.close();
   if (!response) {
-    co_return refuse(503, 50302,
+    co_return reject(503, 50302,
                      fmt::format("the node cannot reach the issuer's {} endpoint: {}", endpoint,
                                  response.error().message));
   }
@@ -172,7 +172,7 @@ Task<Outcome<auth::Token>> SingleSignOn::finish(const SsoAttempt& attempt, const
   auth::IdToken id{.text = member_in(*tokens, "id_token"), .nonce = derive("nonce", state)};
   const std::string access_token = member_in(*tokens, "access_token");
   if (id.text.empty() || !is_text(access_token))
-    co_return refuse(503, 50302,
+    co_return reject(503, 50302,
                      "the issuer did not return valid tokens. Enable OpenID Connect for the client");
   if (!provider->endpoints.user_info.empty() && auth::needs_user_info(id.text, issuer.rules({}))) {
     call = endpoint_call(*provider, provider->endpoints.user_info);

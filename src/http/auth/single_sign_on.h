@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "../names.h"
-#include "esc/async/turns.h"
+#include "esc/async/semaphore.h"
 #include "esc/http/site.h"
 #include "esc/oauth/issuer.h"
 #include "esc/ops/https_get.h"
@@ -49,7 +49,7 @@ class SingleSignOn {
   const SiteOptions& options_;
   Kafka& nodes_;
   const std::string key_;
-  async::Turns requests_;
+  async::Semaphore requests_;
 };
 
 // Describes an error response of an issuer (RFC 6749, 4.1.2.1 and 5.2).

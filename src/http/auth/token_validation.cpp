@@ -20,11 +20,11 @@ Task<Outcome<auth::Token>> validate_token(Kafka& nodes, oauth::Issuer& issuer, s
   }
   if (token) co_return std::move(*token);
   if (has_unknown_key() && !issuer_lacks_key) co_return issuer_unavailable();
-  co_return refuse(401, 40101, token.error().message);
+  co_return reject(401, 40101, token.error().message);
 }
 
-std::unexpected<Trouble> issuer_unavailable() {
-  return refuse(503, 50302,
+std::unexpected<ApiError> issuer_unavailable() {
+  return reject(503, 50302,
                 "the node cannot get the issuer's keys or endpoints. Try again, or find the cause under "
                 "issuer_keys_missing in the server log");
 }

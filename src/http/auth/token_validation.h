@@ -20,6 +20,6 @@ using TokenCheck = std::function<Result<auth::Token>()>;
 [[nodiscard]] Task<Outcome<auth::Token>> validate_token(Kafka& nodes, oauth::Issuer& issuer,
                                                         std::string_view text, const TokenCheck& check);
 
-[[nodiscard]] std::unexpected<Trouble> issuer_unavailable();
+[[nodiscard]] std::unexpected<ApiError> issuer_unavailable();
 
 }  // namespace esc::http

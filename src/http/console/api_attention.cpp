@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "../auth/watching.h"
+#include "../auth/monitoring_access.h"
 #include "../handlers.h"
 #include "../services.h"
 #include "esc/async_client/transactions.h"
@@ -16,16 +16,16 @@ namespace esc::http {
 namespace {
 
 constexpr std::size_t kNeedsMax = 100;
-constexpr std::size_t kLateTopicsTold = 10;  // of a group
-constexpr std::size_t kUnreadTold = 20;      // partitions of a topic
+constexpr std::size_t kLateTopicsReported = 10;  // of a group
+constexpr std::size_t kUnreadReported = 20;      // partitions of a topic
 constexpr std::int64_t kCurveMinutes = 360;
 constexpr std::int64_t kFollowerMinutes = 10;
 
-Json topics_json(const monitor::NeedsYou& need) {
+Json topics_json(const monitor::AttentionItem& need) {
   Json list = Json::array();
   for (const auto& [name, topic] : need.topics) {
-    if (list.size() == kLateTopicsTold) break;
-    const std::size_t unread = std::min(topic.unread.size(), kUnreadTold);
+    if (list.size() == kLateTopicsReported) break;
+    const std::size_t unread = std::min(topic.unread.size(), kUnreadReported);
     Json json = {{"topic", name}, {"lag_events", topic.lag_events}, {"lag_ms", json::or_null(topic.lag_ms)}};
     json["unread"] =
         std::vector(topic.unread.begin(), topic.unread.begin() + static_cast<std::ptrdiff_t>(unread));
@@ -35,7 +35,7 @@ Json topics_json(const monitor::NeedsYou& need) {
   return list;
 }
 
-Json need_json(const monitor::NeedsYou& need) {
+Json need_json(const monitor::AttentionItem& need) {
   Json json = {{"level", word_of(need.level)}, {"kind", need.kind}, {"sentence", need.sentence}};
   if (!need.group.empty()) json["group"] = need.group;
   if (!need.transactional_id.empty()) json["transactional_id"] = need.transactional_id;
@@ -47,7 +47,7 @@ Json need_json(const monitor::NeedsYou& need) {
   return json;
 }
 
-void add_need(std::vector<monitor::NeedsYou>& needs, std::optional<monitor::NeedsYou> need) {
+void add_need(std::vector<monitor::AttentionItem>& needs, std::optional<monitor::AttentionItem> need) {
   if (need) needs.push_back(std::move(*need));
 }
 
@@ -58,59 +58,59 @@ std::vector<double> of_late(const ops::History& history, std::int32_t node, std:
                       static_cast<std::size_t>(minutes));
 }
 
-Task<void> add_cluster(Call& call, std::vector<monitor::NeedsYou>& needs) {
+Task<void> add_cluster(Call& call, std::vector<monitor::AttentionItem>& needs) {
   const bool may = co_await may_watch(call);
   if (!may) co_return;
   (void)co_await call.services.state.newest();
-  const client::Health health = client::judge_health(call.services.state.words());
+  const client::Health health = client::evaluate_health(call.services.state.words());
   for (const std::string& sentence : health.unhealthy)
-    needs.push_back(monitor::from_health(sentence, monitor::Level::bad));
+    needs.push_back(monitor::from_health(sentence, monitor::Severity::bad));
   for (const std::string& sentence : health.degraded)
-    needs.push_back(monitor::from_health(sentence, monitor::Level::warn));
-  const monitor::Survey& survey = call.services.house.survey;
+    needs.push_back(monitor::from_health(sentence, monitor::Severity::warn));
+  const monitor::Survey& survey = call.services.shared_services.survey;
   if (survey.history() == nullptr) co_return;
   for (const std::int32_t node : survey.nodes()) {
     monitor::DiskCurve disk{.node = node};
     disk.free_bytes = of_late(*survey.history(), node, "disk_free_bytes", kCurveMinutes);
     for (const double total : of_late(*survey.history(), node, "disk_bytes", kCurveMinutes))
       disk.total_bytes = std::max(disk.total_bytes, total);  // NaN is passed over
-    add_need(needs, monitor::judge_disk(disk));
-    add_need(needs,
-             monitor::judge_follower(node, of_late(*survey.history(), node, "behind_ms", kFollowerMinutes)));
+    add_need(needs, monitor::evaluate_disk(disk));
+    add_need(needs, monitor::evaluate_follower(
+                        node, of_late(*survey.history(), node, "behind_ms", kFollowerMinutes)));
   }
 }
 
-Task<void> add_groups(Call& call, std::vector<monitor::NeedsYou>& needs) {
+Task<void> add_groups(Call& call, std::vector<monitor::AttentionItem>& needs) {
   const auto permissions = co_await permissions_of(call.services);
-  const auto groups = call.services.house.survey.groups(*permissions);
-  for (const auto& [name, group] : groups) add_need(needs, monitor::judge_group(name, group, wall_ms()));
+  const auto groups = call.services.shared_services.survey.groups(*permissions);
+  for (const auto& [name, group] : groups) add_need(needs, monitor::evaluate_group(name, group, wall_ms()));
 }
 
 // Asked anew, with the rights of the user.
-Task<void> add_transactions(Call& call, std::vector<monitor::NeedsYou>& needs) {
-  if (!call.services.house.survey.has_long_transactions()) co_return;
-  const async_client::TransactionWish wish{.longer_than_ms = async_client::kLongTransactionMs};
-  const auto found = co_await async_client::open_transactions(call.kafka, wish);
-  for (const client::Transaction& one : found) add_need(needs, monitor::judge_transaction(one, wall_ms()));
+Task<void> add_transactions(Call& call, std::vector<monitor::AttentionItem>& needs) {
+  if (!call.services.shared_services.survey.has_long_transactions()) co_return;
+  const async_client::TransactionQuery requested{.longer_than_ms = async_client::kLongTransactionMs};
+  const auto found = co_await async_client::open_transactions(call.kafka, requested);
+  for (const client::Transaction& one : found) add_need(needs, monitor::evaluate_transaction(one, wall_ms()));
 }
 
-Task<Answer> attention_page(Call& call) {
-  std::vector<monitor::NeedsYou> needs;
+Task<HandlerResult> attention_page(Call& call) {
+  std::vector<monitor::AttentionItem> needs;
   co_await add_cluster(call, needs);
   co_await add_transactions(call, needs);
   co_await add_groups(call, needs);
-  sort_by(needs, std::greater(), &monitor::NeedsYou::level);
+  sort_by(needs, std::greater(), &monitor::AttentionItem::level);
   if (needs.size() > kNeedsMax) needs.resize(kNeedsMax);
   Json json = {{"at", wall_ms()}};
   json["items"] = Json::array();
-  for (const monitor::NeedsYou& need : needs) json["items"].push_back(need_json(need));
-  co_return json_answer(json);
+  for (const monitor::AttentionItem& need : needs) json["items"].push_back(need_json(need));
+  co_return json_response(json);
 }
 
 }  // namespace
 
-Task<Answer> api_attention(Call& call) {
-  return call.services.shared.answer(call, attention_page);
+Task<HandlerResult> api_attention(Call& call) {
+  return call.services.shared.respond(call, attention_page);
 }
 
 }  // namespace esc::http

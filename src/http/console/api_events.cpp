@@ -6,7 +6,7 @@
 #include "../services.h"
 #include "esc/async_client/points.h"
 #include "esc/async_client/sizes.h"
-#include "esc/search/events.h"
+#include "esc/search/records.h"
 #include "esc/search/walk.h"
 #include "esc/wire/api/list_offsets.h"
 
@@ -20,27 +20,27 @@ constexpr std::chrono::seconds kPageWithin{2};
 constexpr std::size_t kPageBytesMax = 32 * kMiB;  // of one that is alone
 
 // Where a page is: before a position, behind one, or at a point.
-struct PageWish {
+struct PageQuery {
   std::string before{};
   std::string after{};
   Point at{};
   std::size_t limit = 0;
-  search::EventFilter filter{};
-  search::EventLook look{};
+  search::RecordFilter filter{};
+  search::RecordDisplay look{};
 
-  [[nodiscard]] static Outcome<PageWish> of(const Call& call) {
+  [[nodiscard]] static Outcome<PageQuery> of(const Call& call) {
     Fields query(call.query);
-    PageWish wish{.before = query.text("before").value_or(""),
-                  .after = query.text("after").value_or(""),
-                  .at = wanted_point(query, "at", Point()),
-                  .limit = static_cast<std::size_t>(
-                      std::min(query.number("limit", 1).value_or(kEventPage), kEventPageMax)),
-                  .filter = wanted_filter(query),
-                  .look = wanted_look(query)};
-    if (!wish.before.empty() && !wish.after.empty())
-      query.refuse_field("after", "cannot be combined with before");
+    PageQuery requested{.before = query.text("before").value_or(""),
+                        .after = query.text("after").value_or(""),
+                        .at = wanted_point(query, "at", Point()),
+                        .limit = static_cast<std::size_t>(
+                            std::min(query.number("limit", 1).value_or(kEventPage), kEventPageMax)),
+                        .filter = wanted_filter(query),
+                        .look = wanted_look(query)};
+    if (!requested.before.empty() && !requested.after.empty())
+      query.reject_field("after", "cannot be combined with before");
     if (const auto read = query.check(); !read) return std::unexpected(read.error());
-    return wish;
+    return requested;
   }
   [[nodiscard]] bool newest_first() const {
     return !before.empty() || (after.empty() && at.kind == Point::Kind::end);
@@ -58,14 +58,14 @@ std::int64_t between(const async_client::Offsets& from, const async_client::Offs
 }
 
 // Where the page begins, within what there is.
-Task<Outcome<async_client::Offsets>> edge_of(Kafka& kafka, const std::string& topic, const PageWish& wish,
-                                             const async_client::Offsets& firsts,
+Task<Outcome<async_client::Offsets>> edge_of(Kafka& kafka, const std::string& topic,
+                                             const PageQuery& requested, const async_client::Offsets& firsts,
                                              const async_client::Offsets& ends) {
-  const std::string& position = wish.before.empty() ? wish.after : wish.before;
-  if (position.empty()) co_return co_await search::begins_of(kafka, topic, wish.at, ends);
-  async_client::Offsets edge = wish.before.empty() ? firsts : ends;
+  const std::string& position = requested.before.empty() ? requested.after : requested.before;
+  if (position.empty()) co_return co_await search::begins_of(kafka, topic, requested.at, ends);
+  async_client::Offsets edge = requested.before.empty() ? firsts : ends;
   if (!search::go_to(position, topic, edge))
-    co_return refuse(400, "invalid position: use the value of before or after from an earlier response");
+    co_return reject(400, "invalid position: use the value of before or after from an earlier response");
   for (auto& [spot, offset] : edge) {
     const std::int64_t first = std::min(firsts.at(spot), ends.at(spot));
     offset = std::clamp(offset, first, ends.at(spot));
@@ -75,11 +75,11 @@ Task<Outcome<async_client::Offsets>> edge_of(Kafka& kafka, const std::string& to
 
 }  // namespace
 
-Task<Answer> api_topic_events(Call& call) {
+Task<HandlerResult> api_topic_events(Call& call) {
   const std::string& topic = call.parts[0];
-  const auto wish = PageWish::of(call);
-  if (!wish) co_return std::unexpected(wish.error());
-  const auto ends = co_await ends_of(call.kafka, topic, wish->filter);
+  const auto requested = PageQuery::of(call);
+  if (!requested) co_return std::unexpected(requested.error());
+  const auto ends = co_await ends_of(call.kafka, topic, requested->filter);
   if (!ends) co_return std::unexpected(ends.error());
   const auto known = co_await async_client::offsets_at(call.kafka, topic, wire::kEarliestTimestamp);
   if (!known) co_return std::unexpected(known.error());
@@ -87,19 +87,21 @@ Task<Answer> api_topic_events(Call& call) {
   for (auto& [spot, first] : firsts) {
     if (const auto found = known->find(spot); found != known->end()) first = found->second;
   }
-  const auto edge = co_await edge_of(call.kafka, topic, *wish, firsts, *ends);
+  const auto edge = co_await edge_of(call.kafka, topic, *requested, firsts, *ends);
   if (!edge) co_return std::unexpected(edge.error());
-  const bool newest_first = wish->newest_first();
-  const std::shared_ptr<void> page = call.services.house.page;
+  const bool newest_first = requested->newest_first();
+  const std::shared_ptr<void> page = call.services.shared_services.page;
   const std::size_t bytes_max = kPageBytesMax / static_cast<std::size_t>(page.use_count() - 1);
-  search::WalkOptions options{
-      .newest_first = newest_first, .wanted = wish->limit, .look = wish->look, .held_max = bytes_max};
+  search::WalkOptions options{.newest_first = newest_first,
+                              .wanted = requested->limit,
+                              .look = requested->look,
+                              .held_max = bytes_max};
   search::Walk walk(call.kafka, topic, newest_first ? firsts : *edge, newest_first ? *edge : *ends,
-                    wish->filter, std::move(options));
+                    requested->filter, std::move(options));
   const auto until = search::Walk::Clock::now() + kPageWithin;
   std::vector<Json> events;
   std::size_t bytes = 0;
-  while (events.size() < wish->limit && bytes < bytes_max) {
+  while (events.size() < requested->limit && bytes < bytes_max) {
     auto next = co_await walk.next(until);
     if (!next) co_return std::unexpected(next.error());
     if (!*next) break;
@@ -117,7 +119,7 @@ Task<Answer> api_topic_events(Call& call) {
   json["older"] = older;
   json["newer"] = between(after, *ends);
   json["events"] = std::move(events);
-  ops::HttpAnswer answer = json_answer(json);
+  ops::HttpResponse answer = json_response(json);
   answer.held = page;
   co_return std::move(answer);
 }

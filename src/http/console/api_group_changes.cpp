@@ -22,8 +22,8 @@ using wire::ErrorCode;
 
 // Asks the coordinator for what cannot be taken back, and answers the request.
 template <class Response, class Request>
-Task<Answer> take_away(Call& call, const Request& request,
-                       std::function<ErrorCode(const Response&)> code_of) {
+Task<HandlerResult> take_away(Call& call, const Request& request,
+                              std::function<ErrorCode(const Response&)> code_of) {
   const std::string& group = call.parts[0];
   async_client::Place place = async_client::Place::coordinator(group);
   place.changes = true;
@@ -32,7 +32,7 @@ Task<Answer> take_away(Call& call, const Request& request,
   const ErrorCode code = code_of(reply->message);
   if (code != ErrorCode::none) {
     const bool busy = code == ErrorCode::non_empty_group || code == ErrorCode::group_subscribed_to_topic;
-    co_return std::unexpected(async_client::trouble_of(
+    co_return std::unexpected(async_client::error_of(
         code, "consumer group " + group,
         busy ? "it has active members. Stop them, or wait until their sessions time out" : ""));
   }
@@ -58,7 +58,7 @@ ErrorCode code_of_offsets_deletion(const wire::OffsetDeleteResponse& response) {
 }  // namespace
 
 // {"topic", "to", "partitions", "execute"}: without `execute` it says what would be done.
-Task<Answer> api_reset_group(Call& call) {
+Task<HandlerResult> api_reset_group(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
@@ -93,17 +93,17 @@ Task<Answer> api_reset_group(Call& call) {
   }
   Json json = {{"group", call.parts[0]}, {"topic", topic}, {"executed", execute}};
   json["partitions"] = std::move(list);
-  co_return json_answer(json);
+  co_return json_response(json);
 }
 
-Task<Answer> api_delete_group(Call& call) {
+Task<HandlerResult> api_delete_group(Call& call) {
   const wire::String name = call.parts[0];
   const wire::DeleteGroupsRequest request{.groups_names = {&name, 1}};
   co_return co_await take_away<wire::DeleteGroupsResponse>(call, request, code_of_deletion);
 }
 
 // Of one partition, or of all of which there are some.
-Task<Answer> api_delete_offsets(Call& call) {
+Task<HandlerResult> api_delete_offsets(Call& call) {
   const std::string& group = call.parts[0];
   const std::string& topic = call.parts[1];
   Fields query(call.query);
@@ -117,7 +117,7 @@ Task<Answer> api_delete_offsets(Call& call) {
       partitions.push_back({spot.partition});
   }
   if (partitions.empty())
-    co_return refuse(
+    co_return reject(
         404, 40403,
         fmt::format("consumer group {} has no committed offsets for the requested partitions of topic {}",
                     group, topic));

@@ -20,18 +20,20 @@ using Lag = wire::GroupLagResponse::Partition;
 constexpr std::size_t kTopicsNamed = 10;
 
 // Of one topic, or of all without a name. Returns what is to be said of the group.
-std::optional<monitor::NeedsYou> add_lag(Json& json, const std::optional<monitor::GroupFacts>& known,
-                                         const wire::GroupLagResponse& lag, const std::string& group,
-                                         const async_client::DescribedGroup* described,
-                                         const std::string& topic = {}) {
-  monitor::GroupFacts now = known.value_or(monitor::GroupFacts());  // its looks tell whether the lag grows
+std::optional<monitor::AttentionItem> add_lag(Json& json,
+                                              const std::optional<monitor::ConsumerGroupFacts>& known,
+                                              const wire::GroupLagResponse& lag, const std::string& group,
+                                              const async_client::DescribedGroup* described,
+                                              const std::string& topic = {}) {
+  monitor::ConsumerGroupFacts now =
+      known.value_or(monitor::ConsumerGroupFacts());  // its looks tell whether the lag grows
   now.state = lag.group_state;
   now.take_lag(lag, described);
   const bool is_one = now.topics.contains(topic);
   json["lag_events"] = is_one ? now.topics[topic].lag_events : now.lag_events;
   json["lag_ms"] = json::or_null(is_one ? now.topics[topic].lag_ms : now.lag_ms);
-  auto need = monitor::judge_group(group, now, wall_ms());
-  json["level"] = word_of(need ? need->level : monitor::Level::ok);
+  auto need = monitor::evaluate_group(group, now, wall_ms());
+  json["level"] = word_of(need ? need->level : monitor::Severity::ok);
   return need;
 }
 
@@ -71,27 +73,27 @@ void add_partitions(Json& json, const wire::GroupLagResponse& lag, const async_c
   json["partitions"] = std::move(list);
 }
 
-double sort_key_of(const std::map<std::string, monitor::GroupFacts>& measured,
+double sort_key_of(const std::map<std::string, monitor::ConsumerGroupFacts>& measured,
                    const async_client::ListedGroup& group, std::string_view by) {
   const auto known = measured.find(group.id);
   if (known == measured.end()) return -1;
   return static_cast<double>(by == "lag_events" ? known->second.lag_events : known->second.lag_ms);
 }
 
-Task<Answer> groups_page(Call& call) {
+Task<HandlerResult> groups_page(Call& call) {
   Fields query(call.query);
   Page page = Page::in(query);
   const RowOrder order = RowOrder::in(query, {"name", "state", "lag_events", "lag_ms"});
   const std::string topic = query.text("topic").value_or("");
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
-  const auto groups = co_await async_client::list_groups(call.kafka, call.services.house.nodes);
+  const auto groups = co_await async_client::list_groups(call.kafka, call.services.shared_services.nodes);
   if (!groups) co_return std::unexpected(groups.error());
   const auto permissions = co_await permissions_of(call.services);
   // Describe on the cluster lists all consumer groups, but does not allow describing them.
   const auto is_hidden = [&](const async_client::ListedGroup& group) {
     return !permissions->describes(auth::ResourceType::group, told(group.id));
   };
-  const monitor::Survey& survey = call.services.house.survey;
+  const monitor::Survey& survey = call.services.shared_services.survey;
   std::vector<async_client::ListedGroup> all = *groups;
   // A group that nobody has measured yet may read the topic, too.
   if (!topic.empty()) {
@@ -127,10 +129,10 @@ Task<Answer> groups_page(Call& call) {
   }
   Json json = {{"total", groups->size()}, {"found", page.found}};
   json["groups"] = std::move(list);
-  co_return json_answer(json);
+  co_return json_response(json);
 }
 
-Task<Answer> group_page(Call& call) {
+Task<HandlerResult> group_page(Call& call) {
   const auto page = Page::wanted(call);
   if (!page) co_return std::unexpected(page.error());
   const auto lag = co_await async_client::lag_of(call.kafka, call.parts[0]);
@@ -139,7 +141,7 @@ Task<Answer> group_page(Call& call) {
   if (!group) co_return std::unexpected(group.error());
   Json json = {{"group", call.parts[0]}, {"state", group->state}, {"assignor", group->assignor}};
   const auto permissions = co_await permissions_of(call.services);
-  const auto known = call.services.house.survey.group(call.parts[0], *permissions);
+  const auto known = call.services.shared_services.survey.group(call.parts[0], *permissions);
   const auto need = add_lag(json, known, lag->message, call.parts[0], &*group);
   json["sentence"] = need ? need->sentence : "";
   json["members"] = Json::array();
@@ -153,17 +155,17 @@ Task<Answer> group_page(Call& call) {
                                {"partitions", partitions}});
   }
   add_partitions(json, lag->message, *group, *page);
-  co_return json_answer(json);
+  co_return json_response(json);
 }
 
 }  // namespace
 
-Task<Answer> api_groups(Call& call) {
-  return call.services.shared.answer(call, groups_page);
+Task<HandlerResult> api_groups(Call& call) {
+  return call.services.shared.respond(call, groups_page);
 }
 
-Task<Answer> api_group(Call& call) {
-  return call.services.shared.answer(call, group_page);
+Task<HandlerResult> api_group(Call& call) {
+  return call.services.shared.respond(call, group_page);
 }
 
 }  // namespace esc::http

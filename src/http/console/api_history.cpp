@@ -6,7 +6,7 @@
 #include <limits>
 #include <span>
 
-#include "../auth/watching.h"
+#include "../auth/monitoring_access.h"
 #include "../handlers.h"
 #include "../services.h"
 #include "esc/async_client/groups.h"
@@ -164,13 +164,13 @@ Task<Outcome<bool>> need_to_see(Call& call, const std::string& group, const std:
     if (!metadata) co_return std::unexpected(metadata.error());
   }
   const bool watches = co_await may_watch(call);
-  if (!watches && group.empty() && topic.empty()) co_return no_right_to_watch();
+  if (!watches && group.empty() && topic.empty()) co_return monitoring_denied();
   co_return watches;
 }
 
 // What this node has missed another one may have.
 Task<void> catch_up(Call& call) {
-  monitor::Survey& survey = call.services.house.survey;
+  monitor::Survey& survey = call.services.shared_services.survey;
   if (!call.request.field(kRelayedField).empty() || !survey.has_gaps()) co_return;
   ops::HttpRequest request = call.request;
   request.method = "GET";
@@ -181,16 +181,16 @@ Task<void> catch_up(Call& call) {
   if (answer->answer.status == 200) survey.take_over(answer->answer.body);
 }
 
-Task<Answer> history_page(Call& call) {
+Task<HandlerResult> history_page(Call& call) {
   Fields query(call.query);
   const std::int64_t hours = query.number("hours", 1, kHoursMax).value_or(kHoursMax);
   const std::int64_t points = query.number("points", 1, History::kMinutes).value_or(kPoints);
   const std::string group = query.text("group").value_or("");
   const std::string topic = query.text("topic").value_or("");
-  if (!group.empty() && !topic.empty()) query.refuse_field("topic", "cannot be combined with group");
+  if (!group.empty() && !topic.empty()) query.reject_field("topic", "cannot be combined with group");
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
-  const monitor::Survey& survey = call.services.house.survey;
-  if (survey.history() == nullptr) co_return refuse(404, 40403, "this node keeps no history");
+  const monitor::Survey& survey = call.services.shared_services.survey;
+  if (survey.history() == nullptr) co_return reject(404, 40403, "this node keeps no history");
   const auto watches = co_await need_to_see(call, group, topic);
   if (!watches) co_return std::unexpected(watches.error());
   const auto permissions = co_await permissions_of(call.services);
@@ -219,13 +219,13 @@ Task<Answer> history_page(Call& call) {
     }
     json["nodes"] = nodes_json(history, range, survey.nodes());
   }
-  co_return json_answer(json);
+  co_return json_response(json);
 }
 
 }  // namespace
 
-Task<Answer> api_history(Call& call) {
-  return call.services.shared.answer(call, history_page);
+Task<HandlerResult> api_history(Call& call) {
+  return call.services.shared.respond(call, history_page);
 }
 
 }  // namespace esc::http

@@ -5,11 +5,11 @@
 
 namespace esc::http {
 
-Task<Answer> api_proxy(Call& call) {
+Task<HandlerResult> api_proxy(Call& call) {
   Fields query(call.query);
   PageView page{.address = query.needed_text("page")};
   page.has_websocket = query.truth("websocket").value_or(true);
-  if (!page.address.contains("://")) query.refuse_field("page", "must be a URL, such as https://HOST/PATH");
+  if (!page.address.contains("://")) query.reject_field("page", "must be a URL, such as https://HOST/PATH");
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   Json list = Json::array();
   for (const Omission& omission : left_out(call.services.options, call.request, page)) {
@@ -21,7 +21,7 @@ Task<Answer> api_proxy(Call& call) {
   }
   Json json = {{"address", call.base}};
   json["left_out"] = std::move(list);
-  co_return json_answer(json);
+  co_return json_response(json);
 }
 
 }  // namespace esc::http

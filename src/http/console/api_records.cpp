@@ -11,7 +11,7 @@
 #include "esc/async_client/feed.h"
 #include "esc/async_client/points.h"
 #include "esc/base/text.h"
-#include "esc/search/events.h"
+#include "esc/search/records.h"
 
 namespace esc::http {
 
@@ -23,62 +23,65 @@ constexpr Nanos kSilenceMax = 10 * kSecond;
 constexpr std::int64_t kNewestMax = 50;
 constexpr std::string_view kOver = "end";  // behind an id: nothing follows it
 
-struct RecordsWish {
+struct RecordsQuery {
   std::string topic;
   Point from;
   std::string after;  // the id of an event
-  search::EventFilter filter;
+  search::RecordFilter filter;
   std::int64_t limit = 0;       // 0: none
   std::int64_t per_second = 0;  // 0: all; else what is more is passed over
-  search::EventLook look;
+  search::RecordDisplay look;
   client::Isolation isolation = client::Isolation::read_committed;
   bool until_end = false;
 
-  [[nodiscard]] static Outcome<RecordsWish> of(const Call& call) {
+  [[nodiscard]] static Outcome<RecordsQuery> of(const Call& call) {
     Fields query(call.query);
-    RecordsWish wish{.topic = query.needed_text("topic"),
-                     .from = wanted_point(query, "from", Point()),
-                     .after = query.text("after").value_or(""),
-                     .filter = wanted_filter(query),
-                     .limit = query.number("limit").value_or(0),
-                     .per_second = query.number("per_second").value_or(0),
-                     .look = wanted_look(query),
-                     .isolation = wanted_isolation(query, "isolation")};
+    RecordsQuery requested{.topic = query.needed_text("topic"),
+                           .from = wanted_point(query, "from", Point()),
+                           .after = query.text("after").value_or(""),
+                           .filter = wanted_filter(query),
+                           .limit = query.number("limit").value_or(0),
+                           .per_second = query.number("per_second").value_or(0),
+                           .look = wanted_look(query),
+                           .isolation = wanted_isolation(query, "isolation")};
     const auto until = query.text("until");
-    wish.until_end = until == "end";
-    if (until && !wish.until_end) query.refuse_field("until", "must be end");
+    requested.until_end = until == "end";
+    if (until && !requested.until_end) query.reject_field("until", "must be end");
     if (const auto read = query.check(); !read) return std::unexpected(read.error());
-    return wish;
+    return requested;
   }
 };
 
 // The records of a topic on their way to one client.
-class Tail {
+class LiveTail {
  public:
-  Tail(Call& call, RecordsWish wish, async_client::Offsets begins, async_client::Offsets ends, Stream& stream)
+  LiveTail(Call& call, RecordsQuery requested, async_client::Offsets begins, async_client::Offsets ends,
+           Stream& stream)
       : call_(call),
-        wish_(std::move(wish)),
+        requested_(std::move(requested)),
         positions_(std::move(begins)),
         ends_(std::move(ends)),
         stream_(stream),
-        feed_(call.kafka, positions_, options_of(wish_)) {}
+        feed_(call.kafka, positions_, options_of(requested_)) {}
 
   Task<void> run() {
     Nanos silence = 0;
     while (!stream_.gone()) {
       if (feed_.ended()) co_return co_await finish("the topic is gone");
-      if (feed_.refused()) co_return co_await finish("there is no right to read the topic");
-      if (wish_.until_end && kept_.empty() && feed_.past(ends_)) co_return co_await finish("that was all");
+      if (feed_.rejected()) co_return co_await finish("there is no right to read the topic");
+      if (requested_.until_end && kept_.empty() && feed_.past(ends_))
+        co_return co_await finish("that was all");
       const std::vector<async_client::ReadRecord> records = co_await feed_.next(1 * kSecond, kChunkBytes);
       const std::vector<Message> messages = chosen(records);
       silence = messages.empty() ? silence + 1 * kSecond : 0;
       const bool sent = messages.empty() || co_await stream_.send(messages);
       if (!sent) co_return;
-      if (wish_.limit > 0 && sent_ >= wish_.limit) co_return co_await finish("the limit is reached");
+      if (requested_.limit > 0 && sent_ >= requested_.limit)
+        co_return co_await finish("the limit is reached");
       const bool alive = silence < kSilenceMax || co_await stream_.keep_alive();
       if (!alive) co_return;
       if (silence >= kSilenceMax) silence = 0;
-      const bool listens = wish_.per_second == 0 || co_await hold_back();
+      const bool listens = requested_.per_second == 0 || co_await hold_back();
       if (!listens) co_return;
     }
   }
@@ -90,10 +93,10 @@ class Tail {
   };
 
   // Who wants any of many gets them from short answers, and nothing is fetched ahead.
-  static async_client::Feed::Options options_of(const RecordsWish& wish) {
-    async_client::Feed::Options options{.growing_topic = wish.filter.partition ? "" : wish.topic,
-                                        .isolation = wish.isolation};
-    if (wish.per_second > 0 && !wish.filter.searches()) {
+  static async_client::Feed::Options options_of(const RecordsQuery& requested) {
+    async_client::Feed::Options options{.growing_topic = requested.filter.partition ? "" : requested.topic,
+                                        .isolation = requested.isolation};
+    if (requested.per_second > 0 && !requested.filter.searches()) {
       options.fetch_bytes = kSampleBytes;
       options.held_bytes_max = 1;
     }
@@ -103,13 +106,13 @@ class Tail {
   std::vector<Message> chosen(const std::vector<async_client::ReadRecord>& records) {
     std::vector<Message> messages;
     for (const async_client::ReadRecord& record : records) {
-      if (wish_.limit > 0 && sent_ >= wish_.limit) break;
+      if (requested_.limit > 0 && sent_ >= requested_.limit) break;
       positions_[{record.topic, record.partition}] = record.offset + 1;
-      const async_client::EventView event = search::view_of(record);
-      if (!wish_.filter.takes(event)) continue;
+      const async_client::RecordView event = search::view_of(record);
+      if (!requested_.filter.takes(event)) continue;
       Message message{.id = search::id_of(positions_),
-                      .data = json::text_of(search::event_json(event, wish_.look))};
-      if (wish_.per_second > 0 && this_second_ >= wish_.per_second) {
+                      .data = json::text_of(search::event_json(event, requested_.look))};
+      if (requested_.per_second > 0 && this_second_ >= requested_.per_second) {
         keep(record.timestamp, std::move(message));
         continue;
       }
@@ -132,7 +135,7 @@ class Tail {
   // newest event of all has been sent.
   void keep(std::int64_t timestamp, Message message) {
     kept_.push_back({timestamp, std::move(message)});
-    if (std::ssize(kept_) <= std::min(wish_.per_second, kNewestMax)) return;
+    if (std::ssize(kept_) <= std::min(requested_.per_second, kNewestMax)) return;
     kept_.erase(std::ranges::min_element(kept_, {}, &Kept::timestamp));
     ++passed_over_;
   }
@@ -140,11 +143,11 @@ class Tail {
   // Who has enough for this second is spared the others, and so are the brokers.
   Task<bool> hold_back() {
     const std::chrono::nanoseconds left = second_ends_ - std::chrono::steady_clock::now();
-    if (this_second_ < wish_.per_second) {
+    if (this_second_ < requested_.per_second) {
       if (left.count() <= 0) begin_second();
       co_return true;
     }
-    const std::int64_t leave = std::max<std::int64_t>(wish_.per_second / std::ssize(ends_), 1);
+    const std::int64_t leave = std::max<std::int64_t>(requested_.per_second / std::ssize(ends_), 1);
     passed_over_ += feed_.rest(second_ends_, leave);
     positions_ = feed_.positions();
     co_await call_.kafka.pause(std::max<Nanos>(left.count(), 0));
@@ -166,7 +169,7 @@ class Tail {
   }
 
   Call& call_;
-  const RecordsWish wish_;
+  const RecordsQuery requested_;
   async_client::Offsets positions_;
   const async_client::Offsets ends_;  // when it began
   Stream& stream_;
@@ -183,26 +186,27 @@ class Tail {
 Task<Outcome<void>> stream_records(Call& call, ops::HttpExchange& exchange) {
   const std::string_view last = call.request.field("Last-Event-ID");
   if (last.ends_with(kOver)) {  // else a browser would begin again and again
-    exchange.answer(no_content());
+    exchange.respond(no_content());
     co_return Outcome<void>();
   }
   const auto place = StreamPlace::take(call.services);
   if (!place) co_return std::unexpected(place.error());
-  const auto wish = RecordsWish::of(call);
-  if (!wish) co_return std::unexpected(wish.error());
-  auto ends = co_await ends_of(call.kafka, wish->topic, wish->filter, wish->isolation);
+  const auto requested = RecordsQuery::of(call);
+  if (!requested) co_return std::unexpected(requested.error());
+  auto ends = co_await ends_of(call.kafka, requested->topic, requested->filter, requested->isolation);
   if (!ends) co_return std::unexpected(std::move(ends.error()));
-  auto begins = co_await search::begins_of(call.kafka, wish->topic, wish->from, *ends, wish->isolation);
+  auto begins =
+      co_await search::begins_of(call.kafka, requested->topic, requested->from, *ends, requested->isolation);
   if (!begins) co_return std::unexpected(std::move(begins.error()));
-  const std::string_view after = last.empty() ? std::string_view(wish->after) : last;
-  if (!after.empty() && !search::go_to(after, wish->topic, *begins))
-    co_return refuse(400,
+  const std::string_view after = last.empty() ? std::string_view(requested->after) : last;
+  if (!after.empty() && !search::go_to(after, requested->topic, *begins))
+    co_return reject(400,
                      fmt::format("{} is not a valid stream position: use the id of an earlier stream message",
                                  cut(after, 100)));
   Stream stream(call, exchange);
   const bool opened = co_await stream.open();
   if (!opened) co_return Outcome<void>();
-  Tail tail(call, *wish, std::move(*begins), std::move(*ends), stream);
+  LiveTail tail(call, *requested, std::move(*begins), std::move(*ends), stream);
   co_await tail.run();
   co_return Outcome<void>();
 }

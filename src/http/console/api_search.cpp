@@ -9,7 +9,7 @@
 #include "../stream.h"
 #include "esc/async_client/points.h"
 #include "esc/base/text.h"
-#include "esc/search/events.h"
+#include "esc/search/records.h"
 #include "esc/search/walk.h"
 #include "esc/wire/api/list_offsets.h"
 
@@ -21,32 +21,32 @@ constexpr std::int64_t kHits = 200;
 constexpr std::int64_t kHitsMax = 1'000;
 constexpr std::chrono::milliseconds kProgressEvery{500};
 constexpr std::string_view kSearched = "end";  // behind an id: a browser shall not begin again
-constexpr double kShareTold = 0.01;            // then the time that is left can be guessed
+constexpr double kShareReported = 0.01;        // then the time that is left can be guessed
 
-struct SearchWish {
+struct SearchQuery {
   std::string topic;
-  search::EventFilter filter;
-  search::EventLook look;
+  search::RecordFilter filter;
+  search::RecordDisplay look;
   Point from;
   Point to;
   std::string behind;
   std::size_t limit = 0;
   bool newest_first = true;
 
-  [[nodiscard]] static Outcome<SearchWish> of(const Call& call) {
+  [[nodiscard]] static Outcome<SearchQuery> of(const Call& call) {
     Fields query(call.query);
-    SearchWish wish{.topic = query.needed_text("topic"),
-                    .filter = wanted_filter(query),
-                    .look = wanted_look(query),
-                    .from = wanted_point(query, "from", {Point::Kind::start}),
-                    .to = wanted_point(query, "to", Point()),
-                    .behind = query.text("behind").value_or("")};
-    wish.limit = static_cast<std::size_t>(std::min(query.number("limit", 1).value_or(kHits), kHitsMax));
+    SearchQuery requested{.topic = query.needed_text("topic"),
+                          .filter = wanted_filter(query),
+                          .look = wanted_look(query),
+                          .from = wanted_point(query, "from", {Point::Kind::start}),
+                          .to = wanted_point(query, "to", Point()),
+                          .behind = query.text("behind").value_or("")};
+    requested.limit = static_cast<std::size_t>(std::min(query.number("limit", 1).value_or(kHits), kHitsMax));
     const std::string order = query.text("order").value_or("newest");
-    wish.newest_first = order == "newest";
-    if (!wish.newest_first && order != "oldest") query.refuse_field("order", "must be newest or oldest");
+    requested.newest_first = order == "newest";
+    if (!requested.newest_first && order != "oldest") query.reject_field("order", "must be newest or oldest");
     if (const auto read = query.check(); !read) return std::unexpected(read.error());
-    return wish;
+    return requested;
   }
 };
 
@@ -56,66 +56,68 @@ struct SearchRange {
 };
 
 // What an earlier search has given is behind its position.
-Task<Outcome<SearchRange>> range_of(Call& call, const SearchWish& wish) {
-  const auto ends = co_await ends_of(call.kafka, wish.topic, wish.filter);
+Task<Outcome<SearchRange>> range_of(Call& call, const SearchQuery& requested) {
+  const auto ends = co_await ends_of(call.kafka, requested.topic, requested.filter);
   if (!ends) co_return std::unexpected(ends.error());
-  auto from = co_await search::begins_of(call.kafka, wish.topic, wish.from, *ends);
+  auto from = co_await search::begins_of(call.kafka, requested.topic, requested.from, *ends);
   if (!from) co_return std::unexpected(std::move(from.error()));
-  auto to = co_await search::begins_of(call.kafka, wish.topic, wish.to, *ends);
+  auto to = co_await search::begins_of(call.kafka, requested.topic, requested.to, *ends);
   if (!to) co_return std::unexpected(std::move(to.error()));
   SearchRange range{std::move(*from), std::move(*to)};
-  async_client::Offsets& edge = wish.newest_first ? range.to : range.from;
+  async_client::Offsets& edge = requested.newest_first ? range.to : range.from;
   async_client::Offsets behind = edge;
-  if (!search::go_to(wish.behind, wish.topic, behind))
-    co_return refuse(400, fmt::format("behind={} is not a valid position: use a value from an earlier search",
-                                      cut(wish.behind, 100)));
+  if (!search::go_to(requested.behind, requested.topic, behind))
+    co_return reject(400, fmt::format("behind={} is not a valid position: use a value from an earlier search",
+                                      cut(requested.behind, 100)));
   for (auto& [spot, offset] : edge)
-    offset = wish.newest_first ? std::min(offset, behind[spot]) : std::max(offset, behind[spot]);
+    offset = requested.newest_first ? std::min(offset, behind[spot]) : std::max(offset, behind[spot]);
   co_return std::move(range);
 }
 
 class Search {
  public:
-  Search(Call& call, const SearchWish& wish, const SearchRange& range, Stream& stream)
-      : wish_(wish),
+  Search(Call& call, const SearchQuery& requested, const SearchRange& range, Stream& stream)
+      : requested_(requested),
         stream_(stream),
-        reader_(call.services.house.courtesy),
-        walk_(call.kafka, wish.topic, range.from, range.to, wish.filter, options()) {}
+        reader_(call.services.shared_services.scan_throttle),
+        walk_(call.kafka, requested.topic, range.from, range.to, requested.filter, options()) {}
 
   Task<void> run() {
     while (!stream_.gone()) {
-      auto next = co_await walk_.next(told_ + kProgressEvery);
+      auto next = co_await walk_.next(reported_ + kProgressEvery);
       if (!next) co_return co_await finish(next.error().message);
       std::vector<Message> messages;
       if (*next) {
         ++hits_;
         messages.push_back({.id = search::id_of(walk_.position()), .data = json::text_of((*next)->json)});
       }
-      if (search::Walk::Clock::now() >= told_ + kProgressEvery) messages.push_back(progress());
+      if (search::Walk::Clock::now() >= reported_ + kProgressEvery) messages.push_back(progress());
       const bool sent = messages.empty() || co_await stream_.send(messages);
       if (!sent) co_return;
-      if (hits_ == wish_.limit) co_return co_await finish("the limit is reached");
+      if (hits_ == requested_.limit) co_return co_await finish("the limit is reached");
       if (walk_.over()) co_return co_await finish("that was all");
     }
   }
 
  private:
   search::WalkOptions options() {
-    return {
-        .newest_first = wish_.newest_first, .wanted = wish_.limit, .look = wish_.look, .reader = &reader_};
+    return {.newest_first = requested_.newest_first,
+            .wanted = requested_.limit,
+            .look = requested_.look,
+            .reader = &reader_};
   }
 
   Message progress() {
-    told_ = search::Walk::Clock::now();
+    reported_ = search::Walk::Clock::now();
     const search::Walk::Progress now = walk_.progress();
-    const double elapsed_ms = std::chrono::duration<double, std::milli>(told_ - began_).count();
+    const double elapsed_ms = std::chrono::duration<double, std::milli>(reported_ - began_).count();
     Json json = {{"searched", now.searched},
                  {"bytes", now.bytes},
                  {"share", now.share},
                  {"reached", json::or_null(now.reached)},
                  {"hits", hits_}};
     json["left_ms"] = nullptr;
-    if (now.share > kShareTold)
+    if (now.share > kShareReported)
       json["left_ms"] = static_cast<std::int64_t>(elapsed_ms * (1 - now.share) / now.share);
     // Whoever loses the connection goes on there.
     return {.event = "progress", .id = search::id_of(walk_.position()), .data = json::text_of(json)};
@@ -136,13 +138,13 @@ class Search {
     (void)co_await stream_.send(last);
   }
 
-  const SearchWish& wish_;
+  const SearchQuery& requested_;
   Stream& stream_;
-  search::Courtesy::Reader reader_;
+  search::ScanThrottle::Reader reader_;
   search::Walk walk_;
   std::size_t hits_ = 0;
   const search::Walk::Clock::time_point began_ = search::Walk::Clock::now();
-  search::Walk::Clock::time_point told_ = began_;
+  search::Walk::Clock::time_point reported_ = began_;
 };
 
 }  // namespace
@@ -150,20 +152,20 @@ class Search {
 Task<Outcome<void>> stream_search(Call& call, ops::HttpExchange& exchange) {
   const std::string_view last = call.request.field("Last-Event-ID");
   if (last.ends_with(kSearched)) {
-    exchange.answer(no_content());
+    exchange.respond(no_content());
     co_return Outcome<void>();
   }
   const auto place = StreamPlace::take(call.services);
   if (!place) co_return std::unexpected(place.error());
-  auto wish = SearchWish::of(call);
-  if (!wish) co_return std::unexpected(std::move(wish.error()));
-  if (!last.empty()) wish->behind = last;
-  const auto range = co_await range_of(call, *wish);
+  auto requested = SearchQuery::of(call);
+  if (!requested) co_return std::unexpected(std::move(requested.error()));
+  if (!last.empty()) requested->behind = last;
+  const auto range = co_await range_of(call, *requested);
   if (!range) co_return std::unexpected(range.error());
   Stream stream(call, exchange);
   const bool opened = co_await stream.open();
   if (!opened) co_return Outcome<void>();
-  Search search(call, *wish, *range, stream);
+  Search search(call, *requested, *range, stream);
   co_await search.run();
   co_return Outcome<void>();
 }

@@ -1,5 +1,5 @@
 // The cluster as it is now, once or every second; and /metrics, where that needs authentication.
-#include "../auth/watching.h"
+#include "../auth/monitoring_access.h"
 #include "../handlers.h"
 #include "../services.h"
 #include "../stream.h"
@@ -23,9 +23,9 @@ Task<Json> state_of(Call& call) {
 
 }  // namespace
 
-Task<Answer> api_state(Call& call) {
+Task<HandlerResult> api_state(Call& call) {
   const Json state = co_await state_of(call);
-  co_return json_answer(state);
+  co_return json_response(state);
 }
 
 Task<Outcome<void>> stream_state(Call& call, ops::HttpExchange& exchange) {
@@ -43,11 +43,11 @@ Task<Outcome<void>> stream_state(Call& call, ops::HttpExchange& exchange) {
   co_return Outcome<void>();
 }
 
-Task<Answer> metrics_page(Call& call) {
+Task<HandlerResult> metrics_page(Call& call) {
   const auto allowed = co_await need_to_watch(call);
   if (!allowed) co_return std::unexpected(allowed.error());
   const auto permissions = co_await permissions_of(call.services);
-  ops::HttpAnswer page = call.services.options.metrics_page();
+  ops::HttpResponse page = call.services.options.metrics_page();
   page.body = monitor::visible_metrics(page.body, *permissions);
   co_return std::move(page);
 }

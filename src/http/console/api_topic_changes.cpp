@@ -23,7 +23,7 @@ constexpr std::int32_t kDeleteWithinMs = 8'000;
 constexpr std::int8_t kSetForTopic = 1;  // of DescribeConfigs' config_source
 
 // Events before this offset go, on all nodes.
-Task<Outcome<void>> delete_before(Kafka& kafka, const async_client::Spot& spot, std::int64_t offset) {
+Task<Outcome<void>> delete_before(Kafka& kafka, const async_client::PartitionRef& spot, std::int64_t offset) {
   const wire::DeleteRecordsRequest::Partition partition{.partition_index = spot.partition, .offset = offset};
   const wire::DeleteRecordsRequest::Topic topic{.name = spot.topic, .partitions = {&partition, 1}};
   const wire::DeleteRecordsRequest request{.topics = {&topic, 1}, .timeout_ms = kDeleteWithinMs};
@@ -37,7 +37,7 @@ Task<Outcome<void>> delete_before(Kafka& kafka, const async_client::Spot& spot, 
   const ErrorCode code = code_of(reply->message);
   if (code == ErrorCode::none) co_return Outcome<void>();
   const bool compacted = code == ErrorCode::policy_violation;
-  co_return std::unexpected(async_client::trouble_of(
+  co_return std::unexpected(async_client::error_of(
       code, fmt::format("partition {} of topic {}", spot.partition, spot.topic),
       compacted ? "records cannot be deleted from a compacted topic. Delete the topic and create it again"
                 : ""));
@@ -58,7 +58,7 @@ Task<Outcome<std::vector<async_client::ConfigChange>>> settings_of(Kafka& kafka,
 }  // namespace
 
 // {"before", "partitions", "execute"}: without `execute` it says what would go.
-Task<Answer> api_empty_topic(Call& call) {
+Task<HandlerResult> api_empty_topic(Call& call) {
   const std::string& topic = call.parts[0];
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
@@ -89,11 +89,11 @@ Task<Answer> api_empty_topic(Call& call) {
   if (execute) call.services.changes.note();
   Json json = {{"topic", topic}, {"executed", execute}, {"events", events}};
   json["partitions"] = std::move(list);
-  co_return json_answer(json);
+  co_return json_response(json);
 }
 
 // {"name", "partitions", "settings"}: all that is not said is as it is of the other topic.
-Task<Answer> api_copy_topic(Call& call) {
+Task<HandlerResult> api_copy_topic(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
@@ -101,7 +101,7 @@ Task<Answer> api_copy_topic(Call& call) {
   const auto wanted = fields.number("partitions", 1, INT32_MAX);
   std::vector<async_client::ConfigChange> others;
   if (const auto settings = fields.any("settings")) {
-    if (!settings->is_object()) fields.refuse_field("settings", "must be an object");
+    if (!settings->is_object()) fields.reject_field("settings", "must be an object");
     for (const auto& [key, value] : settings->members())
       others.push_back({key, plain_setting(key, value.string().value_or(std::string(value.text())))});
   }
@@ -125,7 +125,7 @@ Task<Answer> api_copy_topic(Call& call) {
   json["settings"] = Json::object();
   for (const async_client::ConfigChange& setting : topic.settings)
     json["settings"][setting.name] = setting.value.value_or("");
-  co_return json_answer(json, 201);
+  co_return json_response(json, 201);
 }
 
 }  // namespace esc::http

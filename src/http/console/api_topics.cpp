@@ -6,7 +6,7 @@
 #include "../services.h"
 #include "esc/async_client/configs.h"
 #include "esc/async_client/sizes.h"
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 #include "esc/base/moment.h"
 #include "esc/base/quantity.h"
 #include "esc/base/wall_clock.h"
@@ -24,7 +24,8 @@ struct Total {
   std::size_t partitions = 0;  // that have told it
 };
 
-Total total_of(const std::map<async_client::Spot, async_client::Size>& sizes, const std::string& topic) {
+Total total_of(const std::map<async_client::PartitionRef, async_client::Size>& sizes,
+               const std::string& topic) {
   Total total;
   for (auto size = sizes.lower_bound({topic, 0}); size != sizes.end() && size->first.topic == topic; ++size) {
     const async_client::Size& one = size->second;
@@ -66,7 +67,7 @@ double sort_key(const monitor::TopicFigures& topic, const async_client::TopicRow
 }
 
 // `end` grows with every event: the difference of two looks is the rate.
-Task<Answer> topics_page(Call& call) {
+Task<HandlerResult> topics_page(Call& call) {
   Fields query(call.query);
   Page page = Page::in(query);
   const RowOrder order =
@@ -76,7 +77,7 @@ Task<Answer> topics_page(Call& call) {
   const auto topics = co_await call.services.catalog.topics(kListAgeMax);
   if (!topics) co_return std::unexpected(topics.error());
   const auto permissions = co_await permissions_of(call.services);
-  const monitor::Survey& survey = call.services.house.survey;
+  const monitor::Survey& survey = call.services.shared_services.survey;
   std::vector<async_client::TopicRow> all = (*topics)->rows;
   if (filled) {
     std::erase_if(all, [&](const async_client::TopicRow& row) {
@@ -94,7 +95,7 @@ Task<Answer> topics_page(Call& call) {
   const auto rows = page.of(all, &async_client::TopicRow::name);
   std::vector<std::string> names;
   for (const async_client::TopicRow* row : rows) names.push_back(row->name);
-  std::map<async_client::Spot, async_client::Size> sizes;
+  std::map<async_client::PartitionRef, async_client::Size> sizes;
   if (!names.empty()) {
     auto found = co_await async_client::sizes_of(call.kafka, names);
     if (found) sizes = std::move(*found);
@@ -114,7 +115,7 @@ Task<Answer> topics_page(Call& call) {
                {"partitions", (*topics)->partitions},
                {"found", page.found}};
   json["topics"] = std::move(list);
-  co_return json_answer(json);
+  co_return json_response(json);
 }
 
 // How long events stay, for programs and in words.
@@ -145,7 +146,7 @@ Task<Json> retention_of(Kafka& kafka, const std::string& topic) {
   co_return std::move(json);
 }
 
-Task<Answer> topic_page(Call& call) {
+Task<HandlerResult> topic_page(Call& call) {
   const auto page = Page::wanted(call);
   if (!page) co_return std::unexpected(page.error());
   const auto metadata = co_await call.kafka.metadata_of(call.parts[0]);
@@ -155,7 +156,7 @@ Task<Answer> topic_page(Call& call) {
   if (!sizes) co_return std::unexpected(sizes.error());
   const auto& partitions = metadata->message.topics[0].partitions;
   const auto permissions = co_await permissions_of(call.services);
-  const monitor::TopicFigures facts = call.services.house.survey.topic(call.parts[0], *permissions);
+  const monitor::TopicFigures facts = call.services.shared_services.survey.topic(call.parts[0], *permissions);
   Json list = Json::array();
   for (const auto& partition : partitions) {
     if (!page->has(partition.partition_index)) continue;
@@ -186,17 +187,17 @@ Task<Answer> topic_page(Call& call) {
   const bool known = json["retention"].is_object();
   json["compacted"] = known && json["retention"]["compacted"] == true;  // `events` is then a limit
   json["partitions"] = std::move(list);
-  co_return json_answer(json);
+  co_return json_response(json);
 }
 
 }  // namespace
 
-Task<Answer> api_topics(Call& call) {
-  return call.services.shared.answer(call, topics_page);
+Task<HandlerResult> api_topics(Call& call) {
+  return call.services.shared.respond(call, topics_page);
 }
 
-Task<Answer> api_topic(Call& call) {
-  return call.services.shared.answer(call, topic_page);
+Task<HandlerResult> api_topic(Call& call) {
+  return call.services.shared.respond(call, topic_page);
 }
 
 }  // namespace esc::http

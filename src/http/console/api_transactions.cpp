@@ -25,9 +25,9 @@ Task<Coordinated> coordinated(Kafka& kafka, const std::vector<async_client::Open
   std::set<std::int64_t> producers;
   for (const async_client::OpenPart& part : parts) producers.insert(part.producer_id);
   if (producers.empty()) co_return std::move(by_producer);
-  async_client::TransactionWish wish;
-  if (producers.size() <= kProducersNamedMax) wish.producers.assign(producers.begin(), producers.end());
-  const auto found = co_await async_client::open_transactions(kafka, std::move(wish));
+  async_client::TransactionQuery requested;
+  if (producers.size() <= kProducersNamedMax) requested.producers.assign(producers.begin(), producers.end());
+  const auto found = co_await async_client::open_transactions(kafka, std::move(requested));
   for (const client::Transaction& one : found) by_producer.emplace(one.producer_id, one);
   co_return std::move(by_producer);
 }
@@ -46,7 +46,7 @@ Json open_part_json(const async_client::OpenPart& part, const Coordinated& known
   return json;
 }
 
-Task<Answer> transactions_page(Call& call) {
+Task<HandlerResult> transactions_page(Call& call) {
   const auto page = Page::wanted(call);
   if (!page) co_return std::unexpected(page.error());
   auto open = co_await async_client::open_parts_of(call.kafka, call.parts[0]);
@@ -67,13 +67,13 @@ Task<Answer> transactions_page(Call& call) {
   for (const async_client::OpenPart& part : open->parts) {
     if (page->has(row++)) json["open"].push_back(open_part_json(part, known));
   }
-  co_return json_answer(json);
+  co_return json_response(json);
 }
 
 }  // namespace
 
-Task<Answer> api_topic_transactions(Call& call) {
-  return call.services.shared.answer(call, transactions_page);
+Task<HandlerResult> api_topic_transactions(Call& call) {
+  return call.services.shared.respond(call, transactions_page);
 }
 
 }  // namespace esc::http

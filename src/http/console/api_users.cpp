@@ -23,7 +23,7 @@ struct UserRow {
 };
 
 // Null: the user may not know.
-Task<Json> rights_mode(Kafka& kafka) {
+Task<Json> authorization_mode(Kafka& kafka) {
   const async_client::ConfigOwner everywhere = async_client::ConfigOwner::all_brokers();
   const auto configs = co_await async_client::describe_configs(kafka, everywhere);
   if (!configs) co_return Json(nullptr);
@@ -32,7 +32,7 @@ Task<Json> rights_mode(Kafka& kafka) {
   co_return Json("off");
 }
 
-Task<Answer> alter_user(Call& call, const wire::AlterUserRequest& change) {
+Task<HandlerResult> alter_user(Call& call, const wire::AlterUserRequest& change) {
   wire::AlterUserRequest request = change;
   request.name = call.parts[0];
   const std::string what = "user " + call.parts[0];
@@ -41,13 +41,13 @@ Task<Answer> alter_user(Call& call, const wire::AlterUserRequest& change) {
                                                                       request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   if (const ErrorCode code = reply->message.error_code; code != ErrorCode::none)
-    co_return std::unexpected(async_client::trouble_of(code, what, reply->message.error_message));
+    co_return std::unexpected(async_client::error_of(code, what, reply->message.error_message));
   co_return no_content();
 }
 
 }  // namespace
 
-Task<Answer> api_users(Call& call) {
+Task<HandlerResult> api_users(Call& call) {
   auto page = Page::wanted(call);
   if (!page) co_return std::unexpected(page.error());
   const wire::DescribeUsersRequest request;
@@ -56,7 +56,7 @@ Task<Answer> api_users(Call& call) {
       co_await call.kafka.ask<wire::DescribeUsersResponse>(async_client::Place::any_node(), request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   if (const ErrorCode code = reply->message.error_code; code != ErrorCode::none)
-    co_return std::unexpected(async_client::trouble_of(code, "users", reply->message.error_message));
+    co_return std::unexpected(async_client::error_of(code, "users", reply->message.error_message));
   std::vector<UserRow> rows;
   for (const auto& user : reply->message.users) {
     UserRow row{.name = std::string(user.name), .administrator = user.administrator, .locked = user.locked};
@@ -75,24 +75,24 @@ Task<Answer> api_users(Call& call) {
   }
   Json json = {{"total", rows.size()}, {"found", page->found}};
   json["users"] = std::move(list);
-  json["rights"] = co_await rights_mode(call.kafka);
-  co_return json_answer(json);
+  json["rights"] = co_await authorization_mode(call.kafka);
+  co_return json_response(json);
 }
 
 // {"locked": true}
-Task<Answer> api_change_user(Call& call) {
+Task<HandlerResult> api_change_user(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
   const auto locked = fields.truth("locked");
-  if (!locked) fields.refuse_field("locked", "must be true or false");
+  if (!locked) fields.reject_field("locked", "must be true or false");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   const wire::AlterUserRequest request{.action = wire::AlterUserRequest::kChange,
                                        .locked = static_cast<std::int8_t>(*locked ? 1 : 0)};
   co_return co_await alter_user(call, request);
 }
 
-Task<Answer> api_delete_user(Call& call) {
+Task<HandlerResult> api_delete_user(Call& call) {
   const wire::AlterUserRequest request{.action = wire::AlterUserRequest::kDelete};
   co_return co_await alter_user(call, request);
 }

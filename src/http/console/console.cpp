@@ -15,7 +15,7 @@ constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-std::string unpacked(const ConsoleFile& file) {
+std::string decompressed(const ConsoleFile& file) {
   std::vector<std::byte> room(file.size);
   const auto bytes = wire::decompress(wire::Codec::gzip, std::as_bytes(file.gzip), room);
   return bytes ? std::string(as_text(*bytes)) : std::string();
@@ -23,12 +23,12 @@ std::string unpacked(const ConsoleFile& file) {
 
 }  // namespace
 
-Task<Answer> console_file(Call& call) {
+Task<HandlerResult> console_file(Call& call) {
   const std::string path = call.parts.empty() ? "/" : "/assets/" + call.parts[0];
   const auto files = console_files();
   const auto file = std::ranges::find(files, std::string_view(path), &ConsoleFile::path);
-  if (file == files.end()) co_return refuse(404, "there is no such file");
-  ops::HttpAnswer answer{.content_type = std::string(file->type), .body = {}};
+  if (file == files.end()) co_return reject(404, "there is no such file");
+  ops::HttpResponse answer{.content_type = std::string(file->type), .body = {}};
   answer.fields = {{"Content-Security-Policy", std::string(kPolicy)},
                    {"Referrer-Policy", "no-referrer"},
                    {"Cross-Origin-Opener-Policy", "same-origin"},
@@ -40,7 +40,7 @@ Task<Answer> console_file(Call& call) {
     answer.body = std::string(file->gzip.begin(), file->gzip.end());
     answer.fields.push_back({"Content-Encoding", "gzip"});
   } else {
-    answer.body = unpacked(*file);
+    answer.body = decompressed(*file);
   }
   co_return std::move(answer);
 }

@@ -27,7 +27,7 @@ struct RowOrder {
     if (std::ranges::find(names, order.by) == names.end()) {
       std::string all;
       for (const std::string_view name : names) all += (all.empty() ? "" : ", ") + std::string(name);
-      query.refuse_field("sort", "must be one of " + all + "; add the prefix - for descending order");
+      query.reject_field("sort", "must be one of " + all + "; add the prefix - for descending order");
     }
     return order;
   }

@@ -15,7 +15,7 @@ constexpr Nanos kSweepPauseMax = 10 * kSecond;
 
 }  // namespace
 
-const std::set<async_client::Spot>& Consumer::partitions() const {
+const std::set<async_client::PartitionRef>& Consumer::partitions() const {
   return membership_ == nullptr ? assigned_ : membership_->partitions();
 }
 
@@ -23,7 +23,7 @@ bool Consumer::is_readable_with(const monitor::Permissions& permissions) const {
   const auto reads = [&](const std::string& topic) {
     return permissions.allows(auth::Operation::read, auth::ResourceType::topic, topic);
   };
-  if (!std::ranges::all_of(partitions(), reads, &async_client::Spot::topic)) return false;
+  if (!std::ranges::all_of(partitions(), reads, &async_client::PartitionRef::topic)) return false;
   return membership_ == nullptr ||
          (permissions.allows(auth::Operation::read, auth::ResourceType::group, options_.group) &&
           std::ranges::all_of(membership_->subscription().topics, reads));
@@ -38,13 +38,14 @@ void Consumer::use(const std::shared_ptr<Kafka>& kafka) {
 
 Task<Outcome<void>> Consumer::subscribe(async_client::Subscription subscription) {
   co_await unsubscribe();
-  membership_ = std::make_unique<async_client::Membership>(kafka_, options_.group, std::move(subscription));
+  membership_ =
+      std::make_unique<async_client::ConsumerMembership>(kafka_, options_.group, std::move(subscription));
   auto joined = co_await membership_->joined();
   if (!joined) co_await unsubscribe();
   co_return std::move(joined);
 }
 
-Task<void> Consumer::assign(std::set<async_client::Spot> partitions) {
+Task<void> Consumer::assign(std::set<async_client::PartitionRef> partitions) {
   co_await settle();
   feed_.reset();
   assigned_ = std::move(partitions);
@@ -68,10 +69,11 @@ Task<void> Consumer::seek(const async_client::Offsets& offsets) {
 }
 
 // Where each partition goes on: where this one was, else where the group was, else as the options say.
-Task<Outcome<async_client::Offsets>> Consumer::places(const std::set<async_client::Spot>& partitions) {
+Task<Outcome<async_client::Offsets>> Consumer::places(
+    const std::set<async_client::PartitionRef>& partitions) {
   const auto committed = co_await async_client::committed_offsets(*kafka_, options_.group);
   async_client::Offsets places;
-  for (const async_client::Spot& spot : partitions) {
+  for (const async_client::PartitionRef& spot : partitions) {
     const auto own = positions_.find(spot);
     if (own != positions_.end()) {
       places[spot] = own->second;
@@ -93,12 +95,12 @@ Task<Outcome<void>> Consumer::prepare(Nanos at_most) {
   if (membership_ != nullptr) {
     if (membership_->partitions().empty())
       co_await membership_->changed_since(membership_->version(), at_most);
-    if (membership_->trouble()) co_return std::unexpected(*membership_->trouble());
+    if (membership_->failure()) co_return std::unexpected(*membership_->failure());
     if (feed_version_ != membership_->version()) feed_.reset();
     feed_version_ = membership_->version();
   }
   if (feed_ != nullptr || partitions().empty()) co_return Outcome<void>();
-  const std::set<async_client::Spot> now = partitions();
+  const std::set<async_client::PartitionRef> now = partitions();
   std::erase_if(positions_, [&now](const auto& entry) { return !now.contains(entry.first); });
   auto from = co_await places(now);
   if (!from) co_return std::unexpected(std::move(from.error()));
@@ -118,7 +120,7 @@ Task<void> Consumer::authorize_prefetched() {
 
 Task<Outcome<std::vector<async_client::ReadRecord>>> Consumer::next(Nanos at_most, std::size_t bytes_max) {
   if (membership_ == nullptr && assigned_.empty())
-    co_return refuse(409, 40903, "this consumer has no subscription and no assigned partitions");
+    co_return reject(409, 40903, "this consumer has no subscription and no assigned partitions");
   co_await settle();
   if (options_.auto_commit) (void)co_await commit();
   const auto end = std::chrono::steady_clock::now() + std::chrono::nanoseconds(at_most);
@@ -128,8 +130,8 @@ Task<Outcome<std::vector<async_client::ReadRecord>>> Consumer::next(Nanos at_mos
   if (feed_ != nullptr && !interrupted_) {
     const std::chrono::nanoseconds left = end - std::chrono::steady_clock::now();
     records = co_await feed_->next(std::max<Nanos>(left.count(), 0), bytes_max);
-    if (records.empty() && feed_->refused())
-      co_return refuse(403, 40301, "the ACLs deny Read on at least one of the topics");
+    if (records.empty() && feed_->rejected())
+      co_return reject(403, 40301, "the ACLs deny Read on at least one of the topics");
   }
   not_delivered_ = records.size();
   co_return std::move(records);
@@ -180,13 +182,13 @@ Outcome<std::shared_ptr<Consumers::Place>> Consumers::add(const std::string& nam
                                                           std::shared_ptr<Kafka> kafka,
                                                           Consumer::Options options) {
   if (places_.size() >= kCountMax)
-    return refuse(429, 42901,
+    return reject(429, 42901,
                   fmt::format("this node has reached its limit of {} REST consumers: delete unused "
                               "consumers, or use another node",
                               kCountMax));
   const std::pair key(options.group, name);
   if (places_.contains(key))
-    return refuse(409, 40902, "consumer " + name + " already exists in this consumer group");
+    return reject(409, 40902, "consumer " + name + " already exists in this consumer group");
   auto place = std::shared_ptr<Place>(new Place{.consumer = Consumer(std::move(kafka), std::move(options)),
                                                 .asked = std::chrono::steady_clock::now()});
   places_[key] = place;
@@ -196,7 +198,7 @@ Outcome<std::shared_ptr<Consumers::Place>> Consumers::add(const std::string& nam
 Outcome<std::shared_ptr<Consumers::Place>> Consumers::find(const std::string& group,
                                                            const std::string& name) {
   const auto found = places_.find({group, name});
-  if (found == places_.end()) return refuse(404, 40403, std::string(kNotHere) + name + " in group " + group);
+  if (found == places_.end()) return reject(404, 40403, std::string(kNotHere) + name + " in group " + group);
   found->second->asked = std::chrono::steady_clock::now();
   return found->second;
 }

@@ -14,9 +14,9 @@
 
 #include "../names.h"
 #include "delivery.h"
+#include "esc/async_client/consumer_membership.h"
 #include "esc/async_client/feed.h"
 #include "esc/async_client/groups.h"
-#include "esc/async_client/membership.h"
 #include "esc/monitor/permissions.h"
 #include "v2.h"
 
@@ -38,8 +38,8 @@ class Consumer {
   Consumer& operator=(const Consumer&) = delete;
 
   [[nodiscard]] const Options& options() const { return options_; }
-  [[nodiscard]] const async_client::Membership* membership() const { return membership_.get(); }
-  [[nodiscard]] const std::set<async_client::Spot>& partitions() const;
+  [[nodiscard]] const async_client::ConsumerMembership* membership() const { return membership_.get(); }
+  [[nodiscard]] const std::set<async_client::PartitionRef>& partitions() const;
 
   // The instance acts for the client address of its latest request.
   [[nodiscard]] const async_client::Caller& caller() const { return kafka_->caller(); }
@@ -51,7 +51,7 @@ class Consumer {
 
   // Either one, not both. Trouble: the group does not take it.
   [[nodiscard]] Task<Outcome<void>> subscribe(async_client::Subscription subscription);
-  [[nodiscard]] Task<void> assign(std::set<async_client::Spot> partitions);
+  [[nodiscard]] Task<void> assign(std::set<async_client::PartitionRef> partitions);
   [[nodiscard]] Task<void> unsubscribe();
 
   // The next records come from there.
@@ -75,12 +75,13 @@ class Consumer {
  private:
   [[nodiscard]] Task<void> settle();
   [[nodiscard]] Task<Outcome<void>> prepare(Nanos at_most);
-  [[nodiscard]] Task<Outcome<async_client::Offsets>> places(const std::set<async_client::Spot>& partitions);
+  [[nodiscard]] Task<Outcome<async_client::Offsets>> places(
+      const std::set<async_client::PartitionRef>& partitions);
 
   std::shared_ptr<Kafka> kafka_;
   const Options options_;
-  std::unique_ptr<async_client::Membership> membership_;
-  std::set<async_client::Spot> assigned_;
+  std::unique_ptr<async_client::ConsumerMembership> membership_;
+  std::set<async_client::PartitionRef> assigned_;
   async_client::Offsets positions_;     // behind what the client has, and where seek() went
   std::shared_ptr<Delivery> delivery_;  // of the last records
   async_client::Offsets behind_delivery_;

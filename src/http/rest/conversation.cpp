@@ -24,16 +24,16 @@ Conversation::Conversation(Kafka& kafka, ops::HttpExchange& exchange)
 }
 
 Task<void> Conversation::read() {
-  while (!objects_.broken() && !refuses_) {
+  while (!objects_.broken() && !rejects_) {
     while (objects_.any() && objects_.size() > kObjectBytesMax) co_await kafka_.pause(async::kOthersPause);
     const auto part =
         co_await async::ended<std::optional<std::string>>([&](auto done) { exchange_.receive(done); });
     if (!part) break;
     objects_.add(*part);
-    refuses_ = !objects_.any() && objects_.size() > kObjectBytesMax;
+    rejects_ = !objects_.any() && objects_.size() > kObjectBytesMax;
     if (objects_.any()) heard_.ring();
   }
-  refuses_ = refuses_ || objects_.broken();
+  rejects_ = rejects_ || objects_.broken();
   heard_all_ = true;
   heard_.ring();
 }
@@ -43,7 +43,7 @@ Task<Outcome<std::string>> Conversation::hear() {
   if (objects_.any()) co_return objects_.take();
   if (objects_.size() > kObjectBytesMax) {
     (void)objects_.take_rest();
-    co_return refuse(413, fmt::format("the JSON of a record must not exceed {} bytes", kObjectBytesMax));
+    co_return reject(413, fmt::format("the JSON of a record must not exceed {} bytes", kObjectBytesMax));
   }
   co_return objects_.take_rest();
 }
@@ -52,28 +52,28 @@ Task<bool> Conversation::is_over() {
   const auto end = std::chrono::steady_clock::now() + std::chrono::nanoseconds(kEndComesWithin);
   while (!heard_all_ && !objects_.any() && std::chrono::steady_clock::now() < end)
     co_await heard_.wait(kEndComesWithin);
-  co_return heard_all_&& objects_.size() == 0 && !refuses_;
+  co_return heard_all_&& objects_.size() == 0 && !rejects_;
 }
 
 Task<void> Conversation::begin() {
-  ops::HttpAnswer head{.content_type = "application/json", .body = {}};
+  ops::HttpResponse head{.content_type = "application/json", .body = {}};
   head.fields = {{"X-Accel-Buffering", "no"}};
   gone_ = !co_await async::ended<bool>([&](auto done) { exchange_.begin(std::move(head), done); });
 }
 
 Task<void> Conversation::write() {
   const async::Busy busy(writing_);
-  while (!answers_.empty() && !gone_) {
-    std::string text = std::exchange(answers_, {});
+  while (!responses_.empty() && !gone_) {
+    std::string text = std::exchange(responses_, {});
     gone_ = !co_await async::ended<bool>([&](auto done) { exchange_.send(std::move(text), done); });
     said_.ring();
   }
 }
 
 Task<bool> Conversation::say(std::string answers) {
-  answers_ += answers;
+  responses_ += answers;
   if (!writing_) writing_now_.run(write());
-  while (answers_.size() > kAnswerBytesMax && !gone_) co_await said_.wait(kWordsTakenWithin);
+  while (responses_.size() > kResponseBytesMax && !gone_) co_await said_.wait(kWordsTakenWithin);
   co_return !gone_;
 }
 
@@ -85,7 +85,7 @@ Task<void> Conversation::discard() {
 // Unread bytes would make the kernel throw away what was said last.
 Task<void> Conversation::end() {
   while (writing_ && !gone_) co_await said_.wait(kWordsTakenWithin);
-  if (heard_all_ && !refuses_) co_return;
+  if (heard_all_ && !rejects_) co_return;
   if (heard_all_ && !gone_) {
     writing_now_.run(discard());
     co_await said_.wait(kLastWordTakenWithin);

@@ -18,7 +18,7 @@ namespace esc::http {
 class Conversation {
  public:
   static constexpr std::size_t kObjectBytesMax = 2 * kMiB;
-  static constexpr std::size_t kAnswerBytesMax = 4 * kMiB;  // held for a client that reads later
+  static constexpr std::size_t kResponseBytesMax = 4 * kMiB;  // held for a client that reads later
 
   Conversation(Kafka& kafka, ops::HttpExchange& exchange);
   Conversation(const Conversation&) = delete;
@@ -44,9 +44,9 @@ class Conversation {
   Kafka& kafka_;
   ops::HttpExchange& exchange_;
   json::JsonObjects objects_;
-  std::string answers_;
+  std::string responses_;
   bool heard_all_ = false;
-  bool refuses_ = false;  // what still comes
+  bool rejects_ = false;  // what still comes
   bool gone_ = false;
   bool writing_ = false;
   async::Alarm heard_;

@@ -18,7 +18,7 @@ void Delivery::decide(bool taken) {
   over_.ring();
 }
 
-Task<void> Delivery::send(ops::HttpAnswer answer) {
+Task<void> Delivery::send(ops::HttpResponse answer) {
   // A proxy that keeps the answer for a client that has left would count as one who has it.
   answer.fields.push_back({"X-Accel-Buffering", "no"});
   const bool written =

@@ -22,7 +22,7 @@ class Delivery {
   Delivery& operator=(const Delivery&) = delete;
 
   // Until the answer is on its way.
-  [[nodiscard]] Task<void> send(ops::HttpAnswer answer);
+  [[nodiscard]] Task<void> send(ops::HttpResponse answer);
   // Until it is known whether the client has it, or the client has had time enough.
   [[nodiscard]] Task<void> watch();
   // Asked by one at a time, after send(). A client that goes on without ending its connection has what has

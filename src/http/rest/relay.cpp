@@ -15,7 +15,7 @@ namespace esc::http {
 namespace {
 
 constexpr Nanos kRelayConnectWithin = 2 * kSecond;
-constexpr Nanos kRelayAnswerWithin = 90 * kSecond;  // longer than any request may wait for events
+constexpr Nanos kRelayResponseWithin = 90 * kSecond;  // longer than any request may wait for events
 constexpr std::size_t kRelayedBytesMax = 32 * kMiB;
 constexpr std::chrono::seconds kNodesKnownFor{30};
 constexpr Nanos kSettingsWithin = 2 * kSecond;
@@ -47,7 +47,7 @@ ops::HttpClientOptions relay_options(const std::string& address, bool tls, std::
           .security = tls ? encrypted : ops::HttpSecurity::plaintext,
           .body_bytes_max = kRelayedBytesMax,
           .connect_timeout = kRelayConnectWithin,
-          .total_timeout = kRelayAnswerWithin,
+          .total_timeout = kRelayResponseWithin,
           .node_key = key.value_or(ops::NodeKey{})};
 }
 
@@ -110,21 +110,23 @@ Task<Outcome<void>> OtherNodes::learn() {
   co_return Outcome<void>();
 }
 
-Task<Outcome<RelayedAnswer>> OtherNodes::ask(const ops::HttpRequest& request, const Call& call) {
+Task<Outcome<RelayedResponse>> OtherNodes::ask(const ops::HttpRequest& request, const Call& call) {
   const auto learnt = co_await learn();
   if (!learnt) co_return std::unexpected(learnt.error());
   std::string silent;
   const std::vector<Node> nodes = nodes_;
-  const House& house = call.services.house;
-  const std::string pass = house.gate.pass_for(call.visitor);
-  const ops::HttpRequest relayed = relayed_request(
-      request, pass, house.addresses.sign(call.visitor.user, call.kafka.caller().host, house.options.time()));
+  const SharedServices& shared_services = call.services.shared_services;
+  const std::string pass = shared_services.gate.pass_for(call.visitor);
+  const ops::HttpRequest relayed =
+      relayed_request(request, pass,
+                      shared_services.addresses.sign(call.visitor.user, call.kafka.caller().host,
+                                                     shared_services.options.time()));
   for (const Node& node : nodes) {
     auto client = std::make_unique<ops::HttpClient>(kafka_.context());
     const bool is_private = node.tls || is_own_machine(host_of(node.address));
-    Result<ops::HttpAnswer> response;
+    Result<ops::HttpResponse> response;
     if (!node.address.empty() && (pass.empty() || is_private)) {
-      response = co_await async::ended<Result<ops::HttpAnswer>>(
+      response = co_await async::ended<Result<ops::HttpResponse>>(
           [&](auto done) { client->send(relay_options(node.address, node.tls, node.key), relayed, done); });
     }
     if (!client->connected()) {
@@ -133,14 +135,14 @@ Task<Outcome<RelayedAnswer>> OtherNodes::ask(const ops::HttpRequest& request, co
     }
     if (!response) {
       learnt_ = {};
-      co_return refuse(503, 50302, fmt::format("node {} did not respond", node.id));
+      co_return reject(503, 50302, fmt::format("node {} did not respond", node.id));
     }
     if (!response->body.contains(Consumers::kNotHere))
-      co_return RelayedAnswer(std::move(*response), std::move(client));
+      co_return RelayedResponse(std::move(*response), std::move(client));
     client->close();
   }
   learnt_ = {};
-  co_return refuse(404, 40403,
+  co_return reject(404, 40403,
                    silent.empty()
                        ? "no node has this consumer"
                        : fmt::format("this node does not have this consumer and cannot forward the request "
@@ -156,13 +158,13 @@ bool lives_elsewhere(const Call& call, const Route& route) {
          !call.services.consumers.has(call.parts[0], call.parts[1]);
 }
 
-Task<Outcome<void>> answer_from_elsewhere(Call& call, ops::HttpExchange& exchange) {
+Task<Outcome<void>> response_from_other_node(Call& call, ops::HttpExchange& exchange) {
   auto relayed = co_await call.services.others.ask(call.request, call);
   if (!relayed) co_return std::unexpected(std::move(relayed.error()));
   const bool has_events = call.request.method == "GET" && path_of(call.request.target).ends_with("/records");
   if (!has_events || relayed->answer.status != kDone || relayed->answer.body == "[]") {
     relayed->take();
-    exchange.answer(std::move(relayed->answer));
+    exchange.respond(std::move(relayed->answer));
     co_return Outcome<void>();
   }
   Delivery delivery(call.kafka, exchange);

@@ -29,12 +29,12 @@ inline constexpr std::string_view kRelayedField = "X-EventStreamCore-Relayed";
                                                const std::string& client);
 
 // An answer of another node, which counts as taken when the client here has it.
-class RelayedAnswer {
+class RelayedResponse {
  public:
-  RelayedAnswer(ops::HttpAnswer given, std::unique_ptr<ops::HttpClient> client)
+  RelayedResponse(ops::HttpResponse given, std::unique_ptr<ops::HttpClient> client)
       : answer(std::move(given)), client_(std::move(client)) {}
 
-  ops::HttpAnswer answer;
+  ops::HttpResponse answer;
   // Ends the connection in order. Otherwise the destructor resets it, which tells the other node that the
   // client has not received the answer.
   void take() { client_->close(); }
@@ -52,7 +52,7 @@ class OtherNodes {
 
   // The answer of the first one that has what is asked for. Trouble: none has it. The request is
   // sent for the user and the client address of `call`.
-  [[nodiscard]] Task<Outcome<RelayedAnswer>> ask(const ops::HttpRequest& request, const Call& call);
+  [[nodiscard]] Task<Outcome<RelayedResponse>> ask(const ops::HttpRequest& request, const Call& call);
 
  private:
   struct Node {
@@ -73,6 +73,6 @@ class OtherNodes {
 // The request is about a consumer that this node does not have.
 [[nodiscard]] bool lives_elsewhere(const Call& call, const Route& route);
 // Trouble: no node has it. Else it is answered.
-[[nodiscard]] Task<Outcome<void>> answer_from_elsewhere(Call& call, ops::HttpExchange& exchange);
+[[nodiscard]] Task<Outcome<void>> response_from_other_node(Call& call, ops::HttpExchange& exchange);
 
 }  // namespace esc::http

@@ -57,7 +57,7 @@ std::string time_text(std::int64_t milliseconds) {
 std::int64_t needed_time(Fields& fields, std::string_view name) {
   const auto time = time_in(fields.needed_text(name));
   if (!time)
-    fields.refuse_field(name,
+    fields.reject_field(name,
                         "must be a time such as 2021-02-05T19:14:42Z, or milliseconds since the Unix epoch");
   return time.value_or(0);
 }

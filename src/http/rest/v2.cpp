@@ -25,7 +25,7 @@ std::optional<std::string> embedded(const async_client::Bytes& bytes, Format for
   return json::JsonView::parse(*bytes) ? bytes : std::nullopt;
 }
 
-Trouble misfit(const async_client::ReadRecord& record, std::string_view what) {
+ApiError misfit(const async_client::ReadRecord& record, std::string_view what) {
   return {
       .status = 406,
       .code = 40601,
@@ -54,8 +54,8 @@ std::optional<Format> format_in(std::string_view type) {
   return std::nullopt;
 }
 
-ops::HttpAnswer answer(const Call& call, const Json& json, unsigned status) {
-  ops::HttpAnswer answer = json_answer(json, status);
+ops::HttpResponse respond(const Call& call, const Json& json, unsigned status) {
+  ops::HttpResponse answer = json_response(json, status);
   const std::string_view wanted = call.request.field("Accept");
   if (!wanted.contains("application/json") || wanted.contains("application/vnd.kafka.v2+json"))
     answer.content_type = "application/vnd.kafka.v2+json";
@@ -68,7 +68,7 @@ Embedded embed(const std::vector<async_client::ReadRecord>& records, Format form
     const auto key = embedded(record.key, format);
     const auto value = embedded(record.value, format);
     if (!key || !value) {
-      all.trouble = misfit(record, key ? "value" : "key");
+      all.failure = misfit(record, key ? "value" : "key");
       break;
     }
     Json headers = Json::array();
@@ -85,7 +85,7 @@ Embedded embed(const std::vector<async_client::ReadRecord>& records, Format form
   return all;
 }
 
-ops::HttpAnswer records_answer(const Embedded& records, Format format) {
+ops::HttpResponse records_response(const Embedded& records, Format format) {
   return {.content_type = media_type(format), .body = "[" + records.list + "]"};
 }
 

@@ -19,14 +19,14 @@ enum class Format : std::uint8_t { binary, json, text };
 [[nodiscard]] std::optional<Format> format_in(std::string_view media_type);
 
 // Without records: application/vnd.kafka.v2+json, or what the client would rather have.
-[[nodiscard]] ops::HttpAnswer answer(const Call& call, const Json& json, unsigned status = 200);
-// Records as a JSON array has them, up to the first that does not fit the format: `trouble` says why.
+[[nodiscard]] ops::HttpResponse respond(const Call& call, const Json& json, unsigned status = 200);
+// Records as a JSON array has them, up to the first that does not fit the format: `failure` says why.
 struct Embedded {
   std::string list;
   std::size_t count = 0;
-  std::optional<Trouble> trouble;
+  std::optional<ApiError> failure;
 };
 [[nodiscard]] Embedded embed(const std::vector<async_client::ReadRecord>& records, Format format);
-[[nodiscard]] ops::HttpAnswer records_answer(const Embedded& records, Format format);
+[[nodiscard]] ops::HttpResponse records_response(const Embedded& records, Format format);
 
 }  // namespace esc::http::v2

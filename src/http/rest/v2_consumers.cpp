@@ -48,7 +48,7 @@ Task<Outcome<std::shared_ptr<Consumers::Place>>> find_instance(Call& call) {
   const auto permissions = co_await permissions_of(call.services);
   place = call.services.consumers.find(call.parts[0], call.parts[1]);  // it may have been deleted meanwhile
   if (!place || (*place)->consumer.is_readable_with(*permissions)) co_return std::move(place);
-  co_return refuse(
+  co_return reject(
       403, 40301,
       "the ACLs do not allow reading this consumer's group and topics from " + call.kafka.caller().host);
 }
@@ -56,7 +56,7 @@ Task<Outcome<std::shared_ptr<Consumers::Place>>> find_instance(Call& call) {
 Task<Outcome<Claim>> claim(Call& call) {
   auto place = co_await find_instance(call);
   if (!place) co_return std::unexpected(std::move(place.error()));
-  if ((*place)->busy) co_return refuse(409, 40904, "this consumer is busy with another request");
+  if ((*place)->busy) co_return reject(409, 40904, "this consumer is busy with another request");
   (*place)->consumer.use(call.services.shared_kafka);
   co_return Claim(std::move(*place));
 }
@@ -78,7 +78,7 @@ async_client::Offsets spots_in(Fields& fields, std::string_view list) {
     if (list == "timestamps") number = needed_time(spot, "timestamp");
     if (list != "partitions") spot.pass_over({"metadata"});
     spots[{std::move(topic), partition}] = number;
-    fields.take_trouble(spot);
+    fields.take_error(spot);
   }
   return spots;
 }
@@ -94,9 +94,9 @@ Outcome<async_client::Offsets> spots_of(const Call& call, std::string_view list)
   return spots;
 }
 
-Json spots_json(const std::set<async_client::Spot>& partitions) {
+Json spots_json(const std::set<async_client::PartitionRef>& partitions) {
   Json list = Json::array();
-  for (const async_client::Spot& spot : partitions)
+  for (const async_client::PartitionRef& spot : partitions)
     list.push_back({{"topic", spot.topic}, {"partition", spot.partition}});
   Json json = Json::object();
   json["partitions"] = std::move(list);
@@ -104,7 +104,7 @@ Json spots_json(const std::set<async_client::Spot>& partitions) {
 }
 
 // To the first record, or behind the last one.
-Task<Answer> seek_to(Call& call, std::int64_t timestamp) {
+Task<HandlerResult> seek_to(Call& call, std::int64_t timestamp) {
   auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   auto spots = spots_of(call, "partitions");
@@ -126,20 +126,20 @@ Task<Outcome<std::shared_ptr<Delivery>>> give_records(Call& call, ops::HttpExcha
   const Consumer::Options& options = (*consumer)->options();
   const std::string_view accepted = call.request.field("Accept");
   if (v2::format_in(accepted) && v2::format_in(accepted) != options.format)
-    co_return refuse(406, 40601, fmt::format("this consumer's format is {}", v2::name_of(options.format)));
+    co_return reject(406, 40601, fmt::format("this consumer's format is {}", v2::name_of(options.format)));
   Fields query(call.query);
   const auto wait_ms = query.number("timeout");
   const std::int64_t bytes = std::min(query.number("max_bytes", 1).value_or(kMiB), kBytesMax);
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   const Nanos wait = wait_ms ? std::min(*wait_ms, kWaitMsMax) * kMillisecond : options.wait;
-  if (call.services.options.needs_login()) co_await (*consumer)->authorize_prefetched();
+  if (call.services.options.requires_authentication()) co_await (*consumer)->authorize_prefetched();
   const auto records = co_await (*consumer)->next(wait, static_cast<std::size_t>(bytes));
   if (!records) co_return std::unexpected(records.error());
   const v2::Embedded embedded = v2::embed(*records, options.format);
-  if (embedded.trouble && embedded.count == 0) co_return std::unexpected(*embedded.trouble);
-  ops::HttpAnswer answer = v2::records_answer(embedded, options.format);
+  if (embedded.failure && embedded.count == 0) co_return std::unexpected(*embedded.failure);
+  ops::HttpResponse answer = v2::records_response(embedded, options.format);
   if (records->empty()) {
-    exchange.answer(std::move(answer));
+    exchange.respond(std::move(answer));
     co_return nullptr;
   }
   auto delivery = std::make_shared<Delivery>(call.kafka, exchange);
@@ -161,7 +161,7 @@ Task<bool> is_elsewhere(Call& call, const std::string& name) {
 
 }  // namespace
 
-Task<Answer> v2_create_consumer(Call& call) {
+Task<HandlerResult> v2_create_consumer(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 422);
@@ -178,9 +178,9 @@ Task<Answer> v2_create_consumer(Call& call) {
   const auto given_id = fields.text("id");
   const std::string name = given_id.value_or(given_name.value_or(new_name()));
   const auto known = v2::format_named(format);
-  if (!known) fields.refuse_field("format", "must be binary, json or text, not " + format, kWrongOption);
+  if (!known) fields.reject_field("format", "must be binary, json or text, not " + format, kWrongOption);
   if (reset != "earliest" && reset != "latest")
-    fields.refuse_field("auto.offset.reset", "must be earliest or latest, not " + reset, kWrongOption);
+    fields.reject_field("auto.offset.reset", "must be earliest or latest, not " + reset, kWrongOption);
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   Consumer::Options options{.group = call.parts[0],
                             .format = *known,
@@ -191,7 +191,7 @@ Task<Answer> v2_create_consumer(Call& call) {
     options.wait = std::min(*given, kWaitMsMax) * kMillisecond;
   const bool elsewhere = (given_id || given_name) && co_await is_elsewhere(call, name);
   if (elsewhere)
-    co_return refuse(409, 40902,
+    co_return reject(409, 40902,
                      "consumer " + name + " already exists in this consumer group, on another node");
   const auto place = call.services.consumers.add(name, call.services.shared_kafka, std::move(options));
   if (!place && call.services.consumers.count() >= Consumers::kCountMax)
@@ -199,10 +199,10 @@ Task<Answer> v2_create_consumer(Call& call) {
   if (!place) co_return std::unexpected(place.error());
   const std::string uri =
       call.base + "/consumers/" + percent_encoded(call.parts[0]) + "/instances/" + percent_encoded(name);
-  co_return v2::answer(call, {{"instance_id", name}, {"base_uri", uri}});
+  co_return v2::respond(call, {{"instance_id", name}, {"base_uri", uri}});
 }
 
-Task<Answer> v2_delete_consumer(Call& call) {
+Task<HandlerResult> v2_delete_consumer(Call& call) {
   // Clients end with a thread that waits for events.
   const auto place = co_await find_instance(call);
   if (!place) co_return std::unexpected(place.error());
@@ -214,7 +214,7 @@ Task<Answer> v2_delete_consumer(Call& call) {
   co_return no_content();
 }
 
-Task<Answer> v2_subscribe(Call& call) {
+Task<HandlerResult> v2_subscribe(Call& call) {
   auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   const auto body = call.object();
@@ -223,59 +223,59 @@ Task<Answer> v2_subscribe(Call& call) {
   async_client::Subscription subscription{.topics = {}, .pattern = fields.text("topic_pattern").value_or("")};
   for (const json::JsonView& topic : fields.list("topics")) {
     subscription.topics.push_back(topic.string().value_or(""));
-    if (subscription.topics.back().empty()) fields.refuse_field("topics", "must be an array of topic names");
+    if (subscription.topics.back().empty()) fields.reject_field("topics", "must be an array of topic names");
   }
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   if (subscription.topics.empty() == subscription.pattern.empty())
-    co_return refuse(422, "specify either topics or topic_pattern");
+    co_return reject(422, "specify either topics or topic_pattern");
   if ((*consumer)->membership() == nullptr && !(*consumer)->partitions().empty())
-    co_return refuse(409, 40903,
+    co_return reject(409, 40903,
                      "this consumer cannot subscribe, because it has manually assigned partitions");
   const auto subscribed = co_await (*consumer)->subscribe(std::move(subscription));
   if (!subscribed) co_return std::unexpected(subscribed.error());
   co_return no_content();
 }
 
-Task<Answer> v2_subscription(Call& call) {
+Task<HandlerResult> v2_subscription(Call& call) {
   auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   Json topics = Json::array();
-  if (const async_client::Membership* membership = (*consumer)->membership()) {
+  if (const async_client::ConsumerMembership* membership = (*consumer)->membership()) {
     for (const std::string& topic : membership->subscription().topics) topics.push_back(topic);
   }
   Json json = Json::object();
   json["topics"] = std::move(topics);
-  co_return v2::answer(call, json);
+  co_return v2::respond(call, json);
 }
 
-Task<Answer> v2_unsubscribe(Call& call) {
+Task<HandlerResult> v2_unsubscribe(Call& call) {
   auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   co_await (*consumer)->unsubscribe();
   co_return no_content();
 }
 
-Task<Answer> v2_assign(Call& call) {
+Task<HandlerResult> v2_assign(Call& call) {
   auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   const auto spots = spots_of(call, "partitions");
   if (!spots) co_return std::unexpected(spots.error());
   if ((*consumer)->membership() != nullptr)
-    co_return refuse(409, 40903,
+    co_return reject(409, 40903,
                      "partitions cannot be assigned manually, because this consumer has a subscription");
-  std::set<async_client::Spot> partitions;
+  std::set<async_client::PartitionRef> partitions;
   for (const auto& [spot, offset] : *spots) partitions.insert(spot);
   co_await (*consumer)->assign(std::move(partitions));
   co_return no_content();
 }
 
-Task<Answer> v2_assignment(Call& call) {
+Task<HandlerResult> v2_assignment(Call& call) {
   auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
-  co_return v2::answer(call, spots_json((*consumer)->partitions()));
+  co_return v2::respond(call, spots_json((*consumer)->partitions()));
 }
 
-Task<Answer> v2_seek(Call& call) {
+Task<HandlerResult> v2_seek(Call& call) {
   auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   const auto body = call.object();
@@ -284,7 +284,7 @@ Task<Answer> v2_seek(Call& call) {
   async_client::Offsets places = spots_in(fields, "offsets");
   const async_client::Offsets times = spots_in(fields, "timestamps");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
-  if (places.empty() && times.empty()) co_return refuse(422, "specify offsets or timestamps");
+  if (places.empty() && times.empty()) co_return reject(422, "specify offsets or timestamps");
   const client::Isolation isolation = (*consumer)->options().isolation;
   for (const auto& [spot, time] : times) {
     auto found = co_await async_client::find_offset(call.kafka, spot.topic, spot.partition, time, isolation);
@@ -298,11 +298,11 @@ Task<Answer> v2_seek(Call& call) {
   co_return no_content();
 }
 
-Task<Answer> v2_seek_first(Call& call) {
+Task<HandlerResult> v2_seek_first(Call& call) {
   co_return co_await seek_to(call, wire::kEarliestTimestamp);
 }
 
-Task<Answer> v2_seek_end(Call& call) {
+Task<HandlerResult> v2_seek_end(Call& call) {
   co_return co_await seek_to(call, wire::kLatestTimestamp);
 }
 
@@ -315,7 +315,7 @@ Task<Outcome<void>> v2_consume(Call& call, ops::HttpExchange& exchange) {
 }
 
 // An offset that a client names is that of the last record it has done, so the group goes on behind it.
-Task<Answer> v2_commit(Call& call) {
+Task<HandlerResult> v2_commit(Call& call) {
   auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
   std::optional<async_client::Offsets> named;
@@ -337,10 +337,10 @@ Task<Answer> v2_commit(Call& call) {
     list.push_back(
         {{"topic", spot.topic}, {"partition", spot.partition}, {"consumed", done}, {"committed", done}});
   }
-  co_return v2::answer(call, list);
+  co_return v2::respond(call, list);
 }
 
-Task<Answer> v2_committed(Call& call) {
+Task<HandlerResult> v2_committed(Call& call) {
   const auto spots = spots_of(call, "partitions");
   if (!spots) co_return std::unexpected(spots.error());
   const auto committed = co_await async_client::committed_offsets(call.kafka, call.parts[0]);
@@ -354,7 +354,7 @@ Task<Answer> v2_committed(Call& call) {
   }
   Json json = Json::object();
   json["offsets"] = std::move(list);
-  co_return v2::answer(call, json);
+  co_return v2::respond(call, json);
 }
 
 }  // namespace esc::http

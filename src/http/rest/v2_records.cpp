@@ -26,11 +26,11 @@ async_client::Bytes bytes_of(Fields& record, std::string_view name, v2::Format f
   if (!given) return std::nullopt;
   if (format == v2::Format::json) return std::string(given->text());
   auto text = given->string();
-  if (!text) record.refuse_field(name, fmt::format("must be a string in the format {}", v2::name_of(format)));
+  if (!text) record.reject_field(name, fmt::format("must be a string in the format {}", v2::name_of(format)));
   if (!text || format == v2::Format::text) return text;
   auto bytes = from_base64(*text);
   if (!bytes)
-    record.refuse_field(name,
+    record.reject_field(name,
                         "is not valid base64: encode it, or select the format json or text in Content-Type");
   return bytes;
 }
@@ -52,13 +52,13 @@ Outcome<async_client::NewRecord> record_of(Fields record, v2::Format format,
 }
 
 Json offset_json(const async_client::Stored& stored) {
-  if (stored.trouble) {
+  if (stored.failure) {
     // 1: asking again makes no sense, 2: it does.
     return {{"partition", stored.partition},
             {"offset", nullptr},
             {"error_code",
-             stored.trouble->code == async_client::kUnknownOutcome || stored.trouble->passes ? 2 : 1},
-            {"error", stored.trouble->message}};
+             stored.failure->code == async_client::kUnknownOutcome || stored.failure->passes ? 2 : 1},
+            {"error", stored.failure->message}};
   }
   return {{"partition", stored.partition},
           {"offset", stored.offset},
@@ -68,10 +68,10 @@ Json offset_json(const async_client::Stored& stored) {
 
 }  // namespace
 
-Task<Answer> v2_produce(Call& call) {
+Task<HandlerResult> v2_produce(Call& call) {
   const std::string_view type = call.request.field("Content-Type");
   if (type.contains("avro") || type.contains("jsonschema") || type.contains("protobuf"))
-    co_return refuse(415, "formats that need a schema registry are not supported: use binary, json or text");
+    co_return reject(415, "formats that need a schema registry are not supported: use binary, json or text");
   const v2::Format format = v2::format_in(type).value_or(v2::Format::binary);
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
@@ -84,9 +84,9 @@ Task<Answer> v2_produce(Call& call) {
   Fields fields(*body, 422);
   fields.pass_over({"key_schema", "key_schema_id", "value_schema", "value_schema_id"});
   const std::vector<json::JsonView> given = fields.needed_list("records");
-  if (given.empty()) fields.refuse_field("records", "must not be empty");
+  if (given.empty()) fields.reject_field("records", "must not be empty");
   if (given.size() > kRecordsMax)
-    fields.refuse_field("records", fmt::format("must not have more than {} elements", kRecordsMax));
+    fields.reject_field("records", fmt::format("must not have more than {} elements", kRecordsMax));
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   std::vector<async_client::NewRecord> records;
   for (const json::JsonView& json : given) {
@@ -102,11 +102,11 @@ Task<Answer> v2_produce(Call& call) {
   for (const async_client::Stored& one : *stored) offsets.push_back(offset_json(one));
   Json json = {{"key_schema_id", nullptr}, {"value_schema_id", nullptr}};
   json["offsets"] = std::move(offsets);
-  co_return v2::answer(call, json);
+  co_return v2::respond(call, json);
 }
 
 // From an offset, or from a time (timestamp=milliseconds); from the first record without either.
-Task<Answer> v2_read(Call& call) {
+Task<HandlerResult> v2_read(Call& call) {
   const auto partition = index_of(call.parts[1], "partition");
   if (!partition) co_return std::unexpected(partition.error());
   const v2::Format format = v2::format_in(call.request.field("Accept")).value_or(v2::Format::binary);
@@ -137,8 +137,8 @@ Task<Answer> v2_read(Call& call) {
   const auto read = co_await async_client::read_records(call.kafka, std::move(request));
   if (!read) co_return std::unexpected(read.error());
   const v2::Embedded embedded = v2::embed(read->records, format);
-  if (embedded.trouble && embedded.count == 0) co_return std::unexpected(*embedded.trouble);
-  co_return v2::records_answer(embedded, format);
+  if (embedded.failure && embedded.count == 0) co_return std::unexpected(*embedded.failure);
+  co_return v2::records_response(embedded, format);
 }
 
 }  // namespace esc::http

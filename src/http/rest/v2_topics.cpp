@@ -1,9 +1,9 @@
 #include <algorithm>
 
 #include "../handlers.h"
-#include "esc/async_client/catalog.h"
 #include "esc/async_client/configs.h"
 #include "esc/async_client/read.h"
+#include "esc/async_client/topic_directory.h"
 #include "v2.h"
 
 namespace esc::http {
@@ -31,18 +31,18 @@ Json partitions_json(const wire::MetadataResponse& metadata) {
 
 }  // namespace
 
-Task<Answer> v2_topics(Call& call) {
+Task<HandlerResult> v2_topics(Call& call) {
   Json list = Json::array();
   async_client::TopicWalk walk(call.kafka);
   while (true) {
     const auto topics = co_await walk.next();
     if (!topics) co_return std::unexpected(topics.error());
-    if (topics->empty()) co_return v2::answer(call, list);
+    if (topics->empty()) co_return v2::respond(call, list);
     for (const async_client::TopicRow& topic : *topics) list.push_back(topic.name);
   }
 }
 
-Task<Answer> v2_topic(Call& call) {
+Task<HandlerResult> v2_topic(Call& call) {
   const auto metadata = co_await call.kafka.metadata_of(call.parts[0]);
   if (!metadata) co_return std::unexpected(metadata.error());
   const auto configs =
@@ -54,16 +54,16 @@ Task<Answer> v2_topic(Call& call) {
   Json json = {{"name", call.parts[0]}};
   json["configs"] = std::move(settings);
   json["partitions"] = partitions_json(metadata->message);
-  co_return v2::answer(call, json);
+  co_return v2::respond(call, json);
 }
 
-Task<Answer> v2_partitions(Call& call) {
+Task<HandlerResult> v2_partitions(Call& call) {
   const auto metadata = co_await call.kafka.metadata_of(call.parts[0]);
   if (!metadata) co_return std::unexpected(metadata.error());
-  co_return v2::answer(call, partitions_json(metadata->message));
+  co_return v2::respond(call, partitions_json(metadata->message));
 }
 
-Task<Answer> v2_partition(Call& call) {
+Task<HandlerResult> v2_partition(Call& call) {
   const auto index = index_of(call.parts[1], "partition");
   if (!index) co_return std::unexpected(index.error());
   const auto metadata = co_await call.kafka.metadata_of(call.parts[0]);
@@ -71,19 +71,19 @@ Task<Answer> v2_partition(Call& call) {
   const auto& partitions = metadata->message.topics[0].partitions;
   const auto found = std::ranges::find(partitions, *index, &Partition::partition_index);
   if (found == partitions.end())
-    co_return refuse(404, 40402, "topic " + call.parts[0] + " has no partition " + call.parts[1]);
-  co_return v2::answer(call, partition_json(*found));
+    co_return reject(404, 40402, "topic " + call.parts[0] + " has no partition " + call.parts[1]);
+  co_return v2::respond(call, partition_json(*found));
 }
 
-Task<Answer> v2_offsets(Call& call) {
+Task<HandlerResult> v2_offsets(Call& call) {
   const auto index = index_of(call.parts[1], "partition");
   if (!index) co_return std::unexpected(index.error());
   const auto bounds = co_await async_client::bounds_of(call.kafka, call.parts[0], *index);
   if (!bounds) co_return std::unexpected(bounds.error());
-  co_return v2::answer(call, {{"beginning_offset", bounds->first}, {"end_offset", bounds->end}});
+  co_return v2::respond(call, {{"beginning_offset", bounds->first}, {"end_offset", bounds->end}});
 }
 
-Task<Answer> v2_brokers(Call& call) {
+Task<HandlerResult> v2_brokers(Call& call) {
   const std::vector<std::string> none;
   const auto metadata = co_await call.kafka.metadata(&none);
   if (!metadata) co_return std::unexpected(metadata.error());
@@ -91,7 +91,7 @@ Task<Answer> v2_brokers(Call& call) {
   for (const auto& broker : metadata->message.brokers) list.push_back(broker.node_id);
   Json json = Json::object();
   json["brokers"] = std::move(list);
-  co_return v2::answer(call, json);
+  co_return v2::respond(call, json);
 }
 
 }  // namespace esc::http

@@ -54,16 +54,16 @@ struct Resource {
   return {{"self", call.base + call.request.target}, {"next", next.empty() ? Json(nullptr) : Json(next)}};
 }
 
-[[nodiscard]] inline ops::HttpAnswer list(const Call& call, std::string_view kind, Json data) {
+[[nodiscard]] inline ops::HttpResponse list(const Call& call, std::string_view kind, Json data) {
   Json json = {{"kind", kind}, {"metadata", list_metadata(call)}};
   json["data"] = std::move(data);
-  return json_answer(json);
+  return json_response(json);
 }
 
 // Of a list that may be long: `data` is the inside of its array as text, `next` the address of the next page,
 // or empty.
-[[nodiscard]] inline ops::HttpAnswer page(const Call& call, std::string_view kind, std::string_view data,
-                                          const std::string& next = {}) {
+[[nodiscard]] inline ops::HttpResponse page(const Call& call, std::string_view kind, std::string_view data,
+                                            const std::string& next = {}) {
   return {.content_type = "application/json",
           .body = fmt::format(R"({{"kind":"{}","metadata":{},"data":[{}]}})", kind,
                               json::text_of(list_metadata(call, next)), data)};

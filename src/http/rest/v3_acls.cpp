@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
+#include "../acl_names.h"
 #include "../handlers.h"
-#include "../rule_words.h"
-#include "esc/auth/rule.h"
+#include "esc/auth/acl.h"
 #include "esc/wire/api/create_acls.h"
 #include "esc/wire/api/delete_acls.h"
 #include "esc/wire/api/describe_acls.h"
@@ -23,15 +23,15 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr std::size_t kRulesMax = 1'000;  // in one request
+constexpr std::size_t kAclsMax = 1'000;  // in one request
 
 constexpr std::int8_t kAny = 1;
 
-constexpr std::array<std::string_view, 7> kRuleParameters = {
+constexpr std::array<std::string_view, 7> kAclParameters = {
     "resource_type", "resource_name", "pattern_type", "principal", "host", "operation", "permission"};
 
 // Numbers and names as rules and filters have them.
-struct RuleWords {
+struct AclWords {
   std::int8_t type = kAny;
   std::int8_t pattern = kAny;
   std::int8_t operation = kAny;
@@ -42,15 +42,15 @@ struct RuleWords {
   bool all = true;  // nothing is said
 
   // Trouble is kept by the fields.
-  static RuleWords in(Fields& fields) {
-    RuleWords said;
+  static AclWords in(Fields& fields) {
+    AclWords said;
     const auto number = [&](std::string_view name, std::span<const std::string_view> words) {
       const auto word = fields.text(name);
       if (!word) return kAny;
       said.all = false;
       const auto found = std::ranges::find(words.subspan(1), std::string_view(*word));
       if (found == words.end())
-        fields.refuse_field(name, fmt::format("must be one of {}", fmt::join(words.subspan(1), ", ")));
+        fields.reject_field(name, fmt::format("must be one of {}", fmt::join(words.subspan(1), ", ")));
       return found == words.end() ? kAny : static_cast<std::int8_t>(found - words.begin());
     };
     said.type = number("resource_type", kTypeWords);
@@ -78,14 +78,14 @@ struct RuleWords {
   }
 };
 
-Trouble trouble_with_rules(ErrorCode code, const wire::NullableString& message) {
+ApiError acl_error(ErrorCode code, const wire::NullableString& message) {
   if (code == ErrorCode::security_disabled)
     return {.status = 400, .code = 40002, .message = std::string(message.value_or("ACLs are disabled"))};
-  return async_client::trouble_of(code, "ACLs", message.value_or(""));
+  return async_client::error_of(code, "ACLs", message.value_or(""));
 }
 
 // Both answers tell rules so; in one a rule is its own resource.
-Json rule_json(const Call& call, const auto& resource, const auto& acl) {
+Json acl_json(const Call& call, const auto& resource, const auto& acl) {
   Json json = {{"kind", "KafkaAcl"}, {"metadata", {{"self", v3::Resource::here(call).url + "/acls"}}}};
   json["cluster_id"] = call.parts[0];
   json["resource_type"] = word_for(kTypeWords, resource.resource_type);
@@ -98,16 +98,16 @@ Json rule_json(const Call& call, const auto& resource, const auto& acl) {
   return json;
 }
 
-Task<Answer> create_rules(Call& call, const std::vector<RuleWords>& rules) {
+Task<HandlerResult> add_acls(Call& call, const std::vector<AclWords>& rules) {
   std::vector<wire::CreateAclsRequest::Creation> creations;
-  for (const RuleWords& rule : rules) {
-    creations.push_back({.resource_type = rule.type,
-                         .resource_name = *rule.resource,
-                         .resource_pattern_type = rule.pattern,
-                         .principal = *rule.principal,
-                         .host = *rule.host,
-                         .operation = rule.operation,
-                         .permission_type = rule.permission});
+  for (const AclWords& acl : rules) {
+    creations.push_back({.resource_type = acl.type,
+                         .resource_name = *acl.resource,
+                         .resource_pattern_type = acl.pattern,
+                         .principal = *acl.principal,
+                         .host = *acl.host,
+                         .operation = acl.operation,
+                         .permission_type = acl.permission});
   }
   const wire::CreateAclsRequest request{.creations = creations};
   const auto failed = [](const wire::CreateAclsResponse& response) {
@@ -122,30 +122,30 @@ Task<Answer> create_rules(Call& call, const std::vector<RuleWords>& rules) {
       co_await call.kafka.ask<wire::CreateAclsResponse>(async_client::Place::any_node(), request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   if (const auto first = failed(reply->message); first != reply->message.results.end())
-    co_return std::unexpected(trouble_with_rules(first->error_code, first->error_message));
-  ops::HttpAnswer answer = no_content();
+    co_return std::unexpected(acl_error(first->error_code, first->error_message));
+  ops::HttpResponse answer = no_content();
   answer.status = 201;
   co_return std::move(answer);
 }
 
 // A rule says everything; where it holds and from where may be left out.
-RuleWords whole_rule(Fields& fields) {
-  RuleWords rule = RuleWords::in(fields);
+AclWords whole_acl(Fields& fields) {
+  AclWords acl = AclWords::in(fields);
   for (const std::string_view name : {"resource_type", "operation", "permission", "principal"})
-    if (!fields.has(name)) fields.refuse_field(name, "is missing");
-  if (rule.pattern == kAny) rule.pattern = static_cast<std::int8_t>(auth::PatternType::literal);
-  const bool of_cluster = rule.type == static_cast<std::int8_t>(auth::ResourceType::cluster);
-  if (!rule.resource && of_cluster) rule.resource = auth::kClusterName;
-  if (!rule.resource) fields.refuse_field("resource_name", "is missing");
-  if (!rule.host) rule.host = auth::kWildcard;
-  return rule;
+    if (!fields.has(name)) fields.reject_field(name, "is missing");
+  if (acl.pattern == kAny) acl.pattern = static_cast<std::int8_t>(auth::PatternType::literal);
+  const bool of_cluster = acl.type == static_cast<std::int8_t>(auth::ResourceType::cluster);
+  if (!acl.resource && of_cluster) acl.resource = auth::kClusterName;
+  if (!acl.resource) fields.reject_field("resource_name", "is missing");
+  if (!acl.host) acl.host = auth::kWildcard;
+  return acl;
 }
 
 }  // namespace
 
-Task<Answer> v3_acls(Call& call) {
+Task<HandlerResult> v3_acls(Call& call) {
   Fields query(call.query);
-  const RuleWords wanted = RuleWords::in(query);
+  const AclWords wanted = AclWords::in(query);
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   const wire::DescribeAclsRequest request{wanted.filter()};
   const auto code_of = [](const wire::DescribeAclsResponse& response) { return response.error_code; };
@@ -153,51 +153,51 @@ Task<Answer> v3_acls(Call& call) {
       co_await call.kafka.ask<wire::DescribeAclsResponse>(async_client::Place::any_node(), request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   if (const ErrorCode code = reply->message.error_code; code != ErrorCode::none)
-    co_return std::unexpected(trouble_with_rules(code, reply->message.error_message));
+    co_return std::unexpected(acl_error(code, reply->message.error_message));
   Json data = Json::array();
   for (const auto& resource : reply->message.resources) {
-    for (const auto& acl : resource.acls) data.push_back(rule_json(call, resource, acl));
+    for (const auto& acl : resource.acls) data.push_back(acl_json(call, resource, acl));
   }
   co_return v3::list(call, "KafkaAclList", std::move(data));
 }
 
-Task<Answer> v3_create_acl(Call& call) {
+Task<HandlerResult> v3_create_acl(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
-  const std::vector<RuleWords> rules = {whole_rule(fields)};
+  const std::vector<AclWords> rules = {whole_acl(fields)};
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
-  co_return co_await create_rules(call, rules);
+  co_return co_await add_acls(call, rules);
 }
 
-Task<Answer> v3_create_acls(Call& call) {
+Task<HandlerResult> v3_create_acls(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
-  std::vector<RuleWords> rules;
+  std::vector<AclWords> rules;
   for (const json::JsonView& item : fields.needed_list("data")) {
-    Fields rule = fields.inner(item, fmt::format("data[{}]", rules.size()));
-    rules.push_back(whole_rule(rule));
-    if (const auto read = rule.check(); !read) co_return std::unexpected(read.error());
-    if (rules.size() <= kRulesMax) continue;
-    fields.refuse_field("data", fmt::format("must not have more than {} ACLs", kRulesMax));
+    Fields acl = fields.inner(item, fmt::format("data[{}]", rules.size()));
+    rules.push_back(whole_acl(acl));
+    if (const auto read = acl.check(); !read) co_return std::unexpected(read.error());
+    if (rules.size() <= kAclsMax) continue;
+    fields.reject_field("data", fmt::format("must not have more than {} ACLs", kAclsMax));
     break;
   }
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
-  co_return co_await create_rules(call, rules);
+  co_return co_await add_acls(call, rules);
 }
 
 // A parameter that is passed over would let more rules go than are meant.
-Task<Answer> v3_delete_acls(Call& call) {
+Task<HandlerResult> v3_delete_acls(Call& call) {
   for (const auto& [name, value] : call.query) {
-    if (std::ranges::find(kRuleParameters, std::string_view(name)) == kRuleParameters.end())
-      co_return refuse(400, fmt::format("ACLs can be filtered only by {}", fmt::join(kRuleParameters, ", ")));
+    if (std::ranges::find(kAclParameters, std::string_view(name)) == kAclParameters.end())
+      co_return reject(400, fmt::format("ACLs can be filtered only by {}", fmt::join(kAclParameters, ", ")));
   }
   Fields query(call.query);
-  const RuleWords wanted = RuleWords::in(query);
+  const AclWords wanted = AclWords::in(query);
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   if (wanted.all)
-    co_return refuse(400,
+    co_return reject(400,
                      "specify which ACLs to delete, for example resource_type=TOPIC&resource_name=orders");
   const wire::AclFilter filter = wanted.filter();
   const wire::DeleteAclsRequest request{.filters = {&filter, 1}};
@@ -208,14 +208,14 @@ Task<Answer> v3_delete_acls(Call& call) {
       co_await call.kafka.ask<wire::DeleteAclsResponse>(async_client::Place::any_node(), request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   if (const ErrorCode code = code_of(reply->message); code != ErrorCode::none)
-    co_return std::unexpected(trouble_with_rules(code, reply->message.filter_results[0].error_message));
+    co_return std::unexpected(acl_error(code, reply->message.filter_results[0].error_message));
   Json data = Json::array();
   for (const auto& acl : reply->message.filter_results[0].matching_acls) {
     if (acl.error_code != ErrorCode::none)
-      co_return std::unexpected(trouble_with_rules(acl.error_code, acl.error_message));
-    data.push_back(rule_json(call, acl, acl));
+      co_return std::unexpected(acl_error(acl.error_code, acl.error_message));
+    data.push_back(acl_json(call, acl, acl));
   }
-  co_return json_answer({{"data", std::move(data)}});
+  co_return json_response({{"data", std::move(data)}});
 }
 
 }  // namespace esc::http

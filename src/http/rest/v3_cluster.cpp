@@ -49,7 +49,7 @@ Task<Outcome<Metadata>> nodes_of(Call& call) {
 
 }  // namespace
 
-Task<Answer> v3_clusters(Call& call) {
+Task<HandlerResult> v3_clusters(Call& call) {
   const auto metadata = co_await nodes_of(call);
   if (!metadata) co_return std::unexpected(metadata.error());
   Json data = Json::array();
@@ -57,13 +57,13 @@ Task<Answer> v3_clusters(Call& call) {
   co_return v3::list(call, "KafkaClusterList", std::move(data));
 }
 
-Task<Answer> v3_cluster(Call& call) {
+Task<HandlerResult> v3_cluster(Call& call) {
   const auto metadata = co_await nodes_of(call);
   if (!metadata) co_return std::unexpected(metadata.error());
-  co_return json_answer(cluster_json(call, metadata->message));
+  co_return json_response(cluster_json(call, metadata->message));
 }
 
-Task<Answer> v3_brokers(Call& call) {
+Task<HandlerResult> v3_brokers(Call& call) {
   const auto metadata = co_await nodes_of(call);
   if (!metadata) co_return std::unexpected(metadata.error());
   Json data = Json::array();
@@ -71,14 +71,14 @@ Task<Answer> v3_brokers(Call& call) {
   co_return v3::list(call, "KafkaBrokerList", std::move(data));
 }
 
-Task<Answer> v3_broker(Call& call) {
+Task<HandlerResult> v3_broker(Call& call) {
   const auto metadata = co_await nodes_of(call);
   if (!metadata) co_return std::unexpected(metadata.error());
   const auto& brokers = metadata->message.brokers;
   const auto found = std::ranges::find_if(
       brokers, [&](const auto& broker) { return std::to_string(broker.node_id) == call.parts[1]; });
-  if (found == brokers.end()) co_return refuse(404, 40403, "there is no broker " + call.parts[1]);
-  co_return json_answer(broker_json(call, *found));
+  if (found == brokers.end()) co_return reject(404, 40403, "there is no broker " + call.parts[1]);
+  co_return json_response(broker_json(call, *found));
 }
 
 }  // namespace esc::http

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "../handlers.h"
-#include "esc/async_client/catalog.h"
 #include "esc/async_client/configs.h"
+#include "esc/async_client/topic_directory.h"
 #include "v3.h"
 
 namespace esc::http {
@@ -91,8 +91,8 @@ Json config_json(const Call& call, const Owned& owned, const Config& config) {
   return json;
 }
 
-Task<Answer> change(Call& call, const std::vector<async_client::ConfigChange>& changes,
-                    bool validate_only = false) {
+Task<HandlerResult> change(Call& call, const std::vector<async_client::ConfigChange>& changes,
+                           bool validate_only = false) {
   const auto owned = owned_by(call);
   if (!owned) co_return std::unexpected(owned.error());
   const auto changed =
@@ -103,7 +103,7 @@ Task<Answer> change(Call& call, const std::vector<async_client::ConfigChange>& c
 
 }  // namespace
 
-Task<Answer> v3_configs(Call& call) {
+Task<HandlerResult> v3_configs(Call& call) {
   const auto owned = owned_by(call);
   if (!owned) co_return std::unexpected(owned.error());
   const auto reply = co_await async_client::describe_configs(call.kafka, owned->owner);
@@ -115,7 +115,7 @@ Task<Answer> v3_configs(Call& call) {
 }
 
 // Topic by topic; page_size is a number of topics, and page_token the first of the page.
-Task<Answer> v3_all_topic_configs(Call& call) {
+Task<HandlerResult> v3_all_topic_configs(Call& call) {
   Fields query(call.query);
   const std::int64_t size = std::min(query.number("page_size", 1).value_or(kTopicsMax), kTopicsMax);
   const std::string token = query.text("page_token").value_or("");
@@ -156,7 +156,7 @@ Task<Answer> v3_all_topic_configs(Call& call) {
   co_return v3::page(call, "KafkaTopicConfigList", data, next);
 }
 
-Task<Answer> v3_all_broker_configs(Call& call) {
+Task<HandlerResult> v3_all_broker_configs(Call& call) {
   const std::vector<std::string> none;
   const auto metadata = co_await call.kafka.metadata(&none);
   if (!metadata) co_return std::unexpected(metadata.error());
@@ -171,7 +171,7 @@ Task<Answer> v3_all_broker_configs(Call& call) {
   co_return v3::list(call, "KafkaBrokerConfigList", std::move(data));
 }
 
-Task<Answer> v3_config(Call& call) {
+Task<HandlerResult> v3_config(Call& call) {
   const auto owned = owned_by(call);
   if (!owned) co_return std::unexpected(owned.error());
   const auto reply = co_await async_client::describe_configs(call.kafka, owned->owner);
@@ -179,11 +179,11 @@ Task<Answer> v3_config(Call& call) {
   const auto& configs = reply->message.results[0].configs;
   const auto found = std::ranges::find(configs, std::string_view(call.parts.back()), &Config::name);
   if (found == configs.end())
-    co_return refuse(404, 40403, owned->owner.shown() + ": there is no setting " + call.parts.back());
-  co_return json_answer(config_json(call, *owned, *found));
+    co_return reject(404, 40403, owned->owner.shown() + ": there is no setting " + call.parts.back());
+  co_return json_response(config_json(call, *owned, *found));
 }
 
-Task<Answer> v3_set_config(Call& call) {
+Task<HandlerResult> v3_set_config(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
@@ -193,12 +193,12 @@ Task<Answer> v3_set_config(Call& call) {
   co_return co_await change(call, changes);
 }
 
-Task<Answer> v3_reset_config(Call& call) {
+Task<HandlerResult> v3_reset_config(Call& call) {
   const std::vector<async_client::ConfigChange> changes{{call.parts.back(), std::nullopt}};
   co_return co_await change(call, changes);
 }
 
-Task<Answer> v3_alter_configs(Call& call) {
+Task<HandlerResult> v3_alter_configs(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
@@ -212,13 +212,13 @@ Task<Answer> v3_alter_configs(Call& call) {
     if (operation == "DELETE")
       value.reset();
     else if (operation != "SET")
-      one.refuse_field("operation", "must be SET or DELETE");
+      one.reject_field("operation", "must be SET or DELETE");
     else if (!value)
-      one.refuse_field("value", "is missing");
+      one.reject_field("value", "is missing");
     changes.push_back({std::move(name), std::move(value)});
-    fields.take_trouble(one);
+    fields.take_error(one);
   }
-  if (changes.empty()) fields.refuse_field("data", "must not be empty");
+  if (changes.empty()) fields.reject_field("data", "must not be empty");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   co_return co_await change(call, changes, validate_only);
 }

@@ -96,21 +96,21 @@ Outcome<const async_client::GroupMember*> find_member(const Call& call,
                                                       const async_client::DescribedGroup& group) {
   const auto found = std::ranges::find(group.members, call.parts[2], &async_client::GroupMember::id);
   if (found == group.members.end())
-    return refuse(404, 40403, "consumer group " + call.parts[1] + " has no consumer " + call.parts[2]);
+    return reject(404, 40403, "consumer group " + call.parts[1] + " has no consumer " + call.parts[2]);
   return &*found;
 }
 
 }  // namespace
 
-Task<Answer> v3_groups(Call& call) {
-  const auto groups = co_await async_client::list_groups(call.kafka, call.services.house.nodes);
+Task<HandlerResult> v3_groups(Call& call) {
+  const auto groups = co_await async_client::list_groups(call.kafka, call.services.shared_services.nodes);
   if (!groups) co_return std::unexpected(groups.error());
   Json data = Json::array();
   for (const async_client::ListedGroup& group : *groups) data.push_back(group_json(call, group, ""));
   co_return v3::list(call, "KafkaConsumerGroupList", std::move(data));
 }
 
-Task<Answer> v3_group(Call& call) {
+Task<HandlerResult> v3_group(Call& call) {
   const auto group = co_await async_client::describe_group(call.kafka, call.parts[1]);
   if (!group) co_return std::unexpected(group.error());
   const auto coordinator = co_await async_client::coordinator_of(call.kafka, call.parts[1]);
@@ -120,10 +120,10 @@ Task<Answer> v3_group(Call& call) {
                                          .protocol_type = group->protocol_type,
                                          .kind = group->kind,
                                          .coordinator = *coordinator};
-  co_return json_answer(group_json(call, listed, group->assignor));
+  co_return json_response(group_json(call, listed, group->assignor));
 }
 
-Task<Answer> v3_consumers(Call& call) {
+Task<HandlerResult> v3_consumers(Call& call) {
   const auto group = co_await async_client::describe_group(call.kafka, call.parts[1]);
   if (!group) co_return std::unexpected(group.error());
   Json data = Json::array();
@@ -131,15 +131,15 @@ Task<Answer> v3_consumers(Call& call) {
   co_return v3::list(call, "KafkaConsumerList", std::move(data));
 }
 
-Task<Answer> v3_consumer(Call& call) {
+Task<HandlerResult> v3_consumer(Call& call) {
   const auto group = co_await async_client::describe_group(call.kafka, call.parts[1]);
   if (!group) co_return std::unexpected(group.error());
   const auto member = find_member(call, *group);
   if (!member) co_return std::unexpected(member.error());
-  co_return json_answer(consumer_json(call, **member));
+  co_return json_response(consumer_json(call, **member));
 }
 
-Task<Answer> v3_assignments(Call& call) {
+Task<HandlerResult> v3_assignments(Call& call) {
   const auto group = co_await async_client::describe_group(call.kafka, call.parts[1]);
   if (!group) co_return std::unexpected(group.error());
   const auto member = find_member(call, *group);
@@ -151,7 +151,7 @@ Task<Answer> v3_assignments(Call& call) {
   co_return v3::list(call, "KafkaConsumerAssignmentList", std::move(data));
 }
 
-Task<Answer> v3_assignment(Call& call) {
+Task<HandlerResult> v3_assignment(Call& call) {
   const auto partition = index_of(call.parts[4], "partition");
   if (!partition) co_return std::unexpected(partition.error());
   const auto group = co_await async_client::describe_group(call.kafka, call.parts[1]);
@@ -159,11 +159,11 @@ Task<Answer> v3_assignment(Call& call) {
   const auto member = find_member(call, *group);
   if (!member) co_return std::unexpected(member.error());
   if (group->owner(call.parts[3], *partition) != *member)
-    co_return refuse(404, 40403, "this partition is not assigned to the consumer");
-  co_return json_answer(assignment_json(call, call.parts[3], *partition));
+    co_return reject(404, 40403, "this partition is not assigned to the consumer");
+  co_return json_response(assignment_json(call, call.parts[3], *partition));
 }
 
-Task<Answer> v3_lag_summary(Call& call) {
+Task<HandlerResult> v3_lag_summary(Call& call) {
   const auto lag = co_await async_client::lag_of(call.kafka, call.parts[1]);
   if (!lag) co_return std::unexpected(lag.error());
   const auto group = co_await async_client::describe_group(call.kafka, call.parts[1]);
@@ -193,10 +193,10 @@ Task<Answer> v3_lag_summary(Call& call) {
       place.related(owner == nullptr ? "consumers" : "consumers/" + percent_encoded(owner->id));
   json["max_lag_partition"] = any ? v3::Resource::partition(call, topic, partition).related()
                                   : v3::Resource::here(call).related("topics");
-  co_return json_answer(json);
+  co_return json_response(json);
 }
 
-Task<Answer> v3_lags(Call& call) {
+Task<HandlerResult> v3_lags(Call& call) {
   const auto lag = co_await async_client::lag_of(call.kafka, call.parts[1]);
   if (!lag) co_return std::unexpected(lag.error());
   const auto group = co_await async_client::describe_group(call.kafka, call.parts[1]);
@@ -209,7 +209,7 @@ Task<Answer> v3_lags(Call& call) {
   co_return v3::list(call, "KafkaConsumerLagList", std::move(data));
 }
 
-Task<Answer> v3_lag(Call& call) {
+Task<HandlerResult> v3_lag(Call& call) {
   const auto partition = index_of(call.parts[3], "partition");
   if (!partition) co_return std::unexpected(partition.error());
   const auto lag = co_await async_client::lag_of(call.kafka, call.parts[1]);
@@ -218,12 +218,12 @@ Task<Answer> v3_lag(Call& call) {
   const auto found = std::ranges::find_if(
       all, [&](const Lag& one) { return one.topic == call.parts[2] && one.partition_index == *partition; });
   if (found == all.end())
-    co_return refuse(404, 40403,
+    co_return reject(404, 40403,
                      "consumer group " + call.parts[1] +
                          " has neither a committed offset nor an assigned member for this partition");
   const auto group = co_await async_client::describe_group(call.kafka, call.parts[1]);
   if (!group) co_return std::unexpected(group.error());
-  co_return json_answer(lag_json(call, *found, group->owner(found->topic, found->partition_index)));
+  co_return json_response(lag_json(call, *found, group->owner(found->topic, found->partition_index)));
 }
 
 }  // namespace esc::http

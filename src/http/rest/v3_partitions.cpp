@@ -59,14 +59,14 @@ Task<Outcome<FoundPartition>> find_partition(Call& call) {
   const auto& partitions = metadata->message.topics[0].partitions;
   const auto found = std::ranges::find(partitions, *index, &Partition::partition_index);
   if (found == partitions.end())
-    co_return refuse(404, 40402, "topic " + call.parts[1] + " has no partition " + call.parts[2]);
+    co_return reject(404, 40402, "topic " + call.parts[1] + " has no partition " + call.parts[2]);
   const Partition* const partition = &*found;
   co_return FoundPartition{std::move(*metadata), partition};
 }
 
 }  // namespace
 
-Task<Answer> v3_partitions(Call& call) {
+Task<HandlerResult> v3_partitions(Call& call) {
   const auto metadata = co_await call.kafka.metadata_of(call.parts[1]);
   if (!metadata) co_return std::unexpected(metadata.error());
   Json data = Json::array();
@@ -75,16 +75,16 @@ Task<Answer> v3_partitions(Call& call) {
   co_return v3::list(call, "KafkaPartitionList", std::move(data));
 }
 
-Task<Answer> v3_partition(Call& call) {
+Task<HandlerResult> v3_partition(Call& call) {
   const auto found = co_await find_partition(call);
   if (!found) co_return std::unexpected(found.error());
-  co_return json_answer(partition_json(call, *found->partition));
+  co_return json_response(partition_json(call, *found->partition));
 }
 
-Task<Answer> v3_partition_offsets(Call& call) {
+Task<HandlerResult> v3_partition_offsets(Call& call) {
   Fields query(call.query);
   if (query.text("offset_type").value_or(kBothOffsets) != kBothOffsets)
-    query.refuse_field("offset_type", fmt::format("must be {}", kBothOffsets));
+    query.reject_field("offset_type", fmt::format("must be {}", kBothOffsets));
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   const auto found = co_await find_partition(call);
   if (!found) co_return std::unexpected(found.error());
@@ -99,10 +99,10 @@ Task<Answer> v3_partition_offsets(Call& call) {
   json["partition_id"] = number;
   json["earliest_offset"] = bounds->first;
   json["latest_offset"] = bounds->end;
-  co_return json_answer(json);
+  co_return json_response(json);
 }
 
-Task<Answer> v3_replicas(Call& call) {
+Task<HandlerResult> v3_replicas(Call& call) {
   const auto found = co_await find_partition(call);
   if (!found) co_return std::unexpected(found.error());
   Json data = Json::array();
@@ -111,19 +111,19 @@ Task<Answer> v3_replicas(Call& call) {
   co_return v3::list(call, "KafkaReplicaList", std::move(data));
 }
 
-Task<Answer> v3_replica(Call& call) {
+Task<HandlerResult> v3_replica(Call& call) {
   const auto found = co_await find_partition(call);
   if (!found) co_return std::unexpected(found.error());
   for (const std::int32_t node : found->partition->replica_nodes) {
     if (std::to_string(node) == call.parts[3])
-      co_return json_answer(replica_json(call, call.parts[1], *found->partition, node));
+      co_return json_response(replica_json(call, call.parts[1], *found->partition, node));
   }
-  co_return refuse(404, 40403, "broker " + call.parts[3] + " has no replica of this partition");
+  co_return reject(404, 40403, "broker " + call.parts[3] + " has no replica of this partition");
 }
 
 // Page by page: a cluster may have 100,000 partitions, each of them on every broker. page_token names the
 // partition that the next page begins with.
-Task<Answer> v3_broker_replicas(Call& call) {
+Task<HandlerResult> v3_broker_replicas(Call& call) {
   const auto node = index_of(call.parts[1], "broker");
   if (!node) co_return std::unexpected(node.error());
   Fields query(call.query);
@@ -165,18 +165,18 @@ Task<Answer> v3_broker_replicas(Call& call) {
 }
 
 // Every partition is on every node: none is ever on its way to another one.
-Task<Answer> v3_reassignments(Call& call) {
+Task<HandlerResult> v3_reassignments(Call& call) {
   co_return v3::list(call, "KafkaReassignmentList", Json::array());
 }
 
-Task<Answer> v3_topic_reassignments(Call& call) {
+Task<HandlerResult> v3_topic_reassignments(Call& call) {
   const auto metadata = co_await call.kafka.metadata_of(call.parts[1]);
   if (!metadata) co_return std::unexpected(metadata.error());
   co_return co_await v3_reassignments(call);
 }
 
-Task<Answer> v3_reassignment(Call& call) {
-  co_return refuse(404, 40403,
+Task<HandlerResult> v3_reassignment(Call& call) {
+  co_return reject(404, 40403,
                    "partition " + call.parts[2] + " of topic " + call.parts[1] + " is not being reassigned");
 }
 

@@ -33,22 +33,22 @@ Data data_of(Fields& record, std::string_view name) {
   if (!given) return {};
   Fields fields = record.inner(*given, std::string(name));
   for (const auto schema : {"subject", "subject_name_strategy", "schema_id", "schema_version", "schema"}) {
-    if (fields.any(schema)) fields.refuse_field(schema, "requires a schema registry, which is not supported");
+    if (fields.any(schema)) fields.reject_field(schema, "requires a schema registry, which is not supported");
   }
   const std::string type = fields.text("type").value_or("JSON");
   const auto data = fields.any("data");
   std::optional<std::string> text = data ? data->string() : std::nullopt;
   if (type != "JSON" && type != "STRING" && type != "BINARY")
-    fields.refuse_field(
+    fields.reject_field(
         "type", "must be BINARY, JSON or STRING; types that need a schema registry are not supported");
-  if (!fields.has("data")) fields.refuse_field("data", "is missing");
+  if (!fields.has("data")) fields.reject_field("data", "is missing");
   if (data && type == "JSON") text = data->text();
-  if (data && !text) fields.refuse_field("data", "must be a string");
+  if (data && !text) fields.reject_field("data", "must be a string");
   if (text && type == "BINARY") {
     text = from_base64(*text);
-    if (!text) fields.refuse_field("data", "is not valid base64");
+    if (!text) fields.reject_field("data", "is not valid base64");
   }
-  record.take_trouble(fields);
+  record.take_error(fields);
   return {type, std::move(text)};
 }
 
@@ -86,16 +86,16 @@ Json stored_json(const Call& call, const Wanted& wanted, const async_client::Sto
   return json;
 }
 
-Json trouble_json(const Trouble& trouble) {
-  return {{"error_code", trouble.code}, {"message", trouble.message}};
+Json error_json(const ApiError& failure) {
+  return {{"error_code", failure.code}, {"message", failure.message}};
 }
 
 // Those that can be stored are, and each has an answer of its own. Trouble as a whole: no such topic.
 Task<Outcome<std::vector<Outcome<Json>>>> store(Call& call, std::vector<Outcome<Wanted>> wanted) {
   // A streaming request can outlast its token, whose expiry the brokers do not know.
   if (!call.visitor.is_local()) {
-    const bool is_valid = co_await call.services.house.gate.knows(call.visitor);
-    if (!is_valid) co_return refuse(401, 40101, "the token or the session has expired: send a new request");
+    const bool is_valid = co_await call.services.shared_services.gate.knows(call.visitor);
+    if (!is_valid) co_return reject(401, 40101, "the token or the session has expired: send a new request");
   }
   std::vector<async_client::NewRecord> records;
   for (auto& one : wanted) {
@@ -113,8 +113,8 @@ Task<Outcome<std::vector<Outcome<Json>>>> store(Call& call, std::vector<Outcome<
   for (const auto& one : wanted) {
     if (!one) {
       answers.emplace_back(std::unexpected(one.error()));
-    } else if (next->trouble) {
-      answers.emplace_back(std::unexpected(*next++->trouble));
+    } else if (next->failure) {
+      answers.emplace_back(std::unexpected(*next++->failure));
     } else {
       answers.emplace_back(stored_json(call, *one, *next++));
     }
@@ -181,29 +181,29 @@ class EventReader {
   const Outcome<std::string> body_;
   FieldsInOrder fields_;
   std::vector<json::JsonView> values_;
-  std::optional<Trouble> fault_;
+  std::optional<ApiError> fault_;
   std::size_t read_ = 0;
 };
 
-std::string event_answer(const Outcome<Json>& answer) {
-  return json::text_of(answer ? *answer : trouble_json(answer.error()));
+std::string event_response(const Outcome<Json>& answer) {
+  return json::text_of(answer ? *answer : error_json(answer.error()));
 }
 
 // A line for each event.
 std::string lines_of(const Outcome<std::vector<Outcome<Json>>>& answers, std::size_t events) {
   std::string lines;
   for (std::size_t i = 0; i < events; ++i)
-    lines += (answers ? event_answer((*answers)[i]) : json::text_of(trouble_json(answers.error()))) + "\r\n";
+    lines += (answers ? event_response((*answers)[i]) : json::text_of(error_json(answers.error()))) + "\r\n";
   return lines;
 }
 
 // Events of one body are answered in one body. A single one is answered with its status.
-Task<Answer> store_all(Call& call, EventReader& events) {
+Task<HandlerResult> store_all(Call& call, EventReader& events) {
   const bool alone = events.count() == 1;
   if (events.count() > kBodyEventsMax)
-    co_return refuse(413, fmt::format("a body must not have more than {} records, except in streaming mode",
+    co_return reject(413, fmt::format("a body must not have more than {} records, except in streaming mode",
                                       kBodyEventsMax));
-  ops::HttpAnswer answer{.content_type = "application/json", .body = {}};
+  ops::HttpResponse answer{.content_type = "application/json", .body = {}};
   while (true) {
     std::vector<Outcome<Wanted>> some = events.next();
     if (some.empty()) co_return std::move(answer);
@@ -211,7 +211,7 @@ Task<Answer> store_all(Call& call, EventReader& events) {
     const auto stored = co_await store(call, std::move(some));
     if (!stored && answer.body.empty()) co_return std::unexpected(stored.error());
     if (alone && !stored->front()) co_return std::unexpected(stored->front().error());
-    answer.body += alone ? event_answer(stored->front()) : lines_of(stored, count);
+    answer.body += alone ? event_response(stored->front()) : lines_of(stored, count);
   }
 }
 
@@ -229,10 +229,10 @@ Task<bool> store_and_say(Call& call, EventReader& events, Conversation& talk) {
 
 }  // namespace
 
-Task<Answer> v3_produce(Call& call) {
+Task<HandlerResult> v3_produce(Call& call) {
   json::LinePlace begins;
   EventReader events(call.request.body, begins);
-  if (events.count() == 0) co_return refuse(400, "the body has no record");
+  if (events.count() == 0) co_return reject(400, "the body has no record");
   co_return co_await store_all(call, events);
 }
 
@@ -242,12 +242,12 @@ Task<Outcome<void>> v3_produce_stream(Call& call, ops::HttpExchange& exchange) {
   json::LinePlace begins;
   std::optional<EventReader> events;
   events.emplace(co_await talk.hear(), begins);
-  if (events->count() == 0) co_return refuse(400, "the body has no record");
+  if (events->count() == 0) co_return reject(400, "the body has no record");
   const bool over = co_await talk.is_over();
   if (over) {
-    Answer answer = co_await store_all(call, *events);
+    HandlerResult answer = co_await store_all(call, *events);
     if (!answer) co_return std::unexpected(std::move(answer.error()));
-    exchange.answer(std::move(*answer));
+    exchange.respond(std::move(*answer));
     co_return Outcome<void>();
   }
   const auto place = StreamPlace::take(call.services);
@@ -262,13 +262,13 @@ Task<Outcome<void>> v3_produce_stream(Call& call, ops::HttpExchange& exchange) {
   co_return Outcome<void>();
 }
 
-Task<Answer> v3_produce_batch(Call& call) {
+Task<HandlerResult> v3_produce_batch(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
   const std::vector<json::JsonView> entries = fields.needed_list("entries");
   if (entries.empty() || entries.size() > kBatchEntriesMax)
-    fields.refuse_field("entries", fmt::format("must have 1 to {} records", kBatchEntriesMax));
+    fields.reject_field("entries", fmt::format("must have 1 to {} records", kBatchEntriesMax));
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   std::vector<Outcome<Wanted>> wanted;
   std::vector<std::string> ids;
@@ -284,11 +284,11 @@ Task<Answer> v3_produce_batch(Call& call) {
   Json failures = Json::array();
   for (std::size_t i = 0; i < ids.size(); ++i) {
     const Outcome<Json>& one = (*answers)[i];
-    Json json = one ? *one : trouble_json(one.error());
+    Json json = one ? *one : error_json(one.error());
     json["id"] = ids[i];
     (one ? successes : failures).push_back(std::move(json));
   }
-  co_return json_answer({{"successes", std::move(successes)}, {"failures", std::move(failures)}}, 207);
+  co_return json_response({{"successes", std::move(successes)}, {"failures", std::move(failures)}}, 207);
 }
 
 }  // namespace esc::http

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "../acl_names.h"
 #include "../handlers.h"
-#include "../rule_words.h"
 #include "../services.h"
 #include "esc/async_client/new_topic.h"
 #include "esc/wire/api/create_partitions.h"
@@ -41,7 +41,7 @@ std::vector<async_client::ConfigChange> configs_of(Fields& body) {
     Fields config = body.inner(item, fmt::format("configs[{}]", configs.size()));
     std::string name = config.needed_text("name");
     configs.push_back({std::move(name), config.text("value")});
-    body.take_trouble(config);
+    body.take_error(config);
   }
   return configs;
 }
@@ -59,7 +59,7 @@ Json operations_on(const wire::MetadataResponse::Topic& topic) {
 }  // namespace
 
 // All topics, unless page_size says how many at a time; page_token is where the next page begins.
-Task<Answer> v3_topics(Call& call) {
+Task<HandlerResult> v3_topics(Call& call) {
   Fields query(call.query);
   const auto page_size = query.number("page_size", 1);
   const std::string token = query.text("page_token").value_or("");
@@ -84,7 +84,7 @@ Task<Answer> v3_topics(Call& call) {
   }
 }
 
-Task<Answer> v3_create_topic(Call& call) {
+Task<HandlerResult> v3_create_topic(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
@@ -94,19 +94,19 @@ Task<Answer> v3_create_topic(Call& call) {
   wanted.validate_only = fields.truth("validate_only").value_or(false);
   wanted.settings = configs_of(fields);
   if (const auto given = fields.any("replicas_assignments"); given && !given->members().empty())
-    fields.refuse_field(
+    fields.reject_field(
         "replicas_assignments",
         "is not supported, because every node has a replica of every partition: use partitions_count");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   const auto created = co_await async_client::create_topic(call.kafka, wanted);
   if (!created) co_return std::unexpected(created.error());
   call.services.changes.note();
-  co_return json_answer(topic_json(call, *created), wanted.validate_only ? 200 : 201);
+  co_return json_response(topic_json(call, *created), wanted.validate_only ? 200 : 201);
 }
 
-Task<Answer> v3_topic(Call& call) {
+Task<HandlerResult> v3_topic(Call& call) {
   Fields query(call.query);
-  const bool tells_operations = query.truth("include_authorized_operations").value_or(false);
+  const bool reports_operations = query.truth("include_authorized_operations").value_or(false);
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   const auto metadata = co_await call.kafka.metadata_of(call.parts[1]);
   if (!metadata) co_return std::unexpected(metadata.error());
@@ -117,12 +117,12 @@ Task<Answer> v3_topic(Call& call) {
   if (!topic.partitions.empty())
     row.replicas = static_cast<std::int32_t>(topic.partitions[0].replica_nodes.size());
   Json json = topic_json(call, row);
-  if (tells_operations) json["authorized_operations"] = operations_on(topic);
-  co_return json_answer(json);
+  if (reports_operations) json["authorized_operations"] = operations_on(topic);
+  co_return json_response(json);
 }
 
 // More partitions; there is nothing else that can be changed here.
-Task<Answer> v3_change_topic(Call& call) {
+Task<HandlerResult> v3_change_topic(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
@@ -138,14 +138,14 @@ Task<Answer> v3_change_topic(Call& call) {
   if (!reply) co_return std::unexpected(reply.error());
   if (const ErrorCode code = code_of(reply->message); code != ErrorCode::none) {
     const bool told = !reply->message.results.empty();
-    co_return std::unexpected(async_client::trouble_of(
+    co_return std::unexpected(async_client::error_of(
         code, "topic " + call.parts[1], told ? reply->message.results[0].error_message.value_or("") : ""));
   }
   call.services.changes.note();
   co_return co_await v3_topic(call);
 }
 
-Task<Answer> v3_delete_topic(Call& call) {
+Task<HandlerResult> v3_delete_topic(Call& call) {
   const wire::DeleteTopicsRequest::Topic by_topic{.name = call.parts[1]};
   const wire::String by_name = call.parts[1];
   const wire::DeleteTopicsRequest request{
@@ -158,7 +158,7 @@ Task<Answer> v3_delete_topic(Call& call) {
   if (!reply) co_return std::unexpected(reply.error());
   const ErrorCode code = code_of(reply->message);
   if (code != ErrorCode::none)
-    co_return std::unexpected(async_client::trouble_of(code, "topic " + call.parts[1]));
+    co_return std::unexpected(async_client::error_of(code, "topic " + call.parts[1]));
   call.services.changes.note();
   co_return no_content();
 }

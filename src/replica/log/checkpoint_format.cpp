@@ -19,25 +19,25 @@ constexpr std::uint32_t kVersionMin = 2;          // nor the memory of partition
 constexpr std::size_t kPrefixBytes = 16;
 constexpr std::size_t kPartitionBytesMin = 16 + 4 + 4 + 8 + 4 + 8 + 8 + 4;
 
-void encode_segment(ByteWriter& writer, const store::PartitionState::Segment& segment, Level level) {
+void encode_segment(ByteWriter& writer, const store::PartitionState::Segment& segment, FeatureLevel level) {
   writer.number(segment.base_offset.value());
   writer.number(segment.bytes);
   writer.number(segment.generation);
   writer.number(segment.first_timestamp);
-  if (level > kLevelFirst) writer.number(segment.appended_ms);
+  if (level > kFeatureLevelFirst) writer.number(segment.appended_ms);
 }
 
-store::PartitionState::Segment decode_segment(ByteReader& reader, std::uint32_t version, Level level) {
+store::PartitionState::Segment decode_segment(ByteReader& reader, std::uint32_t version, FeatureLevel level) {
   store::PartitionState::Segment segment;
   segment.base_offset = Offset(reader.number<std::int64_t>());
   segment.bytes = reader.number<std::uint64_t>();
   if (version > kVersionUncompacted) segment.generation = reader.number<std::uint32_t>();
   if (version > kVersionUntimed) segment.first_timestamp = reader.number<std::int64_t>();
-  if (level > kLevelFirst) segment.appended_ms = reader.number<std::int64_t>();
+  if (level > kFeatureLevelFirst) segment.appended_ms = reader.number<std::int64_t>();
   return segment;
 }
 
-void encode_partition(ByteWriter& writer, const CheckpointPartition& partition, Level level) {
+void encode_partition(ByteWriter& writer, const CheckpointPartition& partition, FeatureLevel level) {
   writer.number(partition.identity.id.value());
   writer.bytes(partition.identity.topic_id);
   writer.number(partition.identity.index);
@@ -56,7 +56,7 @@ void encode_partition(ByteWriter& writer, const CheckpointPartition& partition, 
   writer.blob(partition.memory);
 }
 
-CheckpointPartition decode_partition(ByteReader& reader, std::uint32_t version, Level level) {
+CheckpointPartition decode_partition(ByteReader& reader, std::uint32_t version, FeatureLevel level) {
   CheckpointPartition partition;
   partition.identity.id = PartitionId(reader.number<std::uint32_t>());
   const ByteView topic_id = reader.bytes(partition.identity.topic_id.size());
@@ -177,9 +177,9 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
   const std::size_t start = out.size();
   ByteWriter writer(out);
   writer.number(kCheckpointMagic);
-  writer.number(checkpoint.level > kLevelFirst ? kCheckpointVersion : kVersionUnlevelled);
+  writer.number(checkpoint.level > kFeatureLevelFirst ? kCheckpointVersion : kVersionUnlevelled);
   writer.number(std::uint32_t{0});  // body bytes, below
-  if (checkpoint.level > kLevelFirst) {
+  if (checkpoint.level > kFeatureLevelFirst) {
     writer.number(checkpoint.level.value());
     writer.number(checkpoint.upgraded_ms);
   }
@@ -198,8 +198,8 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
     for (const CheckpointPartition& partition : checkpoint.partitions)
       encode_partition(writer, partition, checkpoint.level);
   }
-  if (checkpoint.level > kLevelFirst) writer.number(checkpoint.log_ms);
-  if (!checkpoint.shares.empty()) writer.blob(checkpoint.shares);
+  if (checkpoint.level > kFeatureLevelFirst) writer.number(checkpoint.log_ms);
+  if (!checkpoint.branches.empty()) writer.blob(checkpoint.branches);
   store_le(out.data() + start + 12, static_cast<std::uint32_t>(out.size() - start - kPrefixBytes));
   writer.number(crc32c(ByteView(out).subspan(start)));
 }
@@ -215,7 +215,7 @@ std::size_t checkpoint_size(ByteView bytes) {
   return std::min(bytes.size(), kPrefixBytes + load_le<std::uint32_t>(bytes.data() + 12) + 4);
 }
 
-Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Level level_max) {
+Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, FeatureLevel level_max) {
   const auto damaged = [&](const std::string& what) { return damaged_checkpoint(path, what); };
   if (bytes.size() < kPrefixBytes + 4)
     return damaged("it has only " + std::to_string(bytes.size()) + " bytes");
@@ -232,11 +232,11 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Le
   }
   if (reader.number<std::uint32_t>() != checked.size() - kPrefixBytes) return damaged("its length is wrong");
   Checkpoint checkpoint;
-  if (version > kVersionUnlevelled) checkpoint.level = Level(reader.number<std::uint16_t>());
+  if (version > kVersionUnlevelled) checkpoint.level = FeatureLevel(reader.number<std::uint16_t>());
   if (checkpoint.level > level_max)
-    return fail(Errc::unsupported, refusal_of_level("checkpoint " + path, checkpoint.level, level_max));
-  if (checkpoint.level > kLevelFirst) checkpoint.upgraded_ms = reader.number<std::int64_t>();
-  checkpoint.group = GroupId(reader.number<std::uint32_t>());
+    return fail(Errc::unsupported, rejection_of_level("checkpoint " + path, checkpoint.level, level_max));
+  if (checkpoint.level > kFeatureLevelFirst) checkpoint.upgraded_ms = reader.number<std::int64_t>();
+  checkpoint.group = RaftGroupId(reader.number<std::uint32_t>());
   checkpoint.through = Index(reader.number<std::uint64_t>());
   checkpoint.through_term = Term(reader.number<std::uint64_t>());
   const auto configuration = decode_configuration(reader, version >= 3);
@@ -255,17 +255,18 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Le
       checkpoint.partitions.push_back(decode_partition(reader, version, checkpoint.level));
   }
   // Builds between the releases have written level 2 without it.
-  if (checkpoint.level > kLevelFirst && !reader.at_end()) checkpoint.log_ms = reader.number<std::int64_t>();
+  if (checkpoint.level > kFeatureLevelFirst && !reader.at_end())
+    checkpoint.log_ms = reader.number<std::int64_t>();
   if (checkpoint.level >= txn::kSince && !reader.at_end()) {
-    const ByteView shares = reader.blob();
-    checkpoint.shares.assign(shares.begin(), shares.end());
+    const ByteView branches = reader.blob();
+    checkpoint.branches.assign(branches.begin(), branches.end());
   }
   if (!reader.at_end()) return damaged("its contents are truncated or have trailing bytes");
   return checkpoint;
 }
 
 Result<std::optional<Checkpoint>> read_checkpoint(io::Files& files, const std::string& path,
-                                                  Level level_max) {
+                                                  FeatureLevel level_max) {
   const auto exists = files.exists(path);
   if (!exists) return std::unexpected(exists.error());
   if (!*exists) return std::nullopt;

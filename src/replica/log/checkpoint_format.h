@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "esc/base/byte_codec.h"
-#include "esc/base/level.h"
+#include "esc/base/feature_level.h"
 #include "esc/base/result.h"
 #include "esc/io/disk.h"
 #include "esc/raft/configuration.h"
@@ -27,7 +27,7 @@ struct CheckpointPartition {
   std::vector<std::byte> memory;
 };
 
-inline constexpr Level kLevelOfStateRecords{4};
+inline constexpr FeatureLevel kLevelOfStateRecords{4};
 
 // The state records of a checkpoint: the start of a state file, and then a tail in the checkpoint file.
 struct SavedState {
@@ -42,9 +42,9 @@ struct SavedState {
 struct Checkpoint {
   // Says what the file has. At level 1 it is one that release 0.1.0 reads; what a later level brings is
   // written and read where `level` has it.
-  Level level = kLevelFirst;
+  FeatureLevel level = kFeatureLevelFirst;
   WallMs upgraded_ms = 0;  // when the log got a level above 1
-  GroupId group;
+  RaftGroupId group;
   Index through;
   Term through_term;
   raft::Configuration configuration;  // in force at `through`
@@ -56,7 +56,7 @@ struct Checkpoint {
   std::vector<std::byte> metadata;  // of the listener
   std::vector<CheckpointPartition> partitions;
   WallMs log_ms = 0;  // the time of the group's log when this was written; 0: not known, as at level 1
-  std::vector<std::byte> shares{};  // of transactions, see Shares; from level 3 on
+  std::vector<std::byte> branches{};  // of transactions, see Shares; from level 3 on
   SavedState state{};  // from level 4 on, the file has this in place of `metadata` and `partitions`
 };
 
@@ -65,13 +65,13 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
 // `path` is for the message only. unsupported: a newer release wrote it, of a level above `level_max`. From
 // level 4 on, expand_state() has to follow.
 [[nodiscard]] Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path,
-                                                   Level level_max = kLevelMax);
+                                                   FeatureLevel level_max = kFeatureLevelMax);
 // The size of the checkpoint file at the start of `bytes`, at most all of them.
 [[nodiscard]] std::size_t checkpoint_size(ByteView bytes);
 [[nodiscard]] std::unexpected<Error> damaged_checkpoint(const std::string& path, const std::string& what);
 // Also reads the state file beside it. Nothing when there is no checkpoint file. Blocking.
 [[nodiscard]] Result<std::optional<Checkpoint>> read_checkpoint(io::Files& files, const std::string& path,
-                                                                Level level_max = kLevelMax);
+                                                                FeatureLevel level_max = kFeatureLevelMax);
 
 // Values of state records. The segments of a partition have records of their own.
 void encode_partition_value(const CheckpointPartition& partition, std::vector<std::byte>& out);

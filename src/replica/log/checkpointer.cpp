@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "../group_parts.h"
+#include "../raft_group_parts.h"
 #include "../snapshot/snapshot_fetch.h"
 
 namespace esc::replica {
@@ -33,7 +33,7 @@ const char* doing(FileSaver::Step step) {
 
 }  // namespace
 
-Checkpointer::Checkpointer(GroupParts& parts)
+Checkpointer::Checkpointer(RaftGroupParts& parts)
     : parts_(parts), saver_(parts.context.env.disk), state_(parts, forgotten_) {}
 
 std::string Checkpointer::path(const std::string& data_directory) {
@@ -62,7 +62,7 @@ Index Checkpointer::settled() {
 // Committed may be more than durable here (a majority of others has it); the WAL must not be recycled beyond
 // what it has itself.
 Index Checkpointer::target() {
-  if (parts_.context.planted(Plant::checkpoint_past_durable)) return settled();
+  if (parts_.context.is_injected(InjectedBug::checkpoint_past_durable)) return settled();
   return std::min(settled(), parts_.log.core().durable_index());
 }
 
@@ -151,7 +151,7 @@ std::uint32_t Checkpointer::sync_some() {
     partition.log().snapshot(record.state);
     // What the files go on with. Commands behind that are behind `target_`, too, and will be replayed.
     record.identity.set_rolling(partition.log().rolling());
-    if (parts_.context.planted(Plant::checkpoint_without_sync)) continue;
+    if (parts_.context.is_injected(InjectedBug::checkpoint_without_sync)) continue;
     sync.busy = true;
     sync.owner = this;
     sync.op.context = &sync;
@@ -183,9 +183,9 @@ void Checkpointer::take_state() {
   checkpoint_.through_term = target_term_;
   checkpoint_.installed = installing_;
   checkpoint_.partition_max = parts_.partitions.highest_id().at(target_);
-  checkpoint_.producer_ids = parts_.memories.producers().ids_given();
-  checkpoint_.shares.clear();
-  parts_.memories.shares().save(checkpoint_.shares);
+  checkpoint_.producer_ids = parts_.derived_state.producers().ids_given();
+  checkpoint_.branches.clear();
+  parts_.derived_state.branches().save(checkpoint_.branches);
   if (!installing_) checkpoint_.configuration = parts_.log.core().configurations().in_force_at(target_);
   checkpoint_.partitions.resize(listed_.size());
   if (checkpoint_.level < kLevelOfStateRecords) return take_whole_state();
@@ -199,7 +199,7 @@ void Checkpointer::take_whole_state() {
   for (std::size_t i = 0; i < listed_.size(); ++i) {
     if (listed_[i]->deleted()) continue;
     std::swap(checkpoint_.partitions[kept], checkpoint_.partitions[i]);
-    parts_.memories.save(*listed_[i], parts_.commit, checkpoint_.partitions[kept++], forgotten_);
+    parts_.derived_state.save(*listed_[i], parts_.commit, checkpoint_.partitions[kept++], forgotten_);
   }
   checkpoint_.partitions.resize(kept);
   checkpoint_.metadata.clear();
@@ -223,7 +223,7 @@ void Checkpointer::start_file() {
   saver_.contents().clear();
   encode_checkpoint(checkpoint_, saver_.contents());
   // The ids come first: the checkpoint says how many of them there are.
-  parts_.memories.ids().files().write(
+  parts_.derived_state.ids().files().write(
       [](void* context, Errc code) {
         auto& self = *static_cast<Checkpointer*>(context);
         if (code != Errc::ok) return self.give_up(code, "writing event ids");
@@ -237,8 +237,9 @@ void Checkpointer::write_file() {
       parts_.context.options.data_directory, kFileName,
       [](void* context, Errc code) {
         auto& self = *static_cast<Checkpointer*>(context);
-        const bool planted = code == Errc::no_space && self.parts_.context.planted(Plant::full_disk_forgets);
-        if (code == Errc::ok || planted) return self.finish();
+        const bool is_injected =
+            code == Errc::no_space && self.parts_.context.is_injected(InjectedBug::full_disk_forgets);
+        if (code == Errc::ok || is_injected) return self.finish();
         const bool renaming = self.saver_.step() >= FileSaver::Step::rename;
         self.give_up(code, doing(self.saver_.step()),
                      renaming ? StateSaver::Outcome::unknown : StateSaver::Outcome::not_written);
@@ -275,7 +276,7 @@ void Checkpointer::finish() {
   if (target_ != covered_) covered_before_ = covered_;
   covered_ = target_;
   for (const ForgottenIds& ids : forgotten_)
-    parts_.memories.ids().files().remove(ids.partition, ids.generation);
+    parts_.derived_state.ids().files().remove(ids.partition, ids.generation);
   forgotten_.clear();
   last_ = parts_.context.now;
   ++parts_.context.stats.checkpoints;

@@ -18,11 +18,11 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct RaftGroupParts;
 
 class Checkpointer {
  public:
-  explicit Checkpointer(GroupParts& parts);
+  explicit Checkpointer(RaftGroupParts& parts);
 
   std::uint32_t do_work(Nanos now);
   [[nodiscard]] bool idle() const { return phase_ == Phase::idle && saver_.idle() && state_.idle(); }
@@ -76,7 +76,7 @@ class Checkpointer {
   [[nodiscard]] Index releasable() const;
   [[nodiscard]] Index void_before() const;
 
-  GroupParts& parts_;
+  RaftGroupParts& parts_;
   Phase phase_ = Phase::idle;
   Index covered_{0};
   Index covered_before_{0};  // by the checkpoint before the newest

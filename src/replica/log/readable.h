@@ -4,17 +4,19 @@
 
 #include <string>
 
+#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
-#include "esc/base/level.h"
 #include "esc/logfmt/entry.h"
 
 namespace esc::replica {
 
 // `level_max`: what this node can do.
-[[nodiscard]] bool readable(const logfmt::EntryView& entry, Level level_max);
+[[nodiscard]] bool readable(const logfmt::EntryView& entry, FeatureLevel level_max);
 // Why not.
-[[nodiscard]] std::string refusal_of(const logfmt::EntryView& entry, GroupId group, Level level_max);
+[[nodiscard]] std::string rejection_of(const logfmt::EntryView& entry, RaftGroupId group,
+                                       FeatureLevel level_max);
 // `what` has a level that this node cannot do.
-[[nodiscard]] std::string refusal_of_level(const std::string& what, Level level, Level level_max);
+[[nodiscard]] std::string rejection_of_level(const std::string& what, FeatureLevel level,
+                                             FeatureLevel level_max);
 
 }  // namespace esc::replica

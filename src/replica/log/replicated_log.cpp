@@ -51,7 +51,7 @@ std::expected<Index, Errc> ReplicatedLog::append(logfmt::EntryKind kind, Partiti
 // Release 0.1.0 reads no frame that is longer than those of its own ring.
 bool ReplicatedLog::takes(std::uint64_t body_bytes) const {
   return ring_.fits(body_bytes) ||
-         (context_.level >= Level(2) && logfmt::entry_bytes(body_bytes) <= logfmt::kPayloadBytesMax);
+         (context_.level >= FeatureLevel(2) && logfmt::entry_bytes(body_bytes) <= logfmt::kPayloadBytesMax);
 }
 
 std::expected<FrameRing::Allocation, Errc> ReplicatedLog::allocate(std::uint32_t body_bytes, For whom) {
@@ -182,7 +182,7 @@ std::uint32_t ReplicatedLog::submit(Nanos now) {
     frame->done = &ReplicatedLog::on_frame_written;
     frame->context = this;
     wal_->write(*frame);
-    if (context_.planted(Plant::frame_durable_when_submitted)) {
+    if (context_.is_injected(InjectedBug::frame_durable_when_submitted)) {
       core_->persisted(frame->mark, effects_);
       handle_effects();
     }
@@ -239,7 +239,7 @@ void ReplicatedLog::save_hard_state(const PendingHardState& pending) {
     hard_state_waiting_ = pending;
     return;
   }
-  if (context_.planted(Plant::hard_state_not_written)) {
+  if (context_.is_injected(InjectedBug::hard_state_not_written)) {
     core_->persisted(pending.mark, effects_);
     return handle_effects();
   }
@@ -355,7 +355,7 @@ void ReplicatedLog::reclaim_apart() {
 }
 
 bool ReplicatedLog::reclaim_oldest(std::uint64_t limit) {
-  return ring_.reclaim_one(limit, [this](EntryRecord& record) { tails_.leave_ring(record); });
+  return ring_.reclaim_one(limit, [this](EntryRecord& record) { tail_cache_.leave_ring(record); });
 }
 
 }  // namespace esc::replica

@@ -7,15 +7,16 @@
 // Nothing here knows what entries mean. What the core wants done elsewhere goes to the owner, in an order
 // that matters; the owner may call back.
 //
-// Threading: the group's core. Memory: the ring's. Errors: a failed write is final, see GroupContext::fail.
+// Threading: the group's core. Memory: the ring's. Errors: a failed write is final, see
+// RaftGroupContext::fail.
 #pragma once
 
 #include <expected>
 #include <memory>
 #include <optional>
 
-#include "../group_context.h"
-#include "../partitions/tails.h"
+#include "../partitions/tail_cache.h"
+#include "../raft_group_context.h"
 #include "esc/logfmt/entry.h"
 #include "esc/raft/core.h"
 #include "esc/replica/frame_ring.h"
@@ -36,15 +37,15 @@ class ReplicatedLog {
     virtual void on_peer_regressed(NodeId peer) = 0;
     virtual void on_contradiction(const raft::Contradiction& contradiction) = 0;
     virtual void on_snapshot_wanted(const raft::SnapshotRequest& request) = 0;
-    virtual void on_read_answer(const raft::ReadAnswer& answer) = 0;
+    virtual void on_read_response(const raft::ReadResult& answer) = 0;
     // Up to where entries are carried out.
-    [[nodiscard]] virtual Index carried_out() const = 0;
+    [[nodiscard]] virtual Index was_applied() const = 0;
     // The oldest frame that a send still reads, UINT64_MAX when none.
     [[nodiscard]] virtual std::uint64_t pinned_frame() const = 0;
   };
 
-  ReplicatedLog(GroupContext& context, FrameRing& ring, Tails& tails, Owner& owner)
-      : context_(context), ring_(ring), tails_(tails), owner_(owner) {}
+  ReplicatedLog(RaftGroupContext& context, FrameRing& ring, TailCache& tail_cache, Owner& owner)
+      : context_(context), ring_(ring), tail_cache_(tail_cache), owner_(owner) {}
 
   [[nodiscard]] const raft::Core& core() const { return *core_; }
   [[nodiscard]] const wal::Log& wal() const { return *wal_; }
@@ -164,9 +165,9 @@ class ReplicatedLog {
   static void on_reset_saved(void* context, Errc code);
   void fail_write(std::string_view doing, Errc code) const;
 
-  GroupContext& context_;
+  RaftGroupContext& context_;
   FrameRing& ring_;
-  Tails& tails_;
+  TailCache& tail_cache_;
   Owner& owner_;
   std::unique_ptr<wal::Log> wal_;
   std::unique_ptr<raft::Core> core_;

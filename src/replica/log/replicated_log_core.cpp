@@ -12,7 +12,7 @@ void ReplicatedLog::start(const raft::Restored& restored) {
   core_ = std::make_unique<raft::Core>(raft::Config{.node = context_.options.node,
                                                     .seed = context_.options.seed,
                                                     .timeouts = context_.options.timeouts,
-                                                    .plant = context_.options.plant},
+                                                    .injected_bug = context_.options.injected_bug},
                                        restored);
 }
 
@@ -96,7 +96,7 @@ void ReplicatedLog::handle_effects(ByteView received) {
   const auto configuration = effects_.configuration;
   // Readers ask for one at a time; the array has room for many, and is not copied in every turn.
   ESC_ASSERT(effects_.reads.size() <= 1);
-  const std::optional<raft::ReadAnswer> read =
+  const std::optional<raft::ReadResult> read =
       effects_.reads.empty() ? std::nullopt : std::optional(effects_.reads[0]);
   effects_.clear();
 
@@ -110,7 +110,7 @@ void ReplicatedLog::handle_effects(ByteView received) {
   if (regressed != NodeId(0)) owner_.on_peer_regressed(regressed);
   if (contradiction) owner_.on_contradiction(*contradiction);
   if (snapshot_request) owner_.on_snapshot_wanted(*snapshot_request);
-  if (read) owner_.on_read_answer(*read);
+  if (read) owner_.on_read_response(*read);
 }
 
 void ReplicatedLog::write(const raft::LogWrite& write, const raft::WriteMark& mark, ByteView received) {
@@ -215,7 +215,7 @@ void ReplicatedLog::copy_entry(const logfmt::EntryView& entry, Term term, const 
 // After a snapshot: what the ring still holds beyond what is carried out is void, and so is the whole log on
 // disk.
 void ReplicatedLog::reset(const raft::LogWrite& write, const raft::WriteMark& mark) {
-  const Index from = owner_.carried_out().next();
+  const Index from = owner_.was_applied().next();
   ring_.truncate(from);
   wal_->discard_from(from);
   // What comes next begins a frame of its own: the log on disk goes on behind the snapshot.

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "../group_state.h"
+#include "../raft_group_state.h"
 #include "esc/base/crc32c.h"
 #include "esc/base/fields.h"
 
@@ -16,7 +16,7 @@ constexpr std::ptrdiff_t kAbortedPerRecord = 256;
 
 }  // namespace
 
-StateSaver::StateSaver(GroupState& group, std::vector<ForgottenIds>& forgotten)
+StateSaver::StateSaver(RaftGroupState& group, std::vector<ForgottenIds>& forgotten)
     : group_(group),
       forgotten_(forgotten),
       file_(group.context.env.disk, group.context.options.data_directory) {}
@@ -43,7 +43,7 @@ StateSaver::SavedPartition& StateSaver::saved(PartitionId id) {
 }
 
 void StateSaver::begin(Checkpoint& checkpoint, std::span<Partition* const> partitions, bool disk_full) {
-  GroupContext& context = group_.context;
+  RaftGroupContext& context = group_.context;
   const std::uint64_t bytes = durable_.file_bytes + records_.bytes().size();
   without_file_ = disk_full && bytes < kCheckpointBytesMax / 2;
   everything_ = !tracks_changes_ || without_file_ || bytes > 2 * bytes_after_rewrite_;
@@ -62,9 +62,10 @@ void StateSaver::begin(Checkpoint& checkpoint, std::span<Partition* const> parti
     saved(id) = {.record = {}, .segments = {}, .position = saved(id).position};
   }
   context.before_memory_changes = [this](Partition& partition) { save_partition(partition); };
-  ProducerTable& producers = group_.memories.producers().table();
+  ProducerTable& producers = group_.derived_state.producers().table();
   checkpoint.state.oldest_producer = producers.oldest_serial();
-  if (!context.planted(Plant::producers_not_in_checkpoint)) producers.begin_saving(records_, everything_);
+  if (!context.is_injected(InjectedBug::producers_not_in_checkpoint))
+    producers.begin_saving(records_, everything_);
   context.listener.begin_saving_metadata(context.options.id, records_, everything_);
 }
 
@@ -114,7 +115,7 @@ bool StateSaver::save_some() {
     if (!partition.deleted()) save_partition(partition);
     if (saved(partition.id()).round == round_ && !save_aborted(partition)) return false;
   }
-  return group_.memories.producers().table().save_some() &&
+  return group_.derived_state.producers().table().save_some() &&
          group_.context.listener.save_some_metadata(group_.context.options.id);
 }
 
@@ -127,7 +128,7 @@ void StateSaver::save_partition(Partition& partition) {
   if (everything_) before = {.record = {}, .segments = {}, .position = before.position};
   before.round = round_;
   CheckpointPartition& record = checkpoint_->partitions[before.position];
-  group_.memories.save_for_state_records(partition, record, forgotten_);
+  group_.derived_state.save_for_state_records(partition, record, forgotten_);
   before.aborted_until = partition.memory().transactions.known_until;
   save_segments(record, before);
   encoded_.clear();
@@ -159,8 +160,8 @@ void StateSaver::save_segments(const CheckpointPartition& record, SavedPartition
 
 // Aborted transactions never change, and only a checkpoint drops them. They need no copy.
 bool StateSaver::save_aborted(const Partition& partition) {
-  if (group_.context.planted(Plant::transactions_not_in_checkpoint) ||
-      group_.context.planted(Plant::producers_not_in_checkpoint))
+  if (group_.context.is_injected(InjectedBug::transactions_not_in_checkpoint) ||
+      group_.context.is_injected(InjectedBug::producers_not_in_checkpoint))
     return true;
   SavedPartition& before = saved(partition.id());
   const auto& aborted = partition.memory().transactions.aborted;

@@ -17,12 +17,12 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 
 class StateSaver {
  public:
   // `forgotten` receives the files of event ids that the saved state no longer names.
-  StateSaver(GroupState& group, std::vector<ForgottenIds>& forgotten);
+  StateSaver(RaftGroupState& group, std::vector<ForgottenIds>& forgotten);
 
   // Blocking: takes over from the checkpoint that recovery has read, and removes other state files.
   [[nodiscard]] Status recovered(const SavedState& state);
@@ -66,7 +66,7 @@ class StateSaver {
   [[nodiscard]] bool save_aborted(const Partition& partition);
   void flush();
 
-  GroupState& group_;
+  RaftGroupState& group_;
   std::vector<ForgottenIds>& forgotten_;
   StateFile file_;
   StateRecords records_;  // those that are not in the file

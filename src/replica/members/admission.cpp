@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "../group_state.h"
 #include "../leadership.h"
+#include "../raft_group_state.h"
 #include "../snapshot/snapshot_messages.h"
 #include "membership.h"
 #include "peers.h"
@@ -24,14 +24,15 @@ std::uint32_t Admission::do_work(Nanos now) {
   next_check_ = now + kCheckEvery;
   if (!group_.leading) return ask_to_lead(now);
   ask_at_ = 0;
-  if (group_.context.planted(Plant::blank_disk_is_member)) return 0;
+  if (group_.context.is_injected(InjectedBug::blank_disk_is_member)) return 0;
   const raft::Core& core = group_.log.core();
   if (core.configurations().current_index() > core.commit_index() || core.configurations().full()) return 0;
   // Who is new must not be fed from what is void.
   if (core.log().snapshot_index() < membership_->void_before()) return 0;
   if (dismiss(now)) return 1;
   for (const peer::PeerAddress& peer : group_.context.options.peers) {
-    if (peer.node != group_.context.options.node && peers_->nodes().stays(peer.node) && judge(peer.node, now))
+    if (peer.node != group_.context.options.node && peers_->nodes().stays(peer.node) &&
+        evaluate(peer.node, now))
       return 1;
   }
   return 0;
@@ -39,13 +40,13 @@ std::uint32_t Admission::do_work(Nanos now) {
 
 bool Admission::dismiss(Nanos now) {
   const NodeId self = group_.context.options.node;
-  if (!peers_->nodes().stays(self)) return step_aside(now);
+  if (!peers_->nodes().stays(self)) return yield_leadership(now);
   const raft::Configuration& members = group_.log.core().configuration();
   for (const raft::MemberIncarnation& member : members.incarnations) {
     if (peers_->nodes().stays(member.node)) continue;
     if (members.is_voter(member.node) && !majority_without(member.node, now)) {
       group_.context.logger.log_limited(
-          wait_limiter_, obs::Level::warn, "member_waits",
+          wait_limiter_, obs::LogLevel::warn, "member_waits",
           {{"group", group_.context.options.id},
            {"node", member.node},
            {"cause", "the node cannot be decommissioned until a majority of the other voters responds"},
@@ -58,9 +59,9 @@ bool Admission::dismiss(Nanos now) {
   return false;
 }
 
-bool Admission::step_aside(Nanos now) {
-  if (now < step_aside_at_) return false;
-  step_aside_at_ = now + kHandOverAgainAfter;
+bool Admission::yield_leadership(Nanos now) {
+  if (now < yield_leadership_at_) return false;
+  yield_leadership_at_ = now + kHandOverAgainAfter;
   group_.context.logger.info("leadership_offered", {{"group", group_.context.options.id},
                                                     {"to", NodeId(0)},
                                                     {"why", "this node is being decommissioned"}});
@@ -84,7 +85,7 @@ std::uint32_t Admission::ask_to_lead(Nanos now) {
   return 0;
 }
 
-bool Admission::judge(NodeId node, Nanos now) {
+bool Admission::evaluate(NodeId node, Nanos now) {
   const raft::Configuration& members = group_.log.core().configuration();
   const raft::Incarnation seen(peers_->incarnation(node));
   if (seen == raft::Incarnation(0)) return false;
@@ -98,7 +99,7 @@ bool Admission::judge(NodeId node, Nanos now) {
     if (node == replaced_last_ && now - replaced_at_ < kReplaceAgainAfter) return false;
     if (members.is_voter(node) && !majority_without(node, now)) {
       group_.context.logger.log_limited(
-          wait_limiter_, obs::Level::warn, "member_waits",
+          wait_limiter_, obs::LogLevel::warn, "member_waits",
           {{"group", group_.context.options.id},
            {"node", node},
            {"incarnation", seen},
@@ -123,7 +124,7 @@ bool Admission::may_be_taken_in(NodeId node) {
   if (!membership_->heard(node)) return false;
   if (!membership_->is_foreign(node)) return true;
   group_.context.logger.log_limited(
-      wait_limiter_, obs::Level::error, "member_refused",
+      wait_limiter_, obs::LogLevel::error, "member_refused",
       {{"group", group_.context.options.id},
        {"node", node},
        {"cause",

@@ -21,15 +21,15 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 class Leadership;
 class Membership;
 class Peers;
 
 class Admission {
  public:
-  Admission(GroupState& group, const Leadership& leadership, const std::unique_ptr<Membership>& membership,
-            const std::unique_ptr<Peers>& peers)
+  Admission(RaftGroupState& group, const Leadership& leadership,
+            const std::unique_ptr<Membership>& membership, const std::unique_ptr<Peers>& peers)
       : group_(group), leadership_(leadership), membership_(membership), peers_(peers) {}
 
   std::uint32_t do_work(Nanos now);
@@ -37,24 +37,24 @@ class Admission {
  private:
   // Members that are no nodes of the cluster any more. Whether something was done.
   bool dismiss(Nanos now);
-  bool step_aside(Nanos now);
+  bool yield_leadership(Nanos now);
   // A follower's part.
   std::uint32_t ask_to_lead(Nanos now);
   // Whether something was proposed: one change at a time.
-  bool judge(NodeId node, Nanos now);
+  bool evaluate(NodeId node, Nanos now);
   [[nodiscard]] bool may_be_taken_in(NodeId node);
   bool propose(const raft::ConfigurationChange& change, std::string_view cause, std::string_view next);
   [[nodiscard]] bool majority_without(NodeId node, Nanos now) const;
   [[nodiscard]] bool caught_up(NodeId node) const;
 
-  GroupState& group_;
+  RaftGroupState& group_;
   const Leadership& leadership_;
   const std::unique_ptr<Membership>& membership_;
   const std::unique_ptr<Peers>& peers_;
   Nanos next_check_ = 0;
   NodeId replaced_last_;  // not again at once: two processes may claim one id
   Nanos replaced_at_ = 0;
-  Nanos step_aside_at_ = 0;
+  Nanos yield_leadership_at_ = 0;
   Nanos ask_at_ = 0;  // 0: whoever leads stays
   obs::LogLimiter wait_limiter_{.burst = 1, .interval = 10 * kSecond};
 };

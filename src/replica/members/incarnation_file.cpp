@@ -9,11 +9,11 @@ namespace {
 
 constexpr std::uint64_t kIncarnationMagic = 0x314e434943534545;  // "EESCICN1"
 constexpr std::uint32_t kIncarnationVersion = 1;
-constexpr std::uint32_t kVersionSeat = 2;
-constexpr int kFounded = 1;
+constexpr std::uint32_t kVersionReconfiguration = 2;
+constexpr int kBootstrapped = 1;
 constexpr int kLost = 2;
-constexpr int kSeatWanted = 4;
-constexpr int kSeatTaken = 8;
+constexpr int kReconfigurationRequested = 4;
+constexpr int kReconfigurationApplied = 8;
 
 }  // namespace
 
@@ -21,16 +21,17 @@ void encode_incarnation_file(const IncarnationFile& file, std::vector<std::byte>
   const std::size_t start = out.size();
   ByteWriter writer(out);
   writer.number(kIncarnationMagic);
-  const bool taken = file.seat.state == Seat::State::taken;
-  const bool wanted = file.seat.state == Seat::State::wanted;
-  writer.number(taken || wanted ? kVersionSeat : kIncarnationVersion);
+  const bool taken = file.reconfiguration.state == ForcedReconfiguration::State::taken;
+  const bool wanted = file.reconfiguration.state == ForcedReconfiguration::State::wanted;
+  writer.number(taken || wanted ? kVersionReconfiguration : kIncarnationVersion);
   writer.number(file.incarnation.value());
-  writer.number(static_cast<std::uint8_t>((file.founded ? kFounded : 0) | (file.lost ? kLost : 0) |
-                                          (wanted ? kSeatWanted : 0) | (taken ? kSeatTaken : 0)));
+  writer.number(static_cast<std::uint8_t>((file.bootstrapped ? kBootstrapped : 0) | (file.lost ? kLost : 0) |
+                                          (wanted ? kReconfigurationRequested : 0) |
+                                          (taken ? kReconfigurationApplied : 0)));
   encode_configuration(file.pledged, writer);
   if (taken) {
-    writer.number(file.seat.through.value());
-    writer.number(file.seat.term.value());
+    writer.number(file.reconfiguration.through.value());
+    writer.number(file.reconfiguration.term.value());
   }
   writer.number(crc32c(ByteView(out).subspan(start)));
 }
@@ -55,7 +56,7 @@ Result<IncarnationFile> decode_incarnation_file(ByteView bytes, const std::strin
   ByteReader reader(checked);
   if (reader.number<std::uint64_t>() != kIncarnationMagic) return damaged("wrong magic number");
   const auto version = reader.number<std::uint32_t>();
-  if (version != kIncarnationVersion && version != kVersionSeat) {
+  if (version != kIncarnationVersion && version != kVersionReconfiguration) {
     return fail(Errc::unsupported,
                 path + " has format version " + std::to_string(version) +
                     ", but this build reads versions 1 and 2; use the build that wrote it");
@@ -63,18 +64,19 @@ Result<IncarnationFile> decode_incarnation_file(ByteView bytes, const std::strin
   IncarnationFile file;
   file.incarnation = raft::Incarnation(reader.number<std::uint64_t>());
   const auto flags = reader.number<std::uint8_t>();
-  file.founded = (flags & kFounded) != 0;
+  file.bootstrapped = (flags & kBootstrapped) != 0;
   file.lost = (flags & kLost) != 0;
-  const bool seat = version == kVersionSeat;
-  if (seat && (flags & kSeatWanted) != 0) file.seat.state = Seat::State::wanted;
+  const bool reconfiguration = version == kVersionReconfiguration;
+  if (reconfiguration && (flags & kReconfigurationRequested) != 0)
+    file.reconfiguration.state = ForcedReconfiguration::State::wanted;
   const auto pledged = decode_configuration(reader);
-  if (seat && (flags & kSeatTaken) != 0) {
-    file.seat.state = Seat::State::taken;
-    file.seat.through = Index(reader.number<std::uint64_t>());
-    file.seat.term = Term(reader.number<std::uint64_t>());
+  if (reconfiguration && (flags & kReconfigurationApplied) != 0) {
+    file.reconfiguration.state = ForcedReconfiguration::State::taken;
+    file.reconfiguration.through = Index(reader.number<std::uint64_t>());
+    file.reconfiguration.term = Term(reader.number<std::uint64_t>());
   }
   if (!pledged || !reader.at_end() || file.incarnation == raft::Incarnation(0) ||
-      (file.founded && pledged->voters.empty()))
+      (file.bootstrapped && pledged->voters.empty()))
     return damaged("its contents are invalid");
   file.pledged = *pledged;
   return file;

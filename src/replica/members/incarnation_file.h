@@ -18,7 +18,7 @@ namespace esc::replica {
 
 // These data alone are the group, whatever the log says up to `through`: they grew from a node that was
 // alone, or an operator has given up the other members (docs/decisions/0024).
-struct Seat {
+struct ForcedReconfiguration {
   enum class State : std::uint8_t { none, wanted, taken };
   State state = State::none;  // wanted: from the next start on
   Index through{};            // configurations of the log up to here are void
@@ -29,9 +29,9 @@ struct IncarnationFile {
   raft::Incarnation incarnation;
   // The first members, if this node has promised to be one of exactly these. Once in an incarnation.
   raft::Configuration pledged;
-  bool lost = false;     // there were data here before: may join a cluster, never found one
-  bool founded = false;  // all of them have promised: this is the configuration before the first entry
-  Seat seat{};           // taken: `pledged` is this node alone
+  bool lost = false;          // there were data here before: may join a cluster, never found one
+  bool bootstrapped = false;  // all of them have promised: this is the configuration before the first entry
+  ForcedReconfiguration reconfiguration{};  // taken: `pledged` is this node alone
 };
 
 // Never 0.

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "../group_state.h"
 #include "../log/checkpoint_format.h"
+#include "../raft_group_state.h"
 #include "../snapshot/snapshot_messages.h"
 #include "esc/base/byte_codec.h"
 #include "peers.h"
@@ -21,7 +21,7 @@ constexpr Nanos kRemindEvery = 50 * kMillisecond;
 constexpr std::uint64_t kTermsSkipped = 1 << 20;
 
 // Answers promise something in the sender's name; requests come from who needs such promises.
-bool is_answer(const raft::Message& message) {
+bool is_response(const raft::Message& message) {
   return std::holds_alternative<raft::AppendReply>(message.payload) ||
          std::holds_alternative<raft::HeartbeatReply>(message.payload) ||
          std::holds_alternative<raft::VoteReply>(message.payload) ||
@@ -40,7 +40,7 @@ bool knows_history(MemberStatus::State state) {
 }
 
 // The rejected node's counterpart of the line that the leader writes in Admission.
-void log_foreign_data(const GroupContext& context) {
+void log_foreign_data(const RaftGroupContext& context) {
   context.logger.error(
       "member_refused",
       {{"group", context.options.id},
@@ -76,7 +76,7 @@ std::optional<MemberStatus> decode_member_status(ByteView bytes) {
   return reader.at_end() ? std::optional(status) : std::nullopt;
 }
 
-Membership::Membership(GroupState& group, const std::unique_ptr<Peers>& peers)
+Membership::Membership(RaftGroupState& group, const std::unique_ptr<Peers>& peers)
     : group_(group), links_(peers), saver_(group.context.env.disk), starts_(group.context) {
   set_peers();
 }
@@ -92,10 +92,10 @@ void Membership::set_peers() {
   }
 }
 
-void Membership::set_founders(const raft::Configuration& members) {
+void Membership::set_initial_voters(const raft::Configuration& members) {
   if (state() != State::blank || group_.context.options.members == members) return;
   group_.context.options.members = members;
-  tell_all();
+  notify_all();
   advance();
 }
 
@@ -105,18 +105,21 @@ Status Membership::open(const Found& found) {
   io::Files& files = group_.context.env.files;
   auto exists = files.exists(path);
   if (!exists) return std::unexpected(std::move(exists.error()));
-  const bool planted = group_.context.planted(Plant::damage_keeps_incarnation);
-  if (*exists && (!found.log_created || planted)) {
+  const bool is_injected = group_.context.is_injected(InjectedBug::damage_keeps_incarnation);
+  if (*exists && (!found.log_created || is_injected)) {
     auto bytes = io::read_whole_file(files, path, kIncarnationFileBytesMax);
     if (!bytes) return std::unexpected(std::move(bytes.error()));
     auto decoded = decode_incarnation_file(*bytes, path);
     if (decoded) {
       file_ = *decoded;
-      return file_.seat.state == Seat::State::wanted ? take_seat(path, found) : Status();
+      return file_.reconfiguration.state == ForcedReconfiguration::State::wanted
+                 ? apply_reconfiguration(path, found)
+                 : Status();
     }
     if (!found.blank) return std::unexpected(std::move(decoded.error()));
   } else if (!found.blank) {
-    if (!*exists && group_.context.options.began_alone && found.anonymous) return take_seat(path, found);
+    if (!*exists && group_.context.options.began_alone && found.anonymous)
+      return apply_reconfiguration(path, found);
     return fail(
         *exists ? Errc::invalid_argument : Errc::corruption,
         path +
@@ -126,14 +129,14 @@ Status Membership::open(const Found& found) {
   }
   // Nothing is here that anybody could have relied on. Votes of a log that is gone are forgotten: whoever
   // cast them is not this node any more.
-  file_.lost = found.put_aside || *exists;
+  file_.lost = found.quarantined || *exists;
   file_.incarnation = draw_incarnation(group_.context.env.prng);
   group_.context.logger.info("group_incarnation",
                              {{"group", group_.context.options.id},
                               {"incarnation", file_.incarnation},
-                              {"why", found.put_aside ? "the previous data was quarantined"
-                                      : *exists       ? "the WAL directory is new"
-                                                      : "the directory is new"}});
+                              {"why", found.quarantined ? "the previous data was quarantined"
+                                      : *exists         ? "the WAL directory is new"
+                                                        : "the directory is new"}});
   return write(path);
 }
 
@@ -143,19 +146,19 @@ Status Membership::write(const std::string& path) const {
   return io::write_file_atomically(group_.context.env.files, path, contents);
 }
 
-Status Membership::take_seat(const std::string& path, const Found& found) {
-  const bool forced = file_.seat.state == Seat::State::wanted;
+Status Membership::apply_reconfiguration(const std::string& path, const Found& found) {
+  const bool forced = file_.reconfiguration.state == ForcedReconfiguration::State::wanted;
   if (found.blank) {
     return fail(Errc::invalid_argument,
                 path + " marks this node as the sole voter of Raft group " +
                     std::to_string(group_.context.options.id.value()) +
                     ", but the node has no data for it; restore the checkpoint and WAL directories");
   }
-  file_ = {.incarnation = draw_incarnation(group_.context.env.prng), .pledged = {}, .founded = true};
+  file_ = {.incarnation = draw_incarnation(group_.context.env.prng), .pledged = {}, .bootstrapped = true};
   file_.pledged.voters.push_back(group_.context.options.node);
   file_.pledged.set_incarnation(group_.context.options.node, file_.incarnation);
-  file_.seat = {Seat::State::taken, found.last_index,
-                forced ? Term(found.term.value() + kTermsSkipped) : found.term};
+  file_.reconfiguration = {ForcedReconfiguration::State::taken, found.last_index,
+                           forced ? Term(found.term.value() + kTermsSkipped) : found.term};
   group_.context.logger.warn(
       "group_goes_on_alone",
       {{"group", group_.context.options.id},
@@ -182,14 +185,14 @@ bool Membership::is_foreign(NodeId node) const {
 }
 
 raft::Configuration Membership::base() const {
-  return file_.founded ? file_.pledged : raft::Configuration{};
+  return file_.bootstrapped ? file_.pledged : raft::Configuration{};
 }
 
 // --- what the others say ----------------------------------------------------------------------------------
 
 Membership::State Membership::state() const {
   const raft::Core& core = group_.log.core();
-  if (file_.founded || core.term() > Term(0) || core.last_index() > Index(0)) return State::member;
+  if (file_.bootstrapped || core.term() > Term(0) || core.last_index() > Index(0)) return State::member;
   if (file_.lost) return State::lost;
   return file_.pledged.voters.empty() ? State::blank : State::pledged;
 }
@@ -236,15 +239,15 @@ const Membership::Peer* Membership::find(NodeId node) const {
 void Membership::on_link_up(NodeId node) {
   if (Peer* const peer = find(node)) {
     peer->heard = false;
-    peer->to_tell = true;
+    peer->to_report = true;
   }
 }
 
 void Membership::on_link_down(NodeId node) {
   Peer* const peer = find(node);
   if (peer == nullptr) return;
-  peer->heard = peer->to_tell = false;
-  if (state() == State::blank) tell_all();  // the view has become incomplete
+  peer->heard = peer->to_report = false;
+  if (state() == State::blank) notify_all();  // the view has become incomplete
 }
 
 void Membership::on_status(NodeId from, ByteView payload) {
@@ -255,10 +258,10 @@ void Membership::on_status(NodeId from, ByteView payload) {
   peer->heard = true;
   peer->status = *status;
   compare_starts(*peer);
-  tell_missing_data(*peer);
+  report_missing_data(*peer);
   advance();
   const MemberStatus after = this->status();
-  if (after.state != before.state || !(after.members == before.members)) tell_all();
+  if (after.state != before.state || !(after.members == before.members)) notify_all();
 }
 
 void Membership::compare_starts(const Peer& peer) {
@@ -280,13 +283,13 @@ void Membership::compare_starts(const Peer& peer) {
 }
 
 // A disk that is not mounted looks like a new one, and learning everything again may fill the disk below.
-void Membership::tell_missing_data(const Peer& peer) {
-  const GroupOptions& options = group_.context.options;
+void Membership::report_missing_data(const Peer& peer) {
+  const RaftGroupOptions& options = group_.context.options;
   const raft::Incarnation known = peer.status.members.incarnation_of(options.node);
-  if (missing_told_ || options.id != GroupId(0) || state() != State::blank ||
+  if (missing_reported_ || options.id != RaftGroupId(0) || state() != State::blank ||
       peer.status.state != State::member || known == raft::Incarnation(0) || known == file_.incarnation)
     return;
-  missing_told_ = true;
+  missing_reported_ = true;
   group_.context.logger.warn("node_data_missing",
                              {{"directory", std::string_view(options.data_directory)},
                               {"known_by", peer.node},
@@ -299,7 +302,7 @@ void Membership::tell_missing_data(const Peer& peer) {
 
 void Membership::distrust(NodeId peer) {
   starts_.distrust(peer, links_->incarnation(peer));
-  if (Peer* const known = find(peer)) known->to_tell = true;
+  if (Peer* const known = find(peer)) known->to_report = true;
 }
 
 // What these data once had may have counted for a majority: until another node leads they are all there is to
@@ -337,7 +340,7 @@ bool Membership::all_agree(const raft::Configuration& members, bool pledged) con
 
 void Membership::advance() {
   if (!saver_.idle() || group_.context.failed || group_.context.shutting_down) return;
-  if (group_.context.planted(Plant::blank_disk_is_member)) return;
+  if (group_.context.is_injected(InjectedBug::blank_disk_is_member)) return;
   if (state() == State::blank) {
     const raft::Configuration members = view();
     if (members.voters.empty() || !all_agree(members, false)) return;
@@ -347,12 +350,12 @@ void Membership::advance() {
   }
 }
 
-void Membership::save(const raft::Configuration& pledged, bool founded) {
+void Membership::save(const raft::Configuration& pledged, bool bootstrapped) {
   saving_ = {.incarnation = file_.incarnation,
              .pledged = pledged,
              .lost = file_.lost,
-             .founded = founded,
-             .seat = file_.seat};
+             .bootstrapped = bootstrapped,
+             .reconfiguration = file_.reconfiguration};
   saver_.contents().clear();
   encode_incarnation_file(saving_, saver_.contents());
   saver_.save(
@@ -368,30 +371,30 @@ void Membership::on_saved(Errc code) {
                         "); check the device, then restart");
     return;
   }
-  const bool founds = saving_.founded && !file_.founded;
+  const bool bootstraps = saving_.bootstrapped && !file_.bootstrapped;
   file_ = saving_;
-  if (founds) group_.log.found(file_.pledged);
-  tell_all();
+  if (bootstraps) group_.log.found(file_.pledged);
+  notify_all();
   advance();
 }
 
-void Membership::tell_all() {
-  for (Peer& peer : peers_) peer.to_tell = true;
+void Membership::notify_all() {
+  for (Peer& peer : peers_) peer.to_report = true;
 }
 
-std::uint32_t Membership::tell() {
+std::uint32_t Membership::notify() {
   if (!starts_.ready()) return 0;
   std::uint32_t work = 0;
   for (Peer& peer : peers_) {
-    if (!peer.to_tell || !links_->up(peer.node)) continue;
+    if (!peer.to_report || !links_->up(peer.node)) continue;
     std::vector<std::byte> payload;
     MemberStatus said = status();
     said.starts = starts_.own();
     said.remembered = starts_.of(peer.node, links_->incarnation(peer.node));
     encode(said, links_->level_max(peer.node) >= kLevelOfStarts, payload);
     if (!links_->queue_service(peer.node, {kMemberStatus, 0}, payload)) continue;
-    peer.to_tell = false;
-    peer.told_at = group_.context.now;
+    peer.to_report = false;
+    peer.reported_at = group_.context.now;
     ++work;
   }
   return work;
@@ -400,7 +403,7 @@ std::uint32_t Membership::tell() {
 // --- messages of the core ---------------------------------------------------------------------------------
 
 bool Membership::admits(const raft::Message& message) {
-  if (group_.context.planted(Plant::blank_disk_is_member)) return true;
+  if (group_.context.is_injected(InjectedBug::blank_disk_is_member)) return true;
   // Its first words on a link say whether the data here are what it remembers.
   if (!heard(message.from)) return false;
   if (known_newer_by_ != NodeId(0)) {
@@ -408,11 +411,11 @@ bool Membership::admits(const raft::Message& message) {
     return false;
   }
   const raft::Core& core = group_.log.core();
-  const bool planted = group_.context.planted(Plant::incarnation_ignored);
+  const bool is_injected = group_.context.is_injected(InjectedBug::incarnation_ignored);
   const raft::Incarnation sender(links_->incarnation(message.from));
   // Only members count. (A request is Raft's usual business whoever asks: its sender needs a majority of
   // members all the same.)
-  if (is_answer(message)) return planted || core.configuration().incarnation_of(message.from) == sender;
+  if (is_response(message)) return is_injected || core.configuration().incarnation_of(message.from) == sender;
   if (state() == State::pledged) {
     // A member's word: the cluster has been founded. It comes again when that is on disk.
     if (saver_.idle()) save(file_.pledged, true);
@@ -428,7 +431,7 @@ bool Membership::admits(const raft::Message& message) {
 }
 
 bool Membership::is_meant() const {
-  if (group_.context.planted(Plant::blank_disk_is_member)) return true;
+  if (group_.context.is_injected(InjectedBug::blank_disk_is_member)) return true;
   const raft::Configuration& members = group_.log.core().configuration();
   return known_newer_by_ == NodeId(0) &&
          members.incarnation_of(group_.context.options.node) == file_.incarnation;
@@ -436,7 +439,7 @@ bool Membership::is_meant() const {
 
 void Membership::seen(const raft::Message& message) {
   const auto* request = std::get_if<raft::VoteRequest>(&message.payload);
-  if (request == nullptr && !is_answer(message)) heard_at_ = group_.context.now;
+  if (request == nullptr && !is_response(message)) heard_at_ = group_.context.now;
   if (request == nullptr || request->pre_vote) return;
   const raft::HardState& given = group_.log.core().hard_state();
   if (given.term == message.term && given.vote == message.from)
@@ -444,9 +447,9 @@ void Membership::seen(const raft::Message& message) {
 }
 
 bool Membership::is_for_peer(const raft::Message& message) const {
-  const GroupContext& context = group_.context;
-  if (is_answer(message) || context.planted(Plant::incarnation_ignored) ||
-      context.planted(Plant::blank_disk_is_member))
+  const RaftGroupContext& context = group_.context;
+  if (is_response(message) || context.is_injected(InjectedBug::incarnation_ignored) ||
+      context.is_injected(InjectedBug::blank_disk_is_member))
     return true;
   const raft::Incarnation meant = group_.log.core().configuration().incarnation_of(message.to);
   return links_->incarnation(message.to) == meant;
@@ -454,7 +457,7 @@ bool Membership::is_for_peer(const raft::Message& message) const {
 
 void Membership::remind(NodeId node) {
   Peer* const peer = find(node);
-  if (peer != nullptr && group_.context.now - peer->told_at >= kRemindEvery) peer->to_tell = true;
+  if (peer != nullptr && group_.context.now - peer->reported_at >= kRemindEvery) peer->to_report = true;
 }
 
 // --- time -------------------------------------------------------------------------------------------------
@@ -462,20 +465,20 @@ void Membership::remind(NodeId node) {
 std::uint32_t Membership::do_work(Nanos now) {
   // Without a leader, and nothing to say to anybody: a connection to a process that is gone is noticed only
   // by sending, and it is in the way of the new one.
-  if (!group_.log.core().is_leader() && now - heard_at_ > kSilence && now >= tell_again_at_) {
-    tell_again_at_ = now + kSilence;
-    tell_all();
+  if (!group_.log.core().is_leader() && now - heard_at_ > kSilence && now >= report_again_at_) {
+    report_again_at_ = now + kSilence;
+    notify_all();
   }
   // Nor does a leader say anything to who is no member.
-  if (group_.log.core().is_leader() && now >= tell_again_at_) {
-    tell_again_at_ = now + kSilence;
+  if (group_.log.core().is_leader() && now >= report_again_at_) {
+    report_again_at_ = now + kSilence;
     for (Peer& peer : peers_)
-      peer.to_tell = peer.to_tell || !group_.log.core().configuration().contains(peer.node);
+      peer.to_report = peer.to_report || !group_.log.core().configuration().contains(peer.node);
   }
-  if (starts_.take_renewal()) tell_all();
+  if (starts_.take_renewal()) notify_all();
   // A machine that was set back with its memory must not make up alone for what it has forgotten.
   const bool heard = known_newer_by_ == NodeId(0) && std::ranges::any_of(peers_, &Peer::heard);
-  const std::uint32_t work = leave_old_data() + starts_.do_work(now, heard) + tell();
+  const std::uint32_t work = leave_old_data() + starts_.do_work(now, heard) + notify();
   if (group_.context.failed) return work;
   const bool waits = state() != State::member || group_.log.core().configuration().voters.empty() ||
                      (group_.log.core().leader() == NodeId(0) && (majority_lost() || majority_foreign()));
@@ -514,13 +517,13 @@ void Membership::log_waiting(Nanos now) {
   log_waiting_at_ = now + kNextWord;
   if (majority_foreign()) return log_foreign_data(group_.context);
   std::string what;
-  bool founded = false;
+  bool bootstrapped = false;
   for (const Peer& peer : peers_) {
     if (!what.empty()) what += "; ";
     what += "node " + std::to_string(peer.node.value()) + ": " + waits_for(peer);
-    founded = founded || (peer.heard && peer.status.state == State::member);
+    bootstrapped = bootstrapped || (peer.heard && peer.status.state == State::member);
   }
-  founded = founded || state() == State::lost;
+  bootstrapped = bootstrapped || state() == State::lost;
   if (majority_lost()) {
     return group_.context.logger.error(
         "group_stopped", {{"group", group_.context.options.id},
@@ -534,10 +537,10 @@ void Membership::log_waiting(Nanos now) {
                            "acknowledged records. Only if the cluster has never served clients, stop all "
                            "nodes and remove this Raft group's directories on each"}});
   }
-  const GroupOptions& options = group_.context.options;
+  const RaftGroupOptions& options = group_.context.options;
   const auto gone = std::ranges::find_if(
       file_.pledged.voters, [&](NodeId voter) { return voter != options.node && find(voter) == nullptr; });
-  if (!founded && gone != file_.pledged.voters.end()) {
+  if (!bootstrapped && gone != file_.pledged.voters.end()) {
     const std::string cause =
         "node " + std::to_string(gone->value()) +
         " was removed during the bootstrap of this Raft group, which cannot finish without it";
@@ -551,7 +554,7 @@ void Membership::log_waiting(Nanos now) {
                                                       {"cause", std::string_view(cause)},
                                                       {"fix", std::string_view(fix)}});
   }
-  if (!founded && options.groups != 0 && options.id >= GroupId(options.groups)) {
+  if (!bootstrapped && options.groups != 0 && options.id >= RaftGroupId(options.groups)) {
     return group_.context.logger.info(
         "group_waits", {{"group", options.id},
                         {"seconds", (now - waiting_since_) / kSecond},
@@ -565,14 +568,15 @@ void Membership::log_waiting(Nanos now) {
        {"seconds", (now - waiting_since_) / kSecond},
        {"what", std::string_view(what)},
        {"cause",
-        founded
+        bootstrapped
             ? "this node has a new data directory and waits for the existing cluster to add it as a learner"
         : group_.context.options.members.voters.empty()
             ? "cluster.join is set, so this node waits until it is added to the cluster"
             : "a new cluster bootstraps when all voters in cluster.nodes are connected"},
        {"fix",
-        founded ? "check with esctl cluster status that a leader and a majority of the existing members are "
-                  "up; look for member_* messages in the leader's server log"
+        bootstrapped
+            ? "check with esctl cluster status that a leader and a majority of the existing members are "
+              "up; look for member_* messages in the leader's server log"
         : group_.context.options.members.voters.empty()
             ? "start the cluster's nodes and run esctl node add; look for peer_* messages in the server log"
             : "start the missing nodes; look for peer_* messages in their server logs"}});

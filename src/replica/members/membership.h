@@ -36,7 +36,7 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 class Peers;
 
 // What a node tells the others about itself, as a service message.
@@ -56,12 +56,12 @@ void encode(const MemberStatus& status, bool with_starts, std::vector<std::byte>
 
 class Membership {
  public:
-  Membership(GroupState& group, const std::unique_ptr<Peers>& peers);
+  Membership(RaftGroupState& group, const std::unique_ptr<Peers>& peers);
 
   struct Found {
     bool blank = false;        // neither log nor checkpoint hold anything
     bool log_created = false;  // the directory of the log held none
-    bool put_aside = false;    // other data of the group lie beside it
+    bool quarantined = false;  // other data of the group lie beside it
     bool anonymous = false;    // no configuration in log and checkpoint names an incarnation
     Index last_index;          // of the log
     Term term;                 // the latest one heard of
@@ -77,11 +77,13 @@ class Membership {
   [[nodiscard]] bool is_meant() const;
   // The configuration before the first entry; without voters when it is not known here.
   [[nodiscard]] raft::Configuration base() const;
-  [[nodiscard]] const Seat& seat() const { return file_.seat; }
+  [[nodiscard]] const ForcedReconfiguration& reconfiguration() const { return file_.reconfiguration; }
   // What log and checkpoints before this index say of the members counts no more: nobody gets any of it, only
   // a checkpoint from here on.
   [[nodiscard]] Index void_before() const {
-    return file_.seat.state == Seat::State::taken ? file_.seat.through.next() : Index(0);
+    return file_.reconfiguration.state == ForcedReconfiguration::State::taken
+               ? file_.reconfiguration.through.next()
+               : Index(0);
   }
   // The peer has said what its data are. Nobody is taken in before.
   [[nodiscard]] bool heard(NodeId peer) const;
@@ -96,8 +98,8 @@ class Membership {
   // Those of the group's options: more or fewer than before.
   void set_peers();
 
-  // See Group::set_founders.
-  void set_founders(const raft::Configuration& members);
+  // See Group::set_initial_voters.
+  void set_initial_voters(const raft::Configuration& members);
 
   void on_link_up(NodeId peer);
   void on_link_down(NodeId peer);
@@ -118,7 +120,7 @@ class Membership {
 
  private:
   // These data become the only member, under a new incarnation.
-  [[nodiscard]] Status take_seat(const std::string& path, const Found& found);
+  [[nodiscard]] Status apply_reconfiguration(const std::string& path, const Found& found);
   [[nodiscard]] Status write(const std::string& path) const;
 
   using State = MemberStatus::State;
@@ -126,8 +128,8 @@ class Membership {
     NodeId node;
     bool heard = false;  // on the link that is up now
     MemberStatus status;
-    bool to_tell = false;
-    Nanos told_at = 0;
+    bool to_report = false;
+    Nanos reported_at = 0;
   };
 
   [[nodiscard]] State state() const;
@@ -137,30 +139,30 @@ class Membership {
   [[nodiscard]] const Peer* find(NodeId node) const;
   [[nodiscard]] bool all_agree(const raft::Configuration& members, bool pledged) const;
   void advance();
-  void save(const raft::Configuration& pledged, bool founded);
+  void save(const raft::Configuration& pledged, bool bootstrapped);
   void on_saved(Errc code);
-  void tell_all();
-  std::uint32_t tell();
+  void notify_all();
+  std::uint32_t notify();
   void compare_starts(const Peer& peer);
-  void tell_missing_data(const Peer& peer);
+  void report_missing_data(const Peer& peer);
   std::uint32_t leave_old_data();
   void log_waiting(Nanos now);
   [[nodiscard]] bool majority_lost() const;
   [[nodiscard]] bool majority_foreign() const;
   [[nodiscard]] std::string waits_for(const Peer& peer) const;
 
-  GroupState& group_;
+  RaftGroupState& group_;
   const std::unique_ptr<Peers>& links_;
   IncarnationFile file_;
   IncarnationFile saving_;  // becomes file_ when it is durable
   FileSaver saver_;
   Starts starts_;
-  bool missing_told_ = false;
+  bool missing_reported_ = false;
   NodeId known_newer_by_;  // another member remembers newer data of this node; 0: nobody does
   bool led_without_us_ = false;
   std::vector<Peer> peers_;
   Nanos heard_at_ = 0;  // a leader
-  Nanos tell_again_at_ = 0;
+  Nanos report_again_at_ = 0;
   raft::Incarnation voted_for_;  // to whom the vote of the term went, as far as this process knows
   Nanos waiting_since_ = 0;
   Nanos log_waiting_at_ = 0;

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <string>
 
-#include "../group_parts.h"
 #include "../log/checkpoint_format.h"
 #include "../log/readable.h"
+#include "../raft_group_parts.h"
 #include "../snapshot/snapshot_fetch.h"
 #include "../snapshot/snapshot_messages.h"
 #include "esc/wire/record_batch.h"
@@ -17,7 +17,7 @@ namespace {
 constexpr Nanos kSlowSendWhenCrowded = 100 * kMillisecond;
 
 // Whether the payload is exactly the entries that the message announces, all of them readable here.
-bool announces(const raft::AppendEntries& append, ByteView payload, Level level_max) {
+bool announces(const raft::AppendEntries& append, ByteView payload, FeatureLevel level_max) {
   logfmt::EntryReader reader(payload);
   std::uint64_t next = append.prev_index.value() + 1;
   while (const auto entry = reader.next()) {
@@ -30,10 +30,10 @@ bool announces(const raft::AppendEntries& append, ByteView payload, Level level_
 }
 
 // The first entry that this node cannot read, as a sentence; empty: it can read all.
-std::string unreadable(ByteView payload, GroupId group, Level level_max) {
+std::string unreadable(ByteView payload, RaftGroupId group, FeatureLevel level_max) {
   logfmt::EntryReader reader(payload);
   while (const auto entry = reader.next()) {
-    if (!readable(*entry, level_max)) return refusal_of(*entry, group, level_max);
+    if (!readable(*entry, level_max)) return rejection_of(*entry, group, level_max);
   }
   return {};
 }
@@ -54,11 +54,11 @@ bool complete(raft::AppendEntries& append, ByteView payload) {
 
 }  // namespace
 
-Peers::Peers(GroupParts& parts)
+Peers::Peers(RaftGroupParts& parts)
     : parts_(parts),
       configured_(parts.context.options.peers),
       leader_heard_at_(parts.context.env.clock.now()) {
-  const GroupContext& context = parts.context;
+  const RaftGroupContext& context = parts.context;
   peer::LinkOptions options;
   options.cluster_name = context.options.cluster_name;
   options.cluster_id = context.options.cluster_id;
@@ -72,7 +72,7 @@ Peers::Peers(GroupParts& parts)
   options.version_min = context.level.value();
   options.version_max = context.options.level_max.value();
   options.payload_bytes_max = own_message_bytes_max();
-  options.lane = context.options.lane;
+  options.datagram_path = context.options.datagram_path;
   links_ = std::make_unique<peer::Links>(context.env, context.logger, options,
                                          static_cast<peer::LinkHandler&>(*this));
   for (const peer::PeerAddress& peer : configured_) {
@@ -100,7 +100,7 @@ void Peers::on_message(const raft::Message& message, ByteView payload) {
 
 // Entries that do not fit are dropped; heartbeats tell the leader, who sends them again.
 void Peers::take(const raft::Message& message, ByteView payload) {
-  const GroupOptions& options = parts_.context.options;
+  const RaftGroupOptions& options = parts_.context.options;
   const auto* append = std::get_if<raft::AppendEntries>(&message.payload);
   if (append != nullptr) {
     if (!announces(*append, payload, options.level_max)) {
@@ -142,7 +142,7 @@ void Peers::on_service(NodeId from, peer::Service service, ByteView payload) {
   switch (service.kind) {
     case kLeadRequest: return parts_.repair->on_request(from, service.tag);
     case kMemberStatus: return parts_.membership->on_status(from, payload);
-    case kMemberClock: return parts_.timekeeper.on_told(from, payload);
+    case kMemberClock: return parts_.timekeeper.on_report(from, payload);
     case kPayloadPart: return long_entries_.add(from, payload);
     case kSnapshotStateRequest: return parts_.source->on_state_request(from, service.tag, payload);
     case kSnapshotRecordsRequest: return parts_.source->on_records_request(from, service.tag, payload);

@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-#include "esc/base/level.h"
+#include "esc/base/feature_level.h"
 #include "esc/peer/links.h"
 #include "esc/raft/configuration.h"
 #include "esc/replica/node_record.h"
@@ -16,11 +16,11 @@
 
 namespace esc::replica {
 
-struct GroupParts;
+struct RaftGroupParts;
 
 class Peers final : private peer::LinkHandler {
  public:
-  explicit Peers(GroupParts& parts);
+  explicit Peers(RaftGroupParts& parts);
 
   // --- who they are ----------------------------------------------------------------------------------
 
@@ -38,8 +38,8 @@ class Peers final : private peer::LinkHandler {
     return raft::Incarnation(links_->incarnation(node));
   }
   // What the node can do, as it said when there was a link last; 0: there has not been one.
-  [[nodiscard]] Level level_max(NodeId node) const { return Level(links_->version_max(node)); }
-  void set_version_min(Level level) { links_->set_version_min(level.value()); }
+  [[nodiscard]] FeatureLevel level_max(NodeId node) const { return FeatureLevel(links_->version_max(node)); }
+  void set_version_min(FeatureLevel level) { links_->set_version_min(level.value()); }
 
   std::uint32_t do_work(Nanos now);
   // Who hears of no leader may have an old list of nodes, and needs links to others.
@@ -81,7 +81,7 @@ class Peers final : private peer::LinkHandler {
   void drop_slow_link(Nanos now);
   [[nodiscard]] bool ending() const;
 
-  GroupParts& parts_;
+  RaftGroupParts& parts_;
   NodeList nodes_;
   const std::vector<peer::PeerAddress> configured_;
   std::unique_ptr<peer::Links> links_;

@@ -47,8 +47,8 @@ Status mark_damaged(io::Files& files, const std::string& data_directory, const s
   return io::write_file_atomically(files, data_directory + "/" + std::string(kDamageMark), as_bytes(cause));
 }
 
-Result<std::optional<PutAside>> put_aside_if_marked(io::Files& files, const std::string& data_directory,
-                                                    const std::string& wal_directory) {
+Result<std::optional<Quarantine>> quarantine_if_marked(io::Files& files, const std::string& data_directory,
+                                                       const std::string& wal_directory) {
   const std::string mark = data_directory + "/" + std::string(kDamageMark);
   const auto marked = files.exists(mark);
   if (!marked) return std::unexpected(marked.error());
@@ -57,9 +57,9 @@ Result<std::optional<PutAside>> put_aside_if_marked(io::Files& files, const std:
   if (!cause) return std::unexpected(cause.error());
   const auto suffix = free_suffix(files, data_directory, wal_directory);
   if (!suffix) return std::unexpected(suffix.error());
-  PutAside moved{.cause = std::string(as_text(*cause)),
-                 .data = data_directory + *suffix,
-                 .wal = wal_directory + *suffix};
+  Quarantine moved{.cause = std::string(as_text(*cause)),
+                   .data = data_directory + *suffix,
+                   .wal = wal_directory + *suffix};
   // The log first: as long as the mark is there, all of this is done again.
   const bool inside = wal_directory.starts_with(data_directory + "/");
   if (inside) {
@@ -72,7 +72,7 @@ Result<std::optional<PutAside>> put_aside_if_marked(io::Files& files, const std:
   return moved;
 }
 
-Result<std::uint32_t> count_put_aside(io::Files& files, const std::string& data_directory) {
+Result<std::uint32_t> count_quarantined(io::Files& files, const std::string& data_directory) {
   const std::string parent = parent_of(data_directory);
   const auto entries = files.list(parent);
   if (!entries) return std::unexpected(entries.error());

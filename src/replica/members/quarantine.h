@@ -25,18 +25,18 @@ inline constexpr std::string_view kDamageMark = "damaged";
 [[nodiscard]] Status mark_damaged(io::Files& files, const std::string& data_directory,
                                   const std::string& cause);
 
-struct PutAside {
+struct Quarantine {
   std::string cause;  // what the mark says
   std::string data;   // where things are now
   std::string wal;
 };
 
 // Nothing without a mark.
-[[nodiscard]] Result<std::optional<PutAside>> put_aside_if_marked(io::Files& files,
-                                                                  const std::string& data_directory,
-                                                                  const std::string& wal_directory);
+[[nodiscard]] Result<std::optional<Quarantine>> quarantine_if_marked(io::Files& files,
+                                                                     const std::string& data_directory,
+                                                                     const std::string& wal_directory);
 
 // How many times data of the group were put aside, as far as they are still there.
-[[nodiscard]] Result<std::uint32_t> count_put_aside(io::Files& files, const std::string& data_directory);
+[[nodiscard]] Result<std::uint32_t> count_quarantined(io::Files& files, const std::string& data_directory);
 
 }  // namespace esc::replica

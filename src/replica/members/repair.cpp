@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "../group_state.h"
 #include "../leadership.h"
+#include "../raft_group_state.h"
 #include "../snapshot/snapshot_messages.h"
 #include "../snapshot/snapshots.h"
 #include "peers.h"
@@ -12,13 +12,13 @@ namespace esc::replica {
 namespace {
 
 constexpr Nanos kRepairCheckEvery = 50 * kMillisecond;
-constexpr Nanos kPatience = kSecond;       // before leadership is moved for it
+constexpr Nanos kTimeout = kSecond;        // before leadership is moved for it
 constexpr Nanos kStepEvery = 5 * kSecond;  // leadership is asked for, or handed over
 constexpr Nanos kRepairHeartbeats = 3;
 
 }  // namespace
 
-Repair::Repair(GroupState& group, const Leadership& leadership, const Snapshots& snapshots,
+Repair::Repair(RaftGroupState& group, const Leadership& leadership, const Snapshots& snapshots,
                const std::unique_ptr<Peers>& peers)
     : group_(group), leadership_(leadership), snapshots_(snapshots), peers_(peers), scrub_(group) {}
 
@@ -26,7 +26,7 @@ void Repair::found(std::string_view what) {
   if (wanted() || group_.log.core().configuration().voters.size() < 3) return;
   cause_ = what;
   next_check_ = group_.context.now + kRepairCheckEvery;  // whoever has read it gets his answer
-  next_step_ = group_.context.now + kPatience;
+  next_step_ = group_.context.now + kTimeout;
   group_.context.logger.error("group_damage_found",
                               {{"group", group_.context.options.id},
                                {"what", what},
@@ -80,7 +80,7 @@ bool Repair::others_follow(Nanos now) const {
 // Who is behind may need just what is damaged here.
 void Repair::hand_over(Nanos) {
   group_.context.logger.log_limited(
-      wait_limiter_, obs::Level::warn, "group_repair_waits",
+      wait_limiter_, obs::LogLevel::warn, "group_repair_waits",
       {{"group", group_.context.options.id},
        {"cause", "another node is down or has not caught up, and may still need this node's data"},
        {"damage", std::string_view(cause_)},

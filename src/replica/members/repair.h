@@ -22,14 +22,14 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 class Leadership;
 class Snapshots;
 class Peers;
 
 class Repair {
  public:
-  Repair(GroupState& group, const Leadership& leadership, const Snapshots& snapshots,
+  Repair(RaftGroupState& group, const Leadership& leadership, const Snapshots& snapshots,
          const std::unique_ptr<Peers>& peers);
 
   // `what` names file and position. The first one counts.
@@ -47,7 +47,7 @@ class Repair {
   void hand_over(Nanos now);
   void ask_to_lead(Nanos now);
 
-  GroupState& group_;
+  RaftGroupState& group_;
   const Leadership& leadership_;
   const Snapshots& snapshots_;
   const std::unique_ptr<Peers>& peers_;

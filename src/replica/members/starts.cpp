@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "../group_context.h"
+#include "../raft_group_context.h"
 #include "esc/base/crc32c.h"
 
 namespace esc::replica {
@@ -86,7 +86,7 @@ Result<StartsFile> decode_starts(ByteView bytes, const std::string& path) {
   return file;
 }
 
-Starts::Starts(GroupContext& context) : context_(context), saver_(context.env.disk) {}
+Starts::Starts(RaftGroupContext& context) : context_(context), saver_(context.env.disk) {}
 
 Status Starts::open() {
   const std::string path = context_.options.data_directory + "/" + std::string(kStartsFile);
@@ -108,10 +108,10 @@ Status Starts::open() {
 }
 
 bool Starts::lack(Start remembered) const {
-  if (context_.planted(Plant::old_copy_is_member)) return false;
-  const bool planted = context_.planted(Plant::renewals_ignored) &&
-                       std::ranges::find(file_.own, remembered.id, &Start::id) != file_.own.end();
-  return !planted && lacks(file_.own, remembered);
+  if (context_.is_injected(InjectedBug::old_copy_is_member)) return false;
+  const bool is_injected = context_.is_injected(InjectedBug::renewals_ignored) &&
+                           std::ranges::find(file_.own, remembered.id, &Start::id) != file_.own.end();
+  return !is_injected && lacks(file_.own, remembered);
 }
 
 Start Starts::of(NodeId node, raft::Incarnation incarnation) const {

@@ -17,18 +17,18 @@
 
 #include "../log/file_saver.h"
 #include "esc/base/byte_codec.h"
+#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
-#include "esc/base/level.h"
 #include "esc/base/prng.h"
 #include "esc/base/units.h"
 #include "esc/raft/configuration.h"
 
 namespace esc::replica {
 
-struct GroupContext;
+struct RaftGroupContext;
 
 // From this level on nodes tell each other.
-inline constexpr Level kLevelOfStarts{2};
+inline constexpr FeatureLevel kLevelOfStarts{2};
 
 struct Start {
   std::uint64_t number = 0;  // 0: none is known
@@ -57,7 +57,7 @@ inline constexpr std::size_t kStartsMax = 64;  // a member that has missed more 
 
 class Starts {
  public:
-  explicit Starts(GroupContext& context);
+  explicit Starts(RaftGroupContext& context);
 
   // Blocking: what the file says, and a start more.
   [[nodiscard]] Status open();
@@ -86,7 +86,7 @@ class Starts {
   void renew_when_due(Nanos now, bool heard);
   void on_saved(Errc code);
 
-  GroupContext& context_;
+  RaftGroupContext& context_;
   StartsFile file_;
   StartsFile saving_;
   StartsFile saved_;  // what the disk has

@@ -20,13 +20,13 @@ class Source final : public dedup::EntrySource {
 
 }  // namespace
 
-std::expected<Sifted, Errc> Deduper::sift(Partition& partition, PartitionIds& ids, Offset next,
-                                          ByteView batch, const BatchIds& given, WallMs now) {
+std::expected<DeduplicatedBatch, Errc> Deduper::sift(Partition& partition, PartitionIds& ids, Offset next,
+                                                     ByteView batch, const BatchIds& given, WallMs now) {
   if (drop_size_ < given.ids.size()) {
     drop_size_ = std::max<std::size_t>(given.ids.size(), 1024);
     drop_ = std::make_unique<bool[]>(drop_size_);
   }
-  Sifted sifted;
+  DeduplicatedBatch sifted;
   const auto known = find_committed(partition.id(), ids, given, now, sifted);
   if (!known) return std::unexpected(known.error());
   if (!*known) return std::unexpected(Errc::busy);
@@ -46,7 +46,8 @@ std::expected<Sifted, Errc> Deduper::sift(Partition& partition, PartitionIds& id
 
 // False: something has to be read first.
 std::expected<bool, Errc> Deduper::find_committed(PartitionId partition, const PartitionIds& ids,
-                                                  const BatchIds& given, WallMs now, Sifted& sifted) {
+                                                  const BatchIds& given, WallMs now,
+                                                  DeduplicatedBatch& sifted) {
   for (const dedup::Id& id : given.ids) {
     ids.window.prefetch(id);
     ids.pending.prefetch(id);
@@ -72,7 +73,7 @@ std::expected<bool, Errc> Deduper::find_committed(PartitionId partition, const P
   return known;
 }
 
-void Deduper::find_pending(PartitionIds& ids, Offset next, const BatchIds& given, Sifted& sifted) {
+void Deduper::find_pending(PartitionIds& ids, Offset next, const BatchIds& given, DeduplicatedBatch& sifted) {
   kept_.clear();
   for (std::size_t i = 0; i < given.ids.size(); ++i) {
     if (drop_[i]) continue;

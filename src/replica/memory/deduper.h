@@ -19,7 +19,7 @@
 namespace esc::replica {
 
 // What is left of a batch.
-struct Sifted {
+struct DeduplicatedBatch {
   ByteView batch;                // without its duplicates; the given one when it has none
   std::uint32_t duplicates = 0;  // all of them: `batch` is empty
   Offset first_original{-1};     // of the first record, if that is a duplicate
@@ -32,8 +32,9 @@ class Deduper {
 
   // The ids of what is left become pending, from `next` on; take_back() when it cannot be appended after all.
   // busy: an id has to be looked up in a file, ask again later. io_error: that failed.
-  [[nodiscard]] std::expected<Sifted, Errc> sift(Partition& partition, PartitionIds& ids, Offset next,
-                                                 ByteView batch, const BatchIds& given, WallMs now);
+  [[nodiscard]] std::expected<DeduplicatedBatch, Errc> sift(Partition& partition, PartitionIds& ids,
+                                                            Offset next, ByteView batch,
+                                                            const BatchIds& given, WallMs now);
   void take_back(PartitionIds& ids);
   // The ids of what is left, in order, none for records without one. Valid until the next sift().
   [[nodiscard]] std::span<const dedup::Id> kept() const { return kept_; }
@@ -43,8 +44,9 @@ class Deduper {
 
  private:
   [[nodiscard]] std::expected<bool, Errc> find_committed(PartitionId partition, const PartitionIds& ids,
-                                                         const BatchIds& given, WallMs now, Sifted& sifted);
-  void find_pending(PartitionIds& ids, Offset next, const BatchIds& given, Sifted& sifted);
+                                                         const BatchIds& given, WallMs now,
+                                                         DeduplicatedBatch& sifted);
+  void find_pending(PartitionIds& ids, Offset next, const BatchIds& given, DeduplicatedBatch& sifted);
   [[nodiscard]] std::expected<ByteView, Errc> rewrite(ByteView batch, std::size_t records);
 
   IdFiles files_;

@@ -8,13 +8,14 @@
 
 namespace esc::replica {
 
-EventIds::EventIds(const GroupContext& context, const PartitionSet& partitions)
+EventIds::EventIds(const RaftGroupContext& context, const PartitionSet& partitions)
     : context_(context),
       partitions_(partitions),
       deduper_(context.env.disk, context.options.data_directory + "/ids") {}
 
-std::expected<Sifted, Errc> EventIds::sift(Partition& partition, ByteView batch, const BatchIds& ids) {
-  if (ids.ids.empty()) return Sifted{.batch = batch};
+std::expected<DeduplicatedBatch, Errc> EventIds::sift(Partition& partition, ByteView batch,
+                                                      const BatchIds& ids) {
+  if (ids.ids.empty()) return DeduplicatedBatch{.batch = batch};
   ESC_ASSERT(ids.ids.size() == static_cast<std::size_t>(wire::BatchView::parse(batch)->record_count()));
   return deduper_.sift(partition, partition.memory().event_ids(), partition.next_offset(), batch, ids,
                        context_.time());
@@ -28,7 +29,8 @@ std::size_t EventIds::body_bytes(std::size_t batch_bytes) const {
   return dedup::body_bytes_with_ids(batch_bytes, deduper_.kept().size());
 }
 
-void EventIds::write(EntryRecord& record, const Sifted& sifted, const dedup::Limits& limits) const {
+void EventIds::write(EntryRecord& record, const DeduplicatedBatch& sifted,
+                     const dedup::Limits& limits) const {
   std::byte* const entry = const_cast<std::byte*>(record.body) - logfmt::kEntryHeaderBytes;
   logfmt::EntryHeader header;
   std::memcpy(&header, entry, sizeof header);
@@ -70,8 +72,8 @@ Status EventIds::remember(Partition& partition, const EntryRecord& record, const
     return {};
   }
   PartitionIds& ids = partition.memory().event_ids();
-  const bool plant = context_.planted(Plant::event_ids_by_local_clock);
-  ids.window.begin(plant ? context_.env.clock.wall_ms() : header.timestamp_ms, block->limits());
+  const bool injected_bug = context_.is_injected(InjectedBug::event_ids_by_local_clock);
+  ids.window.begin(injected_bug ? context_.env.clock.wall_ms() : header.timestamp_ms, block->limits());
   for (std::size_t i = 0; i < block->size(); ++i) ids.window.prefetch_for_insert(block->id(i));
   for (std::size_t i = 0; i < block->size(); ++i) {
     const dedup::Id id = block->id(i);
@@ -108,7 +110,7 @@ Status EventIds::load_files() {
       names.push_back(IdFiles::name(partition->id(), file.generation));
     if (Status status = files().load(disk, partition->id(), window); !status) return status;
   }
-  return files().find_strangers(disk, std::move(names));
+  return files().find_orphan_files(disk, std::move(names));
 }
 
 std::vector<ForgottenIds> EventIds::live() const {

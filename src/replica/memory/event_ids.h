@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "../group_context.h"
 #include "../partitions/partition_set.h"
+#include "../raft_group_context.h"
 #include "deduper.h"
 
 namespace esc::replica {
@@ -22,17 +22,18 @@ struct ForgottenIds {
 
 class EventIds {
  public:
-  EventIds(const GroupContext& context, const PartitionSet& partitions);
+  EventIds(const RaftGroupContext& context, const PartitionSet& partitions);
 
   // --- a leader's ----------------------------------------------------------------------------------
 
   // Takes out of the batch what was seen before; the ids of the rest become pending. Errors: Deduper::sift.
-  [[nodiscard]] std::expected<Sifted, Errc> sift(Partition& partition, ByteView batch, const BatchIds& ids);
+  [[nodiscard]] std::expected<DeduplicatedBatch, Errc> sift(Partition& partition, ByteView batch,
+                                                            const BatchIds& ids);
   // The batch cannot be appended after all.
   void take_back(Partition& partition, const BatchIds& ids);
   // Size of an entry with a batch and the ids of what the last sift() has left; write() puts them there.
   [[nodiscard]] std::size_t body_bytes(std::size_t batch_bytes) const;
-  void write(EntryRecord& record, const Sifted& sifted, const dedup::Limits& limits) const;
+  void write(EntryRecord& record, const DeduplicatedBatch& sifted, const dedup::Limits& limits) const;
   [[nodiscard]] std::span<const dedup::Id> kept() const { return deduper_.kept(); }
   void lose_leadership();
 
@@ -58,7 +59,7 @@ class EventIds {
   [[nodiscard]] const IdFiles& files() const { return deduper_.files(); }
 
  private:
-  const GroupContext& context_;
+  const RaftGroupContext& context_;
   const PartitionSet& partitions_;
   Deduper deduper_;
 };

@@ -114,7 +114,7 @@ void IdFiles::remove_next() {
 
 const dedup::Entry* IdFiles::read(PartitionId partition, dedup::Place place) {
   const EntryKey key{partition, place};
-  if (const auto known = answers_.find(key); known != answers_.end()) return &known->second;
+  if (const auto known = responses_.find(key); known != responses_.end()) return &known->second;
   const auto block = std::find_if(blocks_.rbegin(), blocks_.rend(),
                                   [&](const Block& candidate) { return candidate.key == key.block(); });
   const std::uint32_t within = place.position % kBlockEntries;
@@ -184,7 +184,7 @@ void IdFiles::finish_read(Read& read) {
     }
     const std::uint32_t within = at->first.place.position % kBlockEntries;
     if (read.error == Errc::ok && within < read.entries.size()) {
-      answers_[at->first] = read.entries[within];
+      responses_[at->first] = read.entries[within];
     } else {
       read_error_ = read.error == Errc::ok ? Errc::corruption : read.error;
     }
@@ -201,17 +201,17 @@ void IdFiles::finish_read(Read& read) {
 
 // --- recovery --------------------------------------------------------------------------------------
 
-Status IdFiles::find_strangers(io::Files& files, std::vector<std::string> named) {
+Status IdFiles::find_orphan_files(io::Files& files, std::vector<std::string> named) {
   std::ranges::sort(named);
   const auto entries = files.list(directory_);
   if (!entries) return std::unexpected(entries.error());
   for (const io::DirectoryEntry& entry : *entries)
-    if (!std::ranges::binary_search(named, entry.name)) strangers_.push_back(directory_ + "/" + entry.name);
+    if (!std::ranges::binary_search(named, entry.name)) orphans_.push_back(directory_ + "/" + entry.name);
   return {};
 }
 
-Status IdFiles::remove_strangers(io::Files& files) {
-  for (const std::string& path : std::exchange(strangers_, {}))
+Status IdFiles::remove_orphan_files(io::Files& files) {
+  for (const std::string& path : std::exchange(orphans_, {}))
     if (Status status = files.remove(path); !status) return status;
   return {};
 }

@@ -50,7 +50,7 @@ class IdFiles {
   // Null: not read yet; it will be.
   const dedup::Entry* read(PartitionId partition, dedup::Place place);
   // The batch that asked has got its answers, or is given up.
-  void settle() { answers_.clear(); }
+  void settle() { responses_.clear(); }
   // Whether a read failed since the last call.
   [[nodiscard]] Errc take_read_error() { return std::exchange(read_error_, Errc::ok); }
   [[nodiscard]] std::uint64_t blocks_read() const { return blocks_read_; }
@@ -60,9 +60,9 @@ class IdFiles {
   // Fills a window that has loaded its state.
   [[nodiscard]] Status load(io::Files& files, PartitionId partition, dedup::Window& window) const;
   // What a crash has left behind: all files but these, which the checkpoint names.
-  [[nodiscard]] Status find_strangers(io::Files& files, std::vector<std::string> named);
+  [[nodiscard]] Status find_orphan_files(io::Files& files, std::vector<std::string> named);
   // Of a start that is refused nothing may be missing when the reason has been mended: not before the end.
-  [[nodiscard]] Status remove_strangers(io::Files& files);
+  [[nodiscard]] Status remove_orphan_files(io::Files& files);
 
   [[nodiscard]] const std::string& directory() const { return directory_; }
   [[nodiscard]] static std::string name(PartitionId partition, std::uint64_t generation) {
@@ -120,7 +120,7 @@ class IdFiles {
   io::Disk& disk_;
   std::string directory_;
 
-  std::vector<std::string> strangers_;  // paths
+  std::vector<std::string> orphans_;  // paths
 
   std::deque<Part> parts_;
   struct iovec piece_{};
@@ -139,7 +139,7 @@ class IdFiles {
   io::DiskOp remove_op_;
 
   std::deque<Block> blocks_;  // newest last
-  std::map<EntryKey, dedup::Entry> answers_;
+  std::map<EntryKey, dedup::Entry> responses_;
   std::map<EntryKey, bool> wanted_;
   std::array<Read, kReadsMax> reads_;
   std::size_t reads_in_flight_ = 0;

@@ -2,7 +2,7 @@
 
 namespace esc::replica {
 
-ProducerVerdict judge(const ProducerState* known, const ProducerBatch& next) {
+ProducerVerdict evaluate(const ProducerState* known, const ProducerBatch& next) {
   if (known == nullptr) return {};
   if (next.epoch < known->epoch) return {Errc::stale_epoch, nullptr};
   if (next.epoch > known->epoch) {

@@ -61,7 +61,7 @@ struct ProducerVerdict {
   Errc code = Errc::ok;
   const SequencedBatch* original = nullptr;
 };
-[[nodiscard]] ProducerVerdict judge(const ProducerState* known, const ProducerBatch& next);
+[[nodiscard]] ProducerVerdict evaluate(const ProducerState* known, const ProducerBatch& next);
 
 // Remembers a batch that the log has; whether it follows is not asked here.
 void advance(ProducerState& state, const ProducerBatch& next);

@@ -10,8 +10,8 @@ constexpr std::uint64_t kIdsMax = (std::uint64_t{1} << kCountBits) - kIdsPerBloc
 
 }  // namespace
 
-ProducerVerdict Producers::judge(const ProducerBatch& batch) const {
-  const ProducerVerdict verdict = replica::judge(pending_.find(committed_, batch.key), batch);
+ProducerVerdict Producers::evaluate(const ProducerBatch& batch) const {
+  const ProducerVerdict verdict = replica::evaluate(pending_.find(committed_, batch.key), batch);
   if (verdict.code == Errc::ok && !pending_.has_room(batch.key)) return {Errc::busy};
   return verdict;
 }

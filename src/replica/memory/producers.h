@@ -19,13 +19,13 @@ namespace esc::replica {
 
 class Producers {
  public:
-  explicit Producers(GroupId group) : group_(group) {}
+  explicit Producers(RaftGroupId group) : group_(group) {}
 
   // --- a leader's ----------------------------------------------------------------------------------
 
-  // Whether the batch is the next one of its producer: see replica::judge. busy: too many producers at once
-  // wait for their commit.
-  [[nodiscard]] ProducerVerdict judge(const ProducerBatch& batch) const;
+  // Whether the batch is the next one of its producer: see replica::evaluate. busy: too many producers at
+  // once wait for their commit.
+  [[nodiscard]] ProducerVerdict evaluate(const ProducerBatch& batch) const;
   [[nodiscard]] bool knows(const ProducerKey& key) const { return pending_.find(committed_, key) != nullptr; }
   void appended(const ProducerBatch& batch) { pending_.add(committed_, batch); }
   // An id that no producer of the cluster has had. Nothing: a block of ids is needed, see block_to_ask_for().
@@ -51,7 +51,7 @@ class Producers {
   void learn_ids_given(std::uint64_t count) { ids_given_ = std::max(ids_given_, count); }
 
  private:
-  GroupId group_;
+  RaftGroupId group_;
   ProducerTable committed_;
   ProducerOverlay pending_;
   std::uint64_t ids_given_ = 0;  // by this group: committed blocks

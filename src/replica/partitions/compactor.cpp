@@ -2,15 +2,15 @@
 
 #include <algorithm>
 
-#include "../group_state.h"
 #include "../log/checkpointer.h"
+#include "../raft_group_state.h"
 #include "../snapshot/snapshot_source.h"
 #include "../snapshot/snapshots.h"
 
 namespace esc::replica {
 namespace {
 
-constexpr std::size_t kLookedAtPerTurn = 16;
+constexpr std::size_t kCheckedPerIteration = 16;
 constexpr Nanos kCompactAfterNoSpace = 60 * kSecond;
 constexpr Nanos kRetryAfterDamage = 3600 * kSecond;
 constexpr Nanos kNever = INT64_MAX;
@@ -24,12 +24,13 @@ store::CompactionRules stable_rules(const Partition& partition) {
 // As the partition's transactions stand when a compaction begins.
 class Fates {
  public:
-  Fates(const GroupContext& context, const Partition& partition)
+  Fates(const RaftGroupContext& context, const Partition& partition)
       : context_(context),
         decided_until_(
             std::min(partition.memory().transactions.known_until, partition.last_stable_offset())) {
     const auto& aborted = partition.memory().transactions.aborted;
-    if (!context.planted(Plant::aborted_keys_compacted)) aborted_.assign(aborted.begin(), aborted.end());
+    if (!context.is_injected(InjectedBug::aborted_keys_compacted))
+      aborted_.assign(aborted.begin(), aborted.end());
     std::ranges::sort(aborted_, {}, &place_of);
   }
 
@@ -41,8 +42,8 @@ class Fates {
     if (batch.control() ||
         (next != aborted_.end() && next->producer == batch.producer_id() && next->first <= offset))
       return store::BatchFate::aborted;
-    return context_.planted(Plant::survivors_stay_transactional) ? store::BatchFate::plain
-                                                                 : store::BatchFate::committed;
+    return context_.is_injected(InjectedBug::survivors_stay_transactional) ? store::BatchFate::plain
+                                                                           : store::BatchFate::committed;
   }
 
  private:
@@ -50,7 +51,7 @@ class Fates {
     return {range.producer, range.marker};
   }
 
-  const GroupContext& context_;
+  const RaftGroupContext& context_;
   Offset decided_until_;
   std::vector<AbortedTransaction> aborted_;
 };
@@ -83,7 +84,7 @@ Nanos Compactor::next_deadline() const {
 std::uint32_t Compactor::look_around(Nanos now) {
   if (now < next_look_) return 0;
   const WallMs wall_ms = group_.context.time();
-  for (std::size_t i = 0; i < kLookedAtPerTurn; ++i) {
+  for (std::size_t i = 0; i < kCheckedPerIteration; ++i) {
     if (cursor_ >= group_.partitions.list().size()) {
       cursor_ = 0;
       next_look_ = now + group_.context.options.retention_interval;

@@ -16,14 +16,14 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 class Checkpointer;
 class Snapshots;
 class SnapshotSource;
 
 class Compactor {
  public:
-  Compactor(GroupState& group, Checkpointer& checkpointer, const Snapshots& snapshots,
+  Compactor(RaftGroupState& group, Checkpointer& checkpointer, const Snapshots& snapshots,
             const std::unique_ptr<SnapshotSource>& source)
       : group_(group), checkpointer_(checkpointer), snapshots_(snapshots), source_(source) {}
 
@@ -40,7 +40,7 @@ class Compactor {
   void on_slice(std::uint64_t bytes);
   void on_done(Errc code);
 
-  GroupState& group_;
+  RaftGroupState& group_;
   Checkpointer& checkpointer_;
   const Snapshots& snapshots_;
   const std::unique_ptr<SnapshotSource>& source_;  // null until the group is recovered, and in a group of one

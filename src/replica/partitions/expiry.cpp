@@ -1,20 +1,20 @@
 #include "expiry.h"
 
-#include "../group_state.h"
 #include "../log/checkpointer.h"
 #include "../proposals.h"
+#include "../raft_group_state.h"
 
 namespace esc::replica {
 namespace {
 
 constexpr std::int64_t kNoLimit = -1;
-constexpr std::size_t kPartitionsPerTurn = 16;
+constexpr std::size_t kPartitionsPerIteration = 16;
 
 }  // namespace
 
 std::uint32_t Expiry::do_work(Nanos now, bool time_is_settled) {
   if (now < next_pass_) return 0;
-  const GroupContext& context = group_.context;
+  const RaftGroupContext& context = group_.context;
   const WallMs now_ms = context.time();
   note_upgrade_time(now_ms);
   if (!group_.leading || context.shutting_down) {
@@ -22,7 +22,7 @@ std::uint32_t Expiry::do_work(Nanos now, bool time_is_settled) {
     return 0;
   }
   std::uint32_t work = 0;
-  for (std::size_t i = 0; i < kPartitionsPerTurn; ++i) {
+  for (std::size_t i = 0; i < kPartitionsPerIteration; ++i) {
     if (cursor_ >= group_.partitions.list().size()) {
       cursor_ = 0;
       next_pass_ = now + context.options.retention_interval;

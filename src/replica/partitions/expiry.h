@@ -8,21 +8,21 @@
 #include <optional>
 #include <set>
 
-#include "../group_context.h"
-#include "esc/base/level.h"
+#include "../raft_group_context.h"
+#include "esc/base/feature_level.h"
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 class Checkpointer;
 class Proposals;
 
 // At lower ones a partition's last segment stays, and so do records without a time.
-inline constexpr Level kLevelOfQuietExpiry{2};
+inline constexpr FeatureLevel kLevelOfQuietExpiry{2};
 
 class Expiry {
  public:
-  Expiry(GroupState& group, Proposals& proposals, Checkpointer& checkpointer)
+  Expiry(RaftGroupState& group, Proposals& proposals, Checkpointer& checkpointer)
       : group_(group), proposals_(proposals), checkpointer_(checkpointer) {}
 
   // `time_is_settled`: see Timekeeper.
@@ -35,7 +35,7 @@ class Expiry {
   // Whether the partition begins later from now on.
   bool expire(const Partition& partition, WallMs now_ms);
 
-  GroupState& group_;
+  RaftGroupState& group_;
   Proposals& proposals_;
   Checkpointer& checkpointer_;
   std::set<PartitionId> proposed_;  // their new beginning is not committed yet

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "../group_state.h"
+#include "../raft_group_state.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::replica {

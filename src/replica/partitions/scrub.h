@@ -14,11 +14,11 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 
 class Scrub {
  public:
-  explicit Scrub(GroupState& group) : group_(group) {}
+  explicit Scrub(RaftGroupState& group) : group_(group) {}
 
   // Not while a snapshot changes the files.
   std::uint32_t do_work(Nanos now);
@@ -33,7 +33,7 @@ class Scrub {
   void on_read(Errc code);
   void complain(std::string_view what) const;
 
-  GroupState& group_;
+  RaftGroupState& group_;
   Nanos now_ = 0;
   bool under_way_ = false;
   bool reading_ = false;

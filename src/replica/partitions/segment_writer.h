@@ -23,7 +23,7 @@ namespace esc::replica {
 class SegmentWriter {
  public:
   struct Options {
-    GroupId group;
+    RaftGroupId group;
     std::string directory;  // named in log lines
     // BatchRef::appended_ms, from the batch's greatest timestamp and the time of its log entry.
     std::function<WallMs(WallMs, WallMs)> append_time;

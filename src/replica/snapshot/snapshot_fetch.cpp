@@ -4,12 +4,12 @@
 #include <cstring>
 #include <iterator>
 
-#include "../group_state.h"
 #include "../log/checkpointer.h"
 #include "../log/state_format.h"
 #include "../members/peers.h"
 #include "../members/repair.h"
 #include "../partitions/compactor.h"
+#include "../raft_group_state.h"
 #include "../state_machine.h"
 #include "esc/wire/record_batch.h"
 
@@ -36,7 +36,7 @@ void adopt_offsets(Partition& partition, Offset log_start) {
 
 }  // namespace
 
-SnapshotFetch::SnapshotFetch(GroupState& group, const SnapshotNeighbours& neighbours,
+SnapshotFetch::SnapshotFetch(RaftGroupState& group, const SnapshotNeighbours& neighbours,
                              const raft::SnapshotRequest& request, Nanos not_before)
     : group_(group),
       neighbours_(neighbours),
@@ -144,7 +144,7 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
   }
   checkpoint_ = std::move(*decoded);
   state_ = {};
-  if (group_.context.planted(Plant::compaction_not_told)) {
+  if (group_.context.is_injected(InjectedBug::compaction_not_reported)) {
     for (CheckpointPartition& record : checkpoint_.partitions) record.state.compacted_until = Offset(0);
   }
   if (checkpoint_.group != group_.context.options.id)
@@ -158,7 +158,7 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
 void SnapshotFetch::begin_records() {
   phase_ = Phase::records;
   neighbours_.checkpointer.state().forget_changes();
-  group_.tails.dissolve_all(group_.partitions.list());
+  group_.tail_cache.dissolve_all(group_.partitions.list());
   std::vector<PartitionId> gone;
   for (const Partition* partition : group_.partitions.list()) {
     const auto named = [&](const CheckpointPartition& record) {
@@ -308,7 +308,7 @@ void SnapshotFetch::on_ids(ByteView payload, std::uint64_t tag) {
   const std::size_t wanted = std::size_t{next.file.entries - id_position_} * dedup::kEntryBytes;
   const ByteView entries = message->entries.first(std::min(wanted, message->entries.size()));
   windows_.at(next.partition)->window.load_entries(next.file.generation, entries);
-  IdFiles& files = group_.memories.ids().files();
+  IdFiles& files = group_.derived_state.ids().files();
   keep_ids(next, entries);
   id_position_ += static_cast<std::uint32_t>(entries.size() / dedup::kEntryBytes);
   bytes_fetched_ += entries.size();
@@ -334,10 +334,10 @@ void SnapshotFetch::keep_ids(const IdFile& file, ByteView entries) {
     auto chunk = std::make_shared_for_overwrite<dedup::EntryChunk>();
     std::memcpy(&(*chunk)[0], some.data(), some.size());
     const ByteView kept = chunk->bytes(0, static_cast<std::uint32_t>(some.size() / dedup::kEntryBytes));
-    group_.memories.ids().files().add(file.partition, {.generation = file.file.generation,
-                                                       .file_offset = file_offset,
-                                                       .chunk = std::move(chunk),
-                                                       .bytes = kept});
+    group_.derived_state.ids().files().add(file.partition, {.generation = file.file.generation,
+                                                            .file_offset = file_offset,
+                                                            .chunk = std::move(chunk),
+                                                            .bytes = kept});
     file_offset += some.size();
     entries = entries.subspan(some.size());
   }
@@ -362,19 +362,19 @@ void SnapshotFetch::finish_records() {
     Partition& partition = *group_.partitions.find(record.identity.id);
     partition.log().keep_new();
     adopt_compaction(record);
-    const bool forgets = group_.context.planted(Plant::log_start_not_told);
+    const bool forgets = group_.context.is_injected(InjectedBug::log_start_not_reported);
     adopt_offsets(partition, forgets ? Offset(0) : record.state.log_start_offset);
     partition.set_rolling(partition.high_watermark(), record.identity.rolling());
   }
-  const std::vector<ForgottenIds> before = group_.memories.ids().live();
-  if (Status status = group_.memories.load(checkpoint_, "of the leader"); !status)
+  const std::vector<ForgottenIds> before = group_.derived_state.ids().live();
+  if (Status status = group_.derived_state.load(checkpoint_, "of the leader"); !status)
     return group_.context.fail(status.error().message);
   for (auto& [partition, ids] : windows_) group_.partitions.find(partition)->memory().ids = std::move(ids);
-  const std::vector<ForgottenIds> after = group_.memories.ids().live();
+  const std::vector<ForgottenIds> after = group_.derived_state.ids().live();
   for (const ForgottenIds& ids : before) {
     if (std::find(after.begin(), after.end(), ids) == after.end()) neighbours_.checkpointer.forget(ids);
   }
-  group_.memories.producers().learn_ids_given(checkpoint_.producer_ids);
+  group_.derived_state.producers().learn_ids_given(checkpoint_.producer_ids);
   group_.partitions.highest_id().learn(checkpoint_.partition_max);
   neighbours_.checkpointer.install(checkpoint_.through, checkpoint_.through_term, checkpoint_.configuration);
 }

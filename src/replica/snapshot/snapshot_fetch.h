@@ -25,13 +25,13 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 
 class SnapshotFetch {
  public:
   // Asks for nothing before `not_before`.
-  SnapshotFetch(GroupState& group, const SnapshotNeighbours& neighbours, const raft::SnapshotRequest& request,
-                Nanos not_before);
+  SnapshotFetch(RaftGroupState& group, const SnapshotNeighbours& neighbours,
+                const raft::SnapshotRequest& request, Nanos not_before);
 
   std::uint32_t do_work(Nanos now);
   // do_work has something to do by then even if nothing happens; kNever: it waits for something to happen.
@@ -79,7 +79,7 @@ class SnapshotFetch {
   void finish_records();
   void give_up(std::string_view why);
 
-  GroupState& group_;
+  RaftGroupState& group_;
   SnapshotNeighbours neighbours_;
   raft::SnapshotRequest wanted_;
   Phase phase_ = Phase::state;

@@ -21,13 +21,13 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 class Checkpointer;
 class Peers;
 
 class SnapshotSource {
  public:
-  SnapshotSource(GroupState& group, Checkpointer& checkpointer, const std::unique_ptr<Peers>& peers)
+  SnapshotSource(RaftGroupState& group, Checkpointer& checkpointer, const std::unique_ptr<Peers>& peers)
       : group_(group), checkpointer_(checkpointer), peers_(peers) {}
 
   void on_state_request(NodeId from, std::uint64_t tag, ByteView payload);
@@ -61,13 +61,13 @@ class SnapshotSource {
   void send_state();
   void read_records();
   void on_records(Errc code);
-  void answer_records(Errc code, ByteView records, std::uint32_t batch_bytes = 0);
-  void answer_part();
+  void respond_to_records(Errc code, ByteView records, std::uint32_t batch_bytes = 0);
+  void respond_to_part();
   void on_ids_step();
-  void answer_ids(Errc code, ByteView entries);
+  void respond_to_ids(Errc code, ByteView entries);
   void reply(std::uint16_t kind);
 
-  GroupState& group_;
+  RaftGroupState& group_;
   Checkpointer& checkpointer_;
   const std::unique_ptr<Peers>& peers_;
   Phase phase_ = Phase::idle;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "../group_state.h"
+#include "../raft_group_state.h"
 #include "../state_machine.h"
 #include "snapshot_fetch.h"
 
@@ -16,13 +16,13 @@ constexpr Nanos kFetchPauseMax = 10 * kSecond;
 
 }  // namespace
 
-Snapshots::Snapshots(GroupState& group, const SnapshotNeighbours& neighbours)
+Snapshots::Snapshots(RaftGroupState& group, const SnapshotNeighbours& neighbours)
     : group_(group), neighbours_(neighbours) {}
 Snapshots::~Snapshots() = default;
 
 void Snapshots::begin(const raft::SnapshotRequest& request) {
   ESC_ASSERT_MSG(fetch_ == nullptr, "one snapshot at a time");
-  const GroupContext& context = group_.context;
+  const RaftGroupContext& context = group_.context;
   fetch_ = std::make_unique<SnapshotFetch>(group_, neighbours_, request, context.now + pause_);
   if (pause_ == 0)
     context.logger.info("snapshot_fetch",

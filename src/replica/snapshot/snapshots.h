@@ -11,12 +11,12 @@
 
 namespace esc::replica {
 
-struct GroupState;
+struct RaftGroupState;
 class SnapshotFetch;
 
 class Snapshots {
  public:
-  Snapshots(GroupState& group, const SnapshotNeighbours& neighbours);
+  Snapshots(RaftGroupState& group, const SnapshotNeighbours& neighbours);
   ~Snapshots();
 
   void begin(const raft::SnapshotRequest& request);
@@ -38,7 +38,7 @@ class Snapshots {
   void give_up();
   void end(const raft::SnapshotDone& done);
 
-  GroupState& group_;
+  RaftGroupState& group_;
   SnapshotNeighbours neighbours_;
   std::unique_ptr<SnapshotFetch> fetch_;
   // Why the fetches before this one came to nothing, static text, and how long the next one waits. The same

@@ -1,6 +1,6 @@
 """The lane between nodes on each of its ports, and polling of the card: three nodes in network namespaces.
 
-Times are noted and not judged: other tests share the processors. tests/peer/lane_test.cpp has them on virtual time.
+Times are noted and not judged: other tests share the processors. tests/peer/datagram_path_test.cpp has them on virtual time.
 """
 
 import contextlib

@@ -21,13 +21,13 @@ struct DescribeRefusalsResponse {
   static constexpr bool kIsRequest = false;
 
   // Numbers are those of rules, as CreateAcls has them.
-  struct Refusal {
+  struct Denial {
     String principal{};
     String host{};
     std::int8_t operation = 0;
     std::int8_t resource_type = 0;
     String resource_name{};
-    bool refused = false;  // no: it was done all the same, as kafka.rights only observes
+    bool rejected = false;  // no: it was done all the same, as kafka.rights only observes
     std::int64_t times = 0;
     std::int64_t last_ms = 0;  // wall clock
     bool list_only = false;    // tagged; the request would succeed, but its response would omit something
@@ -38,7 +38,7 @@ struct DescribeRefusalsResponse {
       field("operation", self.operation);
       field("resource_type", self.resource_type);
       field("resource_name", self.resource_name);
-      field("refused", self.refused);
+      field("refused", self.rejected);
       field("times", self.times);
       field("last_ms", self.last_ms);
     }
@@ -48,12 +48,12 @@ struct DescribeRefusalsResponse {
   };
 
   ErrorCode error_code = ErrorCode::none;
-  Array<Refusal> refusals{};  // the newest first
-  std::int64_t dropped = 0;   // tagged; entries that did not fit into the node's tables or this response
+  Array<Denial> denials{};   // the newest first
+  std::int64_t dropped = 0;  // tagged; entries that did not fit into the node's tables or this response
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);
-    field("refusals", self.refusals);
+    field("refusals", self.denials);
   }
   static void describe_tagged(auto& field, auto& self) { field(0, "dropped", self.dropped, {.since = 0}); }
 };

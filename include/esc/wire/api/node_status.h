@@ -94,7 +94,7 @@ struct NodeStatusResponse {
     // (release 0.2.0).
     std::int64_t canary_us = -1;
     ErrorCode canary_error = ErrorCode::none;  // not_leader_or_follower: another node has to be asked
-    String canary_trouble{};                   // for people, beside that; may be empty
+    String canary_message{};                   // for people, beside that; may be empty
     std::int32_t topic_partitions = -1;        // see `topics`
 
     static void describe(auto& field, auto& self) {
@@ -121,7 +121,7 @@ struct NodeStatusResponse {
       field(2, "preferred_leader_id", self.preferred_leader_id, {.since = 0});
       field(3, "canary_us", self.canary_us, {.since = 0});
       field(4, "canary_error", self.canary_error, {.since = 0});
-      field(5, "canary_trouble", self.canary_trouble, {.since = 0});
+      field(5, "canary_trouble", self.canary_message, {.since = 0});
       field(6, "topic_partitions", self.topic_partitions, {.since = 0});
     }
   };
@@ -200,9 +200,9 @@ struct NodeStatusResponse {
   // Of the cluster, without the canaries': also for whom Metadata shows fewer. -1: not said (release 0.2.0),
   // or not known.
   std::int32_t topics = -1;
-  Array<Limit> limits{};        // those that are at least 80 % used, or are rejecting
-  String lane{};                // tuning.net.lane; empty: off, or not reported
-  std::int32_t lane_links = 0;  // links to other nodes that use the datagram path now
+  Array<Limit> limits{};            // those that are at least 80 % used, or are rejecting
+  String datagram_path{};           // tuning.net.lane; empty: off, or not reported
+  std::int32_t datagram_links = 0;  // links to other nodes that use the datagram path now
   Array<ListenerCertificate> listener_certificates{};
 
   static void describe(auto& field, auto& self) {
@@ -230,8 +230,8 @@ struct NodeStatusResponse {
     field(12, "open_addresses", self.open_addresses, {.since = 0});
     field(13, "topics", self.topics, {.since = 0});
     field(14, "limits", self.limits, {.since = 0});
-    field(15, "lane", self.lane, {.since = 0});
-    field(16, "lane_links", self.lane_links, {.since = 0});
+    field(15, "lane", self.datagram_path, {.since = 0});
+    field(16, "lane_links", self.datagram_links, {.since = 0});
     field(17, "listener_certificates", self.listener_certificates, {.since = 0});
   }
 };

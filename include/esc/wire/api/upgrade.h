@@ -1,6 +1,7 @@
 // Upgrade (key 20004), version 0: our own, for esctl cluster upgrade. The level of the cluster
-// (esc/base/level.h), and what its nodes can do as far as the one that is asked knows. With `finalize` the
-// controller raises the level, and answers when that is committed and known to every core there.
+// (esc/base/feature_level.h), and what its nodes can do as far as the one that is asked knows. With
+// `finalize` the controller raises the level, and answers when that is committed and known to every core
+// there.
 #pragma once
 
 #include "esc/wire/api.h"

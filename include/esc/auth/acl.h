@@ -1,0 +1,119 @@
+// A rule says who may, or may not, do what to which resources: Kafka's ACLs, with Kafka's numbers.
+//
+// Pure. Threading: none of its own.
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "esc/auth/credential.h"
+#include "esc/auth/user_group.h"
+#include "esc/base/result.h"
+
+namespace esc::auth {
+
+enum class ResourceType : std::int8_t {
+  any = 1,
+  topic = 2,
+  group = 3,
+  cluster = 4,
+  transactional_id = 5,
+  delegation_token = 6,
+  user = 7,
+};
+// `any` and `match` are for filters only.
+enum class PatternType : std::int8_t { any = 1, match = 2, literal = 3, prefixed = 4 };
+enum class Operation : std::int8_t {
+  any = 1,
+  all = 2,
+  read = 3,
+  write = 4,
+  create = 5,
+  remove = 6,  // Kafka's DELETE
+  alter = 7,
+  describe = 8,
+  cluster_action = 9,
+  describe_configs = 10,
+  alter_configs = 11,
+  idempotent_write = 12,
+  create_tokens = 13,
+  describe_tokens = 14,
+  two_phase_commit = 15,
+};
+enum class Permission : std::int8_t { any = 1, deny = 2, allow = 3 };
+
+// Kafka's names, such as "Read" and "Topic". A number that Kafka does not define is "Unknown".
+[[nodiscard]] std::string_view name_of(Operation operation);
+[[nodiscard]] std::string_view name_of(ResourceType type);
+
+// The only resource of its type.
+inline constexpr std::string_view kClusterName = "kafka-cluster";
+inline constexpr std::string_view kPrincipalPrefix = "User:";
+inline constexpr std::string_view kAllUsers = "User:*";
+// As a literal name: every resource of the type. As a host: every address.
+inline constexpr std::string_view kWildcard = "*";
+inline constexpr std::size_t kResourceBytesMax = 1024;
+
+struct Acl {
+  ResourceType type{};
+  PatternType pattern{};
+  std::string resource;
+  std::string principal;  // User:NAME, User:* or Group:NAME
+  std::string host;       // an address as canonical_host() writes it, a CIDR range as it was given, or *
+  Operation operation{};
+  Permission permission{};
+  auto operator<=>(const Acl&) const = default;
+  static void describe(auto& fields, auto& self) {
+    fields(self.type, self.pattern, self.resource, self.principal, self.host, self.operation,
+           self.permission);
+  }
+};
+
+// Checks that the ACL can be stored. As in Kafka, a stored ACL need not apply to any request.
+[[nodiscard]] Status check(const Acl& acl);
+// Checks in addition that its principal and host can match a client, and that its operation fits its
+// resource.
+[[nodiscard]] Status check_effective(const Acl& acl);
+[[nodiscard]] inline bool has_host_range(const Acl& acl) {
+  return acl.host.contains('/');
+}
+[[nodiscard]] inline bool is_for_group(const Acl& acl) {
+  return acl.principal.starts_with(kGroupPrefix);
+}
+// Delete on the cluster covers every topic, although Kafka does not list it among the cluster's operations.
+[[nodiscard]] inline bool is_cluster_delete(const Acl& acl) {
+  return acl.type == ResourceType::cluster && acl.operation == Operation::remove;
+}
+
+// What is left out, or is `any`, fits every rule.
+struct AclFilter {
+  ResourceType type = ResourceType::any;
+  // With `match`, `resource` is the name of a resource, and the rules are those that count for it. Otherwise
+  // it is what the rule itself says.
+  PatternType pattern = PatternType::any;
+  std::optional<std::string> resource{};
+  std::optional<std::string> principal{};
+  std::optional<std::string> host{};
+  Operation operation = Operation::any;
+  Permission permission = Permission::any;
+};
+[[nodiscard]] bool matches(const AclFilter& filter, const Acl& acl);
+
+// An address without port or brackets as rules name it: the shortest form, in small letters, and an IPv4
+// address that came in IPv6 as IPv4. Nothing: it is no address.
+[[nodiscard]] std::optional<std::string> canonical_host(std::string_view address);
+
+// Sets of operations, as Kafka tells them to clients. Numbers that no operation has may come from outside:
+// from 32 on, and below 0, they have no bit.
+[[nodiscard]] constexpr std::uint32_t bit(Operation operation) {
+  const auto number = static_cast<std::uint32_t>(operation);
+  return number < 32 ? std::uint32_t{1} << number : 0;
+}
+// What can be done to a resource of the type.
+[[nodiscard]] std::uint32_t operations_of(ResourceType type);
+
+}  // namespace esc::auth

@@ -1,0 +1,59 @@
+// The level of a cluster: what its nodes may write to their logs, to their disks and to each other.
+//
+// A release reads everything up to its own kFeatureLevelMax. It writes only what the cluster's level has, so
+// that every node can read it and a node can be set back to the release before. How a feature uses it:
+// docs/decisions/0033-feature-levels.md.
+#pragma once
+
+#include <array>
+#include <string_view>
+
+#include "esc/base/ids.h"
+
+namespace esc {
+
+using FeatureLevel = Strong<struct FeatureLevelTag, std::uint16_t>;
+
+inline constexpr FeatureLevel kFeatureLevelFirst{1};  // release 0.1.0: it knows no levels
+inline constexpr FeatureLevel kFeatureLevelMax{4};    // of this release
+
+// What a level brings, for operators: one line per feature that waits for it.
+struct FeatureLevelChange {
+  FeatureLevel since;
+  std::string_view what;
+};
+inline constexpr std::array kFeatureLevelChanges = {
+    FeatureLevelChange{
+        FeatureLevel(2),
+        "a node whose release is too old for the stored data reports an error and does not start"},
+    FeatureLevelChange{
+        FeatureLevel(2),
+        "record batches can be larger than a WAL frame (tuning.batch.frame_bytes_max), up to 32 MiB"},
+    FeatureLevelChange{
+        FeatureLevel(2),
+        "retention also deletes the newest records of an idle partition, and records without a timestamp"},
+    FeatureLevelChange{FeatureLevel(2), "topics can have their own compression codec (compression.type)"},
+    FeatureLevelChange{FeatureLevel(2), "nodes and consumer groups have dynamic settings"},
+    FeatureLevelChange{FeatureLevel(2),
+                       "consumers can use the KIP-848 consumer group protocol (group.protocol=consumer)"},
+    FeatureLevelChange{FeatureLevel(2), "kafka-reassign-partitions can set the preferred leader"},
+    FeatureLevelChange{FeatureLevel(2),
+                       "Raft groups can be added to a running cluster (esctl cluster raft-groups)"},
+    FeatureLevelChange{FeatureLevel(3),
+                       "clients can authenticate as users stored in the cluster (esctl user)"},
+    FeatureLevelChange{FeatureLevel(3),
+                       "ACLs control what clients may do (kafka-acls.sh, kafka.authorization)"},
+    FeatureLevelChange{FeatureLevel(3), "quotas can throttle clients (esctl quota, kafka-configs.sh)"},
+    FeatureLevelChange{FeatureLevel(3), "audit records can also be written to a topic (audit.topic)"},
+    FeatureLevelChange{FeatureLevel(3), "producers can use transactions (transactional.id)"},
+    FeatureLevelChange{
+        FeatureLevel(4),
+        "checkpoints write only the producer state and aborted transactions that have changed"},
+    FeatureLevelChange{FeatureLevel(4),
+                       "a node forwards an OffsetFetch request to the coordinator of the consumer group"},
+    FeatureLevelChange{FeatureLevel(4),
+                       "the host of an ACL can be a CIDR range, and every ACL that Kafka accepts is stored"},
+    FeatureLevelChange{FeatureLevel(4), "logging out of the console ends the session on all nodes"},
+};
+
+}  // namespace esc

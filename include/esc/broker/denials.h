@@ -1,0 +1,115 @@
+// The distinct permissions that clients lacked. An operator reads them in the log, or by DescribeRefusals, to
+// find the ACLs that are missing.
+//
+// Each new entry gets a log line. Lines beyond the rate limit wait, and principals take turns. A repetition
+// is counted, and logged again only while the rate limit has room to spare. A full table drops an entry of
+// the principal that has the most, so one principal cannot displace all others.
+//
+// Threading: one core. Memory: about 500 bytes for each entry, and 2 KiB with the longest names.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "esc/auth/acl.h"
+#include "esc/base/units.h"
+#include "esc/broker/client_identity.h"
+#include "esc/obs/log.h"
+#include "esc/obs/metrics.h"
+
+namespace esc::io {
+class Clock;
+}
+
+namespace esc::broker {
+
+// The spelling of a resource type in the log lines and audit records of denials, such as "transactional-id".
+[[nodiscard]] std::string_view logged_name(auth::ResourceType type);
+
+struct Denial {
+  std::string principal;
+  std::string host;
+  auth::Operation operation{};
+  auth::ResourceType type{};
+  std::string name;        // of the resource; cut where it is longer than any rule's
+  bool rejected = false;   // no: kafka.rights only observes
+  bool list_only = false;  // the request would succeed, but its response would omit something
+  std::uint64_t times = 0;
+  WallMs last = 0;
+};
+
+class Denials {
+ public:
+  static constexpr std::size_t kCountMax = 2000;
+
+  struct Missing {
+    auth::Operation operation{};
+    auth::ResourceType type{};
+    std::string_view name;
+    bool rejected = false;
+    std::string_view api{};  // must outlive the table
+    std::string_view client_id{};
+  };
+
+  // Log lines show the value of `total`. All entries have this `list_only`.
+  Denials(obs::LogSource log, io::Clock& clock, const obs::Counter& total, bool list_only)
+      : log_(log), clock_(clock), total_(total), list_only_(list_only) {}
+  Denials(const Denials&) = delete;
+  Denials& operator=(const Denials&) = delete;
+
+  void note(const ClientIdentity& client, const Missing& missing);
+  // Writes the log lines that have waited.
+  void do_work(Nanos now);
+  // The newest first.
+  [[nodiscard]] std::vector<Denial> all() const;
+  // The number of entries that were dropped because the table was full.
+  [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
+
+ private:
+  struct Entry {
+    Denial denial;
+    // These three describe the request that the next log line names.
+    std::string address{};
+    std::string client_id{};
+    std::string_view api{};
+    bool logged = false;
+    Nanos logged_at = 0;
+  };
+  // The two views, host and resource name, point into the entry.
+  using Key = std::tuple<auth::Operation, auth::ResourceType, bool, std::string_view, std::string_view>;
+  struct Principal {
+    std::list<Entry> waiting;  // not yet logged, the oldest first
+    std::list<Entry> logged;   // the least recently seen first
+    std::map<Key, std::list<Entry>::iterator> index;
+  };
+  using Principals = std::map<std::string, Principal, std::less<>>;
+
+  [[nodiscard]] static Key key_of(const Denial& denial);
+  void drop_one(Principals::iterator grown);
+  // Takes one line from the rate limit, unless fewer than `reserve` lines would remain.
+  [[nodiscard]] bool take_line(Nanos now, std::size_t reserve);
+  void write(Entry& entry, Nanos now);
+
+  obs::LogSource log_;
+  io::Clock& clock_;
+  const obs::Counter& total_;
+  const bool list_only_;
+  Principals principals_;
+  std::size_t count_ = 0;
+  std::size_t waiting_ = 0;
+  std::string last_iteration_;  // the principal whose waiting entry was logged last
+  std::uint64_t dropped_ = 0;
+  obs::LogLimiter drop_limiter_{.burst = 1, .interval = 60 * kSecond};
+  // The times at which the two token buckets of the rate limit are full again.
+  Nanos sustained_full_at_ = 0;
+  Nanos peak_full_at_ = 0;
+};
+
+}  // namespace esc::broker

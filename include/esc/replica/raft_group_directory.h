@@ -1,0 +1,17 @@
+// Where the files of a group are, in the data directory of a node and in that of its logs.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "esc/base/ids.h"
+
+namespace esc::replica {
+
+inline constexpr std::string_view kGroupDirectoryPrefix = "group-";
+
+[[nodiscard]] inline std::string group_directory(RaftGroupId group) {
+  return std::string(kGroupDirectoryPrefix) + std::to_string(group.value());
+}
+
+}  // namespace esc::replica

@@ -1,0 +1,3 @@
+#include "esc/base/bug_injection.h"
+
+const bool esc::kBugInjectionEnabled = false;

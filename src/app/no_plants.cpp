@@ -1,3 +1,0 @@
-#include "esc/base/planted.h"
-
-const bool esc::kPlantsGrow = false;

@@ -1,4 +1,0 @@
-#include "esc/base/planted.h"
-
-// The default. The symbol is weak, so that a program can define its own value.
-[[gnu::weak]] extern const bool esc::kPlantsGrow = true;

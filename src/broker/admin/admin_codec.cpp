@@ -1,0 +1,229 @@
+#include "admin_codec.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "../settings/node_settings.h"
+#include "esc/base/fields.h"
+
+namespace esc::broker {
+namespace {
+
+constexpr std::size_t kMessageBytesMax = 512;  // of an outcome
+
+enum class AdminRequestKind : std::uint8_t {
+  create_topic = 0,
+  delete_topic = 1,
+  add_partitions = 2,
+  configure_topic = 3,
+  // Since level 2.
+  configure_nodes = 4,
+  configure_group = 5,
+  choose_leader = 6,
+  raise_group_count = 7,
+  // Since level 3. Each has a layout of its own: the order's fields.
+  change_user = 8,
+  remove_user = 9,
+  change_acls = 10,
+  change_quota = 11,
+  // Since level 4.
+  end_session = 12,
+  change_user_and_groups = 13
+};
+
+struct ChangeUserAndGroups {
+  ChangeUser admin_request;
+  static void describe(auto& fields, auto& self) {
+    fields(self.admin_request, self.admin_request.groups_removed, self.admin_request.groups_added);
+  }
+};
+
+// What travels of the others: they have one layout, in which each has its own use for the fields.
+struct AdminRequestRecord {
+  AdminRequestKind kind{};
+  bool replaces_all = false;
+  std::int16_t replication_factor = -1;
+  std::int32_t partitions = -1;
+  replica::TopicId id{};
+  std::string name{};
+  TopicOverrides settings{};
+  std::vector<ConfigChange> changes{};
+  // The kind comes first, and has been read.
+  static void describe(auto& fields, auto& self) {
+    fields(self.replaces_all, self.replication_factor, self.partitions, self.id, self.name, self.settings,
+           self.changes);
+  }
+};
+
+AdminRequestRecord record_of(const CreateTopic& admin_request) {
+  return {.kind = AdminRequestKind::create_topic,
+          .replication_factor = admin_request.replication_factor,
+          .partitions = admin_request.partitions,
+          .name = admin_request.topic,
+          .settings = admin_request.settings};
+}
+
+AdminRequestRecord record_of(const DeleteTopic& admin_request) {
+  return {.kind = AdminRequestKind::delete_topic, .id = admin_request.id, .name = admin_request.topic};
+}
+
+AdminRequestRecord record_of(const AddPartitions& admin_request) {
+  return {.kind = AdminRequestKind::add_partitions,
+          .partitions = admin_request.total,
+          .name = admin_request.topic};
+}
+
+AdminRequestRecord record_of(const ConfigureTopic& admin_request) {
+  return {.kind = AdminRequestKind::configure_topic,
+          .replaces_all = admin_request.wanted.replaces_all,
+          .name = admin_request.topic,
+          .changes = admin_request.wanted.changes};
+}
+
+AdminRequestRecord record_of(const ConfigureOwner& admin_request) {
+  const bool of_group = admin_request.owner.type == kResourceGroup;
+  return {.kind = of_group ? AdminRequestKind::configure_group : AdminRequestKind::configure_nodes,
+          .replaces_all = admin_request.wanted.replaces_all,
+          .name = admin_request.owner.name,
+          .changes = admin_request.wanted.changes};
+}
+
+// The nodes are settings, with their places as keys.
+AdminRequestRecord record_of(const ChooseLeader& admin_request) {
+  AdminRequestRecord record{.kind = AdminRequestKind::choose_leader,
+                            .partitions = admin_request.partition,
+                            .name = admin_request.topic};
+  for (const NodeId node : admin_request.nodes)
+    record.settings.emplace_back(std::to_string(record.settings.size()), std::to_string(node.value()));
+  return record;
+}
+
+AdminRequestRecord record_of(const RaiseRaftGroupCount& admin_request) {
+  return {.kind = AdminRequestKind::raise_group_count, .partitions = admin_request.groups};
+}
+
+template <class AdminRequest>
+void write(ByteWriter& writer, const AdminRequest& admin_request) {
+  const AdminRequestRecord record = record_of(admin_request);
+  write_fields(writer, record.kind);
+  write_fields(writer, record);
+}
+
+void write(ByteWriter& writer, const ChangeUser& admin_request) {
+  if (admin_request.changes_groups()) {
+    write_fields(writer, AdminRequestKind::change_user_and_groups);
+    return write_fields(writer, ChangeUserAndGroups{admin_request});
+  }
+  write_fields(writer, AdminRequestKind::change_user);
+  write_fields(writer, admin_request);
+}
+
+void write(ByteWriter& writer, const RemoveUser& admin_request) {
+  write_fields(writer, AdminRequestKind::remove_user);
+  write_fields(writer, admin_request);
+}
+
+void write(ByteWriter& writer, const ChangeAcls& admin_request) {
+  write_fields(writer, AdminRequestKind::change_acls);
+  write_fields(writer, admin_request);
+}
+
+void write(ByteWriter& writer, const ChangeQuota& admin_request) {
+  write_fields(writer, AdminRequestKind::change_quota);
+  write_fields(writer, admin_request);
+}
+
+void write(ByteWriter& writer, const EndSession& admin_request) {
+  write_fields(writer, AdminRequestKind::end_session);
+  write_fields(writer, admin_request);
+}
+
+std::vector<NodeId> nodes_of(const TopicOverrides& settings) {
+  std::vector<NodeId> nodes;
+  for (const auto& [place, node] : settings)
+    nodes.emplace_back(static_cast<std::uint32_t>(std::strtoul(node.c_str(), nullptr, 10)));
+  return nodes;
+}
+
+std::optional<CatalogRequest::Asked> admin_request_of(AdminRequestRecord record) {
+  SettingsChange wanted{.changes = std::move(record.changes), .replaces_all = record.replaces_all};
+  switch (record.kind) {
+    case AdminRequestKind::create_topic:
+      return CreateTopic{.topic = std::move(record.name),
+                         .partitions = record.partitions,
+                         .replication_factor = record.replication_factor,
+                         .settings = std::move(record.settings)};
+    case AdminRequestKind::delete_topic: return DeleteTopic{.topic = std::move(record.name), .id = record.id};
+    case AdminRequestKind::add_partitions:
+      return AddPartitions{.topic = std::move(record.name), .total = record.partitions};
+    case AdminRequestKind::configure_topic:
+      return ConfigureTopic{.topic = std::move(record.name), .wanted = std::move(wanted)};
+    case AdminRequestKind::configure_nodes:
+      return ConfigureOwner{.owner = {.type = kResourceBroker, .name = std::move(record.name)},
+                            .wanted = std::move(wanted)};
+    case AdminRequestKind::configure_group:
+      return ConfigureOwner{.owner = {.type = kResourceGroup, .name = std::move(record.name)},
+                            .wanted = std::move(wanted)};
+    case AdminRequestKind::choose_leader:
+      return ChooseLeader{.topic = std::move(record.name),
+                          .partition = record.partitions,
+                          .nodes = nodes_of(record.settings)};
+    case AdminRequestKind::raise_group_count: return RaiseRaftGroupCount{.groups = record.partitions};
+    case AdminRequestKind::change_user:
+    case AdminRequestKind::change_user_and_groups:
+    case AdminRequestKind::remove_user:
+    case AdminRequestKind::change_acls:
+    case AdminRequestKind::change_quota:
+    case AdminRequestKind::end_session: break;  // see decode_admin_request()
+  }
+  return std::nullopt;  // of a later release
+}
+
+bool is_known(const ConfigChange& change) {
+  return change.operation <= ConfigChange::Operation::subtract;
+}
+
+template <class AdminRequest>
+std::optional<CatalogRequest> read_own_layout(ByteReader& reader) {
+  auto admin_request = read_fields<AdminRequest>(reader);
+  if (reader.failed()) return std::nullopt;
+  return CatalogRequest{.asked = std::move(admin_request)};
+}
+
+}  // namespace
+
+void encode(const CatalogRequest::Asked& asked, ByteWriter& writer) {
+  std::visit([&writer](const auto& admin_request) { write(writer, admin_request); }, asked);
+}
+
+std::optional<CatalogRequest> decode_admin_request(ByteReader& reader) {
+  const auto kind = read_fields<AdminRequestKind>(reader);
+  if (kind == AdminRequestKind::change_user) return read_own_layout<ChangeUser>(reader);
+  if (kind == AdminRequestKind::remove_user) return read_own_layout<RemoveUser>(reader);
+  if (kind == AdminRequestKind::change_acls) return read_own_layout<ChangeAcls>(reader);
+  if (kind == AdminRequestKind::change_quota) return read_own_layout<ChangeQuota>(reader);
+  if (kind == AdminRequestKind::end_session) return read_own_layout<EndSession>(reader);
+  if (kind == AdminRequestKind::change_user_and_groups) {
+    auto read = read_fields<ChangeUserAndGroups>(reader);
+    if (reader.failed()) return std::nullopt;
+    return CatalogRequest{.asked = std::move(read.admin_request)};
+  }
+  auto record = read_fields<AdminRequestRecord>(reader);
+  record.kind = kind;
+  if (reader.failed() || !std::ranges::all_of(record.changes, is_known)) return std::nullopt;
+  const AdminOutcome echo{.id = record.id, .partitions = record.partitions};
+  auto asked = admin_request_of(std::move(record));
+  if (!asked) return std::nullopt;
+  return CatalogRequest{.asked = *std::move(asked), .outcome = echo};
+}
+
+void encode(AdminOutcome outcome, ByteWriter& writer) {
+  if (outcome.message.size() > kMessageBytesMax) outcome.message.resize(kMessageBytesMax);
+  write_fields(writer, outcome);
+}
+
+AdminOutcome decode_outcome(ByteReader& reader) {
+  return read_fields<AdminOutcome>(reader);
+}
+
+}  // namespace esc::broker

@@ -1,0 +1,510 @@
+#include "admin_validation.h"
+
+#include <algorithm>
+#include <cstring>
+#include <expected>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "../settings/node_settings.h"
+#include "../settings/quota_keys.h"
+#include "../settings/topic_keys.h"
+#include "esc/base/setting_aliases.h"
+#include "esc/base/text.h"
+#include "user_change.h"
+
+namespace esc::broker {
+namespace {
+
+// Topics of tools, such as __esctl_canary, work at the limits too.
+constexpr std::size_t kInternalTopics = 20;
+constexpr std::size_t kInternalPartitions = 1000;
+// Each takes disk and memory on every node.
+constexpr std::uint32_t kGroupsMax = 64;
+
+// More partitions of a topic: each to one of the groups that have the fewest of them, in turn.
+std::vector<replica::PartitionAssignment> assign(const CoreContext& context, const replica::Catalog& master,
+                                                 const std::vector<replica::PartitionAssignment>& existing,
+                                                 std::int32_t count) {
+  const std::vector<RaftGroupId> groups = groups_in_use(context);
+  std::vector<std::int64_t> dealt;
+  for (const RaftGroupId group : groups)
+    dealt.push_back(std::ranges::count(existing, group, &replica::PartitionAssignment::group));
+  std::vector<replica::PartitionAssignment> assignments;
+  PartitionId id = master.next_partition_id();
+  for (std::int32_t i = 0; i < count; ++i, ++id) {
+    std::size_t chosen = id.value() % groups.size();
+    for (std::size_t n = 1; n < groups.size(); ++n) {
+      const std::size_t next = (id.value() + n) % groups.size();
+      if (dealt[next] < dealt[chosen]) chosen = next;
+    }
+    ++dealt[chosen];
+    assignments.push_back({id, groups[chosen]});
+  }
+  return assignments;
+}
+
+using RejectByLimit = std::function<void(Limit, const std::string& subject)>;
+
+// Of so many more partitions of a topic; empty: there is room.
+std::string over_limits(const CoreContext& context, const replica::Catalog& master,
+                        const RejectByLimit& reject_by_limit, const std::string& name, std::size_t topics,
+                        std::size_t partitions) {
+  const bool internal = name.starts_with("__");
+  const std::size_t topics_max = context.options().topics_max + (internal ? kInternalTopics : 0);
+  const std::size_t partitions_max = context.options().partitions_max + (internal ? kInternalPartitions : 0);
+  if (master.topics().size() + topics > topics_max) {
+    reject_by_limit(Limit::topics, "topic " + name);
+    return "the number of topics would exceed tuning.limits.topics_max (" +
+           std::to_string(context.options().topics_max) + "); delete topics or raise the limit";
+  }
+  if (master.partition_count() + partitions > partitions_max) {
+    reject_by_limit(Limit::partitions, "topic " + name);
+    return "the number of partitions would exceed tuning.limits.partitions_max (" +
+           std::to_string(context.options().partitions_max) + ", with " +
+           std::to_string(master.partition_count()) + " in use); delete topics or raise the limit";
+  }
+  return {};
+}
+
+// The first topic whose name differs from `name` in nothing but dots and underscores from `at` on. Only names
+// whose beginnings exist are followed.
+const std::string* colliding_topic(const replica::Catalog& master, std::string name, std::size_t at = 0) {
+  const auto& topics = master.topics();
+  at = name.find_first_of("._", at);
+  if (at == std::string::npos) {
+    const auto found = topics.find(name);
+    return found == topics.end() ? nullptr : &found->first;
+  }
+  for (const char c : {'.', '_'}) {
+    name[at] = c;
+    const std::string_view beginning = std::string_view(name).substr(0, at + 1);
+    const auto first = topics.lower_bound(beginning);
+    if (first == topics.end() || !first->first.starts_with(beginning)) continue;
+    if (const std::string* found = colliding_topic(master, name, at + 1)) return found;
+  }
+  return nullptr;
+}
+
+// Before level 2 no node stores a message that is longer than its log frames.
+TopicSettings defaults_now(const CoreContext& context) {
+  TopicSettings defaults = context.cluster().defaults();
+  if (context.cluster().level() < FeatureLevel(2))
+    defaults.message_bytes_limit = std::max(TopicSettings().message_bytes_limit, defaults.max_message_bytes);
+  return defaults;
+}
+
+// A node of the release before would store batches as they come.
+Status check_level(const CoreContext& context, const TopicOverrides& overrides) {
+  if (context.cluster().level() >= FeatureLevel(2) || !resolve({}, overrides).codec) return {};
+  return fail(Errc::unsupported,
+              "a compression.type other than producer needs feature level 2: upgrade all nodes, then run "
+              "esctl cluster upgrade --finalize");
+}
+
+struct Rejected {
+  wire::ErrorCode code;
+  std::string message;
+};
+// Without a command: nothing has to change.
+using Validated = std::expected<std::optional<replica::CatalogCommand>, Rejected>;
+
+std::unexpected<Rejected> rejected(wire::ErrorCode code, std::string message) {
+  return std::unexpected(Rejected{code, std::move(message)});
+}
+
+std::unexpected<Rejected> no_such_topic(wire::ErrorCode code = wire::ErrorCode::unknown_topic_or_partition) {
+  return rejected(code, "no such topic");
+}
+
+struct Validator {
+  CoreContext& context;
+  const replica::Catalog& master;
+  AdminOutcome& outcome;  // gets what the order left open
+  const RejectByLimit& reject_by_limit;
+
+  Validated operator()(const CreateTopic& admin_request) const;
+  Validated operator()(const DeleteTopic& admin_request) const;
+  Validated operator()(const AddPartitions& admin_request) const;
+  Validated operator()(const ConfigureTopic& admin_request) const;
+  Validated operator()(const ConfigureOwner& admin_request) const;
+  Validated operator()(const ChooseLeader& admin_request) const;
+  Validated operator()(const RaiseRaftGroupCount& admin_request) const;
+  Validated operator()(const ChangeUser& admin_request) const;
+  Validated operator()(const RemoveUser& admin_request) const;
+  Validated operator()(const ChangeAcls& admin_request) const;
+  Validated operator()(const ChangeQuota& admin_request) const;
+  Validated operator()(const EndSession& admin_request) const;
+};
+
+replica::TopicId new_topic_id(Prng& prng) {
+  replica::TopicId id{};
+  for (std::size_t i = 0; i < id.size(); i += 8) {
+    const std::uint64_t random = prng.next();
+    std::memcpy(id.data() + i, &random, sizeof random);
+  }
+  id[6] = (id[6] & std::byte{0x0f}) | std::byte{0x40};  // RFC 4122, version 4
+  id[8] = (id[8] & std::byte{0x3f}) | std::byte{0x80};
+  return id;
+}
+
+Validated Validator::operator()(const CreateTopic& admin_request) const {
+  if (const char* problem = topic_name_problem(admin_request.topic))
+    return rejected(wire::ErrorCode::invalid_topic, problem);
+  if (master.find(std::string_view(admin_request.topic)) != nullptr)
+    return rejected(wire::ErrorCode::topic_already_exists,
+                    "topic " + admin_request.topic + " already exists");
+  // Kafka's sentence: tools look for it.
+  if (const std::string* other = colliding_topic(master, admin_request.topic)) {
+    return rejected(wire::ErrorCode::invalid_topic,
+                    "Topic '" + admin_request.topic + "' collides with existing topic: " + *other);
+  }
+  const std::int32_t count =
+      admin_request.partitions == -1 ? context.options().default_partitions : admin_request.partitions;
+  if (count < 1)
+    return rejected(wire::ErrorCode::invalid_partitions, "the number of partitions must be at least 1");
+  // Every partition is on every node, which is never less safe than what was asked for.
+  const auto nodes = static_cast<std::int16_t>(context.replication_factor());
+  if (admin_request.replication_factor != -1 &&
+      (admin_request.replication_factor < 1 || admin_request.replication_factor > nodes)) {
+    return rejected(wire::ErrorCode::invalid_replication_factor,
+                    "this cluster has " + std::to_string(nodes) + (nodes == 1 ? " node" : " nodes") +
+                        ", so use a replication factor of " + std::to_string(nodes));
+  }
+  if (std::string over = over_limits(context, master, reject_by_limit, admin_request.topic, 1,
+                                     static_cast<std::size_t>(count));
+      !over.empty())
+    return rejected(wire::ErrorCode::policy_violation, std::move(over));
+  std::vector<ConfigChange> settings;
+  for (const auto& [key, value] : admin_request.settings) settings.push_back({.key = key, .value = value});
+  auto overrides = change_overrides(defaults_now(context), {}, settings, false);
+  if (!overrides) return rejected(wire::ErrorCode::invalid_config, std::move(overrides.error().message));
+  if (const Status status = check_level(context, *overrides); !status)
+    return rejected(wire::ErrorCode::invalid_config, status.error().message);
+  adopt_new_defaults(*overrides);
+  replica::Topic topic{.id = new_topic_id(context.env().prng),
+                       .name = admin_request.topic,
+                       .partitions = assign(context, master, {}, count),
+                       .overrides = *std::move(overrides)};
+  outcome.id = topic.id;
+  outcome.partitions = count;
+  return replica::CreateTopic{std::move(topic)};
+}
+
+Validated Validator::operator()(const DeleteTopic& admin_request) const {
+  const bool by_id = admin_request.topic.empty();
+  const replica::Topic* topic =
+      by_id ? master.find(admin_request.id) : master.find(std::string_view(admin_request.topic));
+  if (topic == nullptr)
+    return no_such_topic(by_id ? wire::ErrorCode::unknown_topic_id
+                               : wire::ErrorCode::unknown_topic_or_partition);
+  outcome.id = topic->id;
+  if (by_id) outcome.topic = topic->name;
+  return replica::DeleteTopic{topic->id};
+}
+
+Validated Validator::operator()(const AddPartitions& admin_request) const {
+  const replica::Topic* topic = master.find(std::string_view(admin_request.topic));
+  if (topic == nullptr) return no_such_topic();
+  const auto existing = static_cast<std::int32_t>(topic->partitions.size());
+  if (admin_request.total <= existing) {
+    return rejected(wire::ErrorCode::invalid_partitions,
+                    "topic " + admin_request.topic + " has " + std::to_string(existing) +
+                        " partitions; the new total must be larger (partitions cannot be removed)");
+  }
+  const std::int32_t added = admin_request.total - existing;
+  if (std::string over = over_limits(context, master, reject_by_limit, admin_request.topic, 0,
+                                     static_cast<std::size_t>(added));
+      !over.empty())
+    return rejected(wire::ErrorCode::policy_violation, std::move(over));
+  return replica::AddPartitions{topic->id, assign(context, master, topic->partitions, added)};
+}
+
+Validated Validator::operator()(const ConfigureTopic& admin_request) const {
+  const replica::Topic* topic = master.find(std::string_view(admin_request.topic));
+  if (topic == nullptr) return no_such_topic();
+  auto changed = change_overrides(defaults_now(context), topic->overrides, admin_request.wanted.changes,
+                                  admin_request.wanted.replaces_all);
+  if (!changed) return rejected(wire::ErrorCode::invalid_config, std::move(changed.error().message));
+  if (const Status status = check_level(context, *changed); !status)
+    return rejected(wire::ErrorCode::invalid_config, status.error().message);
+  return replica::SetOverrides{topic->id, *std::move(changed)};
+}
+
+// What is wrong with this change of a setting about access; empty: nothing.
+std::string access_problem(const CoreContext& context, const replica::Catalog& master,
+                           const replica::SettingsOwner& owner, std::string_view key,
+                           const std::string* wanted) {
+  const std::string name(standard_setting_name(key));
+  if (!owner.name.empty()) return name + " is a cluster-wide setting; change it without specifying a node";
+  if (context.cluster().level() < FeatureLevel(3)) {
+    return name + " needs feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize";
+  }
+  const BrokerOptions& options = context.options();
+  const auto may_log_in = [&options](const auto& named) {
+    const replica::User& user = named.second;
+    return is_administrator(options, user) && !user.locked && !user.credentials.empty();
+  };
+  if (key == kAuthorizationKey && wanted != nullptr && *wanted == "on" && !options.token_may_administer() &&
+      std::ranges::none_of(master.users(), may_log_in)) {
+    return "no user would be able to manage ACLs; create an administrator first with esctl user create NAME "
+           "--administrator";
+  }
+  return {};
+}
+
+Validated Validator::operator()(const ConfigureOwner& admin_request) const {
+  const auto& [owner, wanted] = admin_request;
+  const bool of_group = owner.type == kResourceGroup;
+  const replica::Settings& before = master.settings_of(owner);
+  const bool known = of_group || owner.name.empty() ||
+                     std::ranges::any_of(context.cluster().nodes(), [&](const NodeView& node) {
+                       return std::to_string(node.record.node.value()) == owner.name;
+                     });
+  if (!known) return rejected(wire::ErrorCode::invalid_request, "there is no node " + shown(owner.name));
+  if (before.empty() && master.settings().size() >= kSettingsOwnersMax) {
+    reject_by_limit(Limit::settings, (of_group ? "consumer group " : "node ") + owner.name);
+    return rejected(wire::ErrorCode::policy_violation,
+                    "at most " + std::to_string(kSettingsOwnersMax) +
+                        " consumer groups and nodes can have dynamic settings; remove unused settings");
+  }
+  auto changed =
+      of_group ? change_group_settings(context.options(), before, wanted.changes, wanted.replaces_all)
+               : change_node_settings(context.file_options(), before, wanted.changes, wanted.replaces_all);
+  if (!changed) return rejected(wire::ErrorCode::invalid_config, std::move(changed.error().message));
+  for (const std::string_view key : {kAuthorizationKey, kCutOffKey}) {
+    const std::string* const now = find_setting(*changed, key);
+    const std::string* const then = find_setting(before, key);
+    if (now == then || (now != nullptr && then != nullptr && *now == *then)) continue;
+    if (std::string problem = access_problem(context, master, owner, key, now); !problem.empty())
+      return rejected(wire::ErrorCode::invalid_config, std::move(problem));
+  }
+  return replica::SetSettings{owner, *std::move(changed)};
+}
+
+Validated Validator::operator()(const ChooseLeader& admin_request) const {
+  const replica::Topic* const topic = master.find(std::string_view(admin_request.topic));
+  if (topic == nullptr || admin_request.partition < 0 ||
+      static_cast<std::size_t>(admin_request.partition) >= topic->partitions.size())
+    return rejected(wire::ErrorCode::unknown_topic_or_partition, {});
+  replica::LeaderPreference wanted{
+      .group = topic->partitions[static_cast<std::size_t>(admin_request.partition)].group,
+      .nodes = admin_request.nodes};
+  if (wanted.nodes == context.cluster().leader_preference(wanted.group)) return {};
+  if (context.cluster().level() < FeatureLevel(2)) {
+    return rejected(wire::ErrorCode::policy_violation,
+                    "setting a preferred leader needs feature level 2: upgrade all nodes, then run esctl "
+                    "cluster upgrade --finalize");
+  }
+  return replica::SetLeaderPreference{std::move(wanted)};
+}
+
+// Partitions and consumer groups stay in their groups, so there are never fewer.
+Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const {
+  const replica::RaftGroupCount now = group_count(master, context.options());
+  const auto wanted = static_cast<std::uint32_t>(std::max(admin_request.groups, 0));
+  if (wanted == now.groups) return {};
+  const auto reject = [](std::string message) {
+    return rejected(wire::ErrorCode::invalid_request, std::move(message));
+  };
+  if (wanted < now.groups) {
+    return reject("the number of Raft groups cannot be reduced (now " + std::to_string(now.groups) +
+                  "), because partitions and consumer groups cannot move between Raft groups");
+  }
+  if (context.cluster().level() < FeatureLevel(2)) {
+    return reject(
+        "adding Raft groups needs feature level 2: upgrade all nodes, then run esctl cluster upgrade "
+        "--finalize");
+  }
+  if (wanted > kGroupsMax) {
+    return reject("a cluster can have " + std::to_string(kGroupsMax) +
+                  " Raft groups at most; one or two per data core of the smallest node are enough");
+  }
+  return replica::SetRaftGroupCount{{.groups = wanted, .later = now.later + wanted - now.groups}};
+}
+
+std::unexpected<Rejected> no_such_user(const std::string& name) {
+  return rejected(wire::ErrorCode::resource_not_found, "there is no user " + shown(name));
+}
+
+Validated Validator::operator()(const ChangeUser& admin_request) const {
+  using Existing = ChangeUser::Existing;
+  const replica::User* const found = master.find_user(admin_request.name);
+  if (found == nullptr) {
+    if (admin_request.existing == Existing::required) return no_such_user(admin_request.name);
+    if (std::string problem = auth::user_name_problem(admin_request.name); !problem.empty())
+      return rejected(wire::ErrorCode::unacceptable_credential, std::move(problem));
+    if (master.users().size() >= kUsersMax) {
+      reject_by_limit(Limit::users, "user " + admin_request.name);
+      return rejected(wire::ErrorCode::policy_violation, "the cluster has reached the limit of " +
+                                                             std::to_string(kUsersMax) +
+                                                             " users; delete unused users");
+    }
+  } else if (admin_request.existing == Existing::rejected) {
+    return rejected(wire::ErrorCode::duplicate_resource,
+                    "user " + shown(admin_request.name) + " already exists");
+  }
+  const replica::User before = found != nullptr ? *found : replica::User{.name = admin_request.name};
+  for (const auth::Hash hash : admin_request.removed) {
+    const auto credential = std::ranges::find(before.credentials, hash, &auth::Credential::hash);
+    if (credential != before.credentials.end()) continue;
+    return rejected(wire::ErrorCode::resource_not_found, "user " + shown(admin_request.name) +
+                                                             " has no credential for " +
+                                                             std::string(auth::mechanism_name(hash)));
+  }
+  for (const auth::Credential& fresh : admin_request.credentials) {
+    const auto old = std::ranges::find(before.credentials, fresh.hash, &auth::Credential::hash);
+    const bool differs =
+        old != before.credentials.end() && (old->salt != fresh.salt || old->iterations != fresh.iterations);
+    if (admin_request.former_until != 0 && differs)
+      return rejected(
+          wire::ErrorCode::unacceptable_credential,
+          "the old password can stay valid only if the new one uses the same salt and iteration count");
+  }
+  replica::User user = changed_user(before, admin_request);
+  if (user.groups.size() > auth::kGroupsOfUserMax)
+    return rejected(wire::ErrorCode::policy_violation, std::string(kTooManyGroups));
+  if (found != nullptr && user == before) return {};
+  // The node that took the request has seen level 4 if it changes groups.
+  if (context.cluster().level() < kLevelOfCredentialOrigins && !admin_request.changes_groups())
+    return replica::SetUser{std::move(user)};
+  user.origin = origin_after(before, admin_request);
+  return replica::SetUserOfLevel4{std::move(user)};
+}
+
+Validated Validator::operator()(const EndSession& admin_request) const {
+  if (!auth::user_name_problem(admin_request.user).empty()) return {};
+  const WallMs now = context.router().time();
+  const WallMs expired_before = now - kLogoutMarginMs;
+  const auto others = std::ranges::count_if(master.logouts(), [&](const auto& each) {
+    return each.first != admin_request.user && !each.second.is_obsolete(expired_before);
+  });
+  if (std::cmp_greater_equal(others, kUsersWithLogoutsMax) && master.find_user(admin_request.user) == nullptr)
+    return rejected(wire::ErrorCode::policy_violation,
+                    "the cluster already stores the logouts of 20,000 users");
+  return replica::SetLogouts{admin_request.user,
+                             with_logout(master.logouts_of(admin_request.user), admin_request.session, now),
+                             expired_before};
+}
+
+Validated Validator::operator()(const RemoveUser& admin_request) const {
+  if (master.find_user(admin_request.name) == nullptr) return no_such_user(admin_request.name);
+  return replica::DeleteUser{admin_request.name};
+}
+
+Validated Validator::operator()(const ChangeAcls& admin_request) const {
+  const auto is_known = [this](const auth::Acl& acl) { return master.rules_of(acl.principal).contains(acl); };
+  replica::ChangeAcls command;
+  const std::set<auth::Acl> added(admin_request.added.begin(), admin_request.added.end());
+  for (const auth::Acl& acl : std::set<auth::Acl>(admin_request.removed.begin(), admin_request.removed.end()))
+    if (is_known(acl) && !added.contains(acl)) command.removed.push_back(acl);
+  for (const auth::Acl& acl : added) {
+    if (const Status status = auth::check(acl); !status)
+      return rejected(wire::ErrorCode::invalid_request, status.error().message);
+    if (!is_known(acl)) command.added.push_back(acl);
+  }
+  if (context.options().injected_bug == InjectedBug::half_a_change && command.added.size() > 1)
+    command.added.resize(command.added.size() / 2);
+  if (command.removed.empty() && command.added.empty()) return {};
+  if (!command.added.empty() &&
+      master.acl_count() - command.removed.size() + command.added.size() > kAclsMax) {
+    reject_by_limit(Limit::acls, "principal " + command.added.front().principal);
+    return rejected(wire::ErrorCode::policy_violation,
+                    "a cluster can have at most " + std::to_string(kAclsMax) +
+                        " ACLs; delete unused ACLs or combine them into prefixed ACLs");
+  }
+  return command;
+}
+
+Validated Validator::operator()(const ChangeQuota& admin_request) const {
+  const auto reject = [](std::string problem) {
+    return rejected(wire::ErrorCode::invalid_request, std::move(problem));
+  };
+  if (std::string problem = entity_problem(admin_request.entity); !problem.empty())
+    return reject(std::move(problem));
+  const auto known = master.quotas().find(admin_request.entity);
+  const replica::QuotaValues before = known == master.quotas().end() ? replica::QuotaValues() : known->second;
+  std::map<std::string, double> values(before.begin(), before.end());
+  for (const auto& [key, value, removed] : admin_request.changes) {
+    if (removed) {
+      values.erase(key);
+      continue;
+    }
+    if (std::string problem = quota_problem(admin_request.entity, key, value); !problem.empty())
+      return reject(std::move(problem));
+    values.insert_or_assign(key, value);
+  }
+  replica::QuotaValues wanted(values.begin(), values.end());
+  if (wanted == before) return {};
+  if (before.empty() && master.quotas().size() >= kQuotasMax) {
+    reject_by_limit(Limit::quotas, "a new quota");
+    return rejected(wire::ErrorCode::policy_violation,
+                    "at most " + std::to_string(kQuotasMax) +
+                        " entities can have quotas; remove unused quotas or use a default quota");
+  }
+  return replica::SetQuota{admin_request.entity, std::move(wanted)};
+}
+
+bool in_catalog(const replica::Catalog& master, const CreateTopic&, const AdminOutcome& outcome) {
+  return master.find(outcome.id) != nullptr;
+}
+
+bool in_catalog(const replica::Catalog& master, const DeleteTopic&, const AdminOutcome& outcome) {
+  return master.find(outcome.id) == nullptr;
+}
+
+bool in_catalog(const replica::Catalog& master, const AddPartitions& admin_request, const AdminOutcome&) {
+  const replica::Topic* const topic = master.find(std::string_view(admin_request.topic));
+  return topic != nullptr && topic->partitions.size() >= static_cast<std::size_t>(admin_request.total);
+}
+
+bool in_catalog(const replica::Catalog& master, const ChangeUser& admin_request, const AdminOutcome&) {
+  const replica::User* const user = master.find_user(admin_request.name);
+  return user != nullptr && *user == changed_user(*user, admin_request);
+}
+
+bool in_catalog(const replica::Catalog& master, const RemoveUser& admin_request, const AdminOutcome&) {
+  return master.find_user(admin_request.name) == nullptr;
+}
+
+}  // namespace
+
+std::optional<replica::CatalogCommand> validate_request(CoreContext& context, const replica::Catalog& master,
+                                                        CatalogRequest& admin_request, bool validate_only) {
+  const RejectByLimit reject_by_limit = [&](Limit limit, const std::string& subject) {
+    if (!validate_only) context.limits().reject(limit, subject);
+  };
+  auto validated =
+      std::visit(Validator{context, master, admin_request.outcome, reject_by_limit}, admin_request.asked);
+  if (validated) return *std::move(validated);
+  admin_request.reject(validated.error().code, std::move(validated.error().message));
+  return {};
+}
+
+bool has_come_true(const replica::Catalog& master, const CatalogRequest& admin_request) {
+  return std::visit(
+      [&]<class T>(const T& asked) {
+        if constexpr (T::kRepeatable)
+          return false;
+        else
+          return in_catalog(master, asked, admin_request.outcome);
+      },
+      admin_request.asked);
+}
+
+std::vector<RaftGroupId> groups_in_use(const CoreContext& context) {
+  std::vector<RaftGroupId> groups;
+  for (std::uint32_t id = 0; id < context.options().groups; ++id) {
+    const bool begun = context.cluster().group(RaftGroupId(id)).last_leader != NodeId(0);
+    if (id < context.options().first_groups() || begun) groups.emplace_back(id);
+  }
+  return groups;
+}
+
+replica::RaftGroupCount group_count(const replica::Catalog& catalog, const BrokerOptions& options) {
+  if (catalog.groups().groups != 0) return catalog.groups();
+  return {.groups = options.groups, .later = options.later_groups};
+}
+
+}  // namespace esc::broker

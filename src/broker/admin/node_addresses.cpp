@@ -1,0 +1,111 @@
+#include "node_addresses.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "esc/base/fields.h"
+
+namespace esc::broker {
+namespace {
+
+constexpr std::size_t kHostBytesMax = 255;
+constexpr Nanos kUntilTaken = 500 * kMillisecond;
+// Without a list in the log nobody can see what the leader's file says of this node.
+constexpr Nanos kUnseen = 10 * kSecond;
+
+// An address of clients or of nodes.
+bool lives_at(const replica::NodeRecord& node, const std::string& host, std::uint16_t port) {
+  return (node.host == host && node.port == port) || (node.peer_host == host && node.peer_port == port);
+}
+
+bool same_home(const replica::NodeRecord& a, const replica::NodeRecord& b) {
+  return a.host == b.host && a.port == b.port && a.peer_host == b.peer_host && a.peer_port == b.peer_port;
+}
+
+void move(replica::NodeRecord& record, const replica::NodeRecord& home) {
+  record.host = home.host;
+  record.port = home.port;
+  record.peer_host = home.peer_host;
+  record.peer_port = home.peer_port;
+}
+
+// Why the node cannot live where it says, among the others; empty: it can.
+std::string reject_home(const replica::NodeRecord& moved, const std::vector<replica::NodeRecord>& nodes,
+                        FeatureLevel level, const std::function<bool(NodeId)>& here) {
+  if (!usable_address(moved.host, moved.port) || !usable_address(moved.peer_host, moved.peer_port))
+    return "the node's configuration file has an address that cannot be connected to";
+  if (level < kLevelWithNames && !numeric_address(moved.peer_host))
+    return "the peer address must be an IP address until you run esctl cluster upgrade --finalize";
+  for (const replica::NodeRecord& other : nodes) {
+    // Who is away may have moved, too.
+    if (other.node == moved.node || !here(other.node)) continue;
+    const bool of_clients = lives_at(other, moved.host, moved.port);
+    if (!of_clients && !lives_at(other, moved.peer_host, moved.peer_port)) continue;
+    return "the node's configuration file has the address " +
+           (of_clients ? moved.host + ":" + std::to_string(moved.port)
+                       : moved.peer_host + ":" + std::to_string(moved.peer_port)) +
+           ", which node " + std::to_string(other.node.value()) + " already uses";
+  }
+  return {};
+}
+
+}  // namespace
+
+bool numeric_address(const std::string& host) {
+  return host.find(':') != std::string::npos || host.find_first_not_of("0123456789.") == std::string::npos;
+}
+
+bool usable_address(const std::string& host, std::uint16_t port) {
+  return !host.empty() && host.size() <= kHostBytesMax && port != 0 && host != "0.0.0.0" && host != "::";
+}
+
+const replica::NodeRecord* NodeAddresses::find(NodeId node) const {
+  if (node == own_.node) return own_.peer_port == 0 ? nullptr : &own_;
+  const auto found = std::ranges::find(reported_, node, &replica::NodeRecord::node);
+  return found == reported_.end() ? nullptr : &*found;
+}
+
+std::vector<std::byte> NodeAddresses::next_update(const View& view) {
+  if (view.leader == NodeId(0) || own_.peer_port == 0) return {};
+  if (std::exchange(reported_to_, view.leader) != view.leader) next_update_ = 0;
+  const replica::NodeRecord* const known = view.list->find(own_.node);
+  if ((known != nullptr && same_home(*known, own_)) || view.now < next_update_) return {};
+  next_update_ = view.now + (view.list->nodes.empty() ? kUnseen : kUntilTaken);
+  std::vector<std::byte> payload;
+  ByteWriter writer(payload);
+  write_fields(writer, replica::NodeList{.nodes = {own_}, .removed = {}});
+  return payload;
+}
+
+void NodeAddresses::on_report(NodeId from, ByteView payload) {
+  ByteReader reader(payload);
+  replica::NodeList said = read_fields<replica::NodeList>(reader);
+  if (!reader.at_end() || said.nodes.size() != 1 || said.nodes[0].node != from) return;
+  std::erase_if(reported_, [from](const replica::NodeRecord& each) { return each.node == from; });
+  reported_.push_back(std::move(said.nodes[0]));
+}
+
+std::vector<NodeAddresses::Rejected> NodeAddresses::settle(replica::NodeList& nodes, FeatureLevel level,
+                                                           const std::function<bool(NodeId)>& here) const {
+  const std::vector<replica::NodeRecord> before = nodes.nodes;
+  for (replica::NodeRecord& record : nodes.nodes) {
+    const replica::NodeRecord* const home = find(record.node);
+    if (home != nullptr && here(record.node)) move(record, *home);
+  }
+  // Who stays where he was may be in the way of the next one.
+  std::vector<Rejected> rejected;
+  for (bool all_fit = false; !all_fit;) {
+    all_fit = true;
+    for (std::size_t i = 0; i < before.size(); ++i) {
+      if (same_home(nodes.nodes[i], before[i])) continue;
+      std::string why = reject_home(nodes.nodes[i], nodes.nodes, level, here);
+      if (why.empty()) continue;
+      rejected.push_back({before[i].node, std::move(why)});
+      move(nodes.nodes[i], before[i]);
+      all_fit = false;
+    }
+  }
+  return rejected;
+}
+
+}  // namespace esc::broker

@@ -1,0 +1,173 @@
+#include "catalog_waiters.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "../core/waiting_calls.h"
+#include "../handlers.h"
+#include "../requests/connection.h"
+#include "client_address.h"
+#include "esc/broker/services.h"
+#include "redirect.h"
+
+namespace esc::broker {
+namespace {
+
+constexpr Nanos kResendAfter = 250 * kMillisecond;
+
+// The client has hung up, or his login has ended while the request waited.
+bool is_gone(const Request& request) {
+  return request.connection == nullptr || request.connection->login().over;
+}
+
+}  // namespace
+
+CatalogWaiters::~CatalogWaiters() {
+  while (!forwarded_.empty()) delete static_cast<ForwardedRequest*>(&forwarded_.pop_front());
+}
+
+bool CatalogWaiters::holds_up(const Request& request) const {
+  const wire::ApiKey api = request.header.api->key;
+  if (allowed_before_authentication(api)) return false;  // the handlers know when they need the users
+  return !knows_client(context_, request) ||
+         ((!context_.cluster().current() || !waiting_.empty()) && asks_for_topics(api));
+}
+
+void CatalogWaiters::hold(Request& request) {
+  if (!request_manager_.detach_frame(request)) return;
+  // Another node would name the addresses of the first listener, and does not know who asks. It may not
+  // enforce ACLs either, because its configuration file can differ.
+  if (asks_where(request.header.api->key) && came_first_way(request) && knows_client(context_, request) &&
+      context_.options().authorization != AuthorizationMode::on)
+    return pass_on(request);
+  waiting_.push_back(&request);
+}
+
+std::uint32_t CatalogWaiters::do_work(Nanos now) {
+  std::uint32_t work = look_again(forwarded_, [&](Call& call) {
+    const bool over = is_over(static_cast<ForwardedRequest&>(call), now);
+    if (over) context_.router().reply(call);
+    return over;
+  });
+  while (!waiting_.empty()) {
+    Request& request = *waiting_.front();
+    const bool gone = is_gone(request);
+    const bool known = context_.cluster().current() && knows_client(context_, request);
+    if (!gone && !known && !context_.shutting_down() && now - request.started < kTimeout) break;
+    waiting_.pop_front();
+    ++work;
+    if (known && !gone) {
+      run_handler(*request.broker, request);
+    } else {
+      send_elsewhere(context_, request_manager_, request);
+    }
+  }
+  return work;
+}
+
+// --- passed on ------------------------------------------------------------------------------------------
+
+void CatalogWaiters::pass_on(Request& request) {
+  auto forwarded = std::make_unique<ForwardedRequest>();
+  forwarded->request = &request;
+  forwarded->frame.assign(request.frame.begin(), request.frame.end());
+  forwarded->deadline = request.started + kTimeout;
+  forwarded->target = context_.router().core_of(RaftGroupId(0));
+  forwarded->run = [](Call& base, Broker& target) {
+    CatalogWaiters& there = target.late_catalog();
+    static_cast<ForwardedRequest&>(base).tag = ++there.last_tag_;
+    there.forwarded_.push_back(base);
+  };
+  forwarded->done = [](Call& base, Broker& origin) {
+    const std::unique_ptr<ForwardedRequest> owned(&static_cast<ForwardedRequest&>(base));
+    origin.late_catalog().take_response(*owned);
+  };
+  context_.router().send(*forwarded.release());
+}
+
+// True: there is an answer, or none to wait for.
+bool CatalogWaiters::is_over(ForwardedRequest& forwarded, Nanos now) {
+  if (!forwarded.answer.empty() || context_.cluster().current() || context_.shutting_down() ||
+      now >= forwarded.deadline)
+    return true;
+  if (now < forwarded.ask_again_at) return false;
+  const peer::Service service{.kind = kServiceForwardedRequest, .tag = forwarded.tag};
+  const NodeId node = next_target(forwarded.asked);
+  if (node != NodeId(0) && context_.group(RaftGroupId(0))->send_service(node, service, forwarded.frame)) {
+    forwarded.ask_again_at = now + kResendAfter;
+    ++forwarded.asked;
+  }
+  return false;
+}
+
+// 0: nobody.
+NodeId CatalogWaiters::next_target(std::size_t asked) const {
+  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
+  const NodeId here = context_.options().node;
+  if (group.leader() != NodeId(0)) return group.leader() == here ? NodeId(0) : group.leader();
+  std::vector<NodeId> linked;
+  for (const NodeView& node : context_.cluster().nodes()) {
+    if (node.record.node != here && group.linked(node.record.node)) linked.push_back(node.record.node);
+  }
+  return linked.empty() ? NodeId(0) : linked[asked % linked.size()];
+}
+
+void CatalogWaiters::take_response(ForwardedRequest& forwarded) {
+  Request& request = *forwarded.request;
+  const bool any = !forwarded.answer.empty() && !is_gone(request) && knows_client(context_, request);
+  const ByteSpan room = any ? request.answer.next_buffer(forwarded.answer.size()) : ByteSpan();
+  if (room.empty()) {  // the next turn ends its wait, or goes on with it
+    waiting_.push_back(&request);
+    return;
+  }
+  std::ranges::copy(forwarded.answer, room.begin());
+  if (!request.answer.add_piece(room.first(forwarded.answer.size())))
+    return request_manager_.protocol_error(request, "no memory for the response");
+  request_manager_.release_frame(request);
+  request.memory.release();
+  request_manager_.complete(request);
+}
+
+void CatalogWaiters::on_service(NodeId from, peer::Service service, ByteView payload) {
+  if (service.kind == kServiceForwardedRequest) return respond_for(from, service.tag, payload);
+  forwarded_.for_each([&](Call& call) {
+    auto& forwarded = static_cast<ForwardedRequest&>(call);
+    if (forwarded.tag == service.tag) forwarded.answer.assign(payload.begin(), payload.end());
+  });
+}
+
+// --- at the leader --------------------------------------------------------------------------------------
+
+void CatalogWaiters::respond_for(NodeId from, std::uint64_t tag, ByteView frame) {
+  const auto header = wire::parse_request(frame);
+  if (!context_.cluster().current() || !header || !asks_where(header->api->key)) return;
+  // Whose question it is, only the other node knows: it answers once it knows the rules as well.
+  if (context_.options().authorization == AuthorizationMode::on) return;
+  const ByteSpan copy = request_manager_.request_pool().allocate(frame.size());
+  Request* const request = copy.empty() ? nullptr : request_manager_.new_request();
+  if (request == nullptr) {
+    if (!copy.empty()) request_manager_.request_pool().free(copy);
+    return;
+  }
+  std::ranges::copy(frame, copy.begin());
+  request->assembled = copy;
+  request->frame = ByteView(copy).first(frame.size());
+  request->frame_bytes = static_cast<std::uint32_t>(frame.size());
+  request->pass_back = [](Broker& broker, Request& answered) { broker.late_catalog().pass_back(answered); };
+  request->for_node = from;
+  request->for_tag = tag;
+  request_manager_.dispatch(*request);
+}
+
+void CatalogWaiters::pass_back(const Request& request) {
+  std::vector<std::byte> answer;
+  for (const struct iovec& piece : request.answer.pieces()) {
+    const auto* const bytes = static_cast<const std::byte*>(piece.iov_base);
+    answer.insert(answer.end(), bytes, bytes + piece.iov_len);
+  }
+  if (answer.empty()) return;  // it could not be answered
+  const peer::Service service{.kind = kServiceForwardedResponse, .tag = request.for_tag};
+  static_cast<void>(context_.group(RaftGroupId(0))->send_service(request.for_node, service, answer));
+}
+
+}  // namespace esc::broker

@@ -1,0 +1,129 @@
+#include "redirect.h"
+
+#include <algorithm>
+
+#include "../requests/connection.h"
+#include "esc/broker/lifecycle.h"
+
+namespace esc::broker {
+namespace {
+
+bool knows_a_leader(const ClusterView& cluster) {
+  for (std::uint32_t id = 0; id < cluster.group_count(); ++id)
+    if (cluster.leader(RaftGroupId(id)) != NodeId(0)) return true;
+  return false;
+}
+
+void notify(CoreContext& context, const Request& request, std::string_view reason) {
+  context.log().log_limited(context.client_limiter(), obs::LogLevel::info, "client_sent_elsewhere",
+                            {{"reason", reason},
+                             {"client", request.client().address},
+                             {"client_id", request.header.client_id.value_or("")}});
+}
+
+void end_unanswered(RequestManager& request_manager, Request& request) {
+  request.respond = false;
+  request.close_after = true;
+  // franz-go takes an orderly end before any answer to such a question for a missing password, and gives up
+  // its events. kafkajs leaves a node from which it fetches only after an orderly end.
+  request.reset_after = asks_where(request.header.api->key);
+  request.answer.release();
+  request_manager.complete(request);
+}
+
+}  // namespace
+
+bool serves(const Broker& broker) {
+  const ClusterView& cluster = broker.context().cluster();
+  return cluster.current() && knows_a_leader(cluster);
+}
+
+void note_search_for_leaders(CoreContext& context, Request& request) {
+  if (request.connection == nullptr) return;
+  Nanos& since = request.connection->search_since;
+  const bool alone = context.cluster().nodes().size() == 1;
+  if (alone || knows_a_leader(context.cluster())) {
+    since = 0;
+    return;
+  }
+  const Nanos now = context.env().clock.now();
+  if (since == 0) since = now;
+  if (now - since < kLeaderTimeout) return;
+  request.close_after = true;
+  notify(context, request, "this node knows no leader of any Raft group");
+}
+
+bool depends_on_catalog(const CoreContext& context, const Request& request) {
+  if (request.connection == nullptr) return false;
+  const Claim* const login = request.connection->login().done.get();
+  const bool logs_in = request.header.api->key == wire::ApiKey::sasl_authenticate;
+  if (logs_in || (login != nullptr && login->known_by != IdentitySource::node)) return true;
+  const ListenerRules rules = context.options().rules_of(request.connection->listener());
+  return context.options().authorization == AuthorizationMode::on && !rules.of_administrators;
+}
+
+bool allowed_before_authentication(wire::ApiKey api) {
+  return api == wire::ApiKey::api_versions || api == wire::ApiKey::sasl_handshake ||
+         api == wire::ApiKey::sasl_authenticate;
+}
+
+bool asks_for_topics(wire::ApiKey api) {
+  switch (api) {
+    case wire::ApiKey::metadata:  // it may ask for nodes only: see its handler
+    case wire::ApiKey::init_producer_id:
+    case wire::ApiKey::sasl_handshake:
+    case wire::ApiKey::sasl_authenticate:  // its handler knows when it needs the users
+    case wire::ApiKey::api_versions:
+    case wire::ApiKey::describe_quorum:
+    case wire::ApiKey::update_features:
+    case wire::ApiKey::describe_cluster:
+    case wire::ApiKey::node_status:
+    case wire::ApiKey::describe_nodes:
+    case wire::ApiKey::describe_refusals:
+    case wire::ApiKey::describe_clients:
+    case wire::ApiKey::alter_nodes:
+    case wire::ApiKey::upgrade:
+    case wire::ApiKey::raise_groups: return false;
+    default: return true;
+  }
+}
+
+bool asks_where(wire::ApiKey api) {
+  return api == wire::ApiKey::metadata || api == wire::ApiKey::find_coordinator ||
+         api == wire::ApiKey::describe_topic_partitions;
+}
+
+void send_elsewhere(CoreContext& context, RequestManager& request_manager, Request& request) {
+  if (request.connection != nullptr && !request.connection->login().over) {
+    notify(context, request,
+           knows_client(context, request) ? "this node's topic metadata may be out of date"
+                                          : "this node has had no contact with the controller for 5 seconds, "
+                                            "so its users and ACLs may be out of date");
+  }
+  end_unanswered(request_manager, request);
+}
+
+bool still_knows(CoreContext& context, RequestManager& request_manager, Request& request) {
+  const bool gone = request.connection != nullptr && request.connection->login().over;
+  if (!gone && knows_client(context, request)) return true;
+  send_elsewhere(context, request_manager, request);
+  return false;
+}
+
+// Libraries that wrap it give a name of their own. Most of them have its name in theirs, or in their version.
+void note_software(Request& request, std::string_view name, std::string_view version) {
+  if (request.connection == nullptr) return;
+  request.connection->note_software(name, version);
+  request.connection->is_librdkafka =
+      name.contains("rdkafka") || version.contains("rdkafka") || name.starts_with("confluent-kafka-");
+}
+
+bool send_to_coordinator(CoreContext& context, RequestManager& request_manager, Request& request) {
+  if (request.connection == nullptr || !request.connection->is_librdkafka) return false;
+  notify(context, request,
+         "the client requested the offsets of a consumer group that another node coordinates");
+  end_unanswered(request_manager, request);
+  return true;
+}
+
+}  // namespace esc::broker

@@ -1,0 +1,93 @@
+// Topics, partitions and nodes as requests name them. Kafka's APIs have several names for the same fields.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "esc/broker/cluster_view.h"
+#include "esc/broker/options.h"
+#include "esc/replica/raft_group.h"
+#include "esc/wire/error_code.h"
+#include "esc/wire/types.h"
+
+namespace esc::broker {
+
+// By its id, or by its name, as older versions do. Null: there is none.
+[[nodiscard]] inline const TopicView* find_topic(const ClusterView& cluster, bool by_id, const wire::Uuid& id,
+                                                 std::string_view name) {
+  return by_id ? cluster.find(replica::TopicId(id.bytes)) : cluster.find(name);
+}
+
+// Where the partition that a client names is: fills item.partition and item.group. False, with item.code,
+// when there is none.
+template <class Item>
+bool locate(const TopicView* view, std::int32_t index, Item& item) {
+  const replica::PartitionAssignment* assignment = ClusterView::partition(view, index);
+  if (assignment == nullptr) {
+    item.code = wire::ErrorCode::unknown_topic_or_partition;
+    return false;
+  }
+  item.partition = assignment->id;
+  item.group = assignment->group;
+  return true;
+}
+
+template <class Topic>
+[[nodiscard]] std::string_view name_of(const Topic& topic) {
+  if constexpr (requires { topic.name; })
+    return topic.name;
+  else
+    return topic.topic;
+}
+template <class Partition>
+[[nodiscard]] auto& index_of(Partition& partition) {
+  if constexpr (requires { partition.partition_index; })
+    return partition.partition_index;
+  else
+    return partition.partition;
+}
+
+// Of all topics together.
+template <class Topics>
+[[nodiscard]] std::size_t count_partitions(const Topics& topics) {
+  std::size_t count = 0;
+  for (const auto& topic : topics) {
+    if constexpr (requires { topic.partitions; })
+      count += topic.partitions.size();
+    else if constexpr (requires { topic.partition_data; })
+      count += topic.partition_data.size();
+    else
+      count += topic.partition_indexes.size();
+  }
+  return count;
+}
+
+[[nodiscard]] inline wire::Uuid to_uuid(const replica::TopicId& id) {
+  wire::Uuid uuid;
+  uuid.bytes = id;
+  return uuid;
+}
+
+[[nodiscard]] inline std::int32_t to_wire(NodeId node) {
+  return node == NodeId(0) ? -1 : static_cast<std::int32_t>(node.value());
+}
+
+// Whether a group that coordinates transactions can have given this producer id.
+[[nodiscard]] inline bool has_coordinator(const BrokerOptions& options, std::int64_t producer) {
+  return producer >= 0 && txn::coordinator_of(producer) < RaftGroupId(options.first_groups());
+}
+
+// Whether this node may answer a reader of a partition that the cluster view knows. `leader_epoch` is the one
+// the client believes in, -1: none. In Kafka's order: epochs first, then leadership.
+[[nodiscard]] inline wire::ErrorCode check_reader(const replica::RaftGroup& group,
+                                                  const replica::Partition* partition,
+                                                  std::int32_t leader_epoch) {
+  const auto epoch = static_cast<std::int32_t>(group.term().value());
+  if (leader_epoch != -1 && leader_epoch < epoch) return wire::ErrorCode::fenced_leader_epoch;
+  if (leader_epoch > epoch) return wire::ErrorCode::unknown_leader_epoch;
+  // A partition that the leader has not created yet exists in a moment: retriable all the same.
+  if (!group.leading() || partition == nullptr) return wire::ErrorCode::not_leader_or_follower;
+  return wire::ErrorCode::none;
+}
+
+}  // namespace esc::broker

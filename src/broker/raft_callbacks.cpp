@@ -1,0 +1,165 @@
+// What the groups of this core tell: each thing goes to the part that it concerns.
+#include "admin/audit_topic.h"
+#include "admin/controller.h"
+#include "admin/metadata_receiver.h"
+#include "cluster/catalog_waiters.h"
+#include "cluster/quorum_status.h"
+#include "cluster/replica_watch.h"
+#include "core/every_core.h"
+#include "esc/base/byte_codec.h"
+#include "esc/broker/broker.h"
+#include "esc/broker/services.h"
+#include "groups/coordinators.h"
+#include "produce/producer_ids.h"
+#include "transactions/transactions.h"
+
+namespace esc::broker {
+namespace {
+
+// Before there were consumer groups the catalog stood alone, and begins with its own version, 1.
+constexpr std::uint32_t kMetadataVersion = 2;
+constexpr std::uint32_t kWithTransactions = 3;  // only where there have been any
+
+Status evaluate(bool known, RaftGroupId group, Index index) {
+  if (known) return {};
+  return fail(Errc::unsupported, "entry " + std::to_string(index.value()) + " of Raft group " +
+                                     std::to_string(group.value()) +
+                                     " is a command that this release (" ESC_VERSION
+                                     ") does not know: start the newer release that wrote it");
+}
+
+}  // namespace
+
+Status Broker::on_metadata(RaftGroupId, Index index, ByteView command) {
+  return evaluate(controller_->on_metadata(index, command), RaftGroupId(0), index);
+}
+
+Status Broker::on_coordinator(RaftGroupId group, Index index, WallMs timestamp, ByteView command) {
+  return evaluate(coordinators_->on_committed(group, index, timestamp, command), group, index);
+}
+
+Status Broker::on_transactional_id(RaftGroupId group, Index index, WallMs timestamp, ByteView command) {
+  return evaluate(transactions_->on_committed(group, index, timestamp, command), group, index);
+}
+
+void Broker::on_branch_ended(RaftGroupId group, Index index, WallMs timestamp, std::int64_t producer,
+                             txn::Verdict verdict) {
+  coordinators_->of(group).end_transaction(index, timestamp, producer, verdict == txn::Verdict::commit);
+}
+
+void Broker::on_level(RaftGroupId group, FeatureLevel level) {
+  // Before the start of the controller not every core can be told.
+  if (group == RaftGroupId(0) && controller_->live()) controller_->upgrade().on_level(level);
+}
+
+void Broker::save_metadata(RaftGroupId group, std::vector<std::byte>& out) {
+  std::vector<std::byte> part;
+  if (group == RaftGroupId(0)) controller_->save(part);
+  std::vector<std::byte> ids;
+  transactions_->save(group, ids);
+  ByteWriter writer(out);
+  writer.number(ids.empty() ? kMetadataVersion : kWithTransactions);
+  writer.blob(part);
+  part.clear();
+  coordinators_->save(group, part);
+  writer.blob(part);
+  if (!ids.empty()) writer.blob(ids);
+}
+
+void Broker::begin_saving_metadata(RaftGroupId group, StateRecords& out, bool everything) {
+  if (group == RaftGroupId(0)) controller_->save(out, everything);
+  coordinators_->begin_saving(group, out, everything);
+  transactions_->begin_saving(group, out, everything);
+}
+
+bool Broker::save_some_metadata(RaftGroupId group) {
+  return coordinators_->save_some(group) && transactions_->save_some(group);
+}
+
+Status Broker::load_metadata(RaftGroupId group, ByteView state) {
+  if (state.empty()) return {};
+  ByteReader reader(state);
+  const auto version = reader.number<std::uint32_t>();
+  if (version < kMetadataVersion && group == RaftGroupId(0)) return controller_->load(state);
+  if (version != kMetadataVersion && version != kWithTransactions) {
+    return fail(Errc::unsupported,
+                "the metadata in the checkpoint has version " + std::to_string(version) +
+                    ", but this build reads only versions 2 and 3; use the build that wrote it");
+  }
+  const ByteView catalog = reader.blob();
+  const ByteView groups = reader.blob();
+  const ByteView ids = version == kWithTransactions ? reader.blob() : ByteView();
+  if (!reader.at_end()) return fail(Errc::corruption, "cannot decode the metadata in the checkpoint");
+  if (group == RaftGroupId(0)) {
+    if (Status status = controller_->load(catalog); !status) return status;
+  }
+  if (Status status = transactions_->load(group, ids); !status) return status;
+  return groups.empty() ? Status{} : coordinators_->load(group, groups);
+}
+
+void Broker::on_partition(RaftGroupId, replica::Partition& partition) {
+  metadata_receiver_->on_partition(partition);
+}
+
+// The one table of the messages between brokers.
+void Broker::on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) {
+  switch (service.kind) {
+    case kServiceProducerIdRequest:
+    case kServiceProducerId: return producer_ids_->on_service(group, from, service, payload);
+    case kServiceAudit:
+    case kServiceAuditStored: return audit_topic_->on_service(group, from, service, payload);
+    case kServiceOffsetRead:
+    case kServiceOffsetReadIndex:
+      return coordinators_->forwarded_reads().on_service(group, from, service, payload);
+    case kServiceInSync: return replica_watch_->on_in_sync(group, from, service.tag, payload);
+    case kServiceBalance: return context_.group(group)->hurry_balance();
+    case kServiceTransactions: return transactions_->on_service(group, payload);
+    default: break;
+  }
+  if (group != RaftGroupId(0)) return;
+  switch (service.kind) {
+    case kServiceQuorumRequest:
+    case kServiceQuorum: return quorum_status_->on_service(from, service, payload);
+    case kServiceForwardedRequest:
+    case kServiceForwardedResponse: return late_catalog_->on_service(from, service, payload);
+    default: break;
+  }
+  if (!controller_->live()) return;
+  switch (service.kind) {
+    case kServiceCreateTopics: return controller_->on_requested_changes(payload);
+    case kServiceAdmin: return controller_->on_admin_requests(from, service.tag, payload);
+    case kServiceAdminDone: return controller_->relay().on_outcomes(service.tag, payload);
+    case kServiceLevels: return controller_->upgrade().on_heard(payload);
+    case kServiceCatalogKnown: return controller_->queue().known_at(from, Index(service.tag));
+    case kServiceHome: return controller_->node_admin().on_home(from, payload);
+    case kServiceLease:
+    case kServiceLeaseGiven: return controller_->authorization().on_service(from, service, payload);
+    default: break;
+  }
+}
+
+void Broker::on_leading(RaftGroupId group, Term term) {
+  announce_leader(group, context_.options().node, term);
+}
+
+void Broker::on_leader_changed(RaftGroupId group, NodeId leader, Term term) {
+  // Of this node on_leading speaks, once it may assign offsets.
+  const bool self = leader == context_.options().node;
+  announce_leader(group, self ? NodeId(0) : leader, term);
+}
+
+void Broker::announce_leader(RaftGroupId group, NodeId leader, Term term) {
+  RaftGroupView view = context_.cluster().group(group);
+  if (leader != NodeId(0) && (leader != view.last_leader || view.leader == NodeId(0))) {
+    view.previous_leader = view.last_leader;
+    view.last_leader = leader;
+    view.elected_at = context_.env().clock.now();
+  }
+  if (leader == NodeId(0) && view.leader != NodeId(0)) view.lost_at = context_.env().clock.now();
+  view.leader = leader;
+  view.term = term;
+  notify_every_core(context_.router(),
+                    [group, view](Broker& target) { target.context().cluster().set_group(group, view); });
+}
+
+}  // namespace esc::broker

@@ -1,0 +1,79 @@
+#include "transaction_router.h"
+
+#include <memory>
+
+#include "esc/base/fields.h"
+#include "esc/broker/broker.h"
+#include "esc/broker/services.h"
+#include "transactions.h"
+
+namespace esc::broker {
+namespace {
+
+constexpr std::size_t kMessagesWaitingMax = 100'000;  // for one group
+// With one more message this is less than any link takes.
+constexpr std::size_t kPathMessageBytes = 12 * kKiB;
+
+struct ForwardCall : Call {
+  std::deque<txn::Message> messages;
+};
+
+}  // namespace
+
+void TransactionRouter::send(txn::Message message) {
+  std::deque<txn::Message>& waiting = waiting_[message.to().value()];
+  if (waiting.size() < kMessagesWaitingMax) waiting.push_back(std::move(message));
+}
+
+std::uint32_t TransactionRouter::do_work() {
+  std::uint32_t work = 0;
+  for (RaftGroupId id(0); id.value() < waiting_.size(); ++id) {
+    if (waiting_[id.value()].empty() || context_.shutting_down()) continue;
+    replica::RaftGroup* const group = context_.group(id);
+    if (group == nullptr) send_to_core(id);
+    if (group == nullptr || send_to_leader(*group)) ++work;
+  }
+  return work;
+}
+
+void TransactionRouter::send_to_core(RaftGroupId group) {
+  ForwardCall& call = *std::make_unique<ForwardCall>().release();
+  call.messages.swap(waiting_[group.value()]);
+  call.target = context_.router().core_of(group);
+  call.run = [](Call& base, Broker& target) {
+    for (txn::Message& message : static_cast<ForwardCall&>(base).messages)
+      target.transactions().send(std::move(message));
+    target.context().router().reply(base);
+  };
+  call.done = [](Call& base, Broker&) { delete &static_cast<ForwardCall&>(base); };
+  context_.router().send(call);
+}
+
+bool TransactionRouter::send_to_leader(replica::RaftGroup& group) {
+  std::deque<txn::Message>& waiting = waiting_[group.id().value()];
+  if (!group.linked(group.leader())) {
+    waiting.clear();
+    return false;
+  }
+  payload_.clear();
+  ByteWriter writer(payload_);
+  auto next = waiting.begin();
+  for (; next != waiting.end() && payload_.size() < kPathMessageBytes; ++next) write_fields(writer, *next);
+  if (!group.send_service(group.leader(), {.kind = kServiceTransactions}, payload_)) return false;
+  waiting.erase(waiting.begin(), next);
+  return true;
+}
+
+std::vector<txn::Message> TransactionRouter::open(ByteView payload) {
+  std::vector<txn::Message> messages;
+  ByteReader reader(payload);
+  while (!reader.at_end()) {
+    const txn::Message& message = messages.emplace_back(read_fields<txn::Message>(reader));
+    const bool known = message.kind >= txn::Message::Kind::join &&
+                       message.kind <= txn::Message::Kind::abort && message.verdict <= txn::Verdict::commit;
+    if (reader.failed() || !known) return {};
+  }
+  return messages;
+}
+
+}  // namespace esc::broker

@@ -1,0 +1,112 @@
+#include "name_resolver.h"
+
+#include <netdb.h>
+#include <pthread.h>
+#include <sched.h>
+
+#include <algorithm>
+#include <atomic>
+#include <utility>
+
+namespace esc::io {
+
+// Shared by the loop and the thread that asks: the loop may be gone before there is an answer.
+struct NameLookup {
+  std::string host;
+  std::vector<SocketAddress> addresses;
+  Errc failure = Errc::ok;
+  std::atomic<bool> done{false};  // released by the thread, acquired by the loop
+};
+
+namespace {
+
+void* run_lookup(void* argument) {
+  const std::unique_ptr<std::shared_ptr<NameLookup>> owned(
+      static_cast<std::shared_ptr<NameLookup>*>(argument));
+  NameLookup& lookup = **owned;
+  auto found = resolve_name(lookup.host);
+  if (found) {
+    lookup.addresses = std::move(*found);
+  } else {
+    lookup.failure = is_unknown_name(found.error()) ? Errc::not_found : Errc::timeout;
+  }
+  lookup.done.store(true, std::memory_order_release);
+  return nullptr;
+}
+
+bool start_thread(const std::shared_ptr<NameLookup>& lookup, const std::vector<std::uint32_t>& cpus) {
+  pthread_attr_t attributes;
+  if (::pthread_attr_init(&attributes) != 0) return false;
+  (void)::pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
+  if (!cpus.empty()) {
+    cpu_set_t set;
+    CPU_ZERO(&set);
+    for (const std::uint32_t cpu : cpus) CPU_SET(cpu, &set);
+    (void)::pthread_attr_setaffinity_np(&attributes, sizeof set, &set);
+  }
+  auto argument = std::make_unique<std::shared_ptr<NameLookup>>(lookup);
+  pthread_t thread{};
+  const bool started = ::pthread_create(&thread, &attributes, run_lookup, argument.get()) == 0;
+  if (started) (void)argument.release();  // the thread's
+  (void)::pthread_attr_destroy(&attributes);
+  return started;
+}
+
+}  // namespace
+
+void NameResolver::look_up(const std::string& host, Nanos now) {
+  Entry& wanted = entry(host);
+  collect(wanted, now);
+  if (wanted.asked == nullptr && now - wanted.responded_at >= kResponseAge) ask(wanted, now);
+}
+
+std::optional<std::expected<SocketAddress, Errc>> NameResolver::take(const std::string& host, Nanos now) {
+  Entry& wanted = entry(host);
+  collect(wanted, now);
+  if (wanted.asked != nullptr && (wanted.addresses.empty() || now - wanted.asked_at < kTimeout))
+    return std::nullopt;
+  if (wanted.addresses.empty()) return std::unexpected(wanted.failure);
+  wanted.taken = wanted.next;
+  wanted.next = (wanted.next + 1) % wanted.addresses.size();
+  return wanted.addresses[wanted.taken];
+}
+
+std::size_t NameResolver::addresses(const std::string& host) {
+  return entry(host).addresses.size();
+}
+
+void NameResolver::keep(const std::string& host) {
+  Entry& known = entry(host);
+  known.next = known.taken;
+}
+
+NameResolver::Entry& NameResolver::entry(const std::string& host) {
+  const auto found = std::ranges::find(entries_, host, &Entry::host);
+  if (found != entries_.end()) return *found;
+  entries_.push_back({.host = host, .asked = nullptr, .addresses = {}});
+  return entries_.back();
+}
+
+void NameResolver::ask(Entry& entry, Nanos now) {
+  auto lookup = std::make_shared<NameLookup>();
+  lookup->host = entry.host;
+  entry.asked_at = now;
+  if (start_thread(lookup, cpus_)) {
+    entry.asked = std::move(lookup);
+  } else {
+    entry.failure = Errc::busy;
+  }
+}
+
+// A name that has gone has no addresses any more; servers that are silent say nothing about the ones known.
+void NameResolver::collect(Entry& entry, Nanos now) {
+  if (entry.asked == nullptr || !entry.asked->done.load(std::memory_order_acquire)) return;
+  const std::shared_ptr<NameLookup> answer = std::exchange(entry.asked, nullptr);
+  entry.responded_at = now;
+  entry.failure = answer->failure;
+  if (answer->failure == Errc::timeout) return;
+  if (entry.addresses != answer->addresses) entry.next = entry.taken = 0;
+  entry.addresses = std::move(answer->addresses);
+}
+
+}  // namespace esc::io

@@ -1,0 +1,201 @@
+#include "derived_state.h"
+
+#include <algorithm>
+
+#include "../log/state_format.h"
+#include "esc/base/fields.h"
+#include "esc/wire/record_batch.h"
+
+namespace esc::replica {
+namespace {
+
+// More terms than that within what a topic retains are a sick cluster; the oldest are forgotten.
+constexpr std::size_t kEpochsMax = 256;
+
+void note_epoch(std::vector<EpochStart>& epochs, std::int32_t epoch, Offset base, Offset log_start) {
+  if (!epochs.empty() && epoch <= epochs.back().epoch) return;
+  // An epoch whose records are all deleted says nothing any more.
+  while (epochs.size() > 1 && (epochs[1].start <= log_start || epochs.size() >= kEpochsMax))
+    epochs.erase(epochs.begin());
+  epochs.push_back({epoch, base});
+}
+
+bool decode_epochs(ByteView bytes, std::vector<EpochStart>& epochs) {
+  ByteReader reader(bytes);
+  epochs.clear();
+  const std::uint32_t count = reader.count(sizeof(std::int32_t) + sizeof(std::int64_t));
+  for (std::uint32_t i = 0; i < count; ++i) {
+    const auto epoch = reader.number<std::int32_t>();
+    const Offset start(reader.number<std::int64_t>());
+    if (!epochs.empty() && (epoch <= epochs.back().epoch || start < epochs.back().start)) return false;
+    epochs.push_back({epoch, start});
+  }
+  return reader.at_end();
+}
+
+// State records are not erased when their aborted transactions are forgotten.
+bool add_aborted(ByteView bytes, PartitionTransactions& transactions) {
+  ByteReader reader(bytes);
+  while (!reader.at_end()) {
+    const auto aborted = read_fields<AbortedTransaction>(reader);
+    if (reader.failed()) return false;
+    if (aborted.marker >= transactions.forgotten_until) transactions.aborted.push_back(aborted);
+  }
+  return true;
+}
+
+std::optional<ByteView> find_section(ByteView memory, Section wanted) {
+  ByteReader reader(memory);
+  while (!reader.at_end()) {
+    const auto kind = static_cast<Section>(reader.number<std::uint8_t>());
+    const ByteView body = reader.blob();
+    if (reader.failed()) return std::nullopt;
+    if (kind == wanted) return body;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+// Whether the records are in the files already or not.
+Status DerivedState::remember_batch(const EntryRecord& record) {
+  Partition* const partition = partitions_.find(record.partition_id);
+  const auto batch = wire::BatchView::parse(ByteView(record.body, record.body_bytes));
+  if (partition == nullptr || !batch || record.index <= partition->memory().through) return {};
+  context_.memory_changes(*partition);
+  note_epoch(partition->memory().epochs, batch->leader_epoch(), Offset(batch->base_offset()),
+             partition->log_start_offset());
+  OpenTransaction* const open = batch->transactional() ? branches_.remember(*partition, *batch) : nullptr;
+  if (batch->control()) return {};
+  if (Status status = ids_.remember(*partition, record, *batch, open); !status) return status;
+  auto sequenced = producer_batch(partition->id(), batch->bytes());
+  if (!sequenced) return {};
+  place(*sequenced, record);
+  producers_.commit(*sequenced);
+  return {};
+}
+
+void DerivedState::remember_sequence(const EntryRecord& record) {
+  const Partition* const partition = partitions_.find(record.partition_id);
+  if (partition == nullptr || record.index <= partition->memory().through) return;
+  auto batch = decode_sequence(partition->id(), ByteView(record.body, record.body_bytes));
+  ESC_ASSERT_MSG(batch.has_value(), "a committed sequence entry cannot be decoded");
+  batch->batch.time = header_of(record).timestamp_ms;
+  batch->batch.index = record.index;
+  producers_.commit(*batch);
+}
+
+void DerivedState::lose_leadership() {
+  if (!context_.is_injected(InjectedBug::producers_kept_at_step_down)) producers_.lose_leadership();
+  ids_.lose_leadership();
+}
+
+void DerivedState::save(Partition& partition, Index commit, CheckpointPartition& out,
+                        std::vector<ForgottenIds>& forgotten) {
+  save_sections(partition, out, forgotten, true);
+  out.memory_through = std::max(commit, out.memory_through);
+  if (context_.is_injected(InjectedBug::producers_not_in_checkpoint) ||
+      !producers_.table().remembers(partition.id()))
+    return;
+  write_section(out.memory, Section::producers, [&] { producers_.table().save(partition.id(), out.memory); });
+}
+
+void DerivedState::save_sections(Partition& partition, CheckpointPartition& out,
+                                 std::vector<ForgottenIds>& forgotten, bool with_aborted) {
+  ids_.collect(partition, forgotten);
+  branches_.forget_aborted(partition, out.state);
+  const PartitionMemory& memory = partition.memory();
+  out.memory.clear();
+  out.memory_through = memory.through;
+  if (context_.is_injected(InjectedBug::producers_not_in_checkpoint)) return;
+  ByteWriter writer(out.memory);
+  const bool injected_bug = context_.is_injected(InjectedBug::event_ids_not_in_checkpoint);
+  if (memory.ids != nullptr && !memory.ids->window.empty() && !injected_bug) {
+    write_section(out.memory, Section::duplicates, [&] { memory.ids->window.save(out.memory); });
+  }
+  const PartitionTransactions& transactions = memory.transactions;
+  if (transactions.known_until > Offset(0) &&
+      !context_.is_injected(InjectedBug::transactions_not_in_checkpoint)) {
+    write_section(out.memory, Section::transactions, [&] {
+      if (with_aborted) return write_fields(writer, transactions);
+      write_fields(writer, transactions.known_until);
+      write_fields(writer, transactions.forgotten_until);
+      write_fields(writer, transactions.open);
+      writer.number(std::uint32_t{0});
+    });
+  }
+  if (!memory.epochs.empty()) {
+    write_section(out.memory, Section::epochs, [&] {
+      writer.number(static_cast<std::uint32_t>(memory.epochs.size()));
+      for (const EpochStart& at : memory.epochs) {
+        writer.number(at.epoch);
+        writer.number(at.start.value());
+      }
+    });
+  }
+}
+
+Status DerivedState::load(const Checkpoint& checkpoint, const std::string& path) {
+  producers_.table().clear();
+  for (const CheckpointPartition& record : checkpoint.partitions) {
+    if (Status status = load(*partitions_.find(record.identity.id), record, path); !status) return status;
+  }
+  producers_.table().finish_load();
+  if (branches_.load(checkpoint.branches)) return {};
+  return fail(Errc::unsupported,
+              "checkpoint " + path +
+                  ": its open transactions cannot be read; use the build that wrote the checkpoint");
+}
+
+Status DerivedState::load(Partition& partition, const CheckpointPartition& record, const std::string& path) {
+  const auto damaged = [&](const char* what) {
+    return fail(Errc::unsupported, "checkpoint " + path + ": the " + what + " of partition " +
+                                       std::to_string(partition.id().value()) +
+                                       " cannot be read; use the build that wrote the checkpoint");
+  };
+  PartitionMemory& memory = partition.memory();
+  memory.epochs.clear();
+  memory.ids.reset();
+  memory.transactions = {};
+  ByteReader reader(record.memory);
+  while (!reader.at_end()) {
+    const auto kind = static_cast<Section>(reader.number<std::uint8_t>());
+    const ByteView body = reader.blob();
+    if (reader.failed()) return damaged("memory");
+    switch (kind) {
+      case Section::producers:
+        if (!producers_.table().load(partition.id(), body)) return damaged("list of producers");
+        break;
+      case Section::epochs:
+        if (!decode_epochs(body, memory.epochs)) return damaged("list of leader epochs");
+        break;
+      case Section::duplicates:
+        memory.ids = std::make_unique<PartitionIds>();
+        if (!memory.ids->window.load(body)) return damaged("list of event ids");
+        break;
+      case Section::transactions: {
+        ByteReader section(body);
+        memory.transactions = read_fields<PartitionTransactions>(section);
+        if (!section.at_end()) return damaged("list of transactions");
+        break;
+      }
+      case Section::aborted:
+        if (!add_aborted(body, memory.transactions)) return damaged("list of aborted transactions");
+        break;
+      default: return damaged("unknown state section");
+    }
+  }
+  memory.through = record.memory_through;
+  return {};
+}
+
+std::optional<ByteView> event_ids_section(ByteView memory) {
+  return find_section(memory, Section::duplicates);
+}
+
+Offset aborted_forgotten_until(ByteView memory) {
+  ByteReader reader(find_section(memory, Section::transactions).value_or(ByteView()));
+  return read_fields<PartitionTransactions>(reader).forgotten_until;
+}
+
+}  // namespace esc::replica

@@ -1,0 +1,420 @@
+#include "esc/replica/raft_group.h"
+
+#include <algorithm>
+
+#include "commands.h"
+#include "esc/replica/forced_reconfiguration.h"
+#include "members/incarnation_file.h"
+#include "members/quarantine.h"
+#include "raft_group_parts.h"
+#include "recovery.h"
+
+namespace esc::replica {
+namespace {
+
+// What was found damaged before the process began anew.
+Status quarantine_damaged(io::Files& files, obs::LogSource log, const RaftGroupOptions& options) {
+  auto moved = quarantine_if_marked(files, options.data_directory, options.wal.directory);
+  if (!moved) return std::unexpected(std::move(moved.error()));
+  if (!*moved) return {};
+  if (options.replica_injected_bug == InjectedBug::damage_keeps_incarnation) {
+    if (auto kept = io::read_whole_file(files, (*moved)->data + "/incarnation", kIncarnationFileBytesMax)) {
+      static_cast<void>(files.make_directories(options.data_directory));
+      static_cast<void>(io::write_file_atomically(files, options.data_directory + "/incarnation", *kept));
+    }
+  }
+  log.warn("group_put_aside", {{"group", options.id},
+                               {"cause", std::string_view((*moved)->cause)},
+                               {"moved_to", std::string_view((*moved)->data)},
+                               {"log_moved_to", std::string_view((*moved)->wal)},
+                               {"next",
+                                "the replica starts empty; the leader adds it as a learner, resynchronizes "
+                                "it and promotes it to voter"},
+                               {"fix",
+                                "check the disk (SMART, dmesg); remove the quarantined directories when "
+                                "esctl cluster status is healthy again"}});
+  return {};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<RaftGroup>> RaftGroup::open(io::Env env, obs::LogSource log,
+                                                   const RaftGroupOptions& options,
+                                                   RaftGroupObserver& listener, RaftGroupOwner& owner,
+                                                   const std::function<void()>& pump) {
+  if (Status status = quarantine_damaged(env.files, log, options); !status)
+    return std::unexpected(std::move(status.error()));
+  auto parts = std::make_unique<RaftGroupParts>(env, log, options, listener, owner);
+  Status status = Recovery(*parts, pump).run();
+  if (status) return std::unique_ptr<RaftGroup>(new RaftGroup(std::move(parts)));
+  // Who is to go on without the others has nobody to learn from. (Who joined a cluster names no voters.)
+  if (status.error().code == Errc::corruption && options.peers.size() >= 2 &&
+      !reconfiguration_is_requested(env.files, options.data_directory)) {
+    // Peers have what is damaged here. What has been replayed so far has gone up to the floors above: they
+    // begin anew, too, and then nothing of it is left.
+    if (Status marked = mark_damaged(env.files, options.data_directory, status.error().message); !marked) {
+      status.error().message += "; the quarantine marker could not be written: " + marked.error().message;
+    } else {
+      owner.on_damaged(options.id, status.error().message);
+    }
+  }
+  return std::unexpected(std::move(status.error()));
+}
+
+RaftGroup::RaftGroup(std::unique_ptr<RaftGroupParts> parts) : parts_(std::move(parts)) {}
+RaftGroup::~RaftGroup() = default;
+
+// --- a turn
+// ---------------------------------------------------------------------------------------------------
+
+std::uint32_t RaftGroup::do_work(Nanos now) {
+  RaftGroupParts& parts = *parts_;
+  const bool& failed = parts.context.failed;
+  parts.context.now = now;
+  if (failed) return 0;
+  std::uint32_t work = parts.log.do_disk_work(now);
+  if (failed) return 1;
+  parts.log.tick(now);
+  parts.timekeeper.do_work(now);
+  work += parts.log.submit(now);
+  work += parts.write_segments();
+  parts.log.reclaim_apart();
+  work += parts.checkpointer.do_work(now);
+  work += parts.expiry.do_work(now, parts.timekeeper.time_is_settled());
+  work += parts.compactor.do_work(now);
+  parts.partitions.bury(parts.checkpointer.covered());
+  if (parts.peers == nullptr) return work;
+  parts.peers->widen();
+  work += parts.snapshots.do_work(now);
+  parts.leadership.evaluate_fitness(now);
+  work += parts.membership->do_work(now);
+  work += parts.admission->do_work(now);
+  work += parts.repair->do_work(now);
+  if (failed) return work;
+  parts.leadership.balance(now);
+  return work + parts.peers->do_work(now);
+}
+
+Nanos RaftGroup::next_deadline() const {
+  const RaftGroupParts& parts = *parts_;
+  const Nanos now = parts.context.now;
+  const Nanos soon = now + kMillisecond;
+  Nanos deadline = std::min(now + kSecond, parts.log.next_deadline());
+  deadline = std::min(deadline, std::max(parts.snapshots.next_deadline(), soon));
+  deadline = std::min(deadline, std::max(parts.compactor.next_deadline(), soon));
+  if (parts.segments.unwritten_bytes() > 0) deadline = std::min(deadline, now + 20 * kMillisecond);
+  if (parts.peers != nullptr) deadline = std::min(deadline, parts.peers->next_deadline());
+  return deadline;
+}
+
+// Whatever can still become durable here does; what was not proposed is given up.
+void RaftGroup::begin_shutdown() {
+  if (parts_->context.shutting_down) return;
+  if (!parts_->log.seal()) parts_->leadership.lose();
+  if (parts_->peers != nullptr) parts_->peers->shutdown();
+  parts_->context.shutting_down = true;
+}
+
+bool RaftGroup::stopped() const {
+  const RaftGroupParts& parts = *parts_;
+  if (parts.context.failed) return true;
+  if (!parts.derived_state.ids().files().idle() || !parts.compactor.idle() || !parts.snapshots.quiet())
+    return false;
+  if (parts.peers != nullptr && !parts.peers->stopped()) return false;
+  if (parts.membership != nullptr && !parts.membership->idle()) return false;
+  if (!parts.context.shutting_down || parts.ring.has_queued() || !parts.log.wal().idle() ||
+      parts.segments.writing() || !parts.checkpointer.idle())
+    return false;
+  // The log on disk has what a full disk has no room for: the next start replays it.
+  if (parts.segments.disk_full() || parts.checkpointer.disk_full()) return true;
+  // In the middle of a snapshot the old checkpoint stays: the files are ahead of the log. A log that is kept
+  // whole is replayed.
+  const Index last = std::min(parts.commit, parts.log.core().durable_index());
+  const bool checkpointed =
+      parts.snapshots.holds_state() || parts.checkpointer.held() || parts.checkpointer.covered() == last;
+  return parts.segments.idle() && checkpointed;
+}
+
+// --- proposals
+// ------------------------------------------------------------------------------------------------
+
+Errc RaftGroup::accepting() const {
+  return parts_->proposals.accepting();
+}
+
+bool RaftGroup::disk_full() const {
+  RaftGroupParts& parts = *parts_;
+  return parts.segments.disk_full() || parts.checkpointer.disk_full() ||
+         (parts.log.disk_is_short() && !parts.checkpointer.makes_room(parts.context.now));
+}
+
+std::expected<Appended, Errc> RaftGroup::append_batch(Partition& partition, ByteView batch,
+                                                      const BatchIds& ids,
+                                                      std::optional<WallMs> max_timestamp,
+                                                      const txn::Writer* writer) {
+  return parts_->proposals.append_batch(partition, batch, ids, max_timestamp, writer);
+}
+
+bool RaftGroup::holds_up(const Partition& partition, const BatchIds& ids, const txn::Writer* writer) const {
+  return parts_->proposals.waits_for_transaction(partition, ids, writer) != Errc::ok;
+}
+
+Participant& RaftGroup::participant() {
+  return parts_->participant;
+}
+
+std::expected<Index, Errc> RaftGroup::append_command(logfmt::EntryKind kind, PartitionId partition,
+                                                     ByteView body) {
+  return parts_->proposals.append_command(kind, partition, body);
+}
+
+std::expected<Index, Errc> RaftGroup::create_partition(const PartitionIdentity& identity) {
+  return append_command(logfmt::EntryKind::partition_create, identity.id, encode_identity(identity));
+}
+
+std::expected<Index, Errc> RaftGroup::delete_partition(PartitionId id) {
+  return append_command(logfmt::EntryKind::partition_delete, id, {});
+}
+
+std::expected<Index, Errc> RaftGroup::propose_rolling(PartitionId id, const store::RollRules& rules) {
+  return append_command(logfmt::EntryKind::partition_config, id, encode_rolling(rules));
+}
+
+std::expected<Index, Errc> RaftGroup::propose_log_start(PartitionId id, Offset start) {
+  return parts_->proposals.set_log_start(id, start);
+}
+
+std::expected<std::int64_t, Errc> RaftGroup::take_producer_id() {
+  return parts_->proposals.take_producer_id();
+}
+
+void RaftGroup::raise_level(FeatureLevel level) {
+  parts_->proposals.raise_level(level);
+}
+
+FeatureLevel RaftGroup::level() const {
+  return parts_->context.level;
+}
+
+FeatureLevel RaftGroup::begun_at() const {
+  return parts_->machine.begun_at();
+}
+
+void RaftGroup::keep_whole_log(bool keep) {
+  parts_->checkpointer.hold(keep);
+}
+
+void RaftGroup::expect(CommitWaiter& waiter, Index index) const {
+  if (waiter.index == Index(0)) waiter.term = term();
+  waiter.index = std::max(waiter.index, index);
+}
+
+void RaftGroup::wait_committed(CommitWaiter& waiter) {
+  parts_->waiters.wait_committed(waiter);
+}
+
+void RaftGroup::confirm_leadership(CommitWaiter& waiter) {
+  parts_->waiters.confirm_leadership(waiter);
+}
+
+// --- members
+// --------------------------------------------------------------------------------------------------
+
+void RaftGroup::accept(const peer::Hello& hello, io::AcceptedSocket socket) {
+  ESC_ASSERT(parts_->peers != nullptr);
+  parts_->peers->accept(hello, socket);
+}
+
+bool RaftGroup::send_service(NodeId to, peer::Service service, ByteView payload) {
+  return linked(to) && parts_->peers->queue_service(to, service, payload);
+}
+
+void RaftGroup::set_nodes(const NodeList& nodes) {
+  if (parts_->peers != nullptr) parts_->peers->set_nodes(nodes);
+}
+
+void RaftGroup::set_initial_voters(const raft::Configuration& members) {
+  if (parts_->membership != nullptr) parts_->membership->set_initial_voters(members);
+}
+
+bool RaftGroup::linked(NodeId node) const {
+  return parts_->peers != nullptr && parts_->peers->up(node);
+}
+
+FeatureLevel RaftGroup::level_max(NodeId node) const {
+  if (node == parts_->context.options.node) return parts_->context.options.level_max;
+  return parts_->peers != nullptr ? parts_->peers->level_max(node) : FeatureLevel(0);
+}
+
+raft::Incarnation RaftGroup::incarnation() const {
+  return parts_->membership != nullptr ? parts_->membership->incarnation() : raft::Incarnation(0);
+}
+
+bool RaftGroup::may_count(NodeId node) const {
+  const raft::Core& core = parts_->log.core();
+  return core.configuration().contains(node) || core.configurations().current_index() > core.commit_index();
+}
+
+void RaftGroup::set_preferred_leader(NodeId node) {
+  parts_->leadership.set_preferred(node);
+}
+
+NodeId RaftGroup::preferred_leader() const {
+  return parts_->leadership.preferred();
+}
+
+void RaftGroup::hurry_balance() {
+  parts_->leadership.hurry();
+}
+
+void RaftGroup::set_catalog_current(bool current) {
+  parts_->leadership.set_catalog_current(current);
+}
+
+void RaftGroup::begin_handover() {
+  parts_->leadership.begin_handover();
+}
+
+bool RaftGroup::handed_over() const {
+  return parts_->leadership.handed_over();
+}
+
+// --- reading
+// --------------------------------------------------------------------------------------------------
+
+Partition* RaftGroup::find(PartitionId id) const {
+  return parts_->partitions.find(id);
+}
+
+const std::vector<Partition*>& RaftGroup::partitions() const {
+  return parts_->partitions.list();
+}
+
+PartitionId RaftGroup::partition_max() const {
+  return parts_->partitions.highest_id().now();
+}
+
+void RaftGroup::pin() {
+  parts_->partitions.pin();
+}
+
+void RaftGroup::unpin() {
+  parts_->partitions.unpin();
+}
+
+bool RaftGroup::in_tail_cache(const Partition& partition, Offset offset) const {
+  return parts_->tail_cache.has(partition, offset);
+}
+
+TailCacheRead RaftGroup::read_tail_cache(const Partition& partition, Offset offset, ByteSpan into,
+                                         Offset until) const {
+  return parts_->tail_cache.read(partition, offset, into, until);
+}
+
+std::uint64_t RaftGroup::tail_bytes_from(const Partition& partition, Offset offset, std::uint64_t limit,
+                                         Offset until) const {
+  return parts_->tail_cache.bytes_from(partition, offset, limit, until);
+}
+
+const EntryRecord* RaftGroup::tail_at_time(const Partition& partition, WallMs timestamp, Offset from) const {
+  return parts_->tail_cache.at_time(partition, timestamp, from);
+}
+
+WallMs RaftGroup::max_timestamp(const Partition& partition) const {
+  return parts_->tail_cache.max_timestamp(partition);
+}
+
+EpochEnd RaftGroup::end_of_epoch(const Partition& partition, std::int32_t epoch) const {
+  return partition.end_of_epoch(epoch, static_cast<std::int32_t>(term().value()));
+}
+
+std::uint32_t RaftGroup::producers() const {
+  return parts_->derived_state.producers().table().size();
+}
+
+std::uint64_t RaftGroup::producers_evicted() const {
+  return parts_->derived_state.producers().table().evicted();
+}
+
+std::vector<ProducerInfo> RaftGroup::producers_of(const Partition& partition) const {
+  std::vector<ProducerInfo> producers = parts_->derived_state.producers().of(partition.id());
+  for (const OpenTransaction& open : partition.memory().transactions.open) {
+    const auto known = std::ranges::find(producers, open.owner.producer, &ProducerInfo::id);
+    (known != producers.end() ? *known : producers.emplace_back(open.owner.producer, open.owner.epoch))
+        .open_since = open.first;
+  }
+  return producers;
+}
+
+EventIdStats RaftGroup::event_id_stats() const {
+  return parts_->derived_state.ids().stats();
+}
+
+void RaftGroup::report_damage(std::string_view what) {
+  parts_->context.report_damage(what);
+}
+
+// --- how it is
+// ------------------------------------------------------------------------------------------------
+
+RaftGroupId RaftGroup::id() const {
+  return parts_->context.options.id;
+}
+
+bool RaftGroup::leading() const {
+  return parts_->leading;
+}
+
+NodeId RaftGroup::leader() const {
+  return core().leader();
+}
+
+bool RaftGroup::failed() const {
+  return parts_->context.failed;
+}
+
+Term RaftGroup::term() const {
+  return core().term();
+}
+
+Index RaftGroup::commit_index() const {
+  return parts_->commit;
+}
+
+bool RaftGroup::caught_up() const {
+  return core().caught_up() && core().commit_index() <= parts_->commit;
+}
+
+std::uint64_t RaftGroup::newest_start(NodeId node) const {
+  return parts_->membership == nullptr ? 0 : parts_->membership->newest_start(node);
+}
+
+WallMs RaftGroup::time() const {
+  return parts_->context.time();
+}
+
+const RaftGroupStats& RaftGroup::stats() const {
+  return parts_->context.stats;
+}
+
+const RaftGroupOptions& RaftGroup::options() const {
+  return parts_->context.options;
+}
+
+const peer::LinkOptions* RaftGroup::link_options() const {
+  return parts_->peers == nullptr ? nullptr : &parts_->peers->link_options();
+}
+
+const wal::Log& RaftGroup::wal() const {
+  return parts_->log.wal();
+}
+
+const raft::Core& RaftGroup::core() const {
+  return parts_->log.core();
+}
+
+const FrameRing& RaftGroup::ring() const {
+  return parts_->ring;
+}
+
+}  // namespace esc::replica

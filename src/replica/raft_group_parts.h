@@ -1,0 +1,77 @@
+// What a group consists of: its state, and the parts that work on it. Only those that pass on what happens
+// (machine, leadership, checkpointer, peers, recovery) get all of them. Private to the group.
+//
+//   proposals --> log --> machine --> segments, memories, waiters
+//                  ^----- peers, leadership, membership, admission, snapshots, repair
+//
+// Threading: the group's core.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "leadership.h"
+#include "log/checkpointer.h"
+#include "members/admission.h"
+#include "members/membership.h"
+#include "members/peers.h"
+#include "members/repair.h"
+#include "partitions/compactor.h"
+#include "partitions/expiry.h"
+#include "proposals.h"
+#include "raft_group_state.h"
+#include "snapshot/snapshot_source.h"
+#include "snapshot/snapshots.h"
+#include "state_machine.h"
+#include "timekeeper.h"
+#include "waiters.h"
+
+namespace esc::replica {
+
+struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
+  RaftGroupParts(io::Env env, obs::LogSource logger, const RaftGroupOptions& options,
+                 RaftGroupObserver& listener, RaftGroupOwner& owner);
+  RaftGroupParts(const RaftGroupParts&) = delete;
+  RaftGroupParts& operator=(const RaftGroupParts&) = delete;
+
+  // Committed batches go to their files.
+  std::uint32_t write_segments();
+
+  StateMachine machine;
+  Waiters waiters;
+  Leadership leadership;
+  Checkpointer checkpointer;
+  Proposals proposals;
+  Expiry expiry;
+  Compactor compactor;
+  Snapshots snapshots;
+  Timekeeper timekeeper;
+  // Null in a group of one; `peers` and `source` also while it is recovered.
+  std::unique_ptr<Membership> membership;
+  std::unique_ptr<Admission> admission;
+  std::unique_ptr<Repair> repair;
+  std::unique_ptr<SnapshotSource> source;
+  std::unique_ptr<Peers> peers;
+
+ private:
+  // See RaftGroupContext.
+  void fail(const std::string& what);
+  void report_damage(std::string_view what);
+  void leave_damaged(const std::string& what);
+
+  // What the core of the log wants done.
+  void send(const raft::Message& message) override;
+  void on_leadership(const raft::LeadershipChange& change) override { leadership.change(change); }
+  void on_configuration(const raft::ConfigurationEntry& entry) override;
+  void on_commit(Index index) override { machine.advance(index); }
+  void on_transfer_ended(bool done) override { leadership.transfer_ended(done); }
+  void on_peer_regressed(NodeId peer) override;
+  void on_contradiction(const raft::Contradiction& contradiction) override;
+  void on_snapshot_wanted(const raft::SnapshotRequest& request) override { snapshots.begin(request); }
+  void on_read_response(const raft::ReadResult& answer) override { waiters.respond(answer); }
+  [[nodiscard]] Index was_applied() const override { return commit; }
+  [[nodiscard]] std::uint64_t pinned_frame() const override;
+};
+
+}  // namespace esc::replica

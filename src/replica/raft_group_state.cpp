@@ -1,0 +1,28 @@
+#include "raft_group_state.h"
+
+#include <utility>
+
+namespace esc::replica {
+
+RaftGroupState::RaftGroupState(RaftGroupContext given, ReplicatedLog::Owner& owner)
+    : context(std::move(given)),
+      ring(context.options.ring_memory, context.options.frame_bytes_max),
+      tail_cache(ring),
+      partitions(context.env.files, context.env.disk,
+                 {.directory = context.options.data_directory + "/partitions",
+                  .store = context.options.store,
+                  .burying = [this](Partition& partition) { derived_state.ids().bury(partition); }}),
+      segments(ring, context.logger,
+               {.group = context.options.id,
+                .directory = context.options.data_directory,
+                .append_time =
+                    [this](WallMs stamp_ms, WallMs entry_ms) {
+                      return context.suspect_stamps.append_time(stamp_ms, entry_ms, context.level);
+                    },
+                .written = [](Partition& partition) { partition.catch_up_with_log_start(); },
+                .failed = [this](const std::string& cause) { context.fail(cause); }}),
+      derived_state(context, partitions, tail_cache),
+      log(context, ring, tail_cache, owner),
+      participant(context, partitions, tail_cache, log, derived_state.branches()) {}
+
+}  // namespace esc::replica

@@ -1,0 +1,93 @@
+// The shares of transactions as a leader has appended them: what Participant promises. Private to the group.
+//
+// It begins with what is committed, because a leader appends only after everything before its term is.
+//
+// Threading: the group's core.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "../log/replicated_log.h"
+#include "branches.h"
+#include "esc/replica/participant.h"
+
+namespace esc::replica {
+
+class LeaderBranches final : public Participant {
+ public:
+  // Of one group. Every member keeps them in memory and in its checkpoints.
+  static constexpr std::size_t kOpenMax = 100'000;
+  static constexpr std::size_t kEventIdsMax = 2'000'000;
+  // Only below feature level 4, where the previous release must be able to read the checkpoint file.
+  static constexpr std::size_t kAbortedMaxOfLevel3 = 2'000'000;
+
+  LeaderBranches(const RaftGroupContext& context, const PartitionSet& partitions, TailCache& tail_cache,
+                 ReplicatedLog& log, const Branches& committed)
+      : context_(context),
+        partitions_(partitions),
+        tail_cache_(tail_cache),
+        log_(log),
+        committed_(committed) {}
+
+  [[nodiscard]] bool holds_up(const txn::Writer& writer) const override;
+  [[nodiscard]] std::expected<Index, Errc> enter(const txn::Writer& writer) override;
+  [[nodiscard]] std::optional<wire::ErrorCode> standing(std::int64_t producer, Index branch) const override;
+  void receive(const txn::Message& message) override;
+  [[nodiscard]] std::vector<txn::Message> take_messages(Nanos now) override;
+  [[nodiscard]] Uses take_uses() override;
+  [[nodiscard]] std::int64_t largest_open() const override;
+
+  // The entry with which the writer's open share began; 0: it has none.
+  [[nodiscard]] Index branch_of(const txn::Writer& writer) const;
+  [[nodiscard]] bool has_written(const txn::Writer& writer, PartitionId partition) const;
+  // False counts as a rejection.
+  [[nodiscard]] bool admits_ids(const txn::Writer& writer, std::size_t ids);
+  // A batch was appended, after enter().
+  void wrote(const txn::Writer& writer, Partition& partition, std::span<const dedup::Id> ids);
+  void committed(const BranchEntry& entry);
+
+  void begin_leadership();
+  void lose_leadership();
+
+ private:
+  struct Live : Branch {
+    std::set<PartitionId> partitions{};  // once it is aborted: those that lack their marker
+    std::size_t event_ids = 0;
+    bool joined = false;
+    std::uint64_t joined_after = 0;  // so many questions
+    bool aborted = false;
+    Nanos ask_at = 0;
+  };
+
+  enum Limited : std::uint8_t { kOpen, kEventIds, kAborted };  // index of Uses
+
+  [[nodiscard]] bool admits(Limited limit, bool fits, const txn::Writer& writer);
+  [[nodiscard]] Errc rejection() const;
+  [[nodiscard]] std::expected<Index, Errc> append(const BranchEntry& entry);
+  [[nodiscard]] const Live* find_open(std::int64_t producer) const;
+  void on_end(const txn::Message& message);
+  void close(Live& branch, txn::Verdict verdict);
+  // False: the log has no room for all.
+  [[nodiscard]] bool write_markers(Live& branch);
+  void ask_at(Live& branch, Nanos when);
+
+  const RaftGroupContext& context_;
+  const PartitionSet& partitions_;
+  TailCache& tail_cache_;
+  ReplicatedLog& log_;
+  const Branches& committed_;
+  bool leading_ = false;
+  std::map<std::int64_t, Live> branches_;  // by producer
+  std::map<RaftGroupId, std::uint64_t> ends_;
+  std::set<std::pair<Nanos, std::int64_t>> due_;            // joins to send, markers to write
+  std::deque<std::pair<Index, wire::ErrorCode>> rejected_;  // the last shares that were over, and why
+  std::vector<txn::Message> messages_;
+  std::uint64_t requests_ = 0;
+  std::size_t event_ids_ = 0;
+  Uses uses_{};  // only the rejections
+};
+
+}  // namespace esc::replica

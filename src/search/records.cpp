@@ -1,0 +1,130 @@
+#include "esc/search/records.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ranges>
+#include <set>
+#include <utility>
+
+#include "esc/async_client/look_back.h"
+#include "esc/async_client/points.h"
+#include "esc/base/base64.h"
+#include "esc/base/quantity.h"
+#include "esc/base/text.h"
+
+namespace esc::search {
+
+namespace {
+
+constexpr std::size_t kPartitionsMax = 1'000;  // their positions are the id of every event
+constexpr std::size_t kFieldBytesMax = 1'000;
+constexpr std::int64_t kLookedForMax = 10'000;  // events of all partitions: they are read twice
+
+// Text that people can read, line ends and tabs too; anything else is base64.
+bool readable(std::string_view bytes) {
+  std::string without_space(bytes);
+  std::ranges::replace_if(without_space, [](char c) { return c == '\n' || c == '\r' || c == '\t'; }, ' ');
+  return is_text(without_space);
+}
+
+Json bytes_json(const async_client::RecordView::Bytes& bytes, std::size_t bytes_max) {
+  if (!bytes) return nullptr;
+  const bool text = readable(*bytes);
+  Json json = Json::object();
+  if (text) json["text"] = cut(*bytes, bytes_max);
+  if (!text) json["base64"] = to_base64(bytes->substr(0, bytes_max));
+  json["size"] = bytes->size();
+  return json;
+}
+
+// As it is, or, where it is long, its beginning as text.
+Json field_json(const async_client::RecordView::Bytes& value, const json::JsonPath& path) {
+  const auto found = value ? json::value_at(*value, path) : std::nullopt;
+  if (!found) return nullptr;
+  if (found->size() > kFieldBytesMax) return utf8(cut(*found, kFieldBytesMax));
+  Json json = Json::parse(found->begin(), found->end(), nullptr, false);
+  return json.is_discarded() ? Json(utf8(*found)) : json;
+}
+
+}  // namespace
+
+bool RecordFilter::takes(const async_client::RecordView& event) const {
+  if (key && event.key != std::string_view(*key)) return false;
+  if (!text.empty() && !event.has(text)) return false;
+  return !where || where->holds(event);
+}
+
+async_client::RecordView view_of(const async_client::ReadRecord& record) {
+  const auto view = [](const async_client::Bytes& bytes) {
+    return bytes ? async_client::RecordView::Bytes(*bytes) : std::nullopt;
+  };
+  async_client::RecordView event{.partition = record.partition,
+                                 .offset = record.offset,
+                                 .timestamp = record.timestamp,
+                                 .key = view(record.key),
+                                 .value = view(record.value),
+                                 .fate = record.fate};
+  for (const auto& [name, value] : record.headers) event.headers.emplace_back(name, view(value));
+  return event;
+}
+
+Json event_json(const async_client::RecordView& event, const RecordDisplay& look) {
+  Json json = {{"partition", event.partition}, {"offset", event.offset}, {"timestamp", event.timestamp}};
+  json["key"] = bytes_json(event.key, look.cut);
+  json["value"] = bytes_json(event.value, look.cut);
+  json["headers"] = Json::array();
+  for (const auto& [name, value] : event.headers)
+    json["headers"].push_back({{"name", utf8(name)}, {"value", bytes_json(value, look.cut)}});
+  json["size"] = event.size();
+  if (event.fate != async_client::TransactionOutcome::counts) json["transaction"] = word_of(event.fate);
+  if (look.fields.empty()) return json;
+  Json fields = Json::array();
+  for (const json::JsonPath& path : look.fields) fields.push_back(field_json(event.value, path));
+  json["fields"] = std::move(fields);
+  return json;
+}
+
+std::string id_of(const async_client::Offsets& positions) {
+  std::string id;
+  for (const auto& [spot, offset] : positions)
+    id += fmt::format("{}{}:{}", id.empty() ? "" : ",", spot.partition, offset);
+  return id;
+}
+
+bool go_to(std::string_view id, const std::string& topic, async_client::Offsets& positions) {
+  for (const auto part : std::views::split(id, ',')) {
+    const std::string_view position(part);
+    const bool is_word = position.find(':') == std::string_view::npos && !position.empty();
+    if (is_word && position.data() != id.data()) break;  // about the stream, behind the positions
+    const std::size_t colon = std::min(position.find(':'), position.size());
+    const auto partition = parse_integer(position.substr(0, colon));
+    const auto offset = parse_integer(position.substr(std::min(colon + 1, position.size())));
+    if (!partition || !std::in_range<std::int32_t>(*partition) || !offset) return false;
+    const auto found = positions.find({topic, static_cast<std::int32_t>(*partition)});
+    if (found != positions.end()) found->second = *offset;
+  }
+  return true;
+}
+
+Task<Outcome<async_client::Offsets>> ends_of(Kafka& kafka, const std::string& topic,
+                                             const RecordFilter& filter, client::Isolation isolation) {
+  std::set<std::int32_t> only;
+  if (filter.partition) only.insert(*filter.partition);
+  auto ends = co_await ends_of(kafka, topic, only, isolation);
+  if (ends && ends->size() > kPartitionsMax)
+    co_return reject(400, fmt::format("a stream can read at most {} partitions: select one with partition=",
+                                      kPartitionsMax));
+  co_return std::move(ends);
+}
+
+Task<Outcome<async_client::Offsets>> begins_of(Kafka& kafka, const std::string& topic, Point point,
+                                               const async_client::Offsets& ends,
+                                               client::Isolation isolation) {
+  const bool are_few = point.kind == Point::Kind::last && point.value > 0 &&
+                       point.value <= kLookedForMax / std::max<std::int64_t>(std::ssize(ends), 1);
+  if (are_few) co_return co_await async_client::begin_of_last(kafka, topic, ends, point.value, isolation);
+  co_return co_await async_client::offsets_of(kafka, topic, point, ends);
+}
+
+}  // namespace esc::search

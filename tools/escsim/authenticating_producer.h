@@ -1,0 +1,70 @@
+// A simulated user who logs in, reads and writes while an officer takes his rights away and gives them back.
+// He goes on asking, and tells when he is served although he must not be: a request that he sends after his
+// right was taken away is refused, and he gets no event that is newer than that. Now and then he logs in with
+// another nonce than he was sent.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client.h"
+#include "esc/auth/scram.h"
+
+namespace esc::escsim {
+
+inline constexpr std::string_view kGuest = "guest";
+inline constexpr std::string_view kGuestSalt = "salt of sixteen!";
+
+// What holds for him, as the officer was told.
+struct Standing {
+  std::string password = "first";
+  Nanos revoked_at = 0;     // nobody may serve him from then on; 0: somebody may
+  WallMs revoked_ms = 0;    // the same, as events have it
+  bool locked_out = false;  // then he cannot log in either
+};
+
+class AuthenticatingProducer final : public Sender {
+ public:
+  AuthenticatingProducer(World& world, std::uint32_t host_number, std::string name, Prng prng,
+                         std::uint64_t first_number, std::shared_ptr<const Standing> standing);
+  [[nodiscard]] bool quiet() const override { return !asking_; }
+  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
+
+ private:
+  Nanos work(Nanos now) override;
+  template <class Request>
+  void call(const Request& request, std::int16_t version, KafkaLink::ResponseHandler answer);
+  void dial();
+  void leave();
+  // The next message of the login; `then` hears what the node says to it.
+  void say(const std::string& message, std::function<void(std::string_view)> then);
+  [[nodiscard]] std::string forge(std::string_view challenge) const;
+  void logged_in();
+  void read();
+  void on_read(Nanos asked_at, ByteView body);
+  void write();
+  void on_written(Nanos asked_at, std::int32_t partition, const std::vector<std::uint64_t>& numbers,
+                  ByteView body);
+  // Something that he has asked for then was done.
+  void evaluate(Nanos asked_at, std::string_view what);
+
+  std::shared_ptr<const Standing> standing_;
+  std::unique_ptr<KafkaLink> link_;  // null: he is nowhere
+  std::vector<std::unique_ptr<KafkaLink>> ended_;
+  std::optional<auth::ScramClient> scram_;
+  std::string first_;     // message of the login
+  std::string password_;  // by which he logs in
+  Nanos dialled_at_ = 0;
+  bool forges_ = false;
+  bool asking_ = false;
+  bool leaves_ = false;
+  Nanos next_ = 0;
+  std::vector<bool> led_here_;  // by partition, as far as he knows
+  std::vector<std::int64_t> positions_;
+  std::uint64_t next_number_;
+  std::uint64_t acknowledged_ = 0;
+};
+
+}  // namespace esc::escsim

@@ -1,0 +1,44 @@
+// Keeps a table: a compacted topic, in which the newest value of each key is what counts. It puts and deletes
+// keys all the time, while nodes are away for longer than deleted keys are remembered, and lose their disks.
+// In the end every node has the value of each key, and nothing that was deleted is back.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client.h"
+
+namespace esc::escsim {
+
+class CompactedProducer final : public Sender {
+ public:
+  CompactedProducer(World& world, std::uint32_t host_number, std::string name, Prng prng);
+  [[nodiscard]] bool quiet() const override { return created_ && !asking_; }
+  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
+  // Compares each node's files with what was acknowledged. When nothing moves any more.
+  void check(const std::vector<std::unique_ptr<Host>>& hosts) const;
+
+ private:
+  struct Value {
+    std::optional<std::string> text;  // nothing: deleted
+    // Nobody has answered, or somebody refused: it may be there, even later on. Another key takes its place.
+    bool in_doubt = false;
+  };
+  Nanos work(Nanos now) override;
+  void create();
+  void put();
+  [[nodiscard]] std::string choose_key();
+  void check(const Host& host) const;
+
+  bool created_ = false;
+  bool asking_ = false;
+  Nanos next_ = 0;
+  std::uint64_t puts_ = 0;
+  std::uint64_t acknowledged_ = 0;
+  std::map<std::string, Value> table_;
+  std::vector<std::string> keys_;  // in use
+};
+
+}  // namespace esc::escsim
