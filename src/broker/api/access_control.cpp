@@ -1,4 +1,5 @@
-// DescribeAcls, CreateAcls, DeleteAcls: the rules of the catalog. Changes are orders for the controller.
+// Handles DescribeAcls, CreateAcls and DeleteAcls. The catalog stores the ACLs, and changes go to the
+// controller as admin requests.
 #include <algorithm>
 #include <memory>
 #include <set>
@@ -17,13 +18,13 @@ namespace {
 using wire::ErrorCode;
 
 constexpr FeatureLevel kLevelOfAcls{3};
-// With the longest names these still fit into what nodes pass on.
+// This many ACLs fit in one forwarded admin request, even with the longest names.
 constexpr std::size_t kAclsPerRequest = 300;
-// For one request, before others have to wait for it.
+// Bounds the ACL comparisons of one request, so that it does not block the core.
 constexpr std::size_t kComparisonsMax = 2'000'000;
 
 struct Obstacle {
-  ErrorCode code = ErrorCode::none;  // none: there is none
+  ErrorCode code = ErrorCode::none;  // NONE if the request may proceed
   std::string_view message{};
 };
 
@@ -42,14 +43,15 @@ constexpr std::string_view kAclTooEarly =
     "an ACL with a CIDR range, for a user group or for Delete on the cluster needs feature level 4: upgrade "
     "all nodes, then run esctl cluster upgrade --finalize";
 
-// What keeps the client from rules at all.
+// Returns the reason, if any, why the client cannot use the ACL APIs.
 Obstacle obstacle(const CoreContext& context, const Request& request) {
   if (context.cluster().level() < kLevelOfAcls) return kTooEarly;
   const bool off = context.options().authorization == AuthorizationMode::off;
   return off && !request.client().administrator ? kOff : Obstacle{};
 }
 
-// What keeps it from changing them. While no rights hold, whoever comes could give himself some.
+// Returns the reason, if any, why the client cannot change ACLs. While ACLs are not enforced, only
+// administrators may change them. Otherwise any client could grant itself permissions.
 Obstacle obstacle_to_changes(CoreContext& context, const Request& request) {
   if (const Obstacle rejection = obstacle(context, request); rejection.code != ErrorCode::none)
     return rejection;
@@ -65,7 +67,7 @@ std::optional<std::string> text_of(const wire::NullableString& text) {
   return text ? std::optional<std::string>(*text) : std::nullopt;
 }
 
-// Nothing: Kafka has no such numbers.
+// Returns nullopt if the filter has an invalid enum value.
 std::optional<auth::AclFilter> filter_of(const wire::AclFilter& asked) {
   const bool known = asked.resource_type_filter > 0 && asked.pattern_type_filter > 0 &&
                      asked.pattern_type_filter <= 4 && asked.operation > 0 && asked.permission_type > 0;
@@ -81,7 +83,8 @@ std::optional<auth::AclFilter> filter_of(const wire::AclFilter& asked) {
                          .permission = static_cast<auth::Permission>(asked.permission_type)};
 }
 
-// By type, pattern and name of the resource. `compared` counts the rules that were looked at.
+// Returns the matching ACLs, sorted by resource type, pattern type and name. Adds the number examined to
+// `compared`.
 std::vector<const auth::Acl*> find_acls(const replica::Catalog& catalog, const auth::AclFilter& filter,
                                         std::size_t& compared) {
   std::vector<const auth::Acl*> found;
@@ -103,7 +106,7 @@ void respond_with_acls(Broker& broker, Request& request, const std::vector<const
   using Response = wire::DescribeAclsResponse;
   std::vector<Response::Resource> resources;
   std::vector<Response::Acl> acls;
-  acls.reserve(rules.size());  // it must not move
+  acls.reserve(rules.size());  // spans point into this vector
   const auth::Acl* last = nullptr;
   std::size_t first = 0;
   for (const auth::Acl* const acl : rules) {
@@ -129,7 +132,7 @@ void respond_with_acls(Broker& broker, Request& request, const std::vector<const
 
 // --- changes ----------------------------------------------------------------------------------------------
 
-// Where nothing is left to be done, nobody else is asked.
+// Responds without contacting the controller if there is nothing to change.
 void submit_acls(Broker& broker, std::unique_ptr<AdminCall> call) {
   if (call->admin_requests.empty()) return call->finish(broker, *call);
   submit_admin_call(broker.context(), std::move(call));
@@ -149,7 +152,7 @@ constexpr std::size_t kNotAsked = SIZE_MAX;
 
 struct Creations {
   std::span<wire::CreateAclsResponse::Result> results;
-  std::span<std::size_t> admin_requests;  // of the results: their places in the call
+  std::span<std::size_t> admin_requests;  // for each result, its index in the AdminCall
 };
 
 void respond_to_creations(Broker& broker, AdminCall& call) {
@@ -165,11 +168,11 @@ void respond_to_creations(Broker& broker, AdminCall& call) {
   broker.request_manager().respond(*call.request, response);
 }
 
-// Of one filter.
+// The state of one DeleteAcls filter.
 struct Deletion {
   Obstacle rejection;
-  std::size_t admin_requests_end = 0;  // those of the call from the end of the one before up to here
-  bool found_nothing = false;          // the last order of the call is for all of these
+  std::size_t admin_requests_end = 0;  // end of this filter's range in AdminCall::admin_requests
+  bool found_nothing = false;          // such filters share the call's last admin request
 };
 
 void respond_to_deletions(Broker& broker, AdminCall& call) {
@@ -295,8 +298,8 @@ void handle_delete_acls(Broker& broker, Request& request) {
     }
     deletions[i].admin_requests_end = call->admin_requests.size();
   }
-  // What is gone here may have gone a moment ago, and a node that is cut off still go by it: this order takes
-  // nothing away, and is answered when nobody does.
+  // A missing ACL may have just been deleted, and an isolated node may still apply it. This empty change
+  // completes only when no node uses the old ACLs.
   if (any_found_nothing) call->admin_requests.emplace_back(ChangeAcls{});
   states[0] = deletions;
   request.state = states.data();

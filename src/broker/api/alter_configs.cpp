@@ -1,5 +1,5 @@
-// AlterConfigs (the whole configuration of a topic, node or consumer group) and IncrementalAlterConfigs (some
-// keys of it): orders for the controller.
+// Handles AlterConfigs (which replaces a configuration) and IncrementalAlterConfigs (which changes single
+// keys) for topics, nodes and consumer groups. Changes go to the controller as admin requests.
 #include "esc/wire/api/alter_configs.h"
 
 #include <map>
@@ -45,13 +45,13 @@ void respond_to_alteration(Broker& broker, AdminCall& call) {
   broker.request_manager().respond(*call.request, response);
 }
 
-// What a request has named so far, and which order that is. Names are of the request.
+// Maps each resource seen so far to the index of its admin request. The names point into the request.
 using Named = std::map<std::pair<std::int8_t, std::string_view>, std::size_t>;
 
-// An order whose changes are being read.
+// An admin request under construction.
 struct Draft {
   CatalogRequest& admin_request;
-  SettingsChange& wanted;  // of that order
+  SettingsChange& wanted;  // part of `admin_request`
   const BrokerOptions& of_file;
   bool may_change_access = false;
   std::set<std::string_view> keys{};
@@ -130,7 +130,8 @@ void Draft::add(Operation operation, std::string_view name, wire::NullableString
       {.operation = operation, .key = std::string(key), .value = std::string(with_value ? *value : "")});
 }
 
-// The nodes' own HTTP services log in as administrators, on behalf of whoever reaches them.
+// Returns false for the nodes' own HTTP services, which authenticate as administrators on behalf of any
+// caller.
 bool is_person(const ClientIdentity& client) {
   const std::string_view user = std::string_view(client.principal).substr(auth::kPrincipalPrefix.size());
   return !user.starts_with(auth::kNodeUserPrefix) || client.principal == kSocketPrincipal;

@@ -1,4 +1,4 @@
-// AlterNodes: a node is to be added or removed.
+// Handles AlterNodes, an escd extension that adds or decommissions a node.
 #include "esc/wire/api/alter_nodes.h"
 
 #include <limits>

@@ -1,4 +1,5 @@
-// DescribeClientQuotas, AlterClientQuotas: the quotas of the catalog. Changes are orders for the controller.
+// Handles DescribeClientQuotas and AlterClientQuotas. The catalog stores the quotas, and changes go to the
+// controller as admin requests.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -20,7 +21,7 @@ using wire::ErrorCode;
 
 constexpr FeatureLevel kLevelOfQuotas{3};
 
-// What an entity is made of, in Kafka's words.
+// Maps a Kafka entity type to a field of QuotaEntity.
 struct EntityPart {
   std::string_view type;
   std::uint8_t bit;
@@ -31,7 +32,7 @@ constexpr std::array kEntityParts = {
     EntityPart{"client-id", replica::QuotaEntity::kClient, &replica::QuotaEntity::client},
     EntityPart{"ip", replica::QuotaEntity::kAddress, &replica::QuotaEntity::address}};
 
-// Null: there is none.
+// Returns null for an unknown entity type.
 const EntityPart* find_part(std::string_view type) {
   const auto* const part = std::ranges::find(kEntityParts, type, &EntityPart::type);
   return part == kEntityParts.end() ? nullptr : part;
@@ -44,7 +45,7 @@ std::string name_in_quota(const EntityPart& part, std::string_view name) {
 
 // --- changes ----------------------------------------------------------------------------------------------
 
-// What keeps the client from changing quotas; no code: nothing does.
+// Returns the reason why the client cannot change quotas, or the code NONE if it can.
 AdminOutcome obstacle_to_quotas(CoreContext& context, const Request& request) {
   if (context.cluster().level() < kLevelOfQuotas) {
     return {.code = ErrorCode::unsupported_version,
@@ -82,8 +83,8 @@ CatalogRequest quota_request(const wire::AlterClientQuotasRequest::Entry& asked,
 
 using AlteredQuotas = wire::AlterClientQuotasResponse;
 
-// An answer that has only the names so far: those of the request go back with its bytes when it is submitted.
-// Null: there is no memory.
+// Copies the entity names into response entries, because submitting the call releases the request buffer.
+// Returns a null span if allocation fails.
 std::span<AlteredQuotas::Entry> keep_entities(Request& request, const wire::AlterClientQuotasRequest& asked) {
   const auto entries = request.memory.allocate<AlteredQuotas::Entry>(asked.entries.size());
   for (std::size_t i = 0; i < entries.size(); ++i) {
@@ -112,13 +113,13 @@ void respond_to_alter_quotas(Broker& broker, AdminCall& call) {
   broker.request_manager().respond(*call.request, response);
 }
 
-// --- questions --------------------------------------------------------------------------------------------
+// --- queries -------------------------------------------------------------------------------------------
 
 using QuotaFilter = wire::DescribeClientQuotasRequest;
 enum class Match : std::int8_t { name = 0, is_default = 1, any = 2 };
 
 struct FilterProblem {
-  ErrorCode code = ErrorCode::none;  // none: there is none
+  ErrorCode code = ErrorCode::none;  // NONE if the filter is valid
   std::string_view message{};
 };
 
@@ -167,7 +168,7 @@ void handle_alter_client_quotas(Broker& broker, Request& request) {
   request.state = entries.data();
   const AdminOutcome obstacle = obstacle_to_quotas(broker.context(), request);
   for (const auto& entry : asked->entries) call->admin_requests.push_back(quota_request(entry, obstacle));
-  // Where all is refused, nobody else is asked.
+  // Do not contact the controller if every entry is already rejected.
   const bool rejected = std::ranges::all_of(call->admin_requests, [](const CatalogRequest& admin_request) {
     return admin_request.outcome.code != ErrorCode::none;
   });

@@ -1,5 +1,5 @@
-// The responses to requests that lack a permission on the cluster, for the APIs in which Kafka repeats
-// CLUSTER_AUTHORIZATION_FAILED for each item. ElectLeaders version 0 has no other place for the error.
+// Responses to requests that lack a permission on the cluster resource. For these APIs, Kafka repeats
+// CLUSTER_AUTHORIZATION_FAILED (31) in every item. ElectLeaders version 0 has no top-level error code.
 #pragma once
 
 #include "esc/broker/broker.h"

@@ -1,4 +1,4 @@
-// DescribeGroups, ListGroups, DeleteGroups, OffsetDelete: what administrators ask of consumer groups.
+// Handles the consumer group admin APIs: DescribeGroups, ListGroups, DeleteGroups and OffsetDelete.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view kNoMemory = "no memory for the consumer group response";
 
-// Without the right to it the group is not asked for: the call is finished with how that is refused.
+// Sends the call to the coordinator, or finishes it at once if `rejection` is an error.
 void submit(Broker& broker, wire::ErrorCode rejection, std::string_view group,
             std::unique_ptr<CoordinatorCall> call) {
   call->answer.code = rejection;
@@ -27,18 +27,17 @@ void submit(Broker& broker, wire::ErrorCode rejection, std::string_view group,
   submit_coordinator_call(broker.context(), group, std::move(call));
 }
 
-// --- DescribeGroups
-// ---------------------------------------------------------------------------------------------
+// --- DescribeGroups ------------------------------------------------------------------------------------
 
 struct DescribedGroup {
   wire::ErrorCode code = wire::ErrorCode::none;
   coord::ConsumerGroupView view;
-  std::int32_t operations = 0;  // that the client may do
+  std::int32_t operations = 0;  // the client's authorized operations
 };
 
 struct DescribeState {
   std::vector<DescribedGroup> groups;
-  bool operations = false;  // are asked for
+  bool operations = false;  // include authorized operations
   std::size_t outstanding = 0;
 };
 
@@ -71,7 +70,7 @@ void respond_to_describe(Broker& broker, Request& request, const DescribeState& 
       if (member.instance) members[m].group_instance_id = *member.instance;
       members[m].client_id = member.client_id;
       members[m].client_host = member.client_host;
-      // As Kafka: what members want and have is told of a stable group only.
+      // As in Kafka, member metadata and assignments are reported only for a stable consumer group.
       if (view.phase != coord::Phase::stable) continue;
       const auto chosen = std::ranges::find(member.protocols, view.protocol_name, &coord::Protocol::name);
       if (chosen != member.protocols.end()) members[m].member_metadata = chosen->metadata;
@@ -96,7 +95,7 @@ struct DescribeCall final : CoordinatorCall {
       answer.code = wire::ErrorCode::invalid_group_id;
     } else {
       view = coordinator.describe(view.id);
-      // What a group of the other kind has does not fit this answer: ConsumerGroupDescribe tells.
+      // A KIP-848 consumer group does not fit this response. Clients must use ConsumerGroupDescribe.
       if (view.assigned_here) view = {{std::move(view.id)}};
       if (view.phase == coord::Phase::dead && version >= 6) answer.code = wire::ErrorCode::group_id_not_found;
     }
@@ -116,18 +115,17 @@ struct DescribeCall final : CoordinatorCall {
   }
 };
 
-// --- ListGroups
-// -------------------------------------------------------------------------------------------------
+// --- ListGroups ----------------------------------------------------------------------------------------
 
 struct ListState {
   std::vector<coord::GroupSummary> groups;
-  std::vector<std::string> states;  // wanted; empty: all
-  std::vector<std::string> types;   // likewise
+  std::vector<std::string> states;  // state filter; empty matches all
+  std::vector<std::string> types;   // type filter; empty matches all
   wire::ErrorCode code = wire::ErrorCode::none;
   std::size_t outstanding = 0;
 };
 
-// Kafka does not mind capitals here.
+// Compares case-insensitively, as Kafka does for these filters.
 bool same_word(std::string_view one, std::string_view other) {
   const auto lower = [](char letter) {
     return letter >= 'A' && letter <= 'Z' ? letter + ('a' - 'A') : letter;
@@ -160,7 +158,7 @@ void respond_to_list(Broker& broker, Request& request, const ListState& state) {
   broker.request_manager().respond(request, response);
 }
 
-// The groups of one Raft group. Each node tells of those that it coordinates.
+// Lists the consumer groups of one Raft group. A node reports only those that it coordinates.
 struct ListCall final : CoordinatorCall {
   std::vector<coord::GroupSummary> groups;
   std::shared_ptr<ListState> state;
@@ -171,7 +169,7 @@ struct ListCall final : CoordinatorCall {
     owner.coordinators().finish(*this);
   }
   void finish(Broker& broker) override {
-    // A node that does not coordinate has nothing to tell; one that is about to cannot tell yet.
+    // NOT_COORDINATOR (16) only means an empty list, but a loading coordinator makes the result incomplete.
     if (answer.code == wire::ErrorCode::coordinator_load_in_progress) state->code = answer.code;
     const Access access(broker.context(), *request);
     const bool sees_all = access.has_on_cluster(auth::Operation::describe);
@@ -183,8 +181,7 @@ struct ListCall final : CoordinatorCall {
   }
 };
 
-// --- DeleteGroups
-// -----------------------------------------------------------------------------------------------
+// --- DeleteGroups --------------------------------------------------------------------------------------
 
 struct DeleteState {
   std::span<wire::DeleteGroupsResponse::Result> results;
@@ -213,14 +210,13 @@ struct DeleteCall final : CoordinatorCall {
   }
 };
 
-// --- OffsetDelete
-// -----------------------------------------------------------------------------------------------
+// --- OffsetDelete --------------------------------------------------------------------------------------
 
 struct OffsetDeleteCall final : CoordinatorCall {
   std::string_view name;
   std::vector<coord::OffsetName> offsets;
   std::vector<wire::ErrorCode> codes;                           // per offset
-  std::vector<wire::OffsetDeleteResponse::Partition*> answers;  // likewise
+  std::vector<wire::OffsetDeleteResponse::Partition*> answers;  // per offset
   std::span<wire::OffsetDeleteResponse::Topic> topics;
 
   void begin(coord::Coordinator& coordinator, Broker&) override {
@@ -253,7 +249,7 @@ void handle_describe_groups(Broker& broker, Request& request) {
   state->outstanding = asked->groups.size();
   if (asked->groups.empty()) return respond_to_describe(broker, request, *state);
   const Access access(broker.context(), request);
-  // With the last one the request may be over, and `asked` with it.
+  // The last iteration may complete the request and free `asked`.
   for (std::size_t i = 0, count = asked->groups.size(); i < count; ++i) {
     auto call = std::make_unique<DescribeCall>();
     call->request = &request;

@@ -1,4 +1,5 @@
-// ConsumerGroupHeartbeat, ConsumerGroupDescribe: groups whose partitions the coordinator assigns (KIP-848).
+// Handles ConsumerGroupHeartbeat and ConsumerGroupDescribe, the consumer group protocol with server-side
+// assignment (KIP-848).
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -23,7 +24,7 @@ wire::NullableString text_or_null(const std::string& text) {
   return text.empty() ? wire::NullableString() : wire::NullableString(text);
 }
 
-// Partitions as messages have them, topic by topic.
+// Converts partition lists to their wire form, grouped by topic.
 template <class Topic>
 class PartitionLists {
  public:
@@ -54,8 +55,7 @@ class PartitionLists {
   bool failed_ = false;
 };
 
-// --- ConsumerGroupHeartbeat
-// -------------------------------------------------------------------------------------
+// --- ConsumerGroupHeartbeat ----------------------------------------------------------------------------
 
 struct ConsumerHeartbeatCall final : CoordinatorCall {
   const wire::ConsumerGroupHeartbeatRequest* asked = nullptr;
@@ -93,19 +93,18 @@ struct ConsumerHeartbeatCall final : CoordinatorCall {
   }
 };
 
-// --- ConsumerGroupDescribe
-// --------------------------------------------------------------------------------------
+// --- ConsumerGroupDescribe -----------------------------------------------------------------------------
 
 using Described = wire::ConsumerGroupDescribeResponse;
 
 struct ConsumerDescribeState {
   std::vector<coord::ConsumerGroupView> groups;
   std::vector<wire::ErrorCode> codes;
-  std::vector<std::int32_t> operations;  // that the client may do; empty: they are not asked for
+  std::vector<std::int32_t> operations;  // authorized operations; empty if not requested
   std::size_t outstanding = 0;
 };
 
-// Fills one answer; false: no memory.
+// Fills in the description of a consumer group. describe() returns false if allocation fails.
 class Describer {
  public:
   Describer(const ClusterView& cluster, Request& request)
@@ -211,7 +210,7 @@ struct ConsumerDescribeCall final : CoordinatorCall {
   }
 
  private:
-  // As Kafka has it, a group is told of as a whole or not at all.
+  // As in Kafka, a client sees a consumer group only if it may describe all of the assigned topics.
   [[nodiscard]] bool may_see_topics(const ClusterView& cluster, const Access& access) const {
     const auto sees = [&](const coord::Partitions& partitions) {
       const wire::Uuid* seen = nullptr;
@@ -271,7 +270,7 @@ void handle_consumer_group_describe(Broker& broker, Request& request) {
   if (asked->include_authorized_operations) state->operations.resize(asked->group_ids.size());
   if (asked->group_ids.empty()) return respond_to_describe(broker, request, *state);
   const Access access(broker.context(), request);
-  // With the last one the request may be over, and `asked` with it.
+  // The last iteration may complete the request and free `asked`.
   for (std::size_t i = 0, count = asked->group_ids.size(); i < count; ++i) {
     auto call = std::make_unique<ConsumerDescribeCall>();
     call->request = &request;

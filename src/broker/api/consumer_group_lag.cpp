@@ -1,7 +1,7 @@
-// GroupLag: how far a consumer group is behind. The coordinator's node answers, which holds a replica of
-// every partition: committed offsets from the group, ends and times from the logs.
+// Handles GroupLag, an escd extension that reports consumer lag. The coordinator's node has the committed
+// offsets and a replica of every partition, so it needs no other node.
 //
-//   request -> coordinator (offsets) -> request's core -> cores of the partitions (LagSurvey) -> answer
+//   request -> coordinator (offsets) -> request's core -> partitions' cores (LagSurvey) -> response
 #include "esc/wire/api/group_lag.h"
 
 #include <memory>
@@ -15,10 +15,10 @@
 namespace esc::broker {
 namespace {
 
-// Of a larger batch the time is not known.
+// Larger batches are not read, so their time lag is unknown.
 constexpr std::size_t kBatchBytesMax = 2 * 1024 * 1024;
 
-// Of a detached request, so it outlives the connection; deletes itself.
+// The state of one request. It can outlive the connection and deletes itself when done.
 struct LagResponse final : LagSurvey {
   Request* request = nullptr;
   coord::ConsumerGroupView view;
@@ -65,7 +65,7 @@ struct LagOffsetsCall final : CoordinatorCall {
       answer.code = wire::ErrorCode::group_id_not_found;
     }
     if (stored != nullptr) state->items = lag_items(owner.context(), *stored);
-    // LeaveGroup is answered before the log has the change, so the stored group may still have the member.
+    // LeaveGroup responds before the change is committed, so the stored state may still list the member.
     if (state->view.phase == coord::Phase::empty)
       std::erase_if(state->items, [](const LagItem& item) { return item.committed.committed_ms < 0; });
     owner.coordinators().finish(*this);

@@ -1,4 +1,4 @@
-// JoinGroup, SyncGroup, Heartbeat, LeaveGroup: requests of members, carried to their coordinator.
+// Handles JoinGroup, SyncGroup, Heartbeat and LeaveGroup by passing them to the consumer group's coordinator.
 #include <string>
 #include <type_traits>
 
@@ -16,11 +16,12 @@ std::optional<std::string_view> view(const std::optional<std::string>& text) {
   return text ? std::optional<std::string_view>(*text) : std::nullopt;
 }
 
-// A call whose answer waits for the other members: minutes, if they take their time.
+// A call whose response waits for the other members, possibly for minutes.
 struct WaitingCall : CoordinatorCall {
-  Index authorization_known;  // up to here, when the client was found to have the right
+  Index authorization_known;  // authorization_changed_at() when the request was authorized
 
-  // False: the client is not known any more, and gets no answer. Who has lost the right is refused.
+  // Authorizes the client again after the wait and replaces the response if access is denied. Returns false
+  // if still_knows() has closed the connection.
   [[nodiscard]] bool reauthorize(Broker& broker, std::string_view group_id) {
     CoreContext& context = broker.context();
     if (!still_knows(context, broker.request_manager(), *request)) return false;
@@ -73,8 +74,7 @@ struct JoinCall final : WaitingCall {
   }
 };
 
-// --- SyncGroup
-// ------------------------------------------------------------------------------------------------
+// --- SyncGroup -----------------------------------------------------------------------------------------
 
 struct SyncCall final : WaitingCall {
   const wire::SyncGroupRequest* asked = nullptr;
@@ -85,7 +85,8 @@ struct SyncCall final : WaitingCall {
   void finish(Broker& broker) override {
     if (!reauthorize(broker, asked->group_id)) return;
     wire::SyncGroupResponse response;
-    // The Java client's poll throws when it is told so. It is as if the assignment had been lost.
+    // The Java client's poll() throws on COORDINATOR_LOAD_IN_PROGRESS (14), so make the member rejoin
+    // instead.
     const bool loading = answer.code == wire::ErrorCode::coordinator_load_in_progress;
     response.error_code = loading ? wire::ErrorCode::rebalance_in_progress : answer.code;
     response.protocol_type = view(answer.protocol_type);
@@ -95,8 +96,7 @@ struct SyncCall final : WaitingCall {
   }
 };
 
-// --- Heartbeat
-// ------------------------------------------------------------------------------------------------
+// --- Heartbeat -----------------------------------------------------------------------------------------
 
 struct HeartbeatCall final : CoordinatorCall {
   const wire::HeartbeatRequest* asked = nullptr;
@@ -107,15 +107,15 @@ struct HeartbeatCall final : CoordinatorCall {
   }
   void finish(Broker& broker) override {
     wire::HeartbeatResponse response;
-    // aiokafka sends no more heartbeats when it is told so. Sessions begin anew with a new coordinator.
+    // aiokafka stops sending heartbeats after COORDINATOR_LOAD_IN_PROGRESS (14). Reporting success is safe,
+    // because a new coordinator restarts all session timers.
     const bool loading = answer.code == wire::ErrorCode::coordinator_load_in_progress;
     response.error_code = loading ? wire::ErrorCode::none : answer.code;
     broker.request_manager().respond(*request, response);
   }
 };
 
-// --- LeaveGroup
-// -----------------------------------------------------------------------------------------------
+// --- LeaveGroup ----------------------------------------------------------------------------------------
 
 struct LeaveCall final : CoordinatorCall {
   const wire::LeaveGroupRequest* asked = nullptr;
@@ -142,7 +142,7 @@ struct LeaveCall final : CoordinatorCall {
   }
 };
 
-// A call for the decoded request; null: it was refused.
+// Decodes the request and creates its call. Returns null if the request was rejected.
 template <class CallType, class Message>
 std::unique_ptr<CallType> make_call(Broker& broker, Request& request) {
   if (!broker.request_manager().detach_frame(request)) return nullptr;
@@ -154,7 +154,7 @@ std::unique_ptr<CallType> make_call(Broker& broker, Request& request) {
   return call;
 }
 
-// Members read: without that right they are refused here.
+// Checks the Read permission on the consumer group and sends the call to the coordinator.
 template <class CallType>
 void submit(Broker& broker, std::unique_ptr<CallType> call) {
   const std::string_view group = call->asked->group_id;

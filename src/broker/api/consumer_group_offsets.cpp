@@ -1,4 +1,4 @@
-// OffsetCommit, TxnOffsetCommit, OffsetFetch: what consumer groups have read.
+// Handles OffsetCommit, TxnOffsetCommit and OffsetFetch.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -17,25 +17,24 @@
 namespace esc::broker {
 namespace {
 
-// From version 10 on both APIs name topics by their ids.
+// From version 10 on, OffsetCommit and OffsetFetch identify topics by id.
 bool by_id(const Request& request) {
   return request.header.version >= 10;
 }
 
-// --- OffsetCommit
-// ---------------------------------------------------------------------------------------------
+// --- OffsetCommit --------------------------------------------------------------------------------------
 
 template <class Response>
 struct CommitCall : CoordinatorCall {
   coord::CommitRequest wanted;
   std::span<typename Response::Topic> topics;
-  std::span<typename Response::Partition> partitions;  // none: waits for the group's answer
+  std::span<typename Response::Partition> partitions;  // entries with NONE get the coordinator's result
 
   void begin(coord::Coordinator& coordinator, Broker& where) override {
     coordinator.commit(token(), wanted, where.context().env().clock.now());
   }
   void finish(Broker& broker) override {
-    // Who does not coordinate the group may not know its topics yet either: the client shall look elsewhere.
+    // A non-coordinator may not know the topics yet, so the coordinator error overrides partition errors.
     const bool elsewhere = answer.code == wire::ErrorCode::not_coordinator ||
                            answer.code == wire::ErrorCode::coordinator_load_in_progress;
     for (auto& partition : partitions) {
@@ -47,7 +46,7 @@ struct CommitCall : CoordinatorCall {
   }
 };
 
-// The offsets are the transaction's share in the group, as a batch is.
+// Stages offsets in the transaction's branch in this Raft group, like a transactional batch.
 struct StagingCall final : CommitCall<wire::TxnOffsetCommitResponse> {
   txn::Writer writer;
   std::int16_t version = 0;
@@ -86,7 +85,7 @@ wire::Uuid id_if_any(const Topic& topic) {
     return {};
 }
 
-// Sorts out what cannot be committed whatever the group says.
+// Resolves and authorizes the partitions before the coordinator sees them. Returns false if allocation fails.
 template <class Asked, class Response>
 bool resolve_commit(CoreContext& context, Request& request, const Asked& asked, CommitCall<Response>& call) {
   const std::size_t count = count_partitions(asked.topics);
@@ -101,11 +100,11 @@ bool resolve_commit(CoreContext& context, Request& request, const Asked& asked, 
   for (std::size_t t = 0; t < asked.topics.size(); ++t) {
     const auto& topic = asked.topics[t];
     const TopicView* view = find_topic(context.cluster(), by_id(request), id_if_any(topic), topic.name);
-    // For another core: the cluster view may change meanwhile.
+    // Copy the name, because the cluster view may change while another core uses it.
     const std::string_view name =
         view != nullptr && by_id(request) ? request.memory.keep(view->topic->name) : topic.name;
     if (view != nullptr && name.size() != view->topic->name.size()) return false;
-    // The topic is checked even if the group was denied, so that both permissions are reported.
+    // Check the topic even if the consumer group was denied, so that both denials are reported.
     wire::ErrorCode rejection =
         name.empty() ? wire::ErrorCode::none : access.check_topic(auth::Operation::read, name);
     if (call.answer.code != wire::ErrorCode::none) rejection = call.answer.code;
@@ -151,8 +150,7 @@ void submit_commit(Broker& broker, Request& request, const Asked& asked, std::un
   submit_coordinator_call(broker.context(), asked.group_id, std::move(call));
 }
 
-// --- OffsetFetch
-// ----------------------------------------------------------------------------------------------
+// --- OffsetFetch ---------------------------------------------------------------------------------------
 
 struct FetchedOffset {
   std::int32_t partition = 0;
@@ -161,7 +159,7 @@ struct FetchedOffset {
 };
 struct FetchedTopic {
   std::string name;
-  wire::Uuid id;  // from version 10 on instead
+  wire::Uuid id;  // replaces the name from version 10 on
   wire::ErrorCode code = wire::ErrorCode::none;
   std::vector<FetchedOffset> partitions;
 };
@@ -172,26 +170,26 @@ struct FetchedGroup {
   std::vector<FetchedTopic> topics;
 };
 
-// Of one request: filled in as the calls come back.
+// The results of one request, filled in as the calls return.
 struct OffsetFetchState {
   std::vector<FetchedGroup> groups;
   std::size_t outstanding = 0;
 };
 
-// The offsets of one group.
+// Reads the offsets of one consumer group.
 struct OffsetFetchCall final : CoordinatorCall {
   std::string_view name;
   std::optional<std::string_view> member;
   std::int32_t member_epoch = -1;
-  bool ids = false;                  // name the topics
-  bool all = false;                  // topics
-  std::vector<FetchedTopic> topics;  // asked for, then found
+  bool ids = false;                  // topics are identified by id
+  bool all = false;                  // the client requested all topics
+  std::vector<FetchedTopic> topics;  // the requested topics, and later the results
   std::shared_ptr<OffsetFetchState> state;
   std::size_t slot = 0;
   bool require_stable = false;
   replica::CommitWaiter confirmed;
 
-  // A coordinator that was deposed and does not know it yet would tell old offsets.
+  // Confirms leadership first, because a deposed coordinator could return stale offsets.
   void begin(coord::Coordinator& coordinator, Broker&) override {
     answer.code = name.empty() ? wire::ErrorCode::invalid_group_id
                                : coordinator.check_reader(name, member, member_epoch);
@@ -227,7 +225,7 @@ struct OffsetFetchCall final : CoordinatorCall {
   void hide_staged(const coord::State& stored);
 };
 
-// The name of a topic that is asked for by its id.
+// Resolves a topic id to its name.
 void name_topic(const ClusterView& cluster, const wire::Uuid& id, FetchedTopic& wanted) {
   const TopicView* const view = cluster.find(replica::TopicId(id.bytes));
   wanted.id = id;
@@ -265,7 +263,8 @@ void OffsetFetchCall::hide_staged(const coord::State& stored) {
         wanted = {wanted.partition, {}, true};
 }
 
-// Fills the shape that both generations of the response share. Room for everything is taken at once.
+// Fills in the topics of both the single-group and the batched response format. prepare() allocates all
+// memory.
 template <class Topic, class Partition>
 struct TopicFiller {
   std::span<Topic> topics;

@@ -1,4 +1,4 @@
-// DeleteRecords: a partition's log begins at a later offset from now on, on every node.
+// Handles DeleteRecords, which advances a partition's log start offset on all replicas.
 #include "esc/wire/api/delete_records.h"
 
 #include "../core/scatter.h"
@@ -65,7 +65,7 @@ void visit(DeletePart& call, DeleteItem& item) {
   const replica::Partition* partition = group.find(item.partition);
   item.code = check_reader(group, partition, -1);
   if (item.code != wire::ErrorCode::none) return;
-  if (!item.deletes) {  // it would take away the newest value of a key
+  if (!item.deletes) {  // deletion could remove the latest value of a key
     item.code = wire::ErrorCode::policy_violation;
     return;
   }

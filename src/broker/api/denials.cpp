@@ -1,4 +1,5 @@
-// DescribeRefusals: the permissions that clients lacked, from all cores of this node.
+// Handles DescribeRefusals, an escd extension that lists the authorization denials from all cores of this
+// node.
 #include <algorithm>
 #include <functional>
 #include <iterator>
@@ -31,8 +32,8 @@ CoreDenials denials_of_core(CoreContext& context) {
   return core;
 }
 
-// Returns the entries that fit into a response, the newest first. Denials take precedence over omissions from
-// lists, and each principal gets an equal part.
+// Returns the entries that fit in a response, newest first. Denied requests take precedence over resources
+// hidden from listings, and each principal gets an equal part of the space.
 std::vector<ListedDenial> list_denials(std::vector<const Denial*> all) {
   std::ranges::sort(all, std::ranges::greater(), &Denial::last);
   std::map<std::pair<bool, std::string_view>, std::size_t> counts;

@@ -1,4 +1,5 @@
-// DescribeClients: the clients of kafka.listen, from all cores of this node.
+// Handles DescribeClients, an escd extension that lists the clients of kafka.listen from all cores of this
+// node.
 #include "esc/wire/api/describe_clients.h"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// DescribeConfigs: the real values, with where they come from. ListConfigResources: what has any.
+// Handles DescribeConfigs, which reports effective values and their sources, and ListConfigResources.
 #include "esc/wire/api/describe_configs.h"
 
 #include <algorithm>
@@ -23,24 +23,24 @@ using Response = wire::DescribeConfigsResponse;
 
 using Resource = wire::DescribeConfigsRequest::Resource;
 
-// Many resources are configured alike: they share what is found out about them, and its encoding.
+// A description and its wire form, shared by all resources with the same configuration.
 struct DescribedResource {
   std::vector<Setting> settings;
   std::vector<Response::Config> answers;
   std::vector<Response::Synonym> synonyms;
 };
 
-// An empty list is as good as none.
+// An empty key list requests all keys, like a null list.
 bool names_keys(const Resource& resource) {
   return resource.configuration_keys && !resource.configuration_keys->empty();
 }
 
-// Who these are: of a node and of all nodes there is one each.
+// The cache key of a DescribedResource. `named` distinguishes one node from the cluster-wide defaults.
 struct Alike {
   std::int8_t type;
   bool named;
-  const replica::Settings* own;                       // of a topic or a group
-  std::optional<std::vector<std::string_view>> keys;  // asked for; none: all
+  const replica::Settings* own;                       // overrides of a topic or consumer group
+  std::optional<std::vector<std::string_view>> keys;  // requested keys; nullopt means all
 
   Alike(const Resource& resource, const replica::Settings* settings)
       : type(resource.resource_type), named(!resource.resource_name.empty()), own(settings) {
@@ -141,7 +141,7 @@ void handle_list_config_resources(Broker& broker, Request& request) {
   };
   std::vector<std::string> nodes;
   std::vector<wire::ListConfigResourcesResponse::Resource> found;
-  // Version 0 asks for client metrics only, and nobody subscribes to any here.
+  // Version 0 lists only client metrics subscriptions, and escd has none.
   if (request.header.version > 0 && wants(kResourceBroker)) {
     for (const NodeView& node : broker.context().cluster().nodes())
       nodes.push_back(std::to_string(node.record.node.value()));
@@ -185,7 +185,7 @@ void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
             DescribedResource& described) {
   std::size_t layers = 0;
   for (const Setting& setting : described.settings) layers += setting.layers.size();
-  described.synonyms.reserve(layers);  // it must not move
+  described.synonyms.reserve(layers);  // spans point into this vector
   described.answers.reserve(described.settings.size());
   for (const Setting& setting : described.settings) {
     if (names_keys(resource) &&
@@ -228,7 +228,8 @@ std::vector<Setting> settings_of_group(const BrokerOptions& options, const repli
   return all;
 }
 
-// `own`: of this node, else of all. The defaults of topics among them have Kafka's names.
+// Returns this node's settings if `own` is true, and otherwise the cluster-wide ones. Topic defaults appear
+// under Kafka's broker setting names.
 std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
   TopicOverrides of_new_topics;
   adopt_new_defaults(of_new_topics);

@@ -1,5 +1,5 @@
-// DescribeLogDirs: what the partitions on this node take on disk. Every group has a directory of its own,
-// which is named as it lies in the data directory.
+// Handles DescribeLogDirs, which reports the disk usage of this node's partitions. Each Raft group appears as
+// one log directory, named by its location in the data directory.
 #include "esc/wire/api/describe_log_dirs.h"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ struct Row {
   std::int64_t bytes = 0;
 };
 
-// Cold: allocates as it needs.
+// This is not a hot path, so it uses the heap.
 struct LogDirs {
   Request* request = nullptr;
   bool all = false;
@@ -82,7 +82,7 @@ void respond(Broker& broker, LogDirs& all) {
     results[id].log_dir = names[id];
     results[id].topics = topics[id];
   }
-  // All of them are in one file system.
+  // All directories are on the same file system.
   const io::DiskSpace disk = io::report_disk(broker.context().env().disk).space.data;
   for (wire::DescribeLogDirsResponse::Result& result : results) {
     if (disk.total_bytes == 0) break;

@@ -1,4 +1,4 @@
-// DescribeProducers: the idempotent producers that a partition remembers, told by its leader.
+// Handles DescribeProducers. A partition's leader reports the state of its idempotent producers.
 #include "esc/wire/api/describe_producers.h"
 
 #include "../core/access.h"
@@ -14,7 +14,7 @@ struct Asked {
   RaftGroupId group;
   wire::ErrorCode code = wire::ErrorCode::none;
 };
-// What one core knows of a partition that was asked for.
+// One core's result for a requested partition.
 struct Found {
   std::size_t at = 0;
   wire::ErrorCode code = wire::ErrorCode::none;
@@ -65,7 +65,7 @@ void handle_describe_producers(Broker& broker, Request& request) {
 
 namespace {
 
-// False: no memory.
+// Copies the result into the response. Returns false if allocation fails.
 bool take(Request& request, const Found& found, wire::DescribeProducersResponse::Partition& answer) {
   const auto producers =
       request.memory.allocate<wire::DescribeProducersResponse::Producer>(found.producers.size());
@@ -89,7 +89,7 @@ std::vector<Found> collect(CoreContext& context, std::span<const Asked> asked) {
   for (std::size_t at = 0; at < asked.size(); ++at) {
     if (asked[at].code != wire::ErrorCode::none) continue;
     const replica::RaftGroup* group = context.group(asked[at].group);
-    if (group == nullptr) continue;  // another core's
+    if (group == nullptr) continue;  // owned by another core
     const replica::Partition* partition = group->find(asked[at].partition);
     Found& found = all.emplace_back();
     found.at = at;

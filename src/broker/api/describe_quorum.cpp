@@ -1,5 +1,5 @@
-// DescribeQuorum: the members of group 0, whose log has the metadata, under the name that Kafka's tools ask
-// for.
+// Handles DescribeQuorum. Raft group 0 stores the cluster metadata, so it is reported as the
+// __cluster_metadata partition that Kafka's tools request.
 #include "esc/wire/api/describe_quorum.h"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// DescribeTopicPartitions: what Metadata says of topics, in parts of a bounded size (KIP-966).
+// Handles DescribeTopicPartitions, the paginated form of topic metadata (KIP-966).
 #include "esc/wire/api/describe_topic_partitions.h"
 
 #include <algorithm>
@@ -11,16 +11,17 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::int32_t kPartitionsMax = 2'000;  // in one answer
+constexpr std::int32_t kPartitionsMax = 2'000;  // per response
 
 struct TopicPartitionsDescriber {
   const ClusterView& cluster;
   const Access& access;
   Request& request;
   std::span<const Replicas> replicas;
-  std::size_t left;  // partitions that fit the answer
+  std::size_t left;  // partitions that still fit in the response
 
-  // From partition `first` on. Returns how many it has described; false in `enough`: no memory.
+  // Describes the partitions starting at `first` and returns their count. Clears `enough` if allocation
+  // fails.
   std::size_t describe(wire::String name, std::size_t first,
                        wire::DescribeTopicPartitionsResponse::Topic& answer, bool& enough) {
     answer.name = name;
@@ -42,7 +43,7 @@ struct TopicPartitionsDescriber {
     enough = partitions.data() != nullptr;
     for (std::size_t i = 0; i < partitions.size(); ++i) {
       describe_partition(cluster, replicas, topic, first + i, partitions[i]);
-      // None, which is not the same as null: the Java client fails on that.
+      // Send empty lists, because the Java client fails on null.
       partitions[i].eligible_leader_replicas.emplace();
       partitions[i].last_known_elr.emplace();
     }
@@ -96,7 +97,7 @@ void handle_describe_topic_partitions(Broker& broker, Request& request) {
 
 namespace {
 
-// The names that are asked for, each once, ascending, from the cursor on. Empty data(): no memory.
+// Returns the requested names from the cursor on, sorted and unique. Returns a null span if allocation fails.
 std::span<wire::String> names_to_describe(const CoreContext& context, const Access& access, Request& request,
                                           const wire::DescribeTopicPartitionsRequest& asked) {
   const wire::String first = asked.cursor ? asked.cursor->topic_name : wire::String();
@@ -110,8 +111,8 @@ std::span<wire::String> names_to_describe(const CoreContext& context, const Acce
   return once.subspan(static_cast<std::size_t>(from - once.begin()));
 }
 
-// As many as an answer can have to do with: each topic has a partition at least, the one that the answer
-// ends in front of is named in its cursor, and one that goes on may have none left.
+// Returns enough topic names for one response. Every topic has at least one partition. Two extra names cover
+// the next cursor and a resumed topic that has no partitions left.
 std::span<wire::String> names_from(const CoreContext& context, const Access& access, Request& request,
                                    wire::String first) {
   constexpr std::size_t kNamesMax = kPartitionsMax + 2;

@@ -1,4 +1,4 @@
-// From the API of a request to its handler; and ApiVersions, which tells of them.
+// Dispatches each request to the handler of its API, and handles ApiVersions.
 #include <algorithm>
 #include <array>
 #include <optional>
@@ -38,9 +38,9 @@ using Handler = void (*)(Broker&, Request&);
 constexpr std::array<Handler, wire::kApis.size()> kHandlers = {ESC_APIS(ESC_HANDLER)};
 #undef ESC_HANDLER
 
-// What a client must be allowed to do before the handler runs.
+// The cluster permission that a client needs before the handler runs.
 struct Need {
-  auth::Operation of_cluster = auth::Operation::any;  // any: nothing
+  auth::Operation of_cluster = auth::Operation::any;  // `any` means that none is needed
   void (*reject)(Broker&, Request&) = nullptr;
 };
 
@@ -53,18 +53,17 @@ constexpr Need cluster(auth::Operation operation) {
           }};
 }
 
-// Nothing: nobody has thought of the API.
+// Returns nullopt for an API that is missing from the switch, which fails the static_assert below.
 constexpr std::optional<Need> need_of(wire::ApiKey key) {
   using enum wire::ApiKey;
   using auth::Operation;
   switch (key) {
-    // Whoever reaches the listener may ask.
+    // These APIs need no permission.
     case api_versions:
     case sasl_handshake:
     case sasl_authenticate:
     case describe_cluster: return Need{};
-    // Their handlers check each topic, group, transactional id or setting, and leave out what may not be
-    // seen.
+    // These handlers authorize each resource and omit those that the client may not see.
     case produce:
     case fetch:
     case list_offsets:
@@ -101,7 +100,7 @@ constexpr std::optional<Need> need_of(wire::ApiKey key) {
     case consumer_group_describe:
     case describe_topic_partitions:
     case group_lag: return Need{};
-    // Theirs know what administrators may do, or which right the request needs.
+    // These handlers check for an administrator or for a permission that depends on the request.
     case create_acls:
     case delete_acls:
     case alter_user_scram_credentials:
@@ -151,7 +150,7 @@ constexpr bool is_of_transactions(wire::ApiKey key) {
   return key >= wire::ApiKey::add_partitions_to_txn && key <= wire::ApiKey::txn_offset_commit;
 }
 
-// The level of the cluster from which on clients are told of it.
+// Returns the lowest feature level at which the API is advertised.
 constexpr FeatureLevel since(wire::ApiKey key) {
   const bool assigns =
       key == wire::ApiKey::consumer_group_heartbeat || key == wire::ApiKey::consumer_group_describe;
@@ -161,7 +160,7 @@ constexpr FeatureLevel since(wire::ApiKey key) {
   return assigns ? kConsumerGroupsSince : of_level_3 ? FeatureLevel(3) : kFeatureLevelFirst;
 }
 
-// As Kafka says it. The lowest version is 1 because older Java clients refuse an answer with 0.
+// Kafka's feature names. The minimum version is 1 because older Java clients reject a response with 0.
 constexpr std::string_view kGroupFeature = "group.version";
 constexpr std::string_view kTransactionFeature = "transaction.version";
 constexpr std::array<wire::ApiVersionsResponse::SupportedFeature, 2> kSupported = {
@@ -203,7 +202,7 @@ void run_handler(Broker& broker, Request& request) {
   }
   if (api->key != wire::ApiKey::api_versions)
     return broker.request_manager().protocol_error(request, "this version of the API is not supported");
-  request.header.version = 0;  // KIP-511: the client reads the ranges and asks again
+  request.header.version = 0;  // KIP-511: the client reads the supported versions and retries
   respond_to_api_versions(broker, request, wire::ErrorCode::unsupported_version);
 }
 
@@ -216,7 +215,7 @@ void handle_api_versions(Broker& broker, Request& request) {
 
 namespace {
 
-// Some clients never log in again on the same connection: they dial once it ends.
+// Closes an expired session. Some clients never reauthenticate in place, but they do reconnect.
 void end_session(Broker& broker, Request& request) {
   CoreContext& context = broker.context();
   context.log().log_limited(context.client_limiter(), obs::LogLevel::info, "client_closed",
@@ -234,7 +233,7 @@ wire::ErrorCode authorize(const CoreContext& context, std::int16_t version,
   return is_meant(context, asked) ? wire::ErrorCode::none : wire::ErrorCode::rebootstrap_required;
 }
 
-// The client has not reached whom it means: what it knows of the cluster is out of date.
+// Returns false if the client expected another cluster or node, which means that its metadata is stale.
 bool is_meant(const CoreContext& context, const wire::ApiVersionsRequest& asked) {
   return asked.cluster_id.value_or(context.options().cluster_id) == context.options().cluster_id &&
          (asked.node_id < 0 || asked.node_id == to_wire(context.options().node));
@@ -246,8 +245,8 @@ void respond_to_api_versions(Broker& broker, Request& request, wire::ErrorCode c
   const FeatureLevel level = broker.context().cluster().level();
   std::vector<wire::ApiKey> keys;
   for (const wire::ApiInfo& api : wire::kApis) {
-    // A client keeps this answer, and a node that has just begun with a blank disk may be its coordinator
-    // later.
+    // Clients cache this response, and a node that just started with an empty disk may later be their
+    // transaction coordinator.
     const bool offered =
         since(api.key) <= level || (is_of_transactions(api.key) && !broker.context().cluster().current());
     if (static_cast<std::int16_t>(api.key) < kOwnKeysFrom && offered) keys.push_back(api.key);

@@ -1,5 +1,6 @@
-// ElectLeaders: groups go to the nodes that shall lead them (ClusterView::leader_preference), at once instead
-// of a few seconds after these have caught up. All partitions of a group have its leader.
+// Handles ElectLeaders. It moves Raft groups to their preferred leaders (ClusterView::leader_preference) at
+// once, which otherwise happens a few seconds after those nodes catch up. All partitions of a Raft group move
+// together.
 #include "esc/wire/api/elect_leaders.h"
 
 #include <algorithm>
@@ -18,7 +19,7 @@ constexpr std::int32_t kElectTimeoutMsMax = 300'000;
 
 constexpr Nanos kLookAgainAfter = 10 * kMillisecond;
 
-// Of a group that is still to move. In the end it says why it has not.
+// Marks a pending leadership transfer, and becomes the error code if the request times out.
 constexpr wire::ErrorCode kWaits = wire::ErrorCode::preferred_leader_not_available;
 
 constexpr std::string_view kNotMoved =
@@ -30,8 +31,8 @@ constexpr std::string_view kNoMajority =
 struct ElectState {
   wire::ElectLeadersResponse response;
   std::span<wire::ElectLeadersResponse::Partition> partitions;
-  std::span<RaftGroupId> groups;        // of the partitions
-  std::span<wire::ErrorCode> outcomes;  // by group
+  std::span<RaftGroupId> groups;        // the Raft group of each partition
+  std::span<wire::ErrorCode> outcomes;  // indexed by Raft group
   Nanos deadline = 0;
 };
 
@@ -39,7 +40,7 @@ struct ElectState {
 struct Election {
   wire::String topic;
   std::int32_t index = 0;
-  const replica::PartitionAssignment* partition = nullptr;  // null: there is none
+  const replica::PartitionAssignment* partition = nullptr;  // null if the partition does not exist
 };
 
 ElectState* make_state(CoreContext& context, Request& request, const std::vector<Election>& rows,
@@ -61,7 +62,7 @@ void handle_elect_leaders(Broker& broker, Request& request) {
   if (state == nullptr) return broker.request_manager().protocol_error(request, "no memory for the request");
   const std::int32_t timeout_ms = std::clamp(asked->timeout_ms, 0, kElectTimeoutMsMax);
   state->deadline = broker.context().env().clock.now() + Nanos{timeout_ms} * kMillisecond;
-  broker.request_manager().release_frame(request);  // it may take long
+  broker.request_manager().release_frame(request);  // the wait may be long
   request.state = state;
   request.timer.context = &request;
   request.timer.fire = &look;
@@ -74,7 +75,7 @@ void handle_elect_leaders(Broker& broker, Request& request) {
 
 namespace {
 
-// Null: no memory.
+// Returns null if allocation fails.
 ElectState* make_state(CoreContext& context, Request& request, const std::vector<Election>& rows,
                        bool unclean) {
   const auto states = request.memory.allocate<ElectState>(1);
@@ -116,7 +117,7 @@ std::vector<Election> rows_of(const ClusterView& cluster, const wire::ElectLeade
     }
     return rows;
   }
-  // Of all partitions those without need are left out.
+  // A request for all partitions omits those that need no election.
   for (const auto& [name, view] : cluster.topics()) {
     for (std::size_t i = 0; i < view.topic->partitions.size(); ++i) {
       const replica::PartitionAssignment& partition = view.topic->partitions[i];
@@ -157,7 +158,7 @@ void respond(Broker& broker, Request& request, ElectState& state) {
   broker.request_manager().respond(request, state.response);
 }
 
-// Asks whoever leads these groups to hand over.
+// Requests a leadership transfer from the current leader of each Raft group.
 void ask_leaders(CoreContext& context, std::vector<RaftGroupId> groups) {
   notify_every_core(context.router(), [groups = std::move(groups)](Broker& target) {
     for (const RaftGroupId id : groups) {

@@ -1,4 +1,4 @@
-// UpdateFeatures: what other clusters have and this one has not.
+// Handles UpdateFeatures by rejecting every update. `esctl cluster upgrade` raises the feature level instead.
 #include "../handlers.h"
 #include "../requests/respond.h"
 #include "esc/wire/api/update_features.h"
@@ -22,7 +22,7 @@ void handle_update_features(Broker& broker, Request& request) {
     results[i] = {asked->feature_updates[i].feature, wire::ErrorCode::invalid_update_version, kNoFeatures};
   wire::UpdateFeaturesResponse response;
   response.results = results;
-  if (request.header.version >= 2 && !results.empty()) {  // one outcome for all
+  if (request.header.version >= 2 && !results.empty()) {  // version 2 has only a top-level result
     response.error_code = wire::ErrorCode::invalid_update_version;
     response.error_message = kNoFeatures;
   }

@@ -1,5 +1,5 @@
-// Fetch: long poll on the cores that own the partitions, then reads there (fetch_call.h). This is the side of
-// the connection's core.
+// Handles Fetch on the connection's core. The long poll and the reads run on the cores that own the
+// partitions (fetch_call.h).
 #include "esc/wire/api/fetch.h"
 
 #include <algorithm>
@@ -22,24 +22,24 @@ constexpr std::int32_t kMaxWaitMsMax = 60'000;
 
 constexpr std::uint32_t kBufferBytesMin = 4096;
 
-constexpr std::int16_t kTopicIdsSince = 13;  // topics are named by their ids
+constexpr std::int16_t kTopicIdsSince = 13;  // first Fetch version with topic ids
 
 struct FetchState : Scatter<FetchCall> {
   std::span<EndWaitCall> hurries;             // by core
-  std::span<FetchRead> reads;                 // of all parts
-  const wire::FetchRequest* asked = nullptr;  // of a session: not for the items
-  Index authorization_known;                  // by which the items have been checked
-  std::int32_t session_id = 0;                // 0: none
-  std::int32_t next_epoch = 0;                // of the session, unless it went on without this request
+  std::span<FetchRead> reads;                 // file read slots for all parts
+  const wire::FetchRequest* asked = nullptr;  // lists the items only if there is no session
+  Index authorization_known;                  // authorization_changed_at() at the last check
+  std::int32_t session_id = 0;                // 0 without a session
+  std::int32_t next_epoch = 0;                // detects that a later request has advanced the session
   std::uint32_t parts_used = 0;
   std::uint32_t bytes_max_per_core = 0;
-  std::uint64_t bytes_wanted = 0;  // of all partitions, before the wait ends
+  std::uint64_t bytes_wanted = 0;  // the request's min_bytes
   bool committed_only = false;
   bool hurried = false;
-  bool over = false;  // the wait, however little there is
+  bool over = false;  // the wait has ended, regardless of min_bytes
 };
 
-// The partitions of an answer, topic by topic.
+// Builds the partitions of a response, grouped by topic.
 class ResponseList {
  public:
   ResponseList(Request& request, bool committed_only) : request_(request), committed_only_(committed_only) {}
@@ -71,7 +71,7 @@ class ResponseList {
     wire::FetchResponse response;
     response.session_id = session_id;
     response.responses = topics_.first(topics_used_);
-    // The names are the session's, which may end while the answer waits; ids are its own.
+    // Topic names point into the session, which could close while the response waits. Topic ids are copied.
     const bool lasts = session_id == 0 || request_.header.version >= kTopicIdsSince;
     broker.quotas().use(request_.connection, QuotaKind::fetched_bytes, static_cast<double>(record_bytes_));
     broker.leader_hints().respond(request_, response, lasts && record_bytes_ == 0);
@@ -84,7 +84,7 @@ class ResponseList {
   std::span<wire::FetchResponse::Partition> partitions_;
   std::size_t topics_used_ = 0;
   std::size_t used_ = 0;
-  std::size_t first_ = 0;  // of the topic
+  std::size_t first_ = 0;  // index of the current topic's first partition
   std::size_t record_bytes_ = 0;
 };
 
@@ -121,7 +121,7 @@ void handle_fetch(Broker& broker, Request& request) {
   const auto* fetch = broker.request_manager().decode<wire::FetchRequest>(request);
   if (fetch == nullptr) return;
   const bool by_id = request.header.version >= kTopicIdsSince;
-  // Others who share the quota have used it up.
+  // Other clients that share the quota have exhausted it.
   if (broker.quotas().debt(request.connection, QuotaKind::fetched_bytes) >= kMillisecond)
     return respond_with_nothing(broker, request, *fetch, by_id);
   const auto session = broker.fetch_sessions().open(*request.connection, *fetch, by_id);
@@ -138,7 +138,7 @@ void handle_fetch(Broker& broker, Request& request) {
   if (state->committed_only)
     for (FetchCall& call : state->parts) call.reader = replica::Readers::of_committed;
   state->bytes_wanted = static_cast<std::uint64_t>(std::max(fetch->min_bytes, 0));
-  // An error to report does not wait; neither does a client without patience.
+  // Respond at once if there is an error to report or the client allows no wait.
   const auto failed = [](const FetchItem& item) { return item.code != wire::ErrorCode::none; };
   state->over = state->parts_used == 0 || fetch->max_wait_ms <= 0 || broker.context().shutting_down() ||
                 std::ranges::any_of(state->items, failed);
@@ -167,7 +167,7 @@ bool give_waiters(Request& request, FetchState& state) {
   return true;
 }
 
-// What is to be read, split among the cores. False: no memory.
+// Builds the fetch items and splits them among the cores. Returns false if allocation fails.
 bool take_items(Broker& broker, Request& request, const wire::FetchRequest& fetch, bool by_id,
                 FetchSession* session, FetchState& state) {
   state.hurries = request.memory.allocate<EndWaitCall>(state.parts.size());
@@ -182,10 +182,9 @@ bool take_items(Broker& broker, Request& request, const wire::FetchRequest& fetc
     state.next_epoch = session->epoch();
     first = session->fill(broker.context().cluster(), state.items);
     check_authorization(broker.context(), request, session, state);
-    broker.request_manager().release_frame(
-        request);  // the session has what it says, and the wait may be long
+    broker.request_manager().release_frame(request);  // the session has a copy, and the wait may be long
   }
-  // The parts are built from their ends: those before the first one come last.
+  // split() prepends, so the items before `first` are read last.
   state.parts_used = split(broker.context().router(), state.items.first(first), state.parts);
   state.parts_used += split(broker.context().router(), state.items.subspan(first), state.parts);
   return true;
@@ -209,7 +208,7 @@ void locate_all(const ClusterView& cluster, const wire::FetchRequest& fetch, boo
   }
 }
 
-// Takes away what the client may not read.
+// Rejects the items that the client may not read.
 void check_authorization(CoreContext& context, const Request& request, const FetchSession* session,
                          FetchState& state) {
   state.authorization_known = context.cluster().authorization_changed_at();
@@ -250,7 +249,7 @@ void check_authorization(CoreContext& context, const Request& request, const Fet
   }
 }
 
-// The fetch may have waited for a minute.
+// Repeats the authorization, because the fetch may have waited for up to a minute.
 void check_again(CoreContext& context, const Request& request, const FetchSession* session,
                  FetchState& state) {
   if (context.options().injected_bug == InjectedBug::parked_fetch_unchecked) return;
@@ -269,7 +268,8 @@ void end_wait(io::Timer& timer) {
   state.gather.arrived();
 }
 
-// Each core waits for its share of what is still missing: when all have it together, one has its share.
+// Each core waits for an equal part of the missing bytes. When the total is reached, at least one core has
+// reached its part and wakes up.
 void wait_for_parts(CoreContext& context, Request& request) {
   FetchState& state = state_of(request);
   std::uint64_t ready = 0;
@@ -281,7 +281,7 @@ void wait_for_parts(CoreContext& context, Request& request) {
   for (std::uint32_t core = 0; core < state.parts.size(); ++core) {
     FetchCall& call = state.parts[core];
     if (call.first == nullptr) continue;
-    // This core has answered already when it has enough: then nobody is to wait, and nobody will be hurried.
+    // The local call may already have finished and run hurry(), so the remaining calls must not wait.
     call.bytes_wanted = state.hurried ? 0 : call.bytes_ready + share;
     call.hurried = false;
     call.out = true;
@@ -307,12 +307,12 @@ void finish_wait(void* context) {
 void wait_done(Call& base, Broker& broker) {
   auto& call = static_cast<FetchCall&>(base);
   call.out = false;
-  // One core has enough: the others need not wait.
+  // This core has enough data, so end the wait on the others.
   if (!call.gather->last()) hurry(broker.context(), *call.request);
   call.gather->arrived();
 }
 
-// Sends every parked part home.
+// Ends the wait of every outstanding part.
 void hurry(CoreContext& context, Request& request) {
   FetchState& state = state_of(request);
   if (state.hurried) return;
@@ -325,8 +325,8 @@ void hurry(CoreContext& context, Request& request) {
 }
 
 void begin_read(Broker& broker, Request& request) {
-  broker.context().env().clock.disarm(request.timer);  // the wait is over, there is nothing left to hurry
-  // A client that does not read its answers holds the memory of one of them, however many it has asked for.
+  broker.context().env().clock.disarm(request.timer);  // the wait is over
+  // Only the oldest request reads, so a client that pipelines fetches holds memory for just one response.
   if (request.connection != nullptr && !request.connection->is_first(request)) {
     request.when_first = &begin_read;
     return;
@@ -341,7 +341,7 @@ void begin_read(Broker& broker, Request& request) {
                           [](const FetchCall& call) { return !call.buffer.empty(); });
 }
 
-// False: there is no memory now.
+// Allocates the record buffers. Returns false if no memory is available now.
 bool give_buffers(Broker& broker, Request& request, FetchState& state) {
   for (FetchCall& call : state.parts) {
     call.buffer = {};
@@ -360,7 +360,7 @@ bool give_buffers(Broker& broker, Request& request, FetchState& state) {
   return true;
 }
 
-// Only now: a client that waits for records costs no more than it must.
+// Allocates the file read slots. This happens after the wait, so that a waiting fetch uses little memory.
 bool give_reads(Request& request, FetchState& state) {
   if (!state.reads.empty()) return true;
   std::size_t count = 0;
@@ -375,13 +375,14 @@ bool give_reads(Request& request, FetchState& state) {
   return true;
 }
 
-// A reader that has fallen behind catches up with large answers; many share what there is.
+// Returns the size limit of one record buffer. It is large while the pool is free, so that a lagging consumer
+// catches up, and shrinks as the pool fills.
 std::uint64_t branch_of(const BufferPool& pool) {
   const std::size_t left = pool.capacity() - std::min(pool.used(), pool.capacity());
   return std::bit_floor(std::max(left / 4, pool.capacity() / 32));
 }
 
-// Every core has read. One batch larger than the usual limit is read once more, with room for it.
+// Runs when every core has read. Repeats the read with a larger buffer if the first batch did not fit.
 void finish_read(void* context) {
   auto& request = *static_cast<Request*>(context);
   Broker& broker = *request.broker;
@@ -400,7 +401,8 @@ void finish_read(void* context) {
   begin_read(broker, request);
 }
 
-// Without memory for the list the client gets those records with its next fetch.
+// Copies the aborted transactions into the request's memory. If that fails, the records are left for the next
+// fetch.
 void keep_aborted(Request& request, FetchCall& call) {
   const std::unique_ptr<std::remove_pointer_t<decltype(call.aborted)>> found(
       std::exchange(call.aborted, nullptr));
@@ -424,7 +426,7 @@ void respond_to_fetch(Broker& broker, Request& request) {
   state.session_id == 0 ? respond_to_all(broker, request, state) : respond_to_update(broker, request, state);
 }
 
-// What the client does not know yet.
+// Sends a session's response, which lists only the partitions that changed.
 void respond_to_update(Broker& broker, Request& request, FetchState& state) {
   FetchSession* const session = request.connection == nullptr ? nullptr : request.connection->fetch_session;
   if (session == nullptr || session->id() != state.session_id)
@@ -448,7 +450,7 @@ void respond_to_update(Broker& broker, Request& request, FetchState& state) {
   list.respond(broker, state.session_id);
 }
 
-// Everything that was asked for.
+// Sends a response that lists every requested partition.
 void respond_to_all(Broker& broker, Request& request, FetchState& state) {
   check_again(broker.context(), request, nullptr, state);
   ResponseList list(request, state.committed_only);
@@ -461,8 +463,8 @@ void respond_to_all(Broker& broker, Request& request, FetchState& state) {
   list.respond(broker, 0);
 }
 
-// The client asks again when it may. A session that it wants to begin begins then: it would take this answer
-// for all there is.
+// Sends an empty response to a throttled client. It creates no new session, because the client would treat
+// the empty response as a full one.
 void respond_with_nothing(Broker& broker, Request& request, const wire::FetchRequest& fetch, bool by_id) {
   wire::FetchResponse response;
   if (fetch.session_epoch != 0) {

@@ -1,4 +1,5 @@
-// FindCoordinator: the leader of the Raft group that has the consumer group, or the transactional id.
+// Handles FindCoordinator. The coordinator is the leader of the Raft group that stores the consumer group or
+// transactional id.
 #include "esc/wire/api/find_coordinator.h"
 
 #include "../cluster/client_address.h"
@@ -51,8 +52,8 @@ void handle_find_coordinator(Broker& broker, Request& request) {
 namespace {
 
 Coordinator locate(CoreContext& context, const Request& request, std::int8_t key_type, std::string_view key) {
-  // Clients begin a transactional producer with this. Final for all of them, and the one code with which Java
-  // and librdkafka show the sentence.
+  // This is a transactional producer's first step. Every client treats this error as fatal, and it is the
+  // only one for which the Java client and librdkafka show the message.
   if (key_type == kKeyTypeTransaction && context.cluster().level() < txn::kSince) {
     return reject(wire::ErrorCode::cluster_authorization_failed,
                   "transactions are not supported until the cluster upgrade is finalized; run esctl cluster "

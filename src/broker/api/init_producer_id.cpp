@@ -1,5 +1,5 @@
-// InitProducerId: an id of its own for every idempotent producer, epoch 0. A transactional one gets it
-// from its coordinator.
+// Handles InitProducerId. An idempotent producer always gets a new id with epoch 0. A transactional producer
+// gets its id from the transaction coordinator.
 #include "esc/wire/api/init_producer_id.h"
 
 #include "../core/access.h"
@@ -44,7 +44,7 @@ void handle_init_producer_id(Broker& broker, Request& request) {
 
 namespace {
 
-// A group that this node leads, or else one of which anybody knows the leader.
+// Returns a Raft group that this node leads, or else one with a known leader.
 RaftGroupId choose_group(const CoreContext& context) {
   RaftGroupId chosen{0};
   bool known = false;

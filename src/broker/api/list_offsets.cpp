@@ -1,7 +1,7 @@
-// ListOffsets: earliest, latest, by time, and the offset of the newest timestamp.
+// Handles ListOffsets for the earliest offset, the latest offset, a timestamp and the maximum timestamp.
 //
-// A majority confirms first that this node leads: one that was replaced and does not know it would tell an
-// end before what has been acknowledged, and who reads up to there would miss the rest.
+// The leader first confirms its leadership with a majority. A deposed leader could report a stale end offset,
+// and a consumer that reads up to it would miss acknowledged records.
 #include "esc/wire/api/list_offsets.h"
 
 #include <algorithm>
@@ -16,8 +16,7 @@
 namespace esc::broker {
 namespace {
 
-// For lookups by time only: one half reads the batch that was found, the other holds its decompressed
-// records.
+// Scratch space for timestamp lookups. One half holds the batch, and the other its decompressed records.
 constexpr std::size_t kScratchBytes = 4 * 1024 * 1024;
 
 struct OffsetItem {
@@ -26,7 +25,7 @@ struct OffsetItem {
   std::int64_t timestamp = 0;
   std::int32_t leader_epoch = -1;
   bool committed_only = false;
-  Offset until{INT64_MAX};  // what is found by time from here on is not told
+  Offset until{INT64_MAX};  // timestamp lookups report only offsets below this
   wire::ErrorCode code = wire::ErrorCode::none;
   std::int64_t found_timestamp = -1;
   Offset offset{-1};
@@ -36,7 +35,7 @@ struct OffsetItem {
 };
 
 struct OffsetsCall : Part<OffsetItem> {
-  std::span<replica::CommitWaiter> led;  // by group; this core's are those of its own
+  std::span<replica::CommitWaiter> led;  // leadership confirmations, indexed by Raft group
   OffsetItem* cursor = nullptr;
   ByteSpan scratch;
   store::TimeOp lookup;
@@ -90,7 +89,7 @@ void handle_list_offsets(Broker& broker, Request& request) {
 
 namespace {
 
-// Without memory for a lookup by time the client is told to try again.
+// Allocates scratch space for timestamp lookups. If that fails, they get a retriable error.
 void take_scratch(Broker& broker, Request& request, OffsetsState& state, CoreId core) {
   const auto here = [&](const OffsetItem& item) {
     return item.code == wire::ErrorCode::none && broker.context().router().core_of(item.group) == core;
@@ -131,7 +130,7 @@ void run_offsets(Call& base, Broker& broker) {
   call.waiting = 1;
   for (const OffsetItem* item = call.first; item != nullptr; item = item->next) {
     replica::CommitWaiter& waiter = call.led[item->group.value()];
-    if (waiter.done != nullptr) continue;  // asked for an earlier item
+    if (waiter.done != nullptr) continue;  // already requested for an earlier item
     waiter.context = &call;
     waiter.done = &on_led;
     ++call.waiting;
@@ -142,7 +141,7 @@ void run_offsets(Call& base, Broker& broker) {
 
 void on_led(replica::CommitWaiter& waiter, Errc code) {
   auto& call = *static_cast<OffsetsCall*>(waiter.context);
-  if (code != Errc::ok) waiter.context = nullptr;  // as is_led() finds
+  if (code != Errc::ok) waiter.context = nullptr;  // makes is_led() return false
   if (--call.waiting == 0) continue_lookup(call.owner->context(), call);
 }
 
@@ -157,7 +156,7 @@ void continue_lookup(CoreContext& context, OffsetsCall& call) {
   context.router().reply(call);
 }
 
-// False: an asynchronous lookup has begun.
+// Looks up one item. Returns false if it has started an asynchronous lookup.
 bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item) {
   replica::RaftGroup& group = *context.group(item.group);
   replica::Partition* partition = group.find(item.partition);
@@ -166,7 +165,7 @@ bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item) {
   if (item.code == wire::ErrorCode::none && !is_led(call, item.group))
     item.code = wire::ErrorCode::not_leader_or_follower;
   if (item.code != wire::ErrorCode::none) return true;
-  if (item.timestamp < wire::kSpecialTimestampMin) {  // of a later version
+  if (item.timestamp < wire::kSpecialTimestampMin) {  // a special value from a later protocol version
     item.code = wire::ErrorCode::unsupported_version;
     return true;
   }
@@ -212,8 +211,8 @@ void on_found(store::TimeOp& lookup, Errc code) {
   next_item(call);
 }
 
-// The batch that the index named has been read: look inside. What was found before stands when the batch is
-// too large for the memory, or gone by now.
+// Searches the batch that the time index pointed to. Keeps the index's result if the batch is too large for
+// the buffer or has been deleted.
 void on_batch_read(store::ReadOp& read, Errc code) {
   auto& call = *static_cast<OffsetsCall*>(read.context);
   OffsetItem& item = *call.cursor;
@@ -259,14 +258,14 @@ ByteSpan second_half(ByteSpan scratch) {
   return scratch.subspan(scratch.size() / 2);
 }
 
-// The first record at or after the wanted time in a batch whose newest record qualifies, from `from` on.
-// False: there is none, the newest is deleted. When the records do not fit the scratch memory, the first
-// offset stands: a consumer that starts there misses nothing.
+// Finds the first record at or after both `from` and the requested time, in a batch whose maximum timestamp
+// qualifies. Returns false if the matching records were deleted. If the records do not fit in `scratch`, uses
+// the first offset, from which a consumer misses nothing.
 bool find_in_batch(wire::BatchView batch, Offset from, ByteSpan scratch, OffsetItem& item) {
   item.offset = std::max(Offset(batch.base_offset()), from);
   item.found_timestamp = batch.max_timestamp();
   item.found_epoch = batch.leader_epoch();
-  if (batch.log_append_time()) return true;  // the time of all its records
+  if (batch.log_append_time()) return true;  // all records have the same timestamp
   const auto plain = wire::batch_records(batch, scratch);
   if (!plain) return true;
   wire::RecordIterator records(*plain, batch.record_count());

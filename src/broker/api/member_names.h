@@ -1,4 +1,4 @@
-// What the coordinator is told of the client behind a member of a consumer group.
+// The client details that the coordinator records for a consumer group member.
 #pragma once
 
 #include <string>
@@ -10,10 +10,10 @@ namespace esc::broker {
 struct MemberNames {
   std::string client_id;
   std::string client_host;
-  std::string unique;  // for the id of a new member
+  std::string unique;  // random part of a new member's id
 };
 
-// A UUID, version 4.
+// Returns a random (version 4) UUID.
 inline std::string unique_name(Prng& prng) {
   constexpr std::string_view kDigits = "0123456789abcdef";
   std::string name;
@@ -30,7 +30,7 @@ inline std::string unique_name(Prng& prng) {
 inline MemberNames member_names(Broker& broker, const Request& request) {
   MemberNames names;
   names.client_id = request.header.client_id.value_or("");
-  // As Kafka shows it: "/" and the address without its port.
+  // Use Kafka's format, which is "/" followed by the address without the port.
   const std::string& address = request.client().address;
   if (!address.empty()) names.client_host = "/" + address.substr(0, address.rfind(':'));
   names.unique = unique_name(broker.context().env().prng);

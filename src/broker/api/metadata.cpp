@@ -1,4 +1,5 @@
-// Metadata and DescribeCluster: where everything is. Unknown topics are created first when that is allowed.
+// Handles Metadata and DescribeCluster. Metadata first creates unknown topics if automatic creation is
+// allowed.
 #include "esc/wire/api/metadata.h"
 
 #include <algorithm>
@@ -18,7 +19,8 @@
 namespace esc::broker {
 namespace {
 
-// Nodes that are gone are not named unless they are asked for: clients would go on dialling them.
+// Lists the brokers. Omits unreachable nodes unless `also_gone` is set, because clients would keep connecting
+// to them.
 template <class Node>
 std::span<Node> named(std::span<Node> room, const ClusterView& cluster, const Request& request,
                       std::int32_t Node::* id, bool also_gone = false) {
@@ -35,7 +37,7 @@ std::span<Node> named(std::span<Node> room, const ClusterView& cluster, const Re
   return room.first(count);
 }
 
-// The name by which a topic is asked for; null: by its id. The Java client leaves the name empty then.
+// Returns the requested name, or null for a lookup by id, in which the Java client sends an empty name.
 wire::NullableString name_asked(const wire::MetadataRequest::Topic& topic) {
   return topic.topic_id == wire::Uuid{} ? topic.name : std::nullopt;
 }
@@ -44,10 +46,10 @@ struct Builder {
   const ClusterView& cluster;
   const Access& access;
   Request& request;
-  std::span<const Replicas> replicas;  // by group
-  bool operations = false;             // are asked for
+  std::span<const Replicas> replicas;  // indexed by Raft group
+  bool operations = false;             // include authorized operations
   bool failed = false;
-  std::size_t orders_seen = 0;  // of the topics that were to be created: they are in the order of the request
+  std::size_t orders_seen = 0;  // position in the topic creations, which are in request order
 
   wire::MetadataResponse::Topic topic(const TopicView& view) {
     const replica::Topic& known = *view.topic;
@@ -67,7 +69,7 @@ struct Builder {
     return answer;
   }
 
-  // Of a topic that is asked for.
+  // Describes a topic that the request lists explicitly.
   wire::MetadataResponse::Topic look_up(const wire::MetadataRequest::Topic& asked, const AdminCall* created) {
     const wire::NullableString name = name_asked(asked);
     const TopicView* const view = find_topic(cluster, !name, asked.topic_id, name.value_or(""));
@@ -103,8 +105,7 @@ struct Builder {
     });
     if (admin_request == rest.end()) return answer;
     orders_seen += static_cast<std::size_t>(admin_request - rest.begin()) + 1;
-    // Created, or lost the race to another creation, or there is no controller, or it was lost: the next
-    // request finds the topic or creates it.
+    // After these outcomes a retry finds or creates the topic, so return a retriable error.
     const wire::ErrorCode code = admin_request->outcome.code;
     const bool soon = code == wire::ErrorCode::none || code == wire::ErrorCode::topic_already_exists ||
                       code == wire::ErrorCode::not_controller || code == wire::ErrorCode::request_timed_out ||
@@ -136,9 +137,9 @@ void handle_metadata(Broker& broker, Request& request) {
     const wire::NullableString name = name_asked(topic);
     if (!name || broker.context().cluster().find(*name) != nullptr || topic_name_problem(*name) != nullptr)
       continue;
-    // The nodes make it, with settings of its own.
+    // The nodes create the audit topic themselves, with special settings.
     if (*name == kAuditTopic && broker.context().has_audit_topic()) continue;
-    // Without a word: the answer says what the client may see.
+    // Skip silently here. look_up() reports the denial.
     if (!access.allows(auth::Operation::describe, auth::ResourceType::topic, *name)) continue;
     CatalogRequest& admin_request =
         call->admin_requests.emplace_back(CreateTopic{.topic = std::string(*name)});
@@ -252,7 +253,7 @@ std::int32_t cluster_operations(CoreContext& context, const Request& request) {
   return access.authorized_operations(auth::ResourceType::cluster, auth::kClusterName);
 }
 
-// Who changes metadata: the leader of group 0, -1 when nobody is known.
+// Returns the controller (the leader of Raft group 0), or -1 if it is unknown.
 std::int32_t controller_id(const ClusterView& cluster) {
   return to_wire(cluster.leader(RaftGroupId(0)));
 }

@@ -1,4 +1,5 @@
-// NodeStatus: every core tells of its groups, and whether they store events if that is asked.
+// Handles NodeStatus, an escd extension that collects the state of the Raft groups from every core. On
+// request it first commits canaries (test records) to verify that the Raft groups accept writes.
 #include "esc/wire/api/node_status.h"
 
 #include <algorithm>
@@ -26,14 +27,14 @@ using StatusResponse = wire::NodeStatusResponse;
 constexpr std::int32_t kCanaryMsMax = 5000;
 constexpr std::size_t kMembersMax = raft::kVotersMax + raft::kLearnersMax;
 
-// Each core fills in its own groups.
+// Storage for the response. Each core fills in the Raft groups that it owns.
 struct StatusRoom {
-  std::span<StatusResponse::Group> groups;  // by id, of the whole node
-  std::span<StatusResponse::Peer> peers;    // raft::kPeersMax per group
-  std::span<std::int32_t> members;          // twice kMembersMax per group: members, and who is linked
+  std::span<StatusResponse::Group> groups;  // indexed by Raft group id
+  std::span<StatusResponse::Peer> peers;    // raft::kPeersMax per Raft group
+  std::span<std::int32_t> members;          // 2 * kMembersMax per Raft group: members and linked nodes
 };
 
-// What a core measures apart from its Raft groups. The counts are since its start.
+// The measurements of a core that belong to no Raft group. The counts are totals since startup.
 struct Pace {
   io::DiskReport disk;
   std::uint64_t produces = 0;
@@ -64,8 +65,8 @@ void describe_peers(Broker& broker, const replica::RaftGroup& group, std::span<S
 std::int8_t describe_disk(Broker& broker, const replica::RaftGroup& group);
 std::int64_t number(Index index);
 
-// Returns the subject of a limit, such as "topic orders", or nothing if the client may not see it. That takes
-// Alter on the cluster, and Describe on the resource that the subject names.
+// Returns the subject of a limit, such as "topic orders", or "" if the client may not see it. The client
+// needs Alter on the cluster and Describe on the named resource.
 std::string_view visible_subject(const Access& access, std::string_view subject) {
   using auth::ResourceType;
   constexpr std::array<std::pair<std::string_view, ResourceType>, 3> kPrefixes = {
@@ -93,7 +94,7 @@ void handle_node_status(Broker& broker, Request& request) {
       wanted[static_cast<std::size_t>(group)].wanted = true;
   }
   const Nanos time_limit = Nanos{std::clamp(asked->canary_ms, 1, kCanaryMsMax)} * kMillisecond;
-  broker.request_manager().release_frame(request);  // it may take long
+  broker.request_manager().release_frame(request);  // the wait may be long
   const Index authorization_known = broker.context().cluster().authorization_changed_at();
   commit_canaries(broker.context().router(), std::move(wanted), time_limit,
                   [&broker, &request, authorization_known](CanaryOutcomes outcomes) {
@@ -104,7 +105,7 @@ void handle_node_status(Broker& broker, Request& request) {
 
 namespace {
 
-// The answer has waited. False: the client has lost the right to it, and is told that.
+// Authorizes the client again after the wait. On failure, completes the request and returns false.
 bool is_still_authorized(Broker& broker, Request& request, Index authorization_known) {
   CoreContext& context = broker.context();
   if (!still_knows(context, broker.request_manager(), request)) return false;
@@ -136,7 +137,7 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries) {
         for (const auto& core : cores) {
           total.disk.direct_writes += core.answer.disk.direct_writes;
           total.disk.direct_write_ns += core.answer.disk.direct_write_ns;
-          total.disk.space = core.answer.disk.space;  // they share the disks
+          total.disk.space = core.answer.disk.space;  // all cores use the same disks
           total.datagram_links += core.answer.datagram_links;
           total.limits.insert(total.limits.end(), core.answer.limits.begin(), core.answer.limits.end());
           total.produces += core.answer.produces;
@@ -212,7 +213,7 @@ void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> 
   }
   response.listener_certificates = certificates;
   response.secrets = static_cast<std::int32_t>(options.node_users.size());
-  // Where rights hold, who has not logged in may do what a rule says, and nothing else.
+  // With ACLs enforced, no address counts as open, because ACLs also restrict unauthenticated clients.
   if (options.authorization != AuthorizationMode::on)
     response.open_addresses = static_cast<std::int32_t>(options.open_addresses);
   std::array<StatusResponse::Disk, 2> disks;

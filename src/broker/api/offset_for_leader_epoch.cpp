@@ -1,5 +1,5 @@
-// OffsetForLeaderEpoch: where the records of an epoch end, so that a consumer notices when the log it read
-// from has been replaced (KIP-320).
+// Handles OffsetForLeaderEpoch, which returns the end offset of a leader epoch. Consumers use it to detect
+// truncation of a partition log (KIP-320).
 #include "esc/wire/api/offset_for_leader_epoch.h"
 
 #include "../core/scatter.h"

@@ -1,5 +1,5 @@
-// Produce: one round of everything, when the request is here as a whole. A long one is taken apart as it
-// arrives (produce_stream.h).
+// Handles a fully received Produce request as a single ProduceRound. Large requests are streamed instead
+// (produce_stream.h).
 #include "esc/wire/api/produce.h"
 
 #include <algorithm>
@@ -63,7 +63,7 @@ void fill_state(Broker& broker, Request& request, const wire::ProduceRequest& pr
       item.answer->index = partition.index;
       prepare_item(broker, request.memory, terms, view, partition.index, partition.records, item);
     }
-    state.topics[t].name = request.memory.keep(topic.name);  // the frame may go back before the answer
+    state.topics[t].name = request.memory.keep(topic.name);  // the request buffer may be freed early
     state.topics[t].topic_id = topic.topic_id;
     state.topics[t].partition_responses = state.partitions.subspan(first, at - first);
   }

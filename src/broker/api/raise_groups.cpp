@@ -1,4 +1,4 @@
-// RaiseGroups: the cluster gets more Raft groups.
+// Handles RaiseGroups, an escd extension that increases the number of Raft groups.
 #include "esc/wire/api/raise_groups.h"
 
 #include "../admin/admin_call.h"

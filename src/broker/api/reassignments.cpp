@@ -1,6 +1,6 @@
-// AlterPartitionReassignments: every partition is on every node, so all that an assignment can change is who
-// leads, first of all the first that it names. That holds for the whole group of the partition.
-// ListPartitionReassignments: there is never one under way.
+// Handles AlterPartitionReassignments and ListPartitionReassignments. Every node replicates every partition,
+// so a reassignment changes only the leader preference, with the first replica preferred. The change applies
+// to the partition's whole Raft group. No data moves, so a reassignment is never listed as in progress.
 #include "esc/wire/api/alter_partition_reassignments.h"
 
 #include <algorithm>
@@ -28,16 +28,17 @@ constexpr std::int32_t kNoAdminRequest = -1;
 struct Reassignment {
   wire::AlterPartitionReassignmentsResponse response;
   std::span<wire::AlterPartitionReassignmentsResponse::Partition> partitions;
-  std::span<std::int32_t> admin_requests;  // of the partitions: their places in the call
+  std::span<std::int32_t> admin_requests;  // for each partition, its index in the AdminCall
 };
 
-// The orders of a request: one for each group.
+// Builds one admin request per affected Raft group.
 struct AdminRequests {
   const CoreContext& context;
   AdminCall& call;
   std::vector<std::int32_t> by_group = std::vector<std::int32_t>(context.options().groups, kNoAdminRequest);
 
-  // The place of the partition's order; kNoAdminRequest: the answer says why there is none.
+  // Returns the index of the partition's admin request, or kNoAdminRequest after setting an error in
+  // `answer`.
   std::int32_t place(wire::String topic, const TopicView* view,
                      const wire::AlterPartitionReassignmentsRequest::Partition& asked,
                      wire::AlterPartitionReassignmentsResponse::Partition& answer) {

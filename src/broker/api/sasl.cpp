@@ -1,9 +1,9 @@
-// SaslHandshake, SaslAuthenticate: a client logs in.
+// Handles SaslHandshake and SaslAuthenticate.
 //
-// Who is refused learns a number, by which the log has the cause, and nothing else: not whether there is such
-// a user. Clients take a refusal for final. So whom this node cannot judge now is not refused: it waits
-// for the catalog (catalog_waiters.h) or for the key of its token, or its connection ends without an answer
-// and it dials again.
+// A rejected client receives only an id that locates the cause in the server log, so it cannot learn whether
+// a user exists. Clients treat a rejection as fatal, so the node never rejects credentials that it cannot
+// verify yet. It waits for the catalog (catalog_waiters.h) or for the token's signing key, or it closes the
+// connection without a response so that the client reconnects.
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -23,15 +23,15 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::size_t kUserBytesShown = 100;  // of a user's name in the log
-constexpr std::size_t kChecksMax = 64;        // beside the cores, where others' work waits too
-// Of a client whose token is by a key that is not known yet.
+constexpr std::size_t kUserBytesShown = 100;  // length limit of a user name in the server log
+constexpr std::size_t kChecksMax = 64;        // pending checks on the shared side thread
+// How long a client waits if its token is signed with a key that this node does not know yet.
 constexpr Nanos kKeyTimeout = 5 * kSecond;
 constexpr Nanos kKeyPause = 500 * kMillisecond;
-// Some tokens end in the year 9999, which is too far for nanoseconds, here and in clients.
+// Some tokens expire in the year 9999, which overflows a nanosecond count here and in clients.
 constexpr WallMs kSessionMsMax = 365LL * 24 * 3600 * 1000;
 
-// PLAIN: the slow comparison runs beside the core.
+// Verifies a PLAIN password on the side thread, because hashing is slow.
 struct PasswordCheck : SideCall {
   Request* request = nullptr;
   Claim claim;
@@ -39,7 +39,7 @@ struct PasswordCheck : SideCall {
   bool right = false;
 };
 
-// OAUTHBEARER: the same for the signature.
+// Verifies an OAUTHBEARER token's signature on the side thread.
 struct TokenCheck : SideCall {
   Request* request = nullptr;
   TokenValidator* validate = nullptr;
@@ -124,7 +124,8 @@ std::string fix_for_mechanism(const BrokerOptions& options, ListenerId listener,
              : "connect the client to a listener with TLS, and set oauth.issuer and the related oauth keys";
 }
 
-// Nothing: this listener does not offer it. may_use_scram() limits the exception for the nodes' client id.
+// Returns nullopt if the listener does not offer the mechanism. The nodes' client id may always select SCRAM,
+// and may_use_scram() later restricts that exception.
 std::optional<Mechanism> choose(Broker& broker, const Request& request, std::string_view name) {
   CoreContext& context = broker.context();
   const ListenerId listener = request.connection->listener();
@@ -155,7 +156,7 @@ void send_bare_token(Broker& broker, Request& request, std::string_view token) {
   broker.request_manager().complete(request);
 }
 
-// `lifetime`: of the session that begins; 0: it has no end.
+// `lifetime` is the duration of the new session, or 0 if it does not expire.
 void send_message(Broker& broker, Request& request, std::string_view message, Nanos lifetime = 0) {
   if (request.is_bare_token) return send_bare_token(broker, request, message);
   wire::SaslAuthenticateResponse response;
@@ -201,7 +202,7 @@ void respond_to_challenge(Broker& broker, Request& request, std::string_view mes
   admit(broker, request, std::move(claim), *last);
 }
 
-// The connection ends, and the client may dial again.
+// Closes the connection without a response, so that the client retries.
 void leave_unanswered(Broker& broker, Request& request, std::string_view reason) {
   broker.context().log().log_limited(broker.authenticator().limiter(), obs::LogLevel::info, "login_put_off",
                                      {{"reason", reason}, {"client", request.client().address}});
@@ -250,7 +251,7 @@ void authenticate_plain(Broker& broker, Request& request, std::string_view messa
 
 // --- tokens -------------------------------------------------------------------------------------------
 
-// RFC 7628: the client hears that the token is the reason, has to say that it has, and then is refused.
+// Sends the error challenge of RFC 7628. Authentication fails once the client has acknowledged it.
 void reject_token(Broker& broker, Request& request, std::string_view user, std::string_view cause) {
   request.connection->login().rejection = log_failure(broker, request, user, cause);
   send_message(broker, request, R"({"status":"invalid_token"})");
@@ -262,7 +263,8 @@ void look_at_token(Broker& broker, std::unique_ptr<TokenCheck> check) {
   broker.context().router().send_to_side_thread(*check.release());
 }
 
-// The node reads the issuer's keys again meanwhile. If it cannot, the token may be valid and is not rejected.
+// Waits while the node refreshes the issuer's keys. If the refresh fails, the token may still be valid and is
+// not rejected.
 void wait_for_key(Broker& broker, std::unique_ptr<TokenCheck> check) {
   Request& request = *check->request;
   CoreContext& context = broker.context();
@@ -325,7 +327,7 @@ void authenticate_bearer(Broker& broker, Request& request, std::string_view mess
   look_at_token(broker, std::move(check));
 }
 
-// --- how it ends --------------------------------------------------------------------------------------
+// --- success and failure -------------------------------------------------------------------------------
 
 void admit(Broker& broker, Request& request, Claim claim, std::string_view last_message) {
   Connection& connection = *request.connection;
@@ -353,7 +355,7 @@ void admit(Broker& broker, Request& request, Claim claim, std::string_view last_
   send_message(broker, request, last_message, lifetime);
 }
 
-// The log has the cause under the number that is returned.
+// Logs the cause of the failure and returns the id of that server log entry.
 std::uint32_t log_failure(Broker& broker, const Request& request, std::string_view user,
                           std::string_view cause) {
   CoreContext& context = broker.context();
@@ -380,7 +382,7 @@ void respond_with_rejection(Broker& broker, Request& request, std::uint32_t numb
       "SASL authentication failed. Check the credentials; the cause is in the server log under number " +
       std::to_string(number);
   request.connection->end();
-  if (request.is_bare_token) {  // that framing has no error code
+  if (request.is_bare_token) {  // raw SASL tokens cannot carry an error code
     request.respond = false;
     return broker.request_manager().complete(request);
   }

@@ -8,7 +8,7 @@ namespace esc::broker {
 std::vector<Setting> settings_of_topic(const CoreContext& context, const TopicSettings& settings,
                                        const TopicOverrides& overrides, bool own) {
   TopicSettings first;
-  first.max_message_bytes = static_cast<std::int64_t>(kMiB);  // of a file that does not say
+  first.max_message_bytes = static_cast<std::int64_t>(kMiB);  // the configuration file's default
   first.message_bytes_limit = context.options().topic_defaults.message_bytes_limit;
   const auto now = describe(settings, overrides);
   const auto of_file = describe(resolve_defaults(context.file_options().topic_defaults, overrides));

@@ -1,6 +1,6 @@
-// Settings as clients are shown them: what holds, and where that comes from.
+// Describes settings for DescribeConfigs and CreateTopics responses, with their effective values and sources.
 //
-// Threading: any core, with its broker. Cold: allocates.
+// Threading: any core, with its own context. This is not a hot path, so it uses the heap.
 #pragma once
 
 #include <string>
@@ -13,10 +13,10 @@
 
 namespace esc::broker {
 
-// Kafka's numbers of where a value comes from.
+// The source of a value, numbered as in Kafka's ConfigSource.
 enum class Source : std::int8_t { topic = 1, node = 2, all_nodes = 3, file = 4, built_in = 5, group = 8 };
 
-// One setting with everything that says what it is, strongest first: what comes first holds.
+// A setting with its value from each source, in order of precedence. The first layer is the effective value.
 struct Setting {
   struct Layer {
     std::string name;
@@ -30,7 +30,8 @@ struct Setting {
   std::string_view documentation;
   std::vector<Layer> layers;
 
-  // The file's value, unless it is what holds without a file; and that, unless it is nothing.
+  // Appends the configuration file's value if it differs from the built-in default `unless_set`, and then the
+  // default. An empty default is omitted if the file overrides it.
   void add_file(std::string_view name, std::string of_file, std::string unless_set) {
     const bool in_file = of_file != unless_set;
     if (in_file) layers.push_back({std::string(name), std::move(of_file), Source::file});
@@ -39,12 +40,12 @@ struct Setting {
   }
 };
 
-// Of a topic with these overrides, or, without any, of the defaults. `own`: of this node, and not only of
-// all.
+// Returns the settings of a topic with these overrides, or the topic defaults if there are none. `own` adds
+// this node's dynamic settings to the cluster-wide ones.
 [[nodiscard]] std::vector<Setting> settings_of_topic(const CoreContext& context,
                                                      const TopicSettings& settings,
                                                      const TopicOverrides& overrides, bool own);
-// What the log says of a node's setting.
+// Appends the dynamic values of the node setting `name`. `own` is as in settings_of_topic().
 void add_log(const CoreContext& context, std::string_view name, bool own, Setting& setting);
 
 }  // namespace esc::broker

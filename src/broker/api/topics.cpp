@@ -1,4 +1,4 @@
-// CreateTopics, DeleteTopics, CreatePartitions: orders for the controller.
+// Handles CreateTopics, DeleteTopics and CreatePartitions by sending admin requests to the controller.
 #include <algorithm>
 #include <map>
 
@@ -17,7 +17,7 @@
 namespace esc::broker {
 namespace {
 
-// Since these versions clients know what to do when a quota refuses a topic (KIP-599).
+// The first API versions that support THROTTLING_QUOTA_EXCEEDED (89), from KIP-599.
 constexpr std::int16_t kStrictCreation = 6;
 constexpr std::int16_t kStrictDeletion = 5;
 constexpr std::int16_t kStrictGrowth = 3;
@@ -124,12 +124,13 @@ void handle_create_partitions(Broker& broker, Request& request) {
 
 namespace {
 
-// None: the client has the right.
+// Rejects the admin request unless the authorization result `right` is NONE.
 void reject(CatalogRequest& admin_request, wire::ErrorCode right) {
   if (right != wire::ErrorCode::none) admin_request.reject(right, std::string(kNotAuthorized));
 }
 
-// The topic of the canaries as esctl makes it: not larger, and without settings of one's own.
+// Returns true if the client may write canaries and requests the canary topic as esctl creates it, with no
+// extra partitions or custom settings.
 bool makes_canaries(const ClusterView& cluster, const Access& access, const CreateTopic& wanted) {
   const auto is_usual = [](const auto& setting) {
     return std::ranges::any_of(wire::kCanarySettings, [&](const auto& usual) {
@@ -153,7 +154,7 @@ void authorize_deletion(const ClusterView& cluster, const Access& access, Catalo
   if (by_id && topic == nullptr)
     return admin_request.reject(wire::ErrorCode::unknown_topic_id, "no such topic");
   const std::string& name = topic != nullptr ? topic->name : wanted.topic;
-  // Below that level, an operator could not create the DENY that takes this permission away.
+  // Below that feature level, an operator could not create a DENY ACL to revoke this permission.
   if (cluster.level() >= kLevelOfAllAcls && access.cluster_covers(auth::Operation::remove, name)) return;
   const wire::ErrorCode denial = access.check_topic(auth::Operation::remove, name);
   if (denial == wire::ErrorCode::none) {
@@ -167,7 +168,7 @@ void authorize_deletion(const ClusterView& cluster, const Access& access, Catalo
   admin_request.outcome.topic = name;
 }
 
-// Kafka answers a name that a request lists twice with an error for it, once.
+// As in Kafka, a topic that a request lists twice gets a single result with an error.
 template <class Asked>
 void reject_duplicates(std::vector<CatalogRequest>& admin_requests) {
   std::vector<CatalogRequest> once;
@@ -217,10 +218,10 @@ void respond_to_delete_topics(Broker& broker, AdminCall& call) {
   broker.request_manager().respond(*call.request, response);
 }
 
-// With more topics at once their settings would make the answer longer than there may be memory.
+// A response for more topics omits their settings, which might not fit in memory.
 constexpr std::size_t kShownTopicsMax = 200;
 
-// All settings of the topic, with their sources (KIP-525). Topics that are created together are often alike.
+// The settings of a created topic with their sources (KIP-525). Topics with equal settings share one list.
 using CreatedConfigs = std::vector<wire::CreateTopicsResponse::Config>;
 struct CreatedSettings {
   std::vector<Setting> settings;

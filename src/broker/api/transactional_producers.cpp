@@ -1,5 +1,5 @@
-// What a transactional producer asks of its coordinator: InitProducerId, AddPartitionsToTxn, AddOffsetsToTxn,
-// EndTxn.
+// Handles the requests from a transactional producer to its coordinator: InitProducerId, AddPartitionsToTxn,
+// AddOffsetsToTxn and EndTxn.
 #include "transactional_producers.h"
 
 #include "../core/access.h"
@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::int16_t kEndTxnRaisesEpochSince = 5;
 
-// Older versions know no PRODUCER_FENCED.
+// Replaces PRODUCER_FENCED (90) for request versions that predate it.
 wire::ErrorCode in_version_of(const Request& request, wire::ErrorCode code) {
   const std::int16_t version = request.header.version;
   const bool init = request.header.api->key == wire::ApiKey::init_producer_id;
@@ -34,7 +34,7 @@ txn::Request request_of(txn::Request::Kind kind, const Request& request, std::st
           .connected = request.connection != nullptr ? request.connection->opened_at() : 0};
 }
 
-// Answers with the refusal, or else with what the coordinator says.
+// Responds with `rejection` if it is an error, and otherwise with the coordinator's result.
 template <class Response>
 void pass_to_coordinator(Broker& broker, Request& request, wire::ErrorCode rejection, txn::Request wanted) {
   const auto respond = [&request](Broker& origin, const txn::Response& answer) {
@@ -56,7 +56,7 @@ void pass_to_coordinator(Broker& broker, Request& request, wire::ErrorCode rejec
 
 wire::ErrorCode check_transactional_id(CoreContext& context, const Request& request, std::string_view id) {
   if (context.cluster().level() < txn::kSince) {
-    // Final for every client, as FindCoordinator says. A node that has just begun may not know the level yet.
+    // Return a fatal error, as FindCoordinator does, unless this node may not know the feature level yet.
     return context.cluster().current() ? wire::ErrorCode::transactional_id_authorization_failed
                                        : wire::ErrorCode::not_coordinator;
   }
@@ -66,7 +66,7 @@ wire::ErrorCode check_transactional_id(CoreContext& context, const Request& requ
 
 void init_transactional_producer(Broker& broker, Request& request, const wire::InitProducerIdRequest& asked) {
   wire::ErrorCode rejection = check_transactional_id(broker.context(), request, *asked.transactional_id);
-  // Two-phase commit (KIP-939): as a Kafka answers that has it turned off.
+  // Respond like a Kafka broker with two-phase commit (KIP-939) disabled.
   if (rejection == wire::ErrorCode::none && asked.keep_prepared_txn)
     rejection = wire::ErrorCode::unsupported_version;
   if (rejection == wire::ErrorCode::none && asked.enable2_pc)
@@ -99,7 +99,7 @@ void handle_end_txn(Broker& broker, Request& request) {
   pass_to_coordinator<wire::EndTxnResponse>(broker, request, rejection, std::move(wanted));
 }
 
-// All or nothing.
+// Adds either all requested partitions or none.
 void handle_add_partitions_to_txn(Broker& broker, Request& request) {
   using Response = wire::AddPartitionsToTxnResponse;
   if (!broker.request_manager().detach_frame(request)) return;

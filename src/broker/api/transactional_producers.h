@@ -1,4 +1,4 @@
-// What the handlers of transactional producers share.
+// Functions shared by the request handlers for transactional producers.
 #pragma once
 
 #include <string_view>
@@ -8,10 +8,11 @@
 
 namespace esc::broker {
 
-// Whether the client of the request may write in the name of this id, on this cluster.
+// Returns NONE if the feature level supports transactions and the client has Write permission on the
+// transactional id. Otherwise returns the error for the client.
 [[nodiscard]] wire::ErrorCode check_transactional_id(CoreContext& context, const Request& request,
                                                      std::string_view id);
-// InitProducerId with a transactional id.
+// Handles an InitProducerId request that has a transactional id.
 void init_transactional_producer(Broker& broker, Request& request, const wire::InitProducerIdRequest& asked);
 
 }  // namespace esc::broker

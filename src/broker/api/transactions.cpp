@@ -1,4 +1,4 @@
-// ListTransactions, DescribeTransactions: what the coordinators of this node know, as far as it is committed.
+// Handles ListTransactions and DescribeTransactions from the committed state of this node's coordinators.
 #include <algorithm>
 #include <array>
 #include <deque>
@@ -17,7 +17,7 @@
 namespace esc::broker {
 namespace {
 
-// Of Kafka's coordinator.
+// The state names of Kafka's transaction coordinator.
 constexpr std::array<std::string_view, 8> kStates = {"Empty",        "Ongoing",          "PrepareCommit",
                                                      "PrepareAbort", "CompleteCommit",   "CompleteAbort",
                                                      "Dead",         "PrepareEpochFence"};
@@ -28,7 +28,7 @@ struct ListedIds {
 };
 
 struct DescribedId {
-  std::size_t at = 0;  // in the request
+  std::size_t at = 0;  // index in the request
   wire::ErrorCode code = wire::ErrorCode::none;
   txn::View view{};
 };
@@ -79,7 +79,7 @@ std::vector<DescribedId> describe_transactions_of(Broker& broker, wire::Array<wi
   return all;
 }
 
-// Partitions as clients name them; the lists live as long as this does.
+// Converts internal partition ids to topic names and indexes. This object owns the returned lists.
 class NamedPartitions {
  public:
   using Topic = wire::DescribeTransactionsResponse::Topic;

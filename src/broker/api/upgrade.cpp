@@ -1,4 +1,5 @@
-// Upgrade: which level the cluster has, who can do what, and the next one.
+// Handles Upgrade, an escd extension that reports or raises the cluster's feature level and lists the levels
+// that the nodes support.
 #include "esc/wire/api/upgrade.h"
 
 #include "../admin/controller.h"

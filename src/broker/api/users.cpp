@@ -1,5 +1,5 @@
-// Users: Kafka's APIs for their credentials, and our own, which also know who administers and who is locked
-// out. Changes are orders for the controller.
+// Handles Kafka's SCRAM credential APIs and escd's user APIs, which also cover the administrator and locked
+// flags. Changes go to the controller as admin requests.
 #include <algorithm>
 #include <deque>
 #include <map>
@@ -27,7 +27,7 @@ constexpr std::int64_t kFormerMsMax = 30LL * 24 * 3600 * 1000;
 
 // --- changes ----------------------------------------------------------------------------------------------
 
-// What keeps the client from changing users; no code: nothing does.
+// Returns the reason why the client cannot change users, or the code NONE if it can.
 AdminOutcome obstacle_to_users(const CoreContext& context, const Request& request, bool has_passwords) {
   if (!request.client().administrator) {
     return {.code = ErrorCode::cluster_authorization_failed,
@@ -55,7 +55,7 @@ bool is_rejected(const CatalogRequest& admin_request) {
   return admin_request.outcome.code != ErrorCode::none;
 }
 
-// Where all is refused, nobody else is asked.
+// Responds without contacting the controller if every change is already rejected.
 void submit_users(Broker& broker, std::unique_ptr<AdminCall> call) {
   if (!std::ranges::all_of(call->admin_requests, is_rejected))
     return submit_admin_call(broker.context(), std::move(call));
@@ -63,7 +63,7 @@ void submit_users(Broker& broker, std::unique_ptr<AdminCall> call) {
   call->finish(broker, *call);
 }
 
-// Nothing: there is no such mechanism, and the order is refused.
+// Rejects the admin request and returns nullopt if the mechanism is unknown.
 std::optional<auth::Hash> hash_of(CatalogRequest& admin_request, std::int8_t mechanism) {
   for (const auth::Hash hash : {auth::Hash::sha_256, auth::Hash::sha_512})
     if (std::to_underlying(hash) == mechanism) return hash;
@@ -73,7 +73,7 @@ std::optional<auth::Hash> hash_of(CatalogRequest& admin_request, std::int8_t mec
   return std::nullopt;
 }
 
-// Empty: nothing is wrong with it.
+// Returns an error message, or "" if the credential is valid.
 std::string credential_problem(auth::Hash hash, const auto& upsertion) {
   if (upsertion.iterations < auth::kIterationsMin || upsertion.iterations > auth::kIterationsMax) {
     return "a SCRAM credential must have " + std::to_string(auth::kIterationsMin) + " to " +
@@ -89,7 +89,7 @@ std::string credential_problem(auth::Hash hash, const auto& upsertion) {
   return {};
 }
 
-// Upsertions of both APIs. What comes for an order that is refused already costs nothing.
+// Adds a credential from either API to the admin request, unless that request is already rejected.
 void set_credential(CatalogRequest& admin_request, const auto& upsertion) {
   if (is_rejected(admin_request)) return;
   const std::optional<auth::Hash> hash = hash_of(admin_request, upsertion.mechanism);
@@ -151,9 +151,9 @@ void respond_to_alter_credentials(Broker& broker, AdminCall& call) {
   broker.request_manager().respond(*call.request, response);
 }
 
-// --- questions --------------------------------------------------------------------------------------------
+// --- queries -------------------------------------------------------------------------------------------
 
-// `kept` has what the answer points to.
+// `kept` owns the storage of the returned array.
 template <class Info>
 wire::Array<Info> credentials_of(const replica::User& user, std::vector<std::vector<Info>>& kept) {
   std::vector<Info>& infos = kept.emplace_back();
@@ -269,7 +269,7 @@ void handle_describe_users(Broker& broker, Request& request) {
       } else {
         users.push_back({.error_code = ErrorCode::resource_not_found, .name = name});
         if (!request.client().administrator || broker.context().cluster().level() < kLevelOfLogouts) continue;
-        // A token's user can have this name, and console sessions.
+        // A user authenticated by token can have this name and have console sessions.
         users.back().mark = as_bytes(marks.emplace_back(session_mark(broker, {.name = std::string(name)})));
         users.back().ended_sessions = catalog.logouts_of(name).sessions;
       }
@@ -282,7 +282,7 @@ void handle_describe_users(Broker& broker, Request& request) {
   broker.request_manager().respond(request, response);
 }
 
-// Kafka knows no users without credentials.
+// Kafka's API has no concept of a user without credentials.
 void handle_describe_user_scram_credentials(Broker& broker, Request& request) {
   using Response = wire::DescribeUserScramCredentialsResponse;
   const auto* asked = broker.request_manager().decode<wire::DescribeUserScramCredentialsRequest>(request);

@@ -1,6 +1,6 @@
-// WriteTxnMarkers: an operator aborts a transaction. In one partition alone that would tear it, so its
-// coordinator is asked to abort it everywhere. Any node takes the request: it is a member of the
-// coordinator's group, and sees in that log when it has happened.
+// Handles WriteTxnMarkers, which operators use to abort a transaction. Aborting in a single partition would
+// break atomicity, so the coordinator aborts the whole transaction. Any node can serve the request, because
+// it replicates the coordinator's Raft group and sees the result in that Raft log.
 #include "esc/wire/api/write_txn_markers.h"
 
 #include "../core/access.h"
@@ -24,11 +24,12 @@ struct Abortion {
 struct AbortState {
   std::span<Abortion> abortions;
   std::span<wire::WriteTxnMarkersResponse::Marker> markers;
-  std::span<wire::WriteTxnMarkersResponse::Partition> partitions;  // of all markers
+  std::span<wire::WriteTxnMarkersResponse::Partition> partitions;  // storage shared by all markers
   Nanos next_look = 0;
 };
 
-// On the core of the coordinator's group. As Kafka, it takes a transaction that is not open for aborted.
+// Requests the abort or records its outcome, on the core of the coordinator's Raft group. As in Kafka, a
+// transaction that is not open counts as aborted.
 void push_abortion(Broker& broker, Abortion& abortion) {
   const RaftGroupId home = txn::coordinator_of(abortion.owner.producer);
   if (abortion.outcome || !broker.context().group(home)->caught_up()) return;
@@ -41,7 +42,7 @@ void push_abortion(Broker& broker, Abortion& abortion) {
   if (record == nullptr) {
     abortion.outcome = abortion.was_open ? wire::ErrorCode::none : wire::ErrorCode::unknown_producer_id;
   } else if (record->previous == abortion.owner && record->verdict == txn::Verdict::commit) {
-    abortion.outcome = wire::ErrorCode::invalid_txn_state;  // its producer was quicker
+    abortion.outcome = wire::ErrorCode::invalid_txn_state;  // the producer committed first
   } else {
     const bool meant =
         record->owner == abortion.owner || record->previous == abortion.owner || abortion.was_open;
@@ -65,7 +66,7 @@ void push_abortions(io::Timer& timer) {
   auto& request = *static_cast<Request*>(timer.context);
   auto& state = *static_cast<AbortState*>(request.state);
   Broker& broker = *request.broker;
-  // Its connection is in a hurry.
+  // Respond now if the connection fired the timer early.
   if (broker.context().env().clock.now() < state.next_look)
     return respond_to_abortions(broker, request, state);
   ask_every_core(
@@ -90,7 +91,7 @@ void push_abortions(io::Timer& timer) {
 
 std::optional<wire::ErrorCode> rejection_of_marker(const CoreContext& context,
                                                    const wire::WriteTxnMarkersRequest::Marker& marker) {
-  if (marker.transaction_result) return wire::ErrorCode::invalid_request;  // only its producer commits
+  if (marker.transaction_result) return wire::ErrorCode::invalid_request;  // only the producer may commit
   const bool possible =
       context.cluster().level() >= txn::kSince && has_coordinator(context.options(), marker.producer_id);
   return possible ? std::nullopt : std::optional(wire::ErrorCode::unknown_producer_id);

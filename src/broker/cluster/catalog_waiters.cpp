@@ -15,7 +15,7 @@ namespace {
 
 constexpr Nanos kResendAfter = 250 * kMillisecond;
 
-// The client has hung up, or his login has ended while the request waited.
+// Returns true if the client disconnected or its authentication was revoked while the request waited.
 bool is_gone(const Request& request) {
   return request.connection == nullptr || request.connection->login().over;
 }
@@ -28,15 +28,15 @@ CatalogWaiters::~CatalogWaiters() {
 
 bool CatalogWaiters::holds_up(const Request& request) const {
   const wire::ApiKey api = request.header.api->key;
-  if (allowed_before_authentication(api)) return false;  // the handlers know when they need the users
+  if (allowed_before_authentication(api)) return false;  // these handlers decide when to wait
   return !knows_client(context_, request) ||
          ((!context_.cluster().current() || !waiting_.empty()) && asks_for_topics(api));
 }
 
 void CatalogWaiters::hold(Request& request) {
   if (!request_manager_.detach_frame(request)) return;
-  // Another node would name the addresses of the first listener, and does not know who asks. It may not
-  // enforce ACLs either, because its configuration file can differ.
+  // Another node would advertise the first listener's addresses and does not know the client's identity. It
+  // might not enforce ACLs either, because its configuration file can differ.
   if (asks_where(request.header.api->key) && came_first_way(request) && knows_client(context_, request) &&
       context_.options().authorization != AuthorizationMode::on)
     return pass_on(request);
@@ -65,7 +65,7 @@ std::uint32_t CatalogWaiters::do_work(Nanos now) {
   return work;
 }
 
-// --- passed on ------------------------------------------------------------------------------------------
+// --- forwarding ----------------------------------------------------------------------------------------
 
 void CatalogWaiters::pass_on(Request& request) {
   auto forwarded = std::make_unique<ForwardedRequest>();
@@ -85,7 +85,7 @@ void CatalogWaiters::pass_on(Request& request) {
   context_.router().send(*forwarded.release());
 }
 
-// True: there is an answer, or none to wait for.
+// Sends or resends the request when due. Returns true once there is a response or no reason to wait for one.
 bool CatalogWaiters::is_over(ForwardedRequest& forwarded, Nanos now) {
   if (!forwarded.answer.empty() || context_.cluster().current() || context_.shutting_down() ||
       now >= forwarded.deadline)
@@ -100,7 +100,7 @@ bool CatalogWaiters::is_over(ForwardedRequest& forwarded, Nanos now) {
   return false;
 }
 
-// 0: nobody.
+// Returns the node to forward to, or 0 if there is none.
 NodeId CatalogWaiters::next_target(std::size_t asked) const {
   const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   const NodeId here = context_.options().node;
@@ -116,7 +116,7 @@ void CatalogWaiters::take_response(ForwardedRequest& forwarded) {
   Request& request = *forwarded.request;
   const bool any = !forwarded.answer.empty() && !is_gone(request) && knows_client(context_, request);
   const ByteSpan room = any ? request.answer.next_buffer(forwarded.answer.size()) : ByteSpan();
-  if (room.empty()) {  // the next turn ends its wait, or goes on with it
+  if (room.empty()) {  // fall back to waiting on this node
     waiting_.push_back(&request);
     return;
   }
@@ -136,12 +136,12 @@ void CatalogWaiters::on_service(NodeId from, peer::Service service, ByteView pay
   });
 }
 
-// --- at the leader --------------------------------------------------------------------------------------
+// --- serving requests from other nodes -----------------------------------------------------------------
 
 void CatalogWaiters::respond_for(NodeId from, std::uint64_t tag, ByteView frame) {
   const auto header = wire::parse_request(frame);
   if (!context_.cluster().current() || !header || !asks_where(header->api->key)) return;
-  // Whose question it is, only the other node knows: it answers once it knows the rules as well.
+  // Only the forwarding node knows the client's identity. It responds itself once its ACLs are current.
   if (context_.options().authorization == AuthorizationMode::on) return;
   const ByteSpan copy = request_manager_.request_pool().allocate(frame.size());
   Request* const request = copy.empty() ? nullptr : request_manager_.new_request();
@@ -165,7 +165,7 @@ void CatalogWaiters::pass_back(const Request& request) {
     const auto* const bytes = static_cast<const std::byte*>(piece.iov_base);
     answer.insert(answer.end(), bytes, bytes + piece.iov_len);
   }
-  if (answer.empty()) return;  // it could not be answered
+  if (answer.empty()) return;  // the handler produced no response
   const peer::Service service{.kind = kServiceForwardedResponse, .tag = request.for_tag};
   static_cast<void>(context_.group(RaftGroupId(0))->send_service(request.for_node, service, answer));
 }

@@ -1,18 +1,19 @@
-// Requests for topics at a node whose catalog is older than the cluster's (catalog_age.h): it would say of
-// existing topics that there are none. And all requests of clients whose users or rights may be out of date
-// (authorization_lease.h).
+// Delays requests while this node's catalog (the replicated topics, users and ACLs) is out of date.
 //
-// They wait until it knows, in order. What only asks where things are is passed on meanwhile: to the node
-// that leads group 0, or to the others in turn while nobody is known to. The client gets that answer as it
-// is:
+// Requests about topics wait because a stale node would report existing topics as unknown (catalog_age.h).
+// All requests of a client wait if its user or ACLs may be stale (authorization_lease.h). The requests resume
+// in arrival order. After kTimeout the node closes the connection, so that the client tries another broker.
 //
-//   client -> this node --kServiceQuestion--> a node that knows: answered as its own client's
-//   client <- this node <--kServiceAnswer---- the bytes of the answer
+// Lookups such as Metadata are forwarded to the leader of Raft group 0, or to the other nodes in turn if no
+// leader is known. The client receives that node's response unchanged:
 //
-// Who has waited for kTimeout is sent elsewhere.
+//   client -> this node --kServiceForwardedRequest--> a node with a current catalog
+//   client <- this node <-kServiceForwardedResponse-- the encoded response
 //
-// Threading: one instance per core; that of group 0's core has what is passed on. Messages may be lost, and
-// older releases drop them: questions are asked again, and may be.
+// Messages can be lost, and older releases drop them, so forwarded requests are resent. This is safe because
+// they are read-only.
+//
+// Threading: one instance per core. The instance on the core of Raft group 0 does the forwarding.
 #pragma once
 
 #include <deque>
@@ -24,10 +25,10 @@ namespace esc::broker {
 
 struct ForwardedRequest : Call {
   Request* request = nullptr;
-  std::vector<std::byte> frame;   // the request, without its size
-  std::vector<std::byte> answer;  // with its size; empty: nobody has told
+  std::vector<std::byte> frame;   // the encoded request, without its size prefix
+  std::vector<std::byte> answer;  // the response with its size prefix; empty until it arrives
   std::uint64_t tag = 0;
-  std::size_t asked = 0;  // so often
+  std::size_t asked = 0;  // number of times sent
   Nanos deadline = 0;
   Nanos ask_again_at = 0;
 };
@@ -40,12 +41,12 @@ class CatalogWaiters {
       : context_(context), request_manager_(request_manager) {}
   ~CatalogWaiters();
 
-  // Whether the request has to wait: for the catalog, or for those before it.
+  // Returns true if the request must wait for the catalog or for earlier waiting requests.
   [[nodiscard]] bool holds_up(const Request& request) const;
-  // The handler runs once it can, from its beginning.
+  // Queues or forwards the request. When a queued request resumes, its handler runs from the start.
   void hold(Request& request);
 
-  // kServiceForwardedRequest and kServiceForwardedResponse, on the core of group 0.
+  // Handles kServiceForwardedRequest and kServiceForwardedResponse on the core of Raft group 0.
   void on_service(NodeId from, peer::Service service, ByteView payload);
 
   std::uint32_t do_work(Nanos now);
@@ -55,7 +56,7 @@ class CatalogWaiters {
   void take_response(ForwardedRequest& forwarded);
   [[nodiscard]] bool is_over(ForwardedRequest& forwarded, Nanos now);
   [[nodiscard]] NodeId next_target(std::size_t asked) const;
-  // The answer to a question of another node.
+  // Sends the response to the node that forwarded the request.
   void pass_back(const Request& request);
   void respond_for(NodeId from, std::uint64_t tag, ByteView frame);
 

@@ -1,5 +1,5 @@
-// Where the client of a request finds a node: by the listener that it came by itself. Who speaks TLS is not
-// sent to a port without.
+// Selects the address of a node to advertise to a client. The address belongs to the listener that the client
+// connected to, so a TLS client is never directed to a plaintext port.
 #pragma once
 
 #include <optional>
@@ -11,15 +11,16 @@
 namespace esc::broker {
 
 struct ClientAddress {
-  std::string_view host;  // the node's or the options': it lasts for the turn
+  std::string_view host;  // valid for the current event loop iteration
   std::uint16_t port = 0;
 };
 
-// The client came by the first listener, or by the node's own socket, which has no addresses: it is told
-// those of the first. Or another node has passed its request on, which does so with no others.
+// Returns true if the client receives the first listener's addresses. This applies to clients of that
+// listener, to clients of the admin socket (which has no addresses) and to requests forwarded by another
+// node.
 [[nodiscard]] bool came_first_way(const Request& request);
 
-// Unset: nobody has said where the node takes clients of this listener.
+// Returns the node's advertised address for the request's listener, or nullopt if it has none.
 [[nodiscard]] std::optional<ClientAddress> address_for(const Request& request,
                                                        const replica::NodeRecord& node);
 

@@ -1,5 +1,6 @@
-// Whether the log of a group waits for its disk: nothing of what it has to write has become durable for a
-// second. Pure. Looks are counted, not time, as a process that stood still has not looked at its disk either.
+// Detects stalled WAL writes of a Raft group. The disk counts as stalled if entries are pending and none has
+// become durable for kLooks samples (one second). The class counts samples instead of time, so that a paused
+// process is not mistaken for a stalled disk. It does no I/O.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// How long ago a follower had everything that its leader had then: a lag in time, whatever the size and the
-// number of the entries. Pure.
+// Measures a follower's replication lag as the time since it was last caught up with the leader. The result
+// does not depend on the size or number of entries. The class does no I/O.
 #pragma once
 
 #include "esc/base/ids.h"
@@ -11,8 +11,8 @@ class FollowerLag {
  public:
   explicit FollowerLag(Nanos now) : had_all_at_(now), marked_at_(now) {}
 
-  // `match` is durable at the follower, which has been heard from lately; `last` is the end of the leader's
-  // log.
+  // Takes a sample of a follower that has responded recently. `match` is the follower's last durable index,
+  // and `last` is the last index of the leader's Raft log.
   void look(Index match, Index last, Nanos now) {
     if (match < mark_) return;
     had_all_at_ = match >= last ? now : marked_at_;
@@ -23,7 +23,7 @@ class FollowerLag {
 
  private:
   Nanos had_all_at_;
-  Index mark_;  // the end of the leader's log at that time
+  Index mark_;  // the leader's last index at marked_at_
   Nanos marked_at_;
 };
 

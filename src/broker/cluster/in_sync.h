@@ -1,5 +1,5 @@
-// Which members of a group hold what its leader has: they follow, and were heard of lately. What
-// min.insync.replicas counts, and what Metadata says.
+// Defines when a follower is an in-sync replica, for min.insync.replicas and Metadata. The follower must be
+// replicating normally and must have responded to the leader within the last second.
 #pragma once
 
 #include "esc/base/units.h"

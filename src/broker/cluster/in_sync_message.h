@@ -1,5 +1,6 @@
-// Who is in sync in a group, as its leader tells the other members (service 69, docs/formats/peer.md), and
-// what was heard of it. At most once, so it is told again and again; what an earlier leader said is void.
+// The message in which a Raft leader reports the in-sync replicas to its followers (service 69 in
+// docs/formats/peer.md). Delivery is at most once, so the leader repeats it periodically. Reports from an
+// earlier leader do not count.
 //
 // Threading: one core. Memory: a few node ids.
 #pragma once
@@ -12,14 +13,15 @@
 
 namespace esc::broker {
 
-// The message that a leader sends in this term; its tag is the term.
+// Encodes the payload. The caller sends the leader's term as the message tag.
 void encode_in_sync(std::span<const NodeId> nodes, std::vector<std::byte>& payload);
 
 class ReportedInSync {
  public:
-  // What does not decode is ignored.
+  // Stores a received report. Ignores a malformed payload.
   void take(NodeId from, std::uint64_t term, ByteView payload);
-  // Ascending. Empty: nothing is known of this leader in this term.
+  // Returns the in-sync replicas in ascending order, or an empty span if this leader has not reported in this
+  // term.
   [[nodiscard]] std::span<const NodeId> of(NodeId leader, Term term) const;
 
  private:

@@ -13,7 +13,7 @@ void LeaderHints::note(Request& request, RaftGroupId group, wire::ErrorCode code
   const bool sought = code == wire::ErrorCode::not_leader_or_follower;
   if (!sought && code != wire::ErrorCode::fenced_leader_epoch) return;
   const auto notes = request.memory.allocate<LeaderHint>(1);
-  if (notes.data() == nullptr) return;  // the client asks for metadata
+  if (notes.data() == nullptr) return;  // the client falls back to Metadata
   notes[0] = {.group = group, .leader = &leader, .sought = sought, .next = request.leader_notes};
   request.leader_notes = notes.data();
 }
@@ -51,7 +51,7 @@ bool LeaderHints::is_over(Wait& wait, Nanos now) const {
 std::uint32_t LeaderHints::do_work(Nanos now) {
   return look_again(waiting_, [&](Wait& wait) {
     const bool over = is_over(wait, now);
-    if (over) wait.send_response(*this, *wait.request);  // the memory of the wait is gone
+    if (over) wait.send_response(*this, *wait.request);  // frees `wait`
     return over;
   });
 }

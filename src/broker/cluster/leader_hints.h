@@ -1,10 +1,11 @@
-// Answers that say "not the leader here" also say who is, and where (KIP-951): the client goes there at once,
-// without asking for metadata first, which some clients do seconds later.
+// Adds the current leader and its address to NOT_LEADER_OR_FOLLOWER (6) and FENCED_LEADER_EPOCH (74)
+// responses (KIP-951). The client can then retry at once without a metadata refresh, which some clients delay
+// by seconds.
 //
-// While a group changes its leader nobody knows the next one. That takes tens of milliseconds, and such an
-// answer waits for it, also at a node that is being stopped: it has just handed its groups over.
+// A leader change takes tens of milliseconds, and the response waits until the new leader is known. This also
+// applies on a node that is shutting down, because that node has just transferred its leaderships.
 //
-// Threading: the core of the connection. Memory: the requests'.
+// Threading: the connection's core. Memory: allocated from each request.
 #pragma once
 
 #include "../requests/respond.h"
@@ -14,26 +15,26 @@
 
 namespace esc::broker {
 
-// A partition of an answer that the client should ask another node for, or in another epoch.
+// A partition that the client should retry on another node or with another leader epoch.
 struct LeaderHint {
   RaftGroupId group;
-  wire::LeaderIdAndEpoch* leader = nullptr;  // in the answer
-  bool sought = false;                       // not here
+  wire::LeaderIdAndEpoch* leader = nullptr;  // the response field to fill in
+  bool sought = false;                       // the error was NOT_LEADER_OR_FOLLOWER (6)
   LeaderHint* next = nullptr;
 };
 
 class LeaderHints {
  public:
-  // Until this core has heard that this node leads no more.
+  // The time allowed for a loss of leadership to reach this core's cluster view.
   static constexpr Nanos kUpdateDelay = 20 * kMillisecond;
 
   LeaderHints(CoreContext& context, RequestManager& request_manager)
       : context_(context), request_manager_(request_manager) {}
 
-  // Notes the partition if its outcome is one that another node, or another epoch, helps against.
+  // Adds a hint for the partition if `code` is one of the two errors that carry the leader.
   static void note(Request& request, RaftGroupId group, wire::ErrorCode code, wire::LeaderIdAndEpoch& leader);
-  // Answers, with the leaders of what was noted. `patient`: nothing in the answer is lost by waiting for
-  // them.
+  // Sends the response with the leaders of the partitions passed to note(). If `patient` is true, the
+  // response may wait for elections to finish.
   template <class Response>
   void respond(Request& request, const Response& response, bool patient = true) {
     if (request.leader_notes == nullptr) return request_manager_.respond(request, response);
@@ -51,13 +52,13 @@ class LeaderHints {
     });
   }
   std::uint32_t do_work(Nanos now);
-  // Every group has a leader, or has had its time to find one.
+  // Returns true unless a Raft group recently lost its leader and is still electing a new one.
   [[nodiscard]] bool all_known(Nanos now) const;
 
  private:
   struct Wait : ListNode<Wait> {
     Request* request = nullptr;
-    const LeaderHint* unknown = nullptr;  // those before it are known
+    const LeaderHint* unknown = nullptr;  // first hint whose leader is still unknown
     bool patient = true;
     Nanos since = 0;
     void (*send_response)(LeaderHints&, Request&) = nullptr;
@@ -66,7 +67,7 @@ class LeaderHints {
   void begin(Wait& wait, Request& request, void (*send_response)(LeaderHints&, Request&));
   [[nodiscard]] bool is_known(RaftGroupId group, Nanos now) const;
   [[nodiscard]] bool is_over(Wait& wait, Nanos now) const;
-  // Writes them into the answer. Returns where they are.
+  // Writes the leaders into the response and returns their endpoints.
   [[nodiscard]] std::span<const wire::NodeEndpoint> name_leaders(Request& request) const;
 
   CoreContext& context_;

@@ -13,7 +13,7 @@
 namespace esc::broker {
 namespace {
 
-// The entry of a map by name that has the greatest size, as "KIND NAME"; empty if the map is empty.
+// Returns "KIND NAME" for the largest entry of a map keyed by name, or "" if the map is empty.
 std::string largest_entry(std::string_view kind, const auto& entries, auto size) {
   const auto found =
       std::ranges::max_element(entries, {}, [&](const auto& entry) { return size(entry.second); });

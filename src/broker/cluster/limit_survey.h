@@ -1,6 +1,7 @@
-// Measures the limits of one core once a second, so that the data path does not have to.
+// Measures how close one core is to each resource limit. It runs once a second, which keeps this work off the
+// data path.
 //
-// Threading: the core of the broker.
+// Threading: the broker's core.
 #pragma once
 
 #include "esc/broker/broker.h"

@@ -1,13 +1,15 @@
-// Which nodes are gone, as clients are to be told: one to which this node has had no link for a while.
-// Clients go on dialling whatever the metadata name, some of them for minutes.
+// Detects unreachable ("gone") nodes, so that Metadata can omit them. Clients keep trying to connect to every
+// listed broker, some of them for minutes.
 //
-// Only who is linked with a majority says so of others; whoever is alone may be the one that is cut off, and
-// names everybody. A node is back as soon as there is a link.
+// A node is gone after kGoneAfter without a link to it, and is back as soon as the link returns. This node
+// marks others as gone only while it is linked to a majority. Otherwise it may be the isolated one, and it
+// lists all nodes.
 //
-// A stopped process (SIGSTOP) keeps its links and stays named: nobody but the leader notices, and the leader
-// is not asked here.
+// A paused process (SIGSTOP) keeps its links and stays listed. Only the Raft leader notices the pause, and
+// this class does not consult the leader.
 //
-// Threading: the core of group 0, whose links are watched. Pure: time and links are told.
+// Threading: the core of Raft group 0, whose links are watched. The caller supplies the time and the link
+// state.
 #pragma once
 
 #include <functional>
@@ -21,14 +23,13 @@ namespace esc::broker {
 
 class NodeWatch {
  public:
-  // Two nodes that both live find each other again within 0.5 s, the longest pause between two attempts to
-  // dial: twice that is no lost connection any more.
+  // Twice the longest reconnect backoff (0.5 s), so that two live nodes have time to reconnect.
   static constexpr Nanos kGoneAfter = kSecond;
 
   explicit NodeWatch(NodeId self) : self_(self) {}
 
-  // `nodes` are all of the cluster, this one too. A node that was never seen has its time, too. True when
-  // gone() has changed.
+  // Updates gone() and returns true if it changed. `nodes` lists all nodes, including this one. A node that
+  // has never been linked also gets the full grace period.
   bool look(Nanos now, std::span<const NodeId> nodes, const std::function<bool(NodeId)>& linked);
   [[nodiscard]] const std::vector<NodeId>& gone() const { return gone_; }
 
@@ -41,8 +42,8 @@ class NodeWatch {
 
   NodeId self_;
   std::vector<Seen> seen_;
-  std::vector<NodeId> gone_;  // ascending as `nodes` are
-  std::vector<NodeId> next_;  // kept for its memory
+  std::vector<NodeId> gone_;  // in the order of `nodes` (ascending)
+  std::vector<NodeId> next_;  // reused scratch space
 };
 
 }  // namespace esc::broker

@@ -26,7 +26,7 @@ void encode(const QuorumView& view, std::vector<std::byte>& out) {
   }
 }
 
-// False: it does not decode.
+// Returns false if the payload is malformed.
 bool decode(ByteView payload, QuorumView& view) {
   ByteReader reader(payload);
   view.term = Term(reader.number<std::uint64_t>());
@@ -62,7 +62,7 @@ std::uint32_t QuorumStatus::do_work(Nanos now) {
   });
 }
 
-// True when the call has its outcome.
+// Returns true when the call is finished.
 bool QuorumStatus::advance(QuorumCall& call, Nanos now) {
   if (call.view.leader != NodeId(0)) return true;
   replica::RaftGroup& group = *context_.group(RaftGroupId(0));
@@ -102,7 +102,7 @@ QuorumView QuorumStatus::look() const {
 void QuorumStatus::on_service(NodeId from, peer::Service service, ByteView payload) {
   if (service.kind == kServiceQuorumRequest) {
     replica::RaftGroup& group = *context_.group(RaftGroupId(0));
-    if (!group.leading()) return;  // another node does: it is asked next
+    if (!group.leading()) return;  // the sender retries with the new leader
     std::vector<std::byte> answer;
     encode(look(), answer);
     static_cast<void>(group.send_service(from, {.kind = kServiceQuorum, .tag = service.tag}, answer));

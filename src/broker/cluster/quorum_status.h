@@ -1,7 +1,8 @@
-// How far the members of group 0 are, which only its leader knows: answered there, and asked of it elsewhere.
+// Provides the replication progress of Raft group 0 for DescribeQuorum. Only the leader has this data, so
+// other nodes request it from the leader and resend lost requests.
 //
-// Threading: one instance per core; that of group 0's core has the calls. Memory: the calls are their
-// requests'. A message that is lost is sent again.
+// Threading: one instance per core, but only the one on the core of Raft group 0 receives calls. Memory: each
+// call belongs to its request.
 #pragma once
 
 #include "esc/base/fixed_vector.h"
@@ -16,12 +17,12 @@ struct QuorumMember {
   NodeId node;
   bool is_voter = false;
   raft::Incarnation incarnation;
-  Index received;               // the last entry of the log that is there
-  std::int64_t silent_ms = -1;  // since it was heard from; -1: never
+  Index received;               // last Raft log index that the member has received
+  std::int64_t silent_ms = -1;  // time since the last contact, or -1 if there was none
 };
 
 struct QuorumView {
-  NodeId leader;  // 0: nobody has told
+  NodeId leader;  // 0 if no leader has responded
   Term term;
   Index committed;
   FixedVector<QuorumMember, raft::kPeersMax + 1> members;
@@ -39,7 +40,7 @@ class QuorumStatus {
  public:
   explicit QuorumStatus(CoreContext& context) : context_(context) {}
 
-  // Replied to when the leader has told, or after a while without.
+  // Fills in call.view and replies to the call. After a timeout it replies with an empty view.
   void enqueue(QuorumCall& call);
   void on_service(NodeId from, peer::Service service, ByteView payload);
   std::uint32_t do_work(Nanos now);

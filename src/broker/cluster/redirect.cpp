@@ -24,8 +24,8 @@ void notify(CoreContext& context, const Request& request, std::string_view reaso
 void end_unanswered(RequestManager& request_manager, Request& request) {
   request.respond = false;
   request.close_after = true;
-  // franz-go takes an orderly end before any answer to such a question for a missing password, and gives up
-  // its events. kafkajs leaves a node from which it fetches only after an orderly end.
+  // franz-go treats a graceful close before the first lookup response as missing credentials and drops its
+  // records, so lookups get a TCP reset. kafkajs stops fetching from a node only after a graceful close.
   request.reset_after = asks_where(request.header.api->key);
   request.answer.release();
   request_manager.complete(request);
@@ -69,10 +69,10 @@ bool allowed_before_authentication(wire::ApiKey api) {
 
 bool asks_for_topics(wire::ApiKey api) {
   switch (api) {
-    case wire::ApiKey::metadata:  // it may ask for nodes only: see its handler
+    case wire::ApiKey::metadata:  // the handler decides, because it may list only brokers
     case wire::ApiKey::init_producer_id:
     case wire::ApiKey::sasl_handshake:
-    case wire::ApiKey::sasl_authenticate:  // its handler knows when it needs the users
+    case wire::ApiKey::sasl_authenticate:  // the handler decides when to wait
     case wire::ApiKey::api_versions:
     case wire::ApiKey::describe_quorum:
     case wire::ApiKey::update_features:
@@ -110,7 +110,7 @@ bool still_knows(CoreContext& context, RequestManager& request_manager, Request&
   return false;
 }
 
-// Libraries that wrap it give a name of their own. Most of them have its name in theirs, or in their version.
+// Wrappers of librdkafka report their own name, but most include "rdkafka" in the name or version.
 void note_software(Request& request, std::string_view name, std::string_view version) {
   if (request.connection == nullptr) return;
   request.connection->note_software(name, version);

@@ -1,21 +1,18 @@
-// Clients that look for leaders at a node that knows none are helped to ask another.
+// Redirects clients to another broker by closing their connection. Stock clients stay with a broker as long
+// as it responds, and they retry elsewhere after a disconnect. There are three cases.
 //
-// A client asks whichever node it is connected to, and stock clients connect to no other while that one
-// answers: one that knows only a node which is cut off from its peers would wait there until its messages
-// expire, while the others have leaders. So who asks again, kLeaderTimeout after it first asked in vain,
-// gets the answer and then the end of its connection: clients take that for a reason to try the next node.
+// 1. The node knows no leader of any Raft group, so it may be isolated. A client would wait here until its
+// records expire. If a client still finds no leader kLeaderTimeout after its first attempt, the node responds
+// and then closes the connection. A node that knows any leader keeps the connection, which may be in use.
 //
-// A node that knows the leader of any group is not cut off, and ends no connection: it may be serving on it.
+// 2. The node's topics, users or ACLs remain out of date (catalog_waiters.h). The node closes the connection
+// without responding, because an error would make the Java client forget the topics that it knows.
 //
-// Who asks for topics at a node whose catalog stays older than the cluster's (catalog_waiters.h), or whom a
-// node does not know any more that is cut off, gets no answer, but the end at once: an error would make the
-// Java client forget the topics that it knows. After an end every client asks again, whatever it has asked
-// for.
-//
-// librdkafka never asks again for committed offsets after not_coordinator: the consumer reads nothing more of
-// those partitions. Leaders move by themselves here, so it gets the end instead, looks for the coordinator
-// and asks there. Other clients need the code to look for it. From feature level 4 on the node forwards the
-// request (groups/forwarded_reads.h), and this applies only if no coordinator responds in time.
+// 3. librdkafka sends OffsetFetch to a node that is not the coordinator, which is common because leaders move
+// automatically. After NOT_COORDINATOR (16) it never retries and stops consuming those partitions, but after
+// a disconnect it looks up the coordinator. Other clients need the error code. From feature level 4 on, the
+// node forwards the request (groups/forwarded_reads.h) and disconnects only if no coordinator responds in
+// time.
 //
 // Threading: the connection's core.
 #pragma once
@@ -27,31 +24,32 @@
 
 namespace esc::broker {
 
-// Longer than elections take, which end wherever one asks.
+// Longer than an election, during which switching brokers would not help.
 inline constexpr Nanos kLeaderTimeout = kSecond;
 
-// The request asks where leaders are. To be called before it is answered.
+// Tracks how long the client has found no leader (case 1). Call it before responding to a leader lookup.
 void note_search_for_leaders(CoreContext& context, Request& request);
 
-// Whether it is for the catalog to say what the client may do: it has a user there, or needs rights.
+// Returns true if the client's access depends on the users or ACLs in the catalog (the cluster metadata).
 [[nodiscard]] bool depends_on_catalog(const CoreContext& context, const Request& request);
-// Whether the node may say so now: not while its users and rules may be out of date.
+// Returns false if the client's access depends on users or ACLs that may be out of date on this node.
 [[nodiscard]] inline bool knows_client(const CoreContext& context, const Request& request) {
   return context.knows_authorization() || !depends_on_catalog(context, request);
 }
-// Whether clients ask for this before they log in: no user and no rule decides.
+// Returns true for the APIs that clients use before they are authenticated.
 [[nodiscard]] bool allowed_before_authentication(wire::ApiKey api);
-// Whether the answer follows from the catalog.
+// Returns true if the API needs a current catalog.
 [[nodiscard]] bool asks_for_topics(wire::ApiKey api);
-// Whether any node of the cluster would give the same answer, which changes nothing.
+// Returns true for read-only lookups to which every node gives the same response.
 [[nodiscard]] bool asks_where(wire::ApiKey api);
-// Ends the connection instead of answering.
+// Closes the connection without responding.
 void send_elsewhere(CoreContext& context, RequestManager& request_manager, Request& request);
-// For answers that have waited. False: the client is not known any more, and was sent elsewhere.
+// Rechecks the client after a request has waited. If its authentication was revoked or knows_client() is
+// false, closes the connection and returns false.
 [[nodiscard]] bool still_knows(CoreContext& context, RequestManager& request_manager, Request& request);
 
 void note_software(Request& request, std::string_view name, std::string_view version);
-// For an OffsetFetch that another node has to answer. False: the client is to be told so.
+// Disconnects a librdkafka client (case 3). Returns false for other clients, which must receive the error.
 [[nodiscard]] bool send_to_coordinator(CoreContext& context, RequestManager& request_manager,
                                        Request& request);
 

@@ -7,7 +7,7 @@
 namespace esc::broker {
 namespace {
 
-// As the group's leader knows it; without one all nodes that are there are believed to be in sync.
+// Uses the leader's report. Without a report, every reachable node counts as in sync.
 bool is_in_sync(const ClusterView& cluster, RaftGroupId group, const NodeView& node) {
   const std::vector<NodeId>& known = cluster.in_sync(group);
   return !node.gone && (known.empty() || std::ranges::find(known, node.record.node) != known.end());
@@ -21,7 +21,7 @@ Replicas list(const ClusterView& cluster, RaftGroupId group, std::span<std::int3
   std::size_t offline = 0;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     const std::int32_t id = to_wire(nodes[i].record.node);
-    // Those in sync from the front, those offline from the back; one that only lags is neither.
+    // In-sync nodes fill from the front and offline nodes from the back. A lagging node is in neither list.
     if (is_in_sync(cluster, group, nodes[i])) room[nodes.size() + in_sync++] = id;
     if (nodes[i].gone) room[room.size() - ++offline] = id;
   }

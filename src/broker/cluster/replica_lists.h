@@ -1,6 +1,6 @@
-// Which nodes have a partition, as clients are told, and the rest of what Metadata says of it.
+// Builds the partition descriptions in Metadata responses: leader, replicas, in-sync and offline replicas.
 //
-// Every partition is on every node, so there is nothing to tell of one that does not hold for its group.
+// Every node has a replica of every partition, so all partitions of a Raft group share the same lists.
 #pragma once
 
 #include "../core/request_fields.h"
@@ -10,19 +10,19 @@
 namespace esc::broker {
 
 struct Replicas {
-  std::span<const std::int32_t> all;  // who shall lead comes first, as in Kafka
+  std::span<const std::int32_t> all;  // the preferred leader is first, as in Kafka
   std::span<const std::int32_t> in_sync;
   std::span<const std::int32_t> offline;
-  bool leader_is_advertised = true;  // false: its node has no address for clients of this listener
+  bool leader_is_advertised = true;  // false if the leader has no address for the client's listener
 };
 
-// Whether a client's assignment is the one that there is: each node once.
+// Returns true if a replica assignment lists every node exactly once.
 [[nodiscard]] bool names_every_node(const ClusterView& cluster, std::span<const std::int32_t> ids);
 
-// By group, in the request's memory; empty without.
+// Returns the lists indexed by Raft group, in the request's memory. The span is empty if allocation fails.
 [[nodiscard]] std::span<const Replicas> list_replicas(const ClusterView& cluster, Request& request);
 
-// `Partition` is that of the answer to Metadata, or one like it.
+// Fills in one partition of a Metadata response, or of a response with the same fields.
 template <class Partition>
 void describe_partition(const ClusterView& cluster, std::span<const Replicas> replicas,
                         const replica::Topic& topic, std::size_t index, Partition& answer) {

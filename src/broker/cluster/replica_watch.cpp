@@ -78,7 +78,7 @@ void ReplicaWatch::look(replica::RaftGroup& group, Watched& watched, Nanos now) 
   });
 }
 
-// False: a message before this one has not left yet.
+// Returns false if a send failed because an earlier message is still queued.
 bool ReplicaWatch::notify_members(replica::RaftGroup& group) {
   payload_.clear();
   encode_in_sync(seen_, payload_);

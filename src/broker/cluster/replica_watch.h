@@ -1,11 +1,11 @@
-// How the members of each group of this core are: who is in sync, who is behind, and whether the disk here
-// takes what the group has to write. One look, for Metadata, metrics, health pages and `esctl`.
+// Monitors the Raft groups of one core for in-sync replicas, replication lag and stalled WAL writes.
+// Metadata, metrics, health pages and `esctl` all use these results.
 //
-// Who is in sync is told to every core when it changes, so that Metadata need not ask around. Where this node
-// leads it looks; the leader tells the other members, and there what it told last counts. Of a group without
-// a leader nothing is known.
+// The leader computes the in-sync set and reports it to its followers, which use the latest report. The set
+// is unknown while there is no leader. Changes are published to every core, so Metadata needs no cross-core
+// calls.
 //
-// Threading: one core. Memory: a few node ids per group.
+// Threading: one core. Memory: a few node ids per Raft group.
 #pragma once
 
 #include <map>
@@ -22,7 +22,7 @@ namespace esc::broker {
 class ReplicaWatch {
  public:
   static constexpr Nanos kInterval = 100 * kMillisecond;
-  // To those that have missed it: new links, messages that found no room.
+  // The interval for repeating a report, which a follower can miss after a reconnect or a dropped message.
   static constexpr Nanos kReportAgain = 500 * kMillisecond;
 
   explicit ReplicaWatch(CoreContext& context) : context_(context), groups_(context.options().groups) {}
@@ -30,15 +30,15 @@ class ReplicaWatch {
   void on_in_sync(RaftGroupId group, NodeId from, std::uint64_t term, ByteView payload) {
     groups_[group.value()].heard.take(from, term, payload);
   }
-  // How long ago this member had all that the group had then. Known of the others where this node leads, and
-  // everywhere of this node itself.
+  // Returns the time since the member was last caught up. A follower knows this only for itself and returns
+  // nullopt for other members.
   [[nodiscard]] std::optional<Nanos> behind(RaftGroupId group, NodeId member, Nanos now) const;
-  // The disk has taken nothing of the group's log for a while.
+  // Returns true if the Raft group's WAL writes are stalled.
   [[nodiscard]] bool disk_hangs(RaftGroupId group) const { return groups_[group.value()].disk.hangs(); }
 
  private:
   struct Watched {
-    std::vector<NodeId> told;  // in sync, ascending; empty where nothing is known
+    std::vector<NodeId> told;  // last published in-sync set, ascending; empty if unknown
     ReportedInSync heard;
     Nanos report_again = 0;
     std::map<NodeId, FollowerLag> lags;  // by member
@@ -51,8 +51,8 @@ class ReplicaWatch {
 
   CoreContext& context_;
   std::vector<Watched> groups_;
-  std::vector<NodeId> seen_;        // kept for its memory,
-  std::vector<std::byte> payload_;  // likewise
+  std::vector<NodeId> seen_;        // reused scratch space
+  std::vector<std::byte> payload_;  // reused scratch space
   Nanos next_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// What a client is told of a partition whose segment files could not be read, and who else hears of it.
+// Error handling for failed reads of a partition's segment files.
 #pragma once
 
 #include "esc/broker/core_context.h"
@@ -6,9 +6,9 @@
 
 namespace esc::broker {
 
-// `code` is that of a store operation on the partition that has just failed; the partition may be gone by
-// now. Logs it, and reports damage to the partition's group, which then learns the data again from its peers.
-// offset_out_of_range when retention was faster, else kafka_storage_error. On the group's core.
+// Logs the store error `code` and reports corruption to the Raft group, which then resynchronizes the replica
+// from its peers. Returns OFFSET_OUT_OF_RANGE (1) if retention deleted the data first, and
+// KAFKA_STORAGE_ERROR (56) otherwise. Call it on the Raft group's core. The partition may already be deleted.
 [[nodiscard]] wire::ErrorCode failed_read(CoreContext& context, RaftGroupId group, PartitionId partition,
                                           Errc code);
 

@@ -1,4 +1,4 @@
-// What happens to a fetch on the core that owns the partitions.
+// The part of a fetch that runs on the core that owns the partitions.
 #include "fetch_call.h"
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::size_t kReadBytesMin = 4096;  // not worth a read of its own
+constexpr std::size_t kReadBytesMin = 4096;  // a smaller file read is not worth starting
 constexpr std::size_t kSearchScratchBytes = 256 * kKiB;
 
 // Fills in offsets and errors. Returns the bytes that a read would find, up to `limit`.
@@ -34,7 +34,7 @@ std::uint64_t inspect(CoreContext& context, const FetchCall& call, FetchItem& it
   if (item.code != wire::ErrorCode::none || item.offset >= item.until) return 0;
   if (group.in_tail_cache(*partition, item.offset))
     return group.tail_bytes_from(*partition, item.offset, limit, item.until);
-  return limit;  // in the files: plenty
+  return limit;  // assume that the segment files have enough data
 }
 
 // --- waiting --------------------------------------------------------------------------------------------
@@ -43,8 +43,7 @@ void on_bytes(replica::FetchWaiter& waiter, std::uint64_t bytes, Errc code) {
   auto& call = *static_cast<FetchCall*>(waiter.context);
   call.bytes_ready += bytes;
   if (code == Errc::ok && call.bytes_ready < call.bytes_wanted) return;
-  // Only this waiter may be unlinked inside its own notification: the others go when the call is replied to,
-  // from the broker's next turn.
+  // A notification may unlink only its own waiter. EndedWaits unlinks the others in the next loop iteration.
   waiter.unlink();
   if (!call.parked) return;
   call.parked = false;
@@ -66,9 +65,9 @@ ByteView batches_before(Offset until, ByteView records) {
   return records.first(records.size() - rest.size());
 }
 
-// A range without its marker would make the client leave out what the producer has committed since. So the
-// records say where the list begins: compaction takes away markers together with attribute 0x10, from the
-// front.
+// Lists the aborted transactions that overlap the records read. The list starts at the first transactional
+// batch, because compaction removes markers and the transactional attribute (0x10) together, oldest first. A
+// range without its marker would make the client skip records that the producer committed later.
 void list_aborted(CoreContext& context, FetchCall& call, FetchItem& item) {
   const replica::Partition* const partition = context.group(item.group)->find(item.partition);
   if (partition == nullptr) item.records = {};
@@ -113,7 +112,8 @@ void on_file_read(store::ReadOp& op, Errc code) {
   if (!call.starting) read_on(broker, call);
 }
 
-// Gives the item at the cursor its part of the buffer. False: not now, every read is in use.
+// Starts reading the item at the cursor into its part of the buffer. Returns false if all read slots are
+// busy.
 bool start_read(Broker& broker, FetchCall& call) {
   FetchItem& item = *call.cursor;
   item.records = {};
@@ -133,7 +133,7 @@ bool start_read(Broker& broker, FetchCall& call) {
     return true;
   }
   if (left.size() < kReadBytesMin && call.taken > 0) {
-    item.first_batch_bytes = 1;  // or more: its turn comes when those before it yield nothing
+    item.first_batch_bytes = 1;  // a lower bound; read later if the earlier items yield nothing
     return true;
   }
   const auto idle = std::ranges::find(call.reads, nullptr, &FetchRead::item);
@@ -154,8 +154,8 @@ bool start_read(Broker& broker, FetchCall& call) {
   return true;
 }
 
-// The files of several partitions are read side by side: behind the writes of producers a single read takes
-// long, and a reader that has fallen behind would never catch up.
+// Reads several partitions concurrently. A read that queues behind producers' writes is slow, so with
+// sequential reads a lagging consumer would never catch up.
 void read_on(Broker& broker, FetchCall& call) {
   call.starting = true;
   while (call.cursor != nullptr && start_read(broker, call)) call.cursor = call.cursor->next;
@@ -164,7 +164,7 @@ void read_on(Broker& broker, FetchCall& call) {
 }
 
 void end_read(Broker& broker, FetchCall& call) {
-  // Kafka's promise: the first batch of the first partition with data comes even if it is over the limits.
+  // As in Kafka, the first batch of the first partition with data is returned even if it exceeds the limits.
   FetchItem* first = call.first;
   while (first != nullptr && first->records.empty() && first->first_batch_bytes == 0) first = first->next;
   if (first != nullptr && first->records.empty()) {
@@ -176,7 +176,8 @@ void end_read(Broker& broker, FetchCall& call) {
   } else if (begin_searches(broker, call)) {
     return;
   }
-  // Also when the buffer is too small: if another core has records, the response is sent as it is.
+  // This runs even if the buffer was too small, because the response is sent as is if another core has
+  // records.
   for (; first != nullptr; first = first->next) {
     if (call.reader == replica::Readers::of_committed) list_aborted(broker.context(), call, *first);
     if (call.bytes_needed == 0) call.bytes_read += first->records.size();
@@ -203,8 +204,8 @@ bool is_aborted(const replica::Partition& partition, wire::BatchView batch) {
   return aborted;
 }
 
-// Compaction extends a batch over the offsets that it removes, so the header does not say where the last
-// record is. A batch that cannot be decoded counts as having one: the client decides.
+// Returns true if the batch has a record at or after `from`. Compaction extends a batch over removed offsets,
+// so the header alone is not enough. An undecodable batch returns true and is left to the client.
 bool has_record_from(wire::BatchView batch, Offset from) {
   if (batch.base_offset() + batch.record_count() > from.value()) return true;
   wire::PlainRecords plain;
@@ -262,8 +263,8 @@ void free_scratch(Broker& broker, FetchCall& call) {
   if (!call.scratch.empty()) broker.request_manager().response_pool().free(std::exchange(call.scratch, {}));
 }
 
-// Evaluates one read of the search. `needed` is the size of a first batch that did not fit. False: the search
-// for this item is over.
+// Evaluates one read of the search. `needed` is the size of a first batch that did not fit. Returns false
+// when the search for this item is finished.
 bool take_searched(Broker& broker, FetchCall& call, ByteView bytes, std::uint32_t needed) {
   FetchItem& item = *call.cursor;
   const replica::Partition* const partition = broker.context().group(item.group)->find(item.partition);
@@ -322,7 +323,7 @@ void search_on(Broker& broker, FetchCall& call) {
   read_from(broker, call, call.first);
 }
 
-// False: no item needs a search, or none is possible. The client then advances over the batches it gets.
+// Returns false if no search is needed or possible. The client then skips the batches itself.
 bool begin_searches(Broker& broker, FetchCall& call) {
   if (call.bytes_searched >= kFetchSearchBytesMax) return false;
   choose_search(broker, call, call.first);

@@ -10,14 +10,14 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::int32_t kEpochNew = 0;    // everything is named, and a session begins
-constexpr std::int32_t kEpochNone = -1;  // everything is named, and the session ends
-constexpr std::size_t kTopicBytes = 96;  // beside the name: a node of the set
-constexpr std::size_t kShareOfOne = 4;   // one session has at most this part of the room
+constexpr std::int32_t kEpochNew = 0;    // a full fetch that creates a session
+constexpr std::int32_t kEpochNone = -1;  // a full fetch that closes any session
+constexpr std::size_t kTopicBytes = 96;  // overhead of a set node, excluding the name
+constexpr std::size_t kShareOfOne = 4;   // one session may use a quarter of the budget
 constexpr std::size_t kUnwantedMin = 64;
 constexpr Nanos kSilenceMax = 120 * kSecond;  // Kafka's min.incremental.fetch.session.eviction.ms
 
-// Topics in the order of their names, compared only where they differ.
+// Orders by topic name and partition index. Equal topic pointers skip the string comparison.
 bool is_before(const FetchSession::Partition& left, const FetchSession::Partition& right) {
   return left.topic == right.topic ? left.index < right.index : *left.topic < *right.topic;
 }
@@ -92,7 +92,7 @@ void FetchSession::add(const wire::FetchRequest& request) {
     }
   }
   std::ranges::stable_sort(added, is_before);
-  // Of a partition that is named twice the last word counts.
+  // If a partition is listed twice, the last entry wins.
   const auto same = [](const Partition& left, const Partition& right) {
     return left.topic == right.topic && left.index == right.index;
   };
@@ -123,7 +123,7 @@ void FetchSession::drop_unwanted() {
   std::ranges::copy_if(partitions_, std::back_inserter(left), &Partition::wanted);
   partitions_ = std::move(left);
   first_ = 0;
-  auto used = partitions_.cbegin();  // both are in the order of the names
+  auto used = partitions_.cbegin();  // both containers are sorted by topic
   std::erase_if(topics_, [&](const std::string& topic) {
     while (used != partitions_.cend() && *used->topic < topic) ++used;
     if (used != partitions_.cend() && used->topic == &topic) return false;
@@ -132,7 +132,7 @@ void FetchSession::drop_unwanted() {
   });
 }
 
-// --- what it reads --------------------------------------------------------------------------------------
+// --- building fetch items ------------------------------------------------------------------------------
 
 void FetchSession::locate(const ClusterView& cluster) {
   if (located_version_ == cluster.topics_version()) return;
@@ -180,7 +180,7 @@ std::size_t FetchSession::count_update(std::span<const FetchItem> items) const {
   return count;
 }
 
-// --- all of a core --------------------------------------------------------------------------------------
+// --- the sessions of a core ----------------------------------------------------------------------------
 
 FetchSessions::FetchSessions(CoreContext& context, obs::Scope& metrics)
     : context_(context),
@@ -188,7 +188,7 @@ FetchSessions::FetchSessions(CoreContext& context, obs::Scope& metrics)
       evictions_(metrics.counter("esc_fetch_session_evictions_total",
                                  "Idle fetch sessions evicted to free memory for other sessions.")) {}
 
-// Nobody fetches any more.
+// No fetch is in progress at this point.
 FetchSessions::~FetchSessions() {
   while (!by_use_.empty()) const std::unique_ptr<FetchSession> owned(&by_use_.pop_front());
 }

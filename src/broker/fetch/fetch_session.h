@@ -1,12 +1,12 @@
-// Fetch sessions (KIP-227): what a consumer reads is remembered, so that its fetches name only what changes,
-// and so do their answers.
+// Incremental fetch sessions (KIP-227). The broker remembers a consumer's partitions, so that requests and
+// responses list only the changes.
 //
-// A session belongs to the connection that began it, and ends with that. A client that goes on with it over
-// another one gets error 70 and begins anew, as it does after any other end.
+// A session belongs to the connection that created it and ends with that connection. A client that uses it on
+// another connection receives FETCH_SESSION_ID_NOT_FOUND (70) and creates a new session.
 //
-// Threading: one core. Memory: all sessions of a core together have BrokerOptions::fetch_session_bytes, one
-// has a quarter of that. Who finds no room fetches without a session; those that have been silent for two
-// minutes make room.
+// Threading: one core. Memory: the sessions of a core share BrokerOptions::fetch_session_bytes, and one
+// session may use a quarter of that. When memory runs out, sessions idle for two minutes are evicted. If that
+// is not enough, the client fetches without a session.
 #pragma once
 
 #include <expected>
@@ -26,16 +26,16 @@ namespace esc::broker {
 class FetchSession : public ListNode<FetchSession> {
  public:
   struct Partition {
-    const std::string* topic = nullptr;  // its name, or the bytes of its id
+    const std::string* topic = nullptr;  // the topic name, or the bytes of the topic id
     std::int32_t index = 0;
     std::int32_t leader_epoch = -1;
     std::uint32_t bytes_max = 0;
     PartitionId partition;
     RaftGroupId group;
-    wire::ErrorCode code = wire::ErrorCode::none;  // why there is no such partition
-    bool wanted = true;  // what was taken out often comes back with the next request
+    wire::ErrorCode code = wire::ErrorCode::none;  // error from looking up the partition
+    bool wanted = true;  // false once removed; kept because clients often add it again
     std::int64_t offset = 0;
-    // As the client was told; -1: it was not.
+    // The values last sent to the client, or -1 if none were sent.
     std::int64_t high_watermark = -1;
     std::int64_t last_stable = -1;
     std::int64_t log_start = -1;
@@ -46,7 +46,7 @@ class FetchSession : public ListNode<FetchSession> {
 
   [[nodiscard]] Connection& connection() const { return connection_; }
   [[nodiscard]] std::int32_t id() const { return id_; }
-  // Of the next request.
+  // Returns the epoch that the next request must have.
   [[nodiscard]] std::int32_t epoch() const { return epoch_; }
   void next_epoch();
   [[nodiscard]] bool by_id() const { return by_id_; }  // topics are named by their ids
@@ -55,25 +55,26 @@ class FetchSession : public ListNode<FetchSession> {
     return partitions_.capacity() * sizeof(Partition) + topic_bytes_;
   }
 
-  // Takes over what the request says of partitions that are known. Returns the bytes that the others need.
+  // Updates the partitions that are already in the session. Returns the bytes needed to add the new ones.
   [[nodiscard]] std::size_t refresh(const wire::FetchRequest& request);
-  // Takes those in.
+  // Adds the request's new partitions.
   void add(const wire::FetchRequest& request);
   void forget(const wire::FetchRequest& request);
 
-  // One item for each wanted partition, by topic and index. Returns which of them is first to be read.
+  // Fills in one item per wanted partition, sorted by topic and index. Returns the index of the item to read
+  // first.
   [[nodiscard]] std::size_t fill(const ClusterView& cluster, std::span<FetchItem> items);
-  // visit(topic, item) for each of these; a topic is its name, or the bytes of its id.
+  // Calls visit(topic, item) for each item from fill(). `topic` is as in Partition::topic.
   template <class Visit>
   void each_item(std::span<FetchItem> items, Visit&& visit) const {
     auto item = items.begin();
     for (const Partition& partition : partitions_)
       if (partition.wanted) visit(*partition.topic, *item++);
   }
-  // Of these items, now read: how many the client has to hear of...
+  // Returns how many of the items, after reading, belong in the incremental response.
   [[nodiscard]] std::size_t count_update(std::span<const FetchItem> items) const;
-  // ...and each of them, for tell(topic, index, item). Who had records and found no room is the first next
-  // time.
+  // Calls notify(topic, index, item) for each item that belongs in the response, and remembers the offsets
+  // sent. The next fetch starts with the first partition whose records did not fit.
   template <class Notify>
   void take_update(std::span<const FetchItem> items, Notify&& notify);
 
@@ -99,17 +100,17 @@ class FetchSession : public ListNode<FetchSession> {
   bool by_id_;
   std::set<std::string, std::less<>> topics_;
   std::size_t topic_bytes_ = 0;
-  std::vector<Partition> partitions_;  // by topic and index
+  std::vector<Partition> partitions_;  // sorted by topic and index
   std::size_t wanted_ = 0;
-  std::size_t first_ = 0;              // of the partitions, to be read
-  std::uint64_t located_version_ = 0;  // of the cluster view; 0: look again
+  std::size_t first_ = 0;              // index of the partition to read first
+  std::uint64_t located_version_ = 0;  // topics_version() at the last lookup; 0 forces a lookup
 };
 
 template <class Notify>
 void FetchSession::take_update(std::span<const FetchItem> items, Notify&& notify) {
   const std::size_t before = first_;
-  std::size_t waited_after = partitions_.size();   // the first at or after the one that was first...
-  std::size_t waited_before = partitions_.size();  // ...and before it
+  std::size_t waited_after = partitions_.size();   // first starved partition at or after first_
+  std::size_t waited_before = partitions_.size();  // first starved partition before first_
   std::size_t next = 0;
   for (std::size_t i = 0; i < partitions_.size(); ++i) {
     Partition& partition = partitions_[i];
@@ -119,7 +120,7 @@ void FetchSession::take_update(std::span<const FetchItem> items, Notify&& notify
     if (has_waited(item)) waited = std::min(waited, i);
     if (!has_update(partition, item)) continue;
     notify(*partition.topic, partition.index, item);
-    // An error is told again as long as it lasts, and so is its end.
+    // Storing -1 ensures that the partition is also reported once its error clears.
     const bool sound = item.code == wire::ErrorCode::none;
     partition.high_watermark = sound ? item.high_watermark.value() : -1;
     partition.last_stable = item.last_stable.value();
@@ -139,12 +140,12 @@ class FetchSessions {
   FetchSessions(const FetchSessions&) = delete;
   FetchSessions& operator=(const FetchSessions&) = delete;
 
-  // The session in which the request is to be served, brought up to date with it; null: in none. Errors are
-  // of the whole request.
+  // Finds or creates the request's session and applies the request to it. Returns null if the request is
+  // served without a session. An error applies to the whole request.
   [[nodiscard]] std::expected<FetchSession*, wire::ErrorCode> open(Connection& connection,
                                                                    const wire::FetchRequest& request,
                                                                    bool by_id);
-  // Also when the connection ends.
+  // Deletes the session. A connection also calls this when it closes.
   void close(FetchSession& session);
 
  private:
@@ -154,7 +155,7 @@ class FetchSessions {
   void count(std::int64_t more);
 
   CoreContext& context_;
-  IntrusiveList<FetchSession> by_use_;  // the one that was used last is the last
+  IntrusiveList<FetchSession> by_use_;  // least recently used first
   std::size_t bytes_ = 0;
   std::int64_t open_ = 0;
   obs::Gauge& sessions_;

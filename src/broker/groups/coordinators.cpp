@@ -111,7 +111,7 @@ wire::ErrorCode Coordinators::check(RaftGroupId id) {
   Machine& here = machine(id);
   follow(here);
   if (here.term != Term(0)) return wire::ErrorCode::none;
-  // Elected, but its first entry is not committed: what was committed before may still be on its way here.
+  // A new leader may not have applied all earlier entries until its own first entry is committed.
   const bool loading = group != nullptr && group->core().is_leader() && !context_.shutting_down();
   return loading ? wire::ErrorCode::coordinator_load_in_progress : wire::ErrorCode::not_coordinator;
 }
@@ -142,7 +142,7 @@ std::uint32_t Coordinators::flush(Machine& machine) {
     } else if (index.error() == Errc::too_large) {
       machine.coordinator->rejected(wire::ErrorCode::invalid_commit_offset_size);
     } else {
-      break;  // no room now: next turn; no longer the leader: follow() sees it
+      break;  // retry in the next iteration; follow() handles lost leadership
     }
     ++work;
   }
@@ -173,10 +173,10 @@ Coordinators::Totals Coordinators::totals() const {
 
 bool Coordinators::on_committed(RaftGroupId group, Index index, WallMs timestamp, ByteView command) {
   Machine& here = machine(group);
-  // One message can end a leadership and commit another leader's entries in the places of our own.
+  // One message can both depose this leader and commit another leader's entries at the same indexes.
   if (here.term != Term(0) && context_.options().injected_bug != InjectedBug::deposed_coordinator_responds)
     follow(here);
-  // Answers leave with the next turn: we are inside the group's commit here.
+  // This runs inside the Raft group's commit, so responses are sent in the next loop iteration.
   return here.coordinator->committed(index, timestamp, command, context_.env().clock.now());
 }
 
@@ -219,8 +219,8 @@ std::uint32_t Coordinators::do_work(Nanos now) {
          });
 }
 
-// Offsets of topics that were deleted. A topic that this core's cluster view does not know may also be newer
-// than the cluster view: not if that has reached the change that the topic was known at.
+// Deletes the offsets of deleted topics. An unknown topic may just be newer than this core's catalog, so it
+// counts as deleted only once the catalog has reached `known_at`.
 void Coordinators::forget_topics(Machine& machine) const {
   if (machine.term == Term(0)) return;
   const replica::Catalog& catalog = context_.cluster().catalog();

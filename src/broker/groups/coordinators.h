@@ -1,13 +1,12 @@
-// The consumer groups of this core: one coord::Coordinator per Raft group it owns, between the log and the
-// requests. A consumer group belongs to the Raft group that a hash of its name picks, and is coordinated by
-// whoever leads that.
+// Connects consumer group requests to the Raft log. A core has one coord::Coordinator for each Raft group
+// that it owns. A hash of a consumer group's name selects its Raft group, whose leader is the coordinator.
 //
-//   request -> CoordinatorCall to the group's core -> Coordinator -> command into the log -> committed
-//           -> answer -> call returns to the request's core
+//   request -> CoordinatorCall to the Raft group's core -> Coordinator -> Raft log -> commit
+//           -> response -> the call returns to the request's core
 //
-// A parked call waits in the Coordinator, not at the connection: when that closes, the answer finds nobody.
+// A delayed call waits in the Coordinator. If its connection closes meanwhile, the response is discarded.
 //
-// Threading: the core of the broker.
+// Threading: the broker's core.
 #pragma once
 
 #include <cstdint>
@@ -24,37 +23,39 @@ namespace esc::broker {
 
 struct Request;
 
-// From this level of the cluster on there are groups whose partitions the coordinator assigns (KIP-848).
+// The feature level that enables the consumer group protocol with server-side assignment (KIP-848).
 inline constexpr FeatureLevel kConsumerGroupsSince{2};
 
-// One request, or a part of it, for one coordinator. On the heap: such requests are few and may wait long.
+// A request, or part of one, for one coordinator. Calls are heap-allocated because they are few and can wait
+// long.
 struct CoordinatorCall : Call {
   virtual ~CoordinatorCall() = default;
-  // On the group's core, where it is led. Either hands token() to the coordinator, whose answer ends the
-  // call, or ends it with Coordinators::finish.
+  // Starts the work on the Raft group's core of the leader. It must either pass token() to the coordinator,
+  // whose response completes the call, or call Coordinators::finish.
   virtual void begin(coord::Coordinator& coordinator, Broker& owner) = 0;
-  // On the group's core, each turn: whether it may begin, and whether its answer may leave.
+  // Return false to delay the start or the response. The Raft group's core polls both in each loop iteration.
   [[nodiscard]] virtual bool may_begin(CoreContext&) { return true; }
   [[nodiscard]] virtual bool may_finish(CoreContext&) { return true; }
-  // A call that only reads offsets names its reader, and can be served by a follower: see ForwardedReads.
+  // Returns the reader if the call only reads offsets. A follower can serve such a call (see ForwardedReads).
   [[nodiscard]] virtual std::optional<OffsetReader> offset_reader() const { return std::nullopt; }
-  // On the group's core, when the replica is known to be current.
+  // Reads the offsets on the Raft group's core, once the replica is known to be current.
   virtual void read_offsets() {}
-  bool forwarded = false;  // only once: a leader that cannot confirm its leadership would forward it forever
-  // On the request's core; the call is deleted afterwards.
+  // Limits forwarding to one attempt. A leader that cannot confirm its leadership would otherwise loop.
+  bool forwarded = false;
+  // Handles the result on the request's core. The call is deleted afterwards.
   virtual void finish(Broker& origin) = 0;
   [[nodiscard]] coord::Token token() const { return reinterpret_cast<coord::Token>(this); }
 
   Request* request = nullptr;
-  Broker* owner = nullptr;  // on the group's core
+  Broker* owner = nullptr;  // the broker of the Raft group's core
   RaftGroupId group;
   coord::Response answer;
 };
 
-// Sends the call to the core of the Raft group that has the consumer group of this name.
+// Sends the call to the core of the Raft group that stores the named consumer group.
 void submit_coordinator_call(CoreContext& context, std::string_view group,
                              std::unique_ptr<CoordinatorCall> call);
-// To a Raft group by number.
+// Sends the call to the core of the given Raft group.
 void submit_coordinator_call(CoreContext& context, RaftGroupId group, std::unique_ptr<CoordinatorCall> call);
 
 // The topics of this core's cluster view, for the coordinators.
@@ -72,7 +73,7 @@ class KnownTopics final : public coord::Topics {
   ClusterView& cluster_;
 };
 
-// False: they are of a topic that was deleted, and another one has its name.
+// Returns false if the offsets belong to a deleted topic whose name has been reused.
 [[nodiscard]] bool is_current(const ClusterView& cluster, std::string_view topic,
                               const coord::TopicOffsets& offsets);
 
@@ -80,27 +81,28 @@ class Coordinators {
  public:
   explicit Coordinators(CoreContext& context);
 
-  // The Raft group of a consumer group: the same on every node, for ever.
+  // Returns the Raft group that stores a consumer group. The mapping is the same on all nodes and never
+  // changes.
   [[nodiscard]] static RaftGroupId home(std::string_view group, std::uint32_t first_groups);
-  // What a node says for a consumer group of this Raft group: none where it is coordinated.
+  // Returns NONE if this node coordinates the Raft group's consumer groups, and otherwise the error for
+  // clients.
   [[nodiscard]] wire::ErrorCode check(RaftGroupId group);
 
   void begin(Broker& owner, CoordinatorCall& call);
   void finish(CoordinatorCall& call);
   [[nodiscard]] coord::Coordinator& of(RaftGroupId group) { return *machine(group).coordinator; }
   [[nodiscard]] ForwardedReads& forwarded_reads() { return forwarded_reads_; }
-  // That the log has had no room for so far.
+  // Returns true if commands are waiting for space in the Raft log.
   [[nodiscard]] bool has_proposals(RaftGroupId group) { return of(group).proposal() != nullptr; }
 
-  // Of the groups that are coordinated on this core, and what was counted here since the start.
+  // The consumer groups currently coordinated on this core, and the core's counters since startup.
   struct Totals {
     coord::GroupCounts groups;
     coord::CoordinatorStats stats;
   };
   [[nodiscard]] Totals totals() const;
 
-  // --- the log ---
-  // False: a command of a later release.
+  // Applies a committed command. Returns false if the command is from a later release and is not understood.
   [[nodiscard]] bool on_committed(RaftGroupId group, Index index, WallMs timestamp, ByteView command);
   void save(RaftGroupId group, std::vector<std::byte>& out);
   void begin_saving(RaftGroupId group, StateRecords& out, bool everything);
@@ -108,19 +110,19 @@ class Coordinators {
   [[nodiscard]] Status load(RaftGroupId group, ByteView state);
 
   std::uint32_t do_work(Nanos now);
-  // Parked requests are answered not_coordinator, and so is everything that comes later.
+  // Fails all waiting and future requests with NOT_COORDINATOR (16).
   void begin_shutdown();
 
  private:
   struct Machine {
     RaftGroupId group;
-    Term term;  // of our leadership; 0: not led here
+    Term term;  // the term in which this node leads, or 0 if it is not the leader
     std::unique_ptr<coord::Coordinator> coordinator;
   };
   [[nodiscard]] Machine& machine(RaftGroupId group);
-  // Follows the Raft group's leadership.
+  // Notifies the coordinator when this node gains or loses leadership.
   void follow(Machine& machine);
-  // Commands into the log, answers to their calls.
+  // Appends pending commands to the Raft log and completes the calls that have a response.
   std::uint32_t flush(Machine& machine);
   void forget_topics(Machine& machine) const;
 

@@ -10,7 +10,7 @@ namespace esc::broker {
 namespace {
 
 constexpr Nanos kForwardAgainAfter = 100 * kMillisecond;
-constexpr std::size_t kForwardedBytesMax = 64 * kKiB;  // every link takes this much
+constexpr std::size_t kForwardedBytesMax = 64 * kKiB;  // every peer link supports this size
 constexpr std::size_t kConfirmationsMax = 100'000;
 
 }  // namespace
@@ -23,7 +23,7 @@ bool ForwardedReads::forward(CoordinatorCall& call) {
   ByteWriter writer(read.request);
   write_fields(writer, *reader);
   if (read.request.size() > kForwardedBytesMax) return false;
-  // Tags begin at the time, so that a response from before a restart matches no new read.
+  // Seed the tags from the clock, so that a response from before a restart matches no new read.
   if (last_tag_ == 0) last_tag_ = static_cast<std::uint64_t>(context_.router().time()) << 20U;
   reads_.emplace(++last_tag_, std::move(read));
   return true;

@@ -30,13 +30,13 @@ struct OffsetReader {
 class ForwardedReads {
  public:
   static constexpr FeatureLevel kSince{4};
-  // Longer than an election. A node that is cut off must let its clients look for another one.
+  // Longer than an election, but bounded so that the clients of an isolated node try another broker.
   static constexpr Nanos kTimeout = kSecond;
 
   ForwardedReads(CoreContext& context, Coordinators& coordinators)
       : context_(context), coordinators_(coordinators) {}
 
-  // Takes over a call that this node cannot coordinate. False: the call cannot be forwarded.
+  // Takes over a call that this node cannot coordinate. Returns false if the call cannot be forwarded.
   [[nodiscard]] bool forward(CoordinatorCall& call);
   void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload);
   std::uint32_t do_work(Nanos now);
@@ -47,7 +47,7 @@ class ForwardedReads {
     Index index{0};
     static void describe(auto& fields, auto& self) { fields(self.code, self.index); }
   };
-  // A read of one of this node's clients.
+  // A read that this node has forwarded for one of its clients.
   struct Read {
     CoordinatorCall* call = nullptr;
     std::vector<std::byte> request;
@@ -55,7 +55,7 @@ class ForwardedReads {
     Nanos send_at = 0;
     std::optional<Response> response{};
   };
-  // A read of another node, while this coordinator confirms its leadership.
+  // A read from another node that waits for this coordinator to confirm its leadership.
   struct Confirmation {
     replica::RaftGroup* group = nullptr;
     NodeId from;

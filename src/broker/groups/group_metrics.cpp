@@ -170,7 +170,7 @@ void GroupMetrics::count_raft_groups() {
   replica::EventIdStats ids;
   for (std::uint32_t id = 0; id < context_.options().groups; ++id) {
     const replica::RaftGroup* const group = context_.group(RaftGroupId(id));
-    // One that came later, and waits for nodes that have not opened it, is no group without a leader.
+    // An added Raft group may still wait for other nodes to open it. Do not report it as leaderless.
     const bool waits =
         id >= context_.options().first_groups() && group != nullptr && group->term() == Term(0);
     if (group == nullptr || waits) continue;

@@ -1,7 +1,7 @@
-// What the groups of this core count by themselves, Raft groups and consumer groups, summed up into the
-// metrics once a second. How far consumer groups are behind is LagMetrics'.
+// Publishes the statistics of this core's Raft groups and consumer groups as metrics once a second.
+// LagMetrics publishes consumer lag.
 //
-// Threading: the core of the broker.
+// Threading: the broker's core.
 #pragma once
 
 #include <array>
@@ -17,14 +17,14 @@ class ReplicaWatch;
 
 class GroupMetrics {
  public:
-  // `room`: see LagSurvey.
+  // `room` supplies the read buffers for measuring consumer lag (see LagSurvey).
   GroupMetrics(CoreContext& context, Coordinators& coordinators, const ReplicaWatch& replicas,
                BufferPool& room, obs::Scope& scope);
-  // Brings them up to date from time to time.
+  // Updates the metrics when they are due.
   void do_work(Nanos now);
 
  private:
-  // A counter that follows a sum over partitions, which falls when one of them is deleted.
+  // Keeps a counter monotonic while it tracks a sum that drops when a partition is deleted.
   struct Followed {
     obs::Counter& counter;
     std::uint64_t sum = 0;
@@ -45,11 +45,11 @@ class GroupMetrics {
     obs::Gauge& memory_bytes;
     Followed expired, evicted, file_reads;
   };
-  // Of one Raft group, as this node sees it.
+  // This node's metrics for one Raft group.
   struct RaftGroup {
     RaftGroup(obs::Scope& scope, RaftGroupId id);
     void show(const replica::RaftGroup& group);
-    // How far its members are behind, as far as this node knows.
+    // Publishes the replication lag of each member for which this node knows it.
     void show_lags(CoreContext& context, const ReplicaWatch& replicas, obs::Scope& scope,
                    const replica::RaftGroup& group);
     obs::Gauge& leader;
@@ -71,13 +71,13 @@ class GroupMetrics {
   Coordinators& coordinators_;
   const ReplicaWatch& replicas_;
   obs::Scope& scope_;
-  std::array<obs::Gauge*, coord::kPhases> groups_{};  // by phase; null: of none that counts
+  std::array<obs::Gauge*, coord::kPhases> groups_{};  // indexed by phase; null for unreported phases
   obs::Gauge& members_;
   obs::Counter& rebalances_;
   obs::Counter& members_expired_;
   obs::Counter& commits_;
   obs::Counter& offsets_committed_;
-  coord::CoordinatorStats counted_;  // is in the counters
+  coord::CoordinatorStats counted_;  // totals already added to the counters
   Compaction compaction_;
   EventIds event_ids_;
   std::map<RaftGroupId, RaftGroup> raft_groups_;

@@ -6,7 +6,7 @@ namespace esc::broker {
 namespace {
 
 constexpr Nanos kInterval = 10 * kSecond;
-// Of a larger batch the time is not known.
+// Larger batches are not read, so their time lag is unknown.
 constexpr std::size_t kLagBatchBytesMax = 256 * 1024;
 constexpr std::int64_t kMsPerSecond = 1000;
 

@@ -1,11 +1,11 @@
-// How far the consumer groups that are coordinated on this core are behind, by partition, as gauges. Looked
-// at every few seconds, and only when the look before has ended.
+// Publishes per-partition consumer lag gauges for the consumer groups coordinated on this core. It measures
+// every ten seconds, and measurements never overlap.
 //
-// Bounded: the first 1,000 partitions of groups that this core meets in the life of the process have a series
-// each (of two gauges); how many more there are is a gauge, too (`esctl group lag` shows any group). A series
-// is left out of the dump while nothing is known here: another node coordinates the group now, or it is gone.
+// Only the first 1,000 pairs of consumer group and partition seen since startup get a series (two gauges).
+// Another gauge counts the omitted pairs, and `esctl group lag` has no such limit. A series is not exported
+// while its consumer group is deleted or coordinated by another node.
 //
-// Threading: the core of the broker. Registering a series takes the registry's mutex, once.
+// Threading: the broker's core. Registering a series locks the registry's mutex once.
 #pragma once
 
 #include <map>
@@ -30,11 +30,11 @@ class LagMetrics final : private LagSurvey {
   struct Series {
     obs::Gauge* events = nullptr;
     obs::Gauge* seconds = nullptr;
-    bool known = false;  // by the survey that is under way
-    // -1: not known
+    bool known = false;  // included in the current measurement
+    // Sets the gauges. A value of -1 means unknown.
     void show(std::int64_t lag_events, std::int64_t lag_seconds) const;
   };
-  using Key = std::tuple<std::string, std::string, std::int32_t>;  // group, topic, partition
+  using Key = std::tuple<std::string, std::string, std::int32_t>;  // consumer group, topic, partition
 
   void collect();
   [[nodiscard]] Series* series_of(const std::string& group, const std::string& topic, std::int32_t index);
@@ -46,7 +46,7 @@ class LagMetrics final : private LagSurvey {
   obs::Scope& scope_;
   obs::Gauge& left_out_;
   std::map<Key, Series> series_;
-  std::vector<Series*> asked_;  // of the survey's items
+  std::vector<Series*> asked_;  // the series for each element of `items`
   bool under_way_ = false;
   Nanos next_ = 0;
 };

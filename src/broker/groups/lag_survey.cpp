@@ -11,7 +11,7 @@
 namespace esc::broker {
 namespace {
 
-// Most batches fit; of a larger one this tells the size.
+// Most batches fit in the first read. For a larger batch, that read returns the size needed.
 constexpr std::size_t kFirstReadBytes = 16 * 1024;
 
 }  // namespace
@@ -72,7 +72,7 @@ void LagSurvey::read_file(CorePart& part, std::size_t bytes) {
   group.find(item.partition)->log().read(part.read);
 }
 
-// False: an asynchronous read has begun.
+// Measures one item. Returns false if it has started an asynchronous read.
 bool LagSurvey::look_at(CorePart& part, LagItem& item) {
   replica::RaftGroup& group = *part.owner->context().group(item.group);
   replica::Partition* const partition = group.find(item.partition);
@@ -82,7 +82,7 @@ bool LagSurvey::look_at(CorePart& part, LagItem& item) {
   }
   item.log_start = partition->log_start_offset();
   item.log_end = partition->high_watermark();
-  // What retention has dropped cannot be consumed any more.
+  // Records deleted by retention do not count as lag.
   const Offset next = std::max(Offset(item.committed.offset), item.log_start);
   item.lag_events = std::max<std::int64_t>(item.log_end.value() - next.value(), 0);
   if (item.lag_events == 0) {

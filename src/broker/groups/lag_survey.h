@@ -1,11 +1,10 @@
-// How far committed offsets are behind the ends of their partitions, asked of the cores that have these. This
-// node has a replica of every partition: of one that is led elsewhere the end is what has arrived here, at
-// most a heartbeat old.
+// Measures consumer lag by querying the cores that own the partitions. Every node has a replica of every
+// partition, so no other node is involved. A follower's end offset is at most one heartbeat old.
 //
-// Seconds of lag: now minus the timestamp of the batch that holds the first record not consumed.
+// The time lag is the current time minus the timestamp of the batch with the first unconsumed record.
 //
-// Threading: `measure` and `done` on the core of the broker; between them items belong to other cores.
-// Memory: of the pool that measure() gets, while it lasts: without it times are unknown.
+// Threading: measure() and done() run on the broker's core, and other cores own the items in between. Memory:
+// read buffers come from the pool passed to measure(). If it is exhausted, the time lag is unknown.
 #pragma once
 
 #include <string>
@@ -24,8 +23,9 @@ namespace esc::broker {
 struct LagItem {
   std::string topic;
   std::int32_t index = 0;
-  coord::CommittedOffset committed;  // offset -1: none yet, so the lag counts from the log start offset
-  // Answers; -1 is not known.
+  // Without a commit the offset is -1, and the lag counts from the log start offset.
+  coord::CommittedOffset committed;
+  // The results. A value of -1 means unknown.
   PartitionId partition;
   RaftGroupId group;
   wire::ErrorCode code = wire::ErrorCode::none;
@@ -33,10 +33,11 @@ struct LagItem {
   Offset log_end{-1};
   std::int64_t lag_events = -1;
   std::int64_t lag_ms = -1;
-  LagItem* next = nullptr;  // of the same core
+  LagItem* next = nullptr;  // next item for the same core
 };
 
-// One item for each partition that has a committed offset or is assigned to a member, by topic and partition.
+// Returns an item for each partition that has a committed offset or is assigned to a member, sorted by topic
+// and partition.
 [[nodiscard]] std::vector<LagItem> lag_items(CoreContext& context, const coord::StoredGroup& group);
 
 class LagSurvey {
@@ -46,13 +47,13 @@ class LagSurvey {
   LagSurvey(const LagSurvey&) = delete;
   LagSurvey& operator=(const LagSurvey&) = delete;
 
-  // Answers `items`, then calls done(), perhaps inside this call. Batches larger than `batch_bytes_max` are
-  // not read for their time.
+  // Fills in `items` and then calls done(), possibly before returning. The time lag stays unknown if the
+  // batch is larger than `batch_bytes_max`.
   void measure(CoreContext& context, BufferPool& room, std::size_t batch_bytes_max);
   std::vector<LagItem> items;
 
  private:
-  // The partitions of one core, one after the other.
+  // The items of one core, which are measured sequentially.
   struct CorePart : Part<LagItem> {
     LagItem* cursor = nullptr;
     ByteSpan scratch;

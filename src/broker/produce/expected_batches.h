@@ -1,12 +1,15 @@
-// Batches of idempotent producers that were refused for the moment (the leader is new, replicas are missing,
-// the disk is full) and will come again. What a producer has sent behind one must not be stored before it: a
-// partition takes any sequence of a producer that it does not know for its beginning, and then the first
-// batch could never follow. librdkafka ends such a producer for good.
+// Preserves the order of an idempotent producer's batches after a retriable error (a new leader, missing
+// replicas or a full disk).
 //
-// Of a producer that the partition knows the sequences say as much. A client may also give the batch up and
-// go on, so nothing is waited for longer than clients wait before they send again.
+// A partition accepts any first sequence number from an unknown producer. If it stored a later batch first,
+// the retry of the rejected batch would be out of order, which is fatal in librdkafka. This class remembers
+// the rejected batch, so that later ones are rejected too. For known producers the normal sequence check is
+// enough.
 //
-// Threading: the core of the partition's group. Memory: kMax entries.
+// A client may abandon the batch, so an entry expires after kTimeout, which covers the clients' retry
+// backoff.
+//
+// Threading: the core of the partition's Raft group. Memory: at most kMax entries.
 #pragma once
 
 #include <algorithm>
@@ -26,7 +29,8 @@ class ExpectedBatches {
   static constexpr Nanos kTimeout = 2 * kSecond;
   static constexpr std::size_t kMax = 1'000;
 
-  // Why an earlier batch of this producer was refused, when that one has to come first; none: it has not.
+  // Returns the error of an earlier batch that the producer must resend first, or NONE if there is no such
+  // batch.
   [[nodiscard]] wire::ErrorCode comes_too_early(PartitionId partition, wire::BatchView batch, Nanos now) {
     if (expected_.empty()) return wire::ErrorCode::none;
     std::erase_if(expected_, [now](const Expected& each) { return now >= each.until; });
@@ -35,7 +39,7 @@ class ExpectedBatches {
                            follows(batch.base_sequence(), first->sequence);
     return is_behind ? first->rejected : wire::ErrorCode::none;
   }
-  // What has become of a batch that did not come too early.
+  // Records the result of an attempt to append the batch.
   void evaluated(PartitionId partition, wire::BatchView batch, wire::ErrorCode code, Nanos now) {
     const bool comes_again = code == wire::ErrorCode::not_leader_or_follower ||
                              code == wire::ErrorCode::not_enough_replicas ||
@@ -44,7 +48,7 @@ class ExpectedBatches {
     const auto known = find(partition, batch);
     const bool is_older = known != expected_.end() && known->epoch == batch.producer_epoch() &&
                           follows(known->sequence, batch.base_sequence());
-    if (!comes_again && is_older) return;  // a repeated one
+    if (!comes_again && is_older) return;  // a duplicate of an older batch
     if (known != expected_.end()) expected_.erase(known);
     if (!comes_again || expected_.size() == kMax) return;
     expected_.push_back({partition, batch.producer_id(), batch.producer_epoch(), batch.base_sequence(), code,

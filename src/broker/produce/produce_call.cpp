@@ -22,7 +22,7 @@ wire::ErrorCode to_error_code(Errc code) {
     case Errc::out_of_order: return wire::ErrorCode::out_of_order_sequence_number;
     case Errc::timeout:
     case Errc::busy: return wire::ErrorCode::request_timed_out;
-    // Retriable in every client, and it says what happened: not enough durable copies could be made.
+    // Every client retries this error, and it is accurate because too few durable copies could be made.
     case Errc::no_space: return wire::ErrorCode::not_enough_replicas;
     default: return wire::ErrorCode::kafka_storage_error;
   }
@@ -30,7 +30,7 @@ wire::ErrorCode to_error_code(Errc code) {
 
 template <class F>
 std::uint32_t count_replicas(const replica::RaftGroup& group, F&& counts) {
-  std::uint32_t replicas = 1;  // this one
+  std::uint32_t replicas = 1;  // the leader itself
   for (const raft::Progress& peer : group.core().peers()) replicas += counts(peer) ? 1 : 0;
   return replicas;
 }
@@ -44,8 +44,8 @@ void conclude(ProduceCall& call) {
 void on_committed(replica::CommitWaiter& waiter, Errc code) {
   auto& call = *static_cast<ProduceCall*>(waiter.context);
   if (code != Errc::ok) {
-    // The batches are in the log, and the others may commit them: whatever has happened here, the outcome is
-    // unknown. Only of this group's: what another one has committed must not be sent again.
+    // Other nodes may still commit these batches, so the outcome is unknown. Fail only this Raft group's
+    // items, because the client must not resend batches that another Raft group has committed.
     const RaftGroupId group(static_cast<std::uint32_t>(&waiter - call.waiters.data()));
     for (ProduceItem* item = call.first; item != nullptr; item = item->next) {
       const bool open = item->code == wire::ErrorCode::none || item->rejected_by_sequence();
@@ -55,12 +55,12 @@ void on_committed(replica::CommitWaiter& waiter, Errc code) {
   if (--call.uncommitted == 0) conclude(call);
 }
 
-// Everything is appended: wait until each group has committed.
+// Waits until each Raft group has committed the appended batches.
 void await_commits(CoreContext& context, ProduceCall& call) {
   call.uncommitted = 1;
   for (std::uint32_t id = 0; id < call.waiters.size(); ++id) {
     replica::RaftGroup* const group = context.group(RaftGroupId(id));
-    if (group == nullptr) continue;  // another core's, and so is its waiter
+    if (group == nullptr) continue;  // another core owns this Raft group and its waiter
     replica::CommitWaiter& waiter = call.waiters[id];
     if (waiter.index == Index(0) || context.options().injected_bug == InjectedBug::produce_without_commit)
       continue;
@@ -72,9 +72,8 @@ void await_commits(CoreContext& context, ProduceCall& call) {
   if (--call.uncommitted == 0) conclude(call);
 }
 
-// That a sequence does not follow ends a producer for good, so it must not be the word of a leader that has
-// been replaced and does not know it: something of its own has to be committed first. False: the ring is
-// full.
+// Appends a no-op whose commit confirms leadership before a sequence error is returned. The error is fatal to
+// a producer, so it must not come from a deposed leader. Returns false if the ring is full.
 bool confirm_rejection(replica::RaftGroup& group, ProduceCall& call, ProduceItem& item) {
   const auto barrier = group.append_command(logfmt::EntryKind::noop, PartitionId(0), {});
   if (barrier) {
@@ -85,8 +84,8 @@ bool confirm_rejection(replica::RaftGroup& group, ProduceCall& call, ProduceItem
   return barrier.error() != Errc::busy;
 }
 
-// Whether the client may have lost the right to write while the batch waited. It is asked to send it again.
-// What others may do does not concern it.
+// Returns true if the client may have lost write permission while the batch waited, in which case it must
+// resend the batch. Changes that affect only other principals are ignored.
 bool authorization_changed(const CoreContext& context, const ProduceCall& call, const ProduceItem& item) {
   if (!item.authorization_known) return false;
   if (!context.knows_authorization()) return true;
@@ -96,8 +95,9 @@ bool authorization_changed(const CoreContext& context, const ProduceCall& call, 
           cluster.authorization_changed_at(call.principal, call.has_groups) > *item.authorization_known);
 }
 
-// It has waited for a transaction in vain. Every client sends again after NOT_ENOUGH_REPLICAS; but two
-// transactions may wait for each other's event ids, so one that can is told to abort.
+// Rejects a batch that timed out waiting for a transaction. Every client retries NOT_ENOUGH_REPLICAS (19).
+// Two transactions can deadlock on event ids, so that case returns TRANSACTION_ABORTABLE (120) if the client
+// supports it.
 void reject_held(ProduceItem& item, Errc why) {
   const bool for_ids = why == Errc::already_exists;
   const bool aborts = for_ids && item.transaction != nullptr && item.transaction->knows_abortable;
@@ -106,7 +106,8 @@ void reject_held(ProduceItem& item, Errc why) {
                         : "the producer's previous transaction has not yet completed on this partition";
 }
 
-// Whether the transaction's coordinator has had its say on the batch, or will not in time.
+// Returns true once the transaction coordinator has accepted or rejected the batch, or the wait has timed
+// out.
 bool has_standing(CoreContext& context, ProduceItem& item, bool in_time) {
   TransactionalItem& transaction = *item.transaction;
   if (transaction.branch == Index(0) || context.options().injected_bug == InjectedBug::join_not_awaited)
@@ -123,7 +124,7 @@ bool has_standing(CoreContext& context, ProduceItem& item, bool in_time) {
   return true;
 }
 
-// Partition numbers only rise: one below the newest has been created before, and deleted.
+// Partition ids only increase, so a missing partition below the highest id has been deleted.
 bool awaits_partition(CoreContext& context, const ProduceCall& call) {
   const replica::RaftGroup& group = *context.group(call.cursor->group);
   return call.cursor->partition > group.partition_max() && group.leading() && !context.shutting_down() &&
@@ -140,12 +141,12 @@ bool awaits_transaction(CoreContext& context, const ProduceCall& call) {
          context.env().clock.now() < std::min(call.deadline, call.started + txn::kTimeout);
 }
 
-// Appends one item, whose partition may be missing. False: the ring is full.
+// Appends or rejects one item. Returns false if the ring is full and the item must be retried.
 bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
   replica::RaftGroup& group = *context.group(item.group);
   replica::Partition* partition = group.find(item.partition);
   if (partition == nullptr) {
-    // The cluster view knows it: another leader has it, or it has just been deleted.
+    // The partition is in the cluster view, so another leader has it or it was just deleted.
     item.code = wire::ErrorCode::not_leader_or_follower;
     return true;
   }
@@ -167,12 +168,12 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
     if (item.rejected_by_sequence()) return confirm_rejection(group, call, item) || !may_wait;
     return true;
   }
-  item.code = wire::ErrorCode::none;  // after a wait for room
+  item.code = wire::ErrorCode::none;  // clears any error from an earlier attempt
   item.base_offset = appended->base_offset;
   item.log_start = partition->log_start_offset();
   item.append_time = appended->append_time;
   if (item.transaction != nullptr) item.transaction->branch = appended->branch;
-  // A repeated batch waits for the original, which may lie before what this request has appended.
+  // A duplicate waits for the original batch, whose index may precede this request's other batches.
   group.expect(call.waiters[item.group.value()], appended->index);
   if (!item.ids.ids.empty()) {
     context.metrics().dedup_hits.add(appended->dropped);
@@ -188,7 +189,7 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
   return true;
 }
 
-// Then its sequences say what is missing, also after some time with another leader.
+// For a known producer the sequence check detects gaps, even if another node was the leader in between.
 bool knows_producer(CoreContext& context, const ProduceItem& item, std::int64_t producer) {
   const replica::RaftGroup& group = *context.group(item.group);
   const replica::Partition* const partition = group.find(item.partition);
@@ -256,7 +257,7 @@ AppendedUpTo append_batches(ProduceCall& call) {
     if (!append_item(context, call, *call.cursor)) return AppendedUpTo::full_ring;
     call.cursor = call.cursor->next;
   }
-  // The bytes are in the ring; a frame that only this core uses can go back to the network at once.
+  // The batches are copied into the ring. Release the request buffer now if no other core uses it.
   if (call.sole) broker.request_manager().release_frame(*call.request);
   await_commits(context, call);
   return AppendedUpTo::end;

@@ -1,5 +1,6 @@
-// The part of a produce request that concerns one core's groups, on that core: batches are appended in order
-// and acknowledged when they are committed.
+// A ProduceCall is the part of a Produce request for the Raft groups of one core. That core appends the
+// batches in order to each Raft group's ring (the in-memory buffer of its Raft log) and acknowledges them
+// once they are committed.
 #pragma once
 
 #include <optional>
@@ -12,45 +13,49 @@
 
 namespace esc::broker {
 
-// What is still to be done with the records of a batch, beside the core.
+// The validation and recompression of a batch that is left to the side thread (a background worker).
 struct RecordWork {
   wire::ProduceBatchLimits limits;
-  bool checked = false;  // they have been read
-  std::optional<wire::CompressionSettings>
-      compression{};  // the codec in which they are stored, if not their own
-  // The batch in that, or the numbers of the records to blame; of `new`, until the core has it.
+  bool checked = false;                                    // the records are already validated
+  std::optional<wire::CompressionSettings> compression{};  // set if the batch must be recompressed
+  // The recompressed batch or, after an error, the indexes of the invalid records. The side thread allocates
+  // it with `new`, and the core frees it.
   ByteSpan compressed{};
 };
 
 struct TransactionalItem {
   txn::Writer writer;
   bool knows_abortable = false;  // the request's version has TRANSACTION_ABORTABLE
-  Index branch{0};               // that the batch is in, until its coordinator has taken that
+  // The transaction branch (the transaction's part in this Raft group) that contains the batch. It is reset
+  // to 0 once the coordinator has decided on the branch.
+  Index branch{0};
 };
 
 struct ProduceItem {
   PartitionId partition;
   RaftGroupId group;
-  ByteView batch;  // validated; in the request's frame, in `held`, or packed anew in the request's memory
-  std::size_t arrived_bytes = 0;  // of the batch, as the client sent it
-  ByteSpan held;                  // request memory of its own, of a batch that came in pieces
+  // The validated batch. It is in the request buffer, in `held` or, if recompressed, in the request's memory.
+  ByteView batch;
+  std::size_t arrived_bytes = 0;  // batch size as sent by the client
+  ByteSpan held;                  // the batch's own buffer, if the request is streamed
   std::int32_t record_count = 0;
   wire::ErrorCode code = wire::ErrorCode::none;
-  const char* reason = nullptr;               // why the batch was refused: static text
-  std::int32_t bad_record = -1;               // the one to blame...
-  std::span<const std::int32_t> bad_records;  // ...or several
+  const char* reason = nullptr;               // static text that explains a rejection
+  std::int32_t bad_record = -1;               // index of the invalid record, or -1
+  std::span<const std::int32_t> bad_records;  // indexes, if several records are invalid
   RecordWork* work = nullptr;
   TransactionalItem* transaction = nullptr;
   replica::BatchIds ids;
   Offset base_offset{-1};
   Offset log_start{-1};
   WallMs append_time = -1;
-  std::optional<WallMs> max_timestamp;  // of the records, when somebody has looked at them
-  // Up to here, when the client was found to have the right; nothing: it needs none.
+  std::optional<WallMs> max_timestamp;  // set if the records were parsed
+  // The index of the last user or ACL change when the write was authorized. Unset if the client depends on
+  // neither.
   std::optional<Index> authorization_known;
-  std::uint32_t replicas_min = 1;  // that must have the batch before it is acknowledged
+  std::uint32_t replicas_min = 1;  // replicas that must have the batch before it is acknowledged
   wire::ProduceResponse::Partition* answer = nullptr;
-  ProduceItem* next = nullptr;  // of the same core
+  ProduceItem* next = nullptr;  // next item for the same core
 
   void evaluate(const wire::BatchVerdict& verdict) {
     code = verdict.code;
@@ -68,33 +73,35 @@ struct ProduceItem {
 };
 
 struct ProduceCall : Part<ProduceItem>, ListNode<ProduceCall> {
-  Request* request = nullptr;              // null: a canary of this node's own
-  const Connection* connection = nullptr;  // tells connections apart; it may be closed
-  std::string_view principal;              // of a client that needs rights; empty: not known
-  bool has_groups = false;                 // that client is in a user group
+  Request* request = nullptr;              // null for a canary (the node's own test write)
+  const Connection* connection = nullptr;  // only for comparison; may already be closed
+  std::string_view principal;              // empty if unknown or not needed for authorization
+  bool has_groups = false;                 // the client belongs to a user group
   ProduceItem* cursor = nullptr;           // next to append
-  Nanos started = 0;                       // when it came
+  Nanos started = 0;                       // arrival time of the request
   Nanos deadline = 0;
-  std::span<replica::CommitWaiter> waiters;  // by group; this core's are those of its own
-  std::uint32_t uncommitted = 0;             // groups we wait for
+  std::span<replica::CommitWaiter> waiters;  // indexed by Raft group; each core uses only its own
+  std::uint32_t uncommitted = 0;             // Raft groups that have yet to commit
   bool sole = false;                         // the only call of its request, and on the request's own core
 };
 
-// What a ProduceCall runs on the owner's core.
+// Runs a ProduceCall on the core that owns its Raft groups.
 void run_produce(Call& call, Broker& broker);
 
-// Whether every batch of the call is on as many replicas as its topic asks for, and in its transaction, or
-// never will be in time; then the items' codes say so.
+// Returns true once every batch has either failed or is ready to be acknowledged. A batch is ready when it
+// meets min.insync.replicas and its transaction coordinator, if any, has accepted it. Sets the error code of
+// items that time out.
 [[nodiscard]] bool replicated(CoreContext& context, ProduceCall& call);
 
-// How far the batches of a call have been appended, from the cursor on.
+// The reason why append_batches() stopped.
 enum class AppendedUpTo : std::uint8_t { end, full_ring, held };
 
-// After `end` the call replies by itself; otherwise it is to be asked again.
+// Appends batches starting at the cursor. After `end` the call replies by itself. Otherwise the caller must
+// retry later.
 AppendedUpTo append_batches(ProduceCall& call);
 
-// The batch at the cursor waits, and holds up only its own connection: the group has yet to create its
-// partition, or a transaction has yet to end there.
+// Returns true if the batch at the cursor must wait for its partition to be created or for a transaction to
+// end. This wait blocks only the batch's own connection.
 [[nodiscard]] bool is_held(CoreContext& context, const ProduceCall& call);
 
 }  // namespace esc::broker

@@ -1,8 +1,7 @@
-// Produce calls that cannot go on at once, on the core of their groups. The batches of one connection are
-// appended in the order in which they came.
+// Queues produce calls that cannot proceed immediately, on the core that owns their Raft groups. The batches
+// of one connection are appended in arrival order.
 //
-// Threading: one core. Memory: the calls are linked; a node for each connection that is held; see
-// ExpectedBatches.
+// Threading: one core. Memory: intrusive lists, one map entry per held connection, and ExpectedBatches.
 #pragma once
 
 #include <unordered_map>
@@ -16,23 +15,26 @@ class ProduceQueue {
  public:
   explicit ProduceQueue(CoreContext& context) : context_(context) {}
 
-  // Appends what the call brings, now or when it can.
+  // Appends the call's batches now, or queues the call until that is possible.
   void run(ProduceCall& call);
-  // Committed, but a topic asks for more replicas than a majority, or a coordinator has yet to answer.
+  // Delays the reply to a committed call until min.insync.replicas is met and any transaction coordinator has
+  // responded.
   void await_replicas(ProduceCall& call) { replicating_.push_back(call); }
   std::uint32_t do_work();
   [[nodiscard]] ExpectedBatches& expected() { return expected_; }
 
  private:
-  [[nodiscard]] bool go_on(ProduceCall& call);  // false: the ring is full
+  [[nodiscard]] bool go_on(ProduceCall& call);  // returns false if the Raft log's ring buffer is full
   std::uint32_t resume_held();
   std::uint32_t resume_blocked();
   std::uint32_t reply_replicated();
 
   CoreContext& context_;
-  IntrusiveList<ProduceCall> held_;  // see is_held(); one of a connection, which is in the next one
+  // Calls for which is_held() is true, at most one per connection. Later calls wait in behind_.
+  IntrusiveList<ProduceCall> held_;
   std::unordered_map<const Connection*, IntrusiveList<ProduceCall>> behind_;
-  IntrusiveList<ProduceCall> blocked_;  // met a full ring; of one connection these are the younger ones
+  // Calls that wait for ring buffer space. They are newer than any held call of the same connection.
+  IntrusiveList<ProduceCall> blocked_;
   IntrusiveList<ProduceCall> replicating_;
   ExpectedBatches expected_;
 };

@@ -51,7 +51,7 @@ ProduceTerms terms_of_topic(CoreContext& context, const Request& request, Produc
   const std::string_view topic = view != nullptr ? std::string_view(view->topic->name) : name;
   if (depends_on_catalog(context, request))
     terms.authorization_known = context.cluster().authorization_changed_at();
-  // A long request may have begun before.
+  // A streamed request may have started before the users and ACLs became stale.
   if (terms.rejected == wire::ErrorCode::none && !knows_client(context, request))
     terms.rejected = wire::ErrorCode::request_timed_out;
   if (terms.rejected == wire::ErrorCode::none && !topic.empty())
@@ -123,7 +123,7 @@ void ProduceRound::send(Broker& broker, Request& of, const ProduceTerms& terms, 
                         Gather::Then ended) {
   request = &of;
   connection = of.connection;
-  // A copy: other cores read it, and the connection may end.
+  // Copy the principal, because other cores read it and the connection may close.
   principal =
       depends_on_catalog(broker.context(), of) ? memory->keep(of.client().principal) : std::string_view();
   has_groups = !of.client().groups.empty();
@@ -191,7 +191,7 @@ void respond_to_produce(Broker& broker, Request& request, const ProduceTerms& te
       static_cast<std::uint64_t>(broker.context().env().clock.now() - request.started));
   if (terms.acks == 0) {
     request.respond = false;
-    request.close_after = any_error;  // the only way to tell an acks=0 producer
+    request.close_after = any_error;  // the only way to signal an error with acks=0
     broker.quotas().hold_up(request.connection, wire::ApiKey::produce);
     broker.request_manager().complete(request);
     return;

@@ -1,5 +1,6 @@
-// Batches that go on together, on the core of their connection: a whole produce request, or a piece of a long
-// one. They are validated here, appended on the cores of their groups, and answered when they are committed.
+// A ProduceRound is a set of batches that are processed together. It covers a whole Produce request, or part
+// of a large one. The connection's core validates the batches, sends them to the cores of their Raft groups,
+// and collects the results after the commit.
 #pragma once
 
 #include <span>
@@ -10,50 +11,51 @@
 
 namespace esc::broker {
 
-// What the request says of all its batches.
+// The request parameters that apply to all batches.
 struct ProduceTerms {
   std::int16_t version = 0;
   std::int16_t acks = 0;
   Nanos deadline = 0;
-  wire::ErrorCode rejected = wire::ErrorCode::none;  // all of them
-  std::optional<Index> authorization_known;          // by which `rejected` says whether the client may write
-  dedup::Id transactional_id{};                      // txn::hash_of() it; none: the request has none
+  wire::ErrorCode rejected = wire::ErrorCode::none;  // an error that rejects every batch
+  std::optional<Index> authorization_known;          // see ProduceItem::authorization_known
+  dedup::Id transactional_id{};                      // from txn::hash_of(); none() if the request has no id
 };
 [[nodiscard]] ProduceTerms make_terms(CoreContext& context, const Request& request, std::int16_t acks,
                                       std::int32_t timeout_ms, wire::NullableString transactional_id);
 
-// For the batches of one topic, to which the client may have no right. An id that is not known has no name.
+// Returns `terms` with the result of authorizing a write to one topic. `name` is empty for an unknown topic
+// id.
 [[nodiscard]] ProduceTerms terms_of_topic(CoreContext& context, const Request& request, ProduceTerms terms,
                                           const TopicView* view, std::string_view name);
 
-// What this topic takes.
+// Returns the topic's limits for validating a batch.
 [[nodiscard]] wire::ProduceBatchLimits produce_limits(CoreContext& context, const TopicView& view);
 
-// Finds out where the batch goes. False: nowhere, as item.code says.
+// Looks up the batch's partition and Raft group. On failure, sets item.code and returns false.
 [[nodiscard]] bool find_target(const ProduceTerms& terms, const TopicView* view, std::int32_t index,
                                ProduceItem& item);
-// The same, and checks the batch; the result is in item.code.
+// Calls find_target() and validates the batch. The result is in item.code.
 void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& terms, const TopicView* view,
                   std::int32_t index, const wire::NullableBytes& records, ProduceItem& item);
 
 struct ProduceRound : Scatter<ProduceCall>, ListNode<ProduceRound>, SideCall {
   RequestMemory* memory = nullptr;
-  std::span<replica::CommitWaiter> waiters;  // by group
+  std::span<replica::CommitWaiter> waiters;  // indexed by Raft group
   Request* request = nullptr;
-  const Connection* connection = nullptr;  // its rounds go on in the order in which they came
+  const Connection* connection = nullptr;  // rounds of one connection proceed in arrival order
   std::string_view principal;              // as in ProduceCall
-  bool has_groups = false;                 // that client is in a user group
+  bool has_groups = false;                 // the client belongs to a user group
   Nanos deadline = 0;
   void* context = nullptr;
   Gather::Then then = nullptr;
-  bool reading = false;  // beside the core
+  bool reading = false;  // the side thread is processing the records
 
   [[nodiscard]] bool prepare(const Broker& broker, RequestMemory& room, std::size_t count);
-  // Every item has been prepared: their records are read where that is due, then they go to their groups.
-  // `ended` runs here when all are settled.
+  // Finishes validating the prepared items and sends them to their Raft groups. `ended` runs on this core
+  // when every item has a result.
   void send(Broker& broker, Request& of, const ProduceTerms& terms, void* its_context, Gather::Then ended);
-  void go_on(Router& router);  // by the reader
-  // Writes the outcomes into the items' answers. Returns whether there was an error.
+  void go_on(Router& router);  // called by RecordReader to send the validated items
+  // Writes the results into the response. Returns true if any item failed.
   bool settle(Broker& broker);
 };
 

@@ -8,7 +8,7 @@
 namespace esc::broker {
 namespace {
 
-// A round goes on when it has this much: enough for a large write, and little of what others need.
+// A round is sent at this size, which allows large writes and leaves memory for other clients.
 constexpr std::size_t kRoundBytes = kMiB;
 constexpr std::size_t kRoundItems = 256;
 
@@ -21,7 +21,7 @@ ProduceStream::Taken ProduceStream::take(ByteView& bytes) {
   for (bool goes_on = true; goes_on;) {
     switch (phase_) {
       case Phase::fields:
-        // Without bytes, too: the last fields may be none.
+        // Also run without input at the end, because the last fields may take no bytes.
         goes_on = !mine.empty() || frame_left_ == 0;
         if (goes_on) read_fields(mine);
         break;
@@ -43,7 +43,7 @@ ProduceStream::Taken ProduceStream::take(ByteView& bytes) {
     end();
     return Taken::broken;
   }
-  // What waits is still to come, as far as the connection is concerned.
+  // Return the unconsumed bytes to the connection.
   bytes = {bytes.data() - mine.size(), bytes.size() + mine.size()};
   frame_left_ += static_cast<std::uint32_t>(mine.size());
   if (frame_left_ > 0 || phase_ != Phase::over) return Taken::part;
@@ -101,19 +101,19 @@ bool ProduceStream::begin_topic(const wire::ProduceFields& fields) {
   return true;
 }
 
-// Looked up for each batch: the topic may be deleted while others arrive.
+// Looks up the topic for each batch, because it may be deleted while the request arrives.
 const TopicView* ProduceStream::topic() const {
   const wire::ProduceResponse::Topic& topic = topics_[topics_begun_ - 1];
   return find_topic(broker_.context().cluster(), terms_.version >= wire::kProduceTopicIdsSince,
                     topic.topic_id, topic.name);
 }
 
-// Likewise: the client may lose the right to write to it.
+// Authorizes each batch, because the client may lose write permission while the request arrives.
 ProduceTerms ProduceStream::terms_now(const TopicView* view) const {
   return terms_of_topic(broker_.context(), request_, terms_, view, topics_[topics_begun_ - 1].name);
 }
 
-// For the batch at hand. False: the connection waits.
+// Allocates a buffer for the current batch. Returns false if the connection must wait.
 bool ProduceStream::find_room() {
   if (!find_round()) return false;
   ProduceItem& item = filled_->work.items[filled_->items];
@@ -137,7 +137,7 @@ bool ProduceStream::find_room() {
   return true;
 }
 
-// False: both rounds are under way.
+// Returns false if both rounds are in flight or no memory is available.
 bool ProduceStream::find_round() {
   if (filled_ != nullptr) return true;
   const auto idle = std::ranges::find(rounds_, false, &Round::out);
@@ -210,7 +210,7 @@ void ProduceStream::drop_round(Round& round) {
   round.out = false;
 }
 
-// What has begun still ends.
+// Stops parsing. Rounds that have started still complete.
 void ProduceStream::fail(std::string_view reason) {
   failure_ = reason;
   phase_ = Phase::over;
@@ -224,7 +224,7 @@ void ProduceStream::abandon() {
   end();
 }
 
-// Nothing more comes.
+// Handles the end of the input.
 void ProduceStream::end() {
   if (filled_ != nullptr && filled_->items > 0) return send_round();
   if (filled_ != nullptr) drop_round(*std::exchange(filled_, nullptr));

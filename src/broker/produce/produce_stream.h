@@ -1,12 +1,11 @@
-// A long produce request, taken apart as it arrives: its batches go on in rounds, each as soon as enough of
-// them are here, so that memory follows the largest batch and not the request. Some clients send 100 MiB at
-// once.
+// Processes a large Produce request while it arrives. Complete batches are collected into rounds
+// (produce_round.h), and each round is sent as soon as it is full. Memory use therefore depends on the
+// largest batch instead of the request size, which is 100 MiB for some clients.
 //
-//   bytes --> ProduceCutter --> batch in a buffer of its own --> round --> appended, committed --> buffer is
-//   free
+//   bytes -> ProduceCutter -> one buffer per batch -> round -> append, commit -> buffers freed
 //
-// Threading: the core of the connection. Memory: two rounds at a time; outcomes in the request's memory.
-// Deletes itself when the request is answered.
+// Threading: the connection's core. Memory: two rounds at a time, plus the results in the request's memory.
+// The stream deletes itself when the request completes.
 #pragma once
 
 #include <array>
@@ -19,19 +18,19 @@ namespace esc::broker {
 
 class ProduceStream {
  public:
-  // `frame_bytes` of the request are to come.
+  // `frame_bytes` is the total size of the request.
   ProduceStream(Broker& broker, Request& request, std::uint32_t frame_bytes)
       : broker_(broker), request_(request), frame_bytes_(frame_bytes), frame_left_(frame_bytes) {}
 
-  // After `ended` and `broken` the stream goes on by itself, and the request is answered. Behind a request
-  // that is broken nothing can be understood: the connection ends with that answer.
+  // After `ended` or `broken` the stream completes the request by itself. `broken` also closes the
+  // connection, because the input that follows cannot be parsed.
   enum class Taken : std::uint8_t { part, ended, broken };
-  // Takes from the front of `bytes` what it can. What is left waits for memory, or for a round to end;
-  // Connection::retry is called in either case.
+  // Consumes as much as possible from the front of `bytes`. If the stream must wait for memory or for a round
+  // to finish, Connection::retry is called when it can continue.
   [[nodiscard]] Taken take(ByteView& bytes);
-  // The connection is gone, and the rest will not come.
+  // Stops the stream because the connection is closing.
   void abandon();
-  // Of a batch whose rest has not come.
+  // Returns the buffer size of the partially received batch.
   [[nodiscard]] std::size_t held_bytes() const { return filling_.size(); }
 
  private:
@@ -72,16 +71,16 @@ class ProduceStream {
 
   std::span<wire::ProduceResponse::Topic> topics_;
   std::size_t topics_begun_ = 0;
-  std::span<wire::ProduceResponse::Partition> partitions_;  // of the newest topic
+  std::span<wire::ProduceResponse::Partition> partitions_;  // responses for the current topic
   std::size_t partitions_begun_ = 0;
 
-  // The batch at hand.
-  ByteSpan filling_;  // empty: it is refused whatever it holds, and passed over
+  // The batch being received.
+  ByteSpan filling_;  // empty if the batch is already rejected and is being skipped
   std::uint32_t batch_bytes_ = 0;
   std::uint32_t batch_read_ = 0;
 
   std::array<Round, 2> rounds_;
-  Round* filled_ = nullptr;  // the one that batches are added to
+  Round* filled_ = nullptr;  // the round that is collecting batches
   std::uint32_t out_ = 0;
   bool any_error_ = false;
 };

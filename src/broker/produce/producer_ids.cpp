@@ -28,7 +28,7 @@ std::uint32_t ProducerIds::do_work(Nanos now) {
   });
 }
 
-// True when the call has its outcome. Whatever is wrong passes: clients come again after this error.
+// Returns true when the call is finished. All failures are temporary, so the error is a retriable one.
 bool ProducerIds::advance(ProducerIdCall& call, Nanos now) {
   if (call.id >= 0) return true;
   const auto id = context_.group(call.group)->take_producer_id();
@@ -56,7 +56,7 @@ void ProducerIds::ask_leader(ProducerIdCall& call, Nanos now) {
 void ProducerIds::on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) {
   if (service.kind == kServiceProducerIdRequest) {
     const auto id = context_.group(group)->take_producer_id();
-    if (!id) return;  // a block is on its way, or another node leads: it asks again
+    if (!id) return;  // no block is reserved yet, or another node leads; the sender retries
     std::vector<std::byte> answer;
     ByteWriter(answer).number(*id);
     static_cast<void>(

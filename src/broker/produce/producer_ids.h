@@ -1,9 +1,9 @@
-// Producer ids for clients: from a group that this core leads, or asked of the node that leads it.
+// Allocates producer ids for InitProducerId.
 //
-// Groups take ids out of blocks that they hand out through their logs, so an id is never given twice, whoever
-// leads. A node that leads no group asks a leader over the group's own link; what is lost is asked again.
+// A Raft leader reserves blocks of ids through its Raft log, so no id is issued twice, even across leader
+// changes. A node that leads no Raft group requests an id from a leader and resends lost requests.
 //
-// Threading: one core. Memory: the calls are their requests'.
+// Threading: one core. Memory: each call belongs to its request.
 #pragma once
 
 #include "esc/broker/core_context.h"
@@ -27,7 +27,7 @@ class ProducerIds {
  public:
   explicit ProducerIds(CoreContext& context) : context_(context) {}
 
-  // On the core of call.group; replied to when there is an id, or after a second without.
+  // Replies to the call with an id, or with an error after one second. Runs on the core of call.group.
   void enqueue(ProducerIdCall& call);
   void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload);
   std::uint32_t do_work(Nanos now);

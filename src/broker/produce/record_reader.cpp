@@ -11,14 +11,14 @@
 namespace esc::broker {
 namespace {
 
-// What is longer is unpacked beside the cores: this much takes some tens of microseconds.
+// Larger batches are decompressed on the side thread. These sizes take tens of microseconds.
 constexpr std::size_t kCompressedBytesHere = 64 * 1024;
 constexpr std::size_t kPlainBytesHere = 512 * 1024;
-// Packing takes several times as long.
+// Compression takes several times as long as decompression.
 constexpr std::size_t kRecompressBytesHere = 8 * 1024;
-// What is packed anew is in memory as a whole, one batch at a time: two of the longest messages.
+// Recompression holds one whole batch in memory. The limit is twice the largest message size.
 constexpr std::size_t kRecompressedBytesMax = 64 * kMiB;
-// Their ids travel with the batch, 16 bytes each, in one log frame.
+// The event ids (16 bytes each) must fit in one WAL frame together with the batch.
 constexpr std::size_t kDedupRecordsMax = 65'536;
 
 constexpr wire::BatchVerdict kNoMemoryVerdict{wire::ErrorCode::request_timed_out,
@@ -31,14 +31,14 @@ wire::BatchVerdict evaluate_unread(Errc why) {
   return {wire::ErrorCode::corrupt_message, "compressed records are corrupt"};
 }
 
-// Each is named in the answer.
+// The maximum number of invalid records that a response lists per batch.
 constexpr std::size_t kBlamedMax = 1'000;
 
 std::vector<std::int32_t> list_blamed(const wire::ProduceBatchLimits& limits, wire::BatchView batch,
                                       ByteView records, const ProduceItem& item) {
   if (!limits.compacted || item.code != wire::ErrorCode::invalid_record) return {};
   std::vector<std::int32_t> blamed = wire::records_without_key(batch, records, kBlamedMax);
-  if (!std::ranges::binary_search(blamed, item.bad_record)) blamed.clear();  // it was something else
+  if (!std::ranges::binary_search(blamed, item.bad_record)) blamed.clear();  // not a missing key
   return blamed;
 }
 
@@ -48,7 +48,8 @@ ByteSpan copy_to_heap(ByteView bytes) {
   return {copy.release(), bytes.size()};
 }
 
-// The batch in the codec of its topic, in `room`, which grows. Empty: the item has an error.
+// Compresses the batch with the topic's codec into `room`, which grows as needed. On failure, sets the item's
+// error and returns an empty view.
 ByteView compress_records(const RecordWork& work, ByteView records, std::vector<std::byte>& room,
                           ProduceItem& item) {
   const std::size_t bytes_max =
@@ -70,7 +71,7 @@ ByteView compress_records(const RecordWork& work, ByteView records, std::vector<
   return {};
 }
 
-// It has been packed elsewhere. A long one usually fits where it came from.
+// Copies the recompressed batch into the item. A large batch usually fits in its original buffer.
 void replace_batch(RequestMemory& memory, ByteView compressed, ProduceItem& item) {
   const ByteSpan room = compressed.size() <= item.held.size() ? item.held.first(compressed.size())
                                                               : memory.allocate<std::byte>(compressed.size());
@@ -79,11 +80,11 @@ void replace_batch(RequestMemory& memory, ByteView compressed, ProduceItem& item
   item.batch = room;
 }
 
-// On the side thread, like the next one.
+// check_long() and read_long() run on the side thread.
 wire::BatchVerdict check_long(wire::BatchView batch, const std::expected<ByteView, Errc>& records,
                               const RecordWork& work) {
   if (records) return wire::check_records(batch, *records, work.limits);
-  // Records that are too many to be held are at least unpacked to their end.
+  // If the records are too large to hold in memory, at least check that they decompress completely.
   const bool unknown = records.error() == Errc::too_large && !work.limits.compacted && !work.compression &&
                        work.limits.decompressed_record_bytes_max > wire::PlainRecords::kBytesMax;
   if (unknown && wire::has_whole_records(batch)) return {};
@@ -111,7 +112,7 @@ void read_on_side_thread(SideCall& call) {
   for (ProduceItem& item : static_cast<ProduceRound&>(call).items) {
     if (item.work == nullptr) continue;
     read_long(item, plain, room);
-    // Not for ever.
+    // Release oversized buffers.
     if (plain.bytes_held() > wire::PlainRecords::kBytesMax) plain = {};
     if (room.size() > wire::PlainRecords::kBytesMax) room = {};
   }
@@ -212,7 +213,7 @@ void RecordReader::pass(ProduceRound& round) {
   context_.router().send_to_side_thread(round);
 }
 
-// Rounds that wait for nothing go on, each connection's in order.
+// Sends the rounds that are ready, preserving the order within each connection.
 void RecordReader::let_go() {
   while (true) {
     ProduceRound* const next = waiting_.find_if([this](ProduceRound& round) {

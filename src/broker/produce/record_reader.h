@@ -1,10 +1,11 @@
-// Looks into the records of produced batches before these go to their groups: that compressed ones can be
-// unpacked, the keys of compacted topics, the event ids of topics that drop duplicates. Batches of topics
-// with a codec of their own are packed anew, so that all nodes store the same bytes. On the core of the
-// connection, where that does not hold up a group; long batches beside the cores.
+// Validates the records in produced batches before they are appended. It checks that compressed batches
+// decompress and that records of compacted topics have keys, and it extracts event ids for deduplication. If
+// the topic specifies a codec, it recompresses the batch before replication, so that all nodes store the same
+// bytes.
 //
-// Threading: one core. Memory: that of wire::PlainRecords, and as much for what is packed, here and on the
-// side thread.
+// Threading: the connection's core, to avoid delaying the Raft group. Large batches go to the side thread (a
+// background worker). Memory: each of the two threads has a wire::PlainRecords and an output buffer of
+// similar size.
 #pragma once
 
 #include "esc/broker/core_context.h"
@@ -17,15 +18,15 @@ class RecordReader {
  public:
   explicit RecordReader(CoreContext& context) : context_(context) {}
 
-  // Of uncompressed records, too.
+  // Returns true if the topic needs this reader even for uncompressed batches.
   [[nodiscard]] static bool wanted(const TopicSettings& settings) {
     return settings.cleanup_compact || settings.dedup_window_ms > 0 || settings.codec.has_value();
   }
-  // Reads the records of a batch, or leaves them to pass(). An item whose records are not sound gets an error
-  // code.
+  // Processes the records of a small batch now, and defers a large batch to pass(). Sets item.code if the
+  // records are invalid.
   void read(RequestMemory& memory, const TopicView& view, wire::ProduceBatchLimits limits, ProduceItem& item);
-  // Reads what is left in the round, and lets it go on: now or later, but never before an earlier round of
-  // the same connection.
+  // Processes the round's deferred batches and then sends the round to its Raft groups. A round never
+  // overtakes an earlier round of the same connection.
   void pass(ProduceRound& round);
 
  private:
@@ -37,7 +38,7 @@ class RecordReader {
   CoreContext& context_;
   wire::PlainRecords plain_;
   std::vector<std::byte> compressed_;
-  IntrusiveList<ProduceRound> waiting_;  // in the order in which they came
+  IntrusiveList<ProduceRound> waiting_;  // in arrival order
 };
 
 }  // namespace esc::broker

@@ -16,7 +16,7 @@ constexpr std::uint64_t kNoncesStream = 0x6e6f6e63;
 
 static_assert(kSocketPrincipal.substr(5).starts_with(auth::kNodeUserPrefix));
 
-// Beside what the core draws otherwise.
+// Uses a forked stream, so that the core's other random numbers are unaffected.
 std::string random_key(const Prng& prng, std::uint64_t stream) {
   Prng own = prng.fork(stream);
   std::array<std::byte, 32> key;
@@ -24,8 +24,8 @@ std::string random_key(const Prng& prng, std::uint64_t stream) {
   return std::string(as_text(key));
 }
 
-// A user who does not exist has the same salt wherever and whenever one asks, or strangers would find out by
-// asking twice. What all nodes know, and nobody else, is the password of their own users.
+// An unknown user must always get the same salt from every node, or two attempts would reveal that the user
+// does not exist. The key derives from the node users' password, a secret that all nodes share.
 std::string key_for_unknown_users(const BrokerOptions& options, const Prng& prng) {
   for (const replica::User& user : options.node_users) {
     for (const auth::Credential& credential : user.credentials)
@@ -38,7 +38,7 @@ auth::Hash scram_hash(Mechanism mechanism) {
   return mechanism == Mechanism::scram_sha_512 ? auth::Hash::sha_512 : auth::Hash::sha_256;
 }
 
-// Null: there is none by which the user could log in so.
+// Returns null if the user has no credential for this mechanism.
 const auth::Credential* find_credential(const replica::User& user, Mechanism mechanism) {
   const auto found = std::ranges::find_if(user.credentials, [mechanism](const auth::Credential& each) {
     return mechanism == Mechanism::plain || each.hash == scram_hash(mechanism);
@@ -129,7 +129,7 @@ std::optional<Claim> Authenticator::examine(Mechanism mechanism, std::string_vie
   return claim;
 }
 
-// His issuer and the cluster may both know somebody by this name, and they need not be the same one.
+// Rejects the name of a local user, because the token's issuer may use that name for a different person.
 Claim Authenticator::examine_bearer(const auth::Token& token) const {
   Claim claim{.name = token.user, .mechanism = Mechanism::oauthbearer, .known_by = IdentitySource::token};
   claim.user.name = token.user;
@@ -163,7 +163,7 @@ bool Authenticator::holds(const Claim& claim) const {
     case IdentitySource::node: return true;
     case IdentitySource::user: return user != nullptr && *user == claim.user;
     case IdentitySource::token: return user == nullptr;
-    case IdentitySource::certificate:  // a new password changes nothing for him
+    case IdentitySource::certificate:  // a password change has no effect
       return user == nullptr ? !claim.user.administrator && claim.user.groups.empty()
                              : !user->locked && user->administrator == claim.user.administrator &&
                                    user->groups == claim.user.groups;

@@ -1,13 +1,14 @@
-// Who a client is: how far the login of its connection has come, and what a core needs to judge it.
+// Client authentication: the state of each connection, and the per-core Authenticator that looks up users.
+// api/sasl.cpp runs the SASL exchange:
 //
-//   SaslHandshake     chooses a mechanism
-//   SaslAuthenticate  shows that the client knows the password (twice for SCRAM) or has a token
+//   SaslHandshake     selects a mechanism
+//   SaslAuthenticate  proves the password (two round trips for SCRAM) or presents a token
 //
-// After SaslHandshake 0 the SASL tokens have only a length before them, and a failure closes the connection.
+// After SaslHandshake v0, SASL tokens have only a length prefix, and a failure closes the connection. On an
+// mTLS listener, the client certificate authenticates the client.
 //
-// api/sasl.cpp leads through that. Where a listener takes certificates, who shows one has logged in. A login
-// holds as long as the user is as it was then: Clients ends the connections of all others. One by a token or
-// a certificate ends with that, too.
+// An authentication stays valid until its user changes, and the Clients class then closes the connection. It
+// also ends when its token or certificate expires.
 //
 // Threading: one core.
 #pragma once
@@ -34,22 +35,23 @@ using auth::Mechanism;
 
 // --- one connection -----------------------------------------------------------------------------------
 
-// Who says who a client is. Nodes know each other by their secret; on all others the catalog has a word.
+// The source of a client's identity. Nodes authenticate with their shared secret. All other identities are
+// also checked against the users in the catalog (the replicated cluster metadata).
 enum class IdentitySource : std::uint8_t { node, user, token, certificate };
 
-// As whom a client logs in, as the node knew it then.
+// The identity that a client claims, with a snapshot of the user taken at authentication.
 struct Claim {
-  std::string name{};  // whose password counts
+  std::string name{};  // the user whose password is checked
   Mechanism mechanism{};
-  auth::Credential credential{};             // where there is none, one that no password fits
-  std::optional<auth::Credential> former{};  // the password that --keep-old has kept
+  auth::Credential credential{};             // a dummy that matches no password, if the user has none
+  std::optional<auth::Credential> former{};  // the previous password, retained by --keep-old
   Nanos former_ends_at = 0;                  // when that password expires
-  std::string_view objection{};  // why it is refused whatever the password is; empty: nothing is known
-  replica::User user{};          // who the client is then: that one, or for whom a node acts
-  IdentitySource known_by{};     // user: `user` is in the catalog, exactly so
-  Nanos ends_at = 0;             // when the token or the kept password expires; 0: never
-  std::string client_host{};     // the HTTP client for which a node connects; empty: none
-  std::string token_failure{};   // see auth::NodeExtensions
+  std::string_view objection{};              // if not empty, the reason to reject even a correct password
+  replica::User user{};         // the effective user; differs from `name` if a node impersonates it
+  IdentitySource known_by{};    // with IdentitySource::user, `user` is a copy of the catalog entry
+  Nanos ends_at = 0;            // expiry of the token or previous password, or 0 for none
+  std::string client_host{};    // address of the HTTP client that a node acts for, if any
+  std::string token_failure{};  // see auth::NodeExtensions
 
   // True if the connection may go on to authenticate as any user, by any mechanism. That holds after a
   // certificate, and for a node that has named an HTTP client in order to check that client's password.
@@ -62,25 +64,26 @@ struct Authentication {
     Claim claim;
   };
 
-  bool missing = false;                      // nothing is answered but what logins need
-  Nanos ends_at = 0;                         // then it is missing until the client logs in again; 0: never
-  std::optional<Mechanism> chosen{};         // by a handshake, until the login succeeds or fails
-  std::unique_ptr<Challenge> challenge{};    // that the client has to answer
-  std::optional<std::uint32_t> rejection{};  // the number of a token's, which the client has to confirm
-  std::unique_ptr<const Claim> done{};       // null: nobody has logged in
-  bool over = false;                         // the user has changed: what is owed is answered, without events
-  bool bare_tokens = false;                  // after SaslHandshake 0: each frame is a SASL token
+  bool missing = false;                      // the client must authenticate before other requests
+  Nanos ends_at = 0;                         // when reauthentication is required, or 0 for never
+  std::optional<Mechanism> chosen{};         // set from the handshake until the exchange ends
+  std::unique_ptr<Challenge> challenge{};    // the pending SCRAM challenge
+  std::optional<std::uint32_t> rejection{};  // server log id of an unacknowledged token rejection
+  std::unique_ptr<const Claim> done{};       // the authenticated identity, or null
+  bool over = false;                         // the user changed; pending responses carry no records
+  bool bare_tokens = false;                  // after SaslHandshake v0, messages are raw SASL tokens
   std::string certificate_problem{};  // why the client's certificate was rejected; empty once it tries SASL
 };
 
-// What a client has to hold to before its login: it is a stranger, and costs little.
+// The maximum request size before authentication. It bounds the memory that an unauthenticated client can
+// use.
 inline constexpr std::uint32_t kUnauthenticatedBytesMax = 64 * 1024;
 inline constexpr std::string_view kLogInFirst =
     "this listener requires authentication; set security.protocol=SASL_SSL (SASL_PLAINTEXT without TLS), a "
     "user name and a password in the client";
 inline constexpr std::string_view kLogInAgain =
     "the client's token or old password has expired, and the client has not authenticated again";
-// Of who came by the node's own socket. No user has this name: see auth::kNodeUserPrefix.
+// The principal of admin socket clients. No user can have this name (see auth::kNodeUserPrefix).
 inline constexpr std::string_view kSocketPrincipal = "User:__node-socket";
 
 // --- one core -----------------------------------------------------------------------------------------
@@ -89,33 +92,34 @@ class Authenticator {
  public:
   explicit Authenticator(CoreContext& context);
 
-  // `acts_for` may be empty. Nothing: the catalog has to tell, and is not current.
+  // Builds the claim for password authentication. `acts_for` is the user to impersonate and may be empty.
+  // Returns nullopt if the catalog is needed but may be out of date.
   [[nodiscard]] std::optional<Claim> examine(Mechanism mechanism, std::string_view name,
                                              std::string_view acts_for,
                                              const auth::NodeExtensions& extensions = {}) const;
-  // The bearer of a good token, which is as good as a password.
+  // Builds the claim for a token that has already been validated.
   [[nodiscard]] Claim examine_bearer(const auth::Token& token) const;
-  // Maps the names in a client's certificate, as io::Net has them, to a user. The error is for the log.
-  // There need not be such a user: one who was made may be locked, or an administrator.
+  // Maps the names in a client certificate, in the format of io::Net, to a user. The user need not exist. If
+  // it does, its locked and administrator flags apply. The error text is for the server log.
   [[nodiscard]] Result<Claim> examine_certificate(ListenerId listener, std::string_view subject,
                                                   std::string_view alternative_names) const;
-  // Whether users are as the cluster has them: else nobody is judged by them.
+  // Returns true if this node's list of users is current enough to authenticate clients.
   [[nodiscard]] bool knows_users() const {
     return context_.cluster().current() && context_.knows_authorization();
   }
-  // The user is as it was.
+  // Returns true if no change to the user has invalidated the claim.
   [[nodiscard]] bool holds(const Claim& claim) const;
-  // Another one after each change of the user's passwords. It tells nothing of them, and all nodes have the
-  // same: by it they know whether the login of a browser still counts.
+  // Returns a fingerprint that changes with the user's passwords but reveals nothing about them. All nodes
+  // compute the same value and use it to check that a console session is still valid.
   [[nodiscard]] std::string mark_of(const replica::User& user) const;
 
-  // No two are the same, and who has seen some knows none that comes.
+  // Returns a unique, unpredictable nonce.
   [[nodiscard]] std::string new_nonce();
-  // By which the log has the cause of a failure.
+  // Returns an id that links a client's error message to the cause in the server log.
   [[nodiscard]] std::uint32_t new_number();
   [[nodiscard]] obs::LogLimiter& limiter() { return limiter_; }
 
-  std::size_t checks = 0;  // of passwords and tokens, under way beside the cores
+  std::size_t checks = 0;  // password and token checks in progress on the side thread
 
  private:
   struct Principals {
@@ -125,7 +129,7 @@ class Authenticator {
   [[nodiscard]] const replica::User* find_node_user(std::string_view name) const;
 
   CoreContext& context_;
-  const std::string unknown_users_key_;  // of the salts of users who do not exist
+  const std::string unknown_users_key_;  // derives the salts of nonexistent users
   const std::string nonce_key_;
   std::vector<Principals> principals_;  // by ListenerId
   std::uint64_t nonces_ = 0;

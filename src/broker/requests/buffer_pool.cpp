@@ -16,7 +16,7 @@ BufferPool::BufferPool(std::size_t bytes) {
   ESC_ASSERT(bytes >= kBlockBytesMin);
   const std::size_t top = std::bit_floor(bytes);
   top_order_ = static_cast<std::uint32_t>(std::countr_zero(top / kBlockBytesMin));
-  // What does not fill another top block is used as smaller ones.
+  // The remainder after the largest block is divided into smaller blocks.
   capacity_ = bytes / kBlockBytesMin * kBlockBytesMin;
   memory_.reset(static_cast<std::byte*>(std::aligned_alloc(4096, align_up(capacity_, 4096))));
   ESC_ASSERT_MSG(memory_ != nullptr, "buffer pool memory");
@@ -81,7 +81,7 @@ ByteSpan BufferPool::borrow(std::size_t bytes) {
 ByteSpan BufferPool::allocate_batch(std::size_t bytes) {
   if (std::bit_ceil(bytes) <= capacity_ / 2) return allocate(bytes);
   const std::size_t size = align_up(bytes, kBlockBytesMin);
-  // Two of the longest at a time, so that one can be read while the other is written.
+  // Always allow two batches of this size, so that one can be read while the other is written.
   if (long_bytes_ > 0 && long_bytes_ + size > std::max(capacity_, 2 * size)) return {};
   auto* block = static_cast<std::byte*>(std::aligned_alloc(kBlockBytesMin, size));
   ESC_ASSERT_MSG(block != nullptr, "memory for a long record batch");
@@ -112,7 +112,7 @@ void BufferPool::free(ByteSpan buffer) {
   while (order < top_order_) {
     const std::size_t slot = slot_of(block);
     const std::size_t buddy = slot ^ (std::size_t{1} << order);
-    // The buddy must be whole, free, and inside the block.
+    // The buddy must be unsplit, free and inside the pool.
     if (buddy >= free_order_.size() || free_order_[buddy] != order + 1) break;
     remove(memory_.get() + buddy * kBlockBytesMin, order);
     block = memory_.get() + std::min(slot, buddy) * kBlockBytesMin;

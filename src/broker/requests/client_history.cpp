@@ -21,8 +21,8 @@ void ClientHistory::add(const ClientHistory& other) {
   dropped_ += other.dropped_;
 }
 
-// An entry's rank is the number of more recent entries of its host. The highest ranks go, and the oldest
-// entries within a rank. A tenth of the table goes at once, so that sorting is rare.
+// An entry's rank is the number of more recent entries from its host. The highest ranks are evicted first,
+// and within a rank the oldest entries. Evicting a tenth of the table at once keeps sorting rare.
 void ClientHistory::shrink() {
   struct Ranked {
     std::size_t rank = 0;

@@ -84,10 +84,10 @@ void Clients::do_work(Nanos now) {
     quotas_version_ = version;
     connections_.for_each([](Connection& connection) { connection.let_go(); });
   }
-  // Memory that stands still goes to those who wait for it.
+  // Under memory pressure, reclaim memory from stalled connections.
   if (!request_manager_.is_under_pressure() || now < next_relief_) return;
   const Nanos pause = context_.options().stall_timeout / 10;
-  // After a pause, of the pressure or of this process, the clients get the chance to show that they go on.
+  // If the pressure is new or the process was paused, give clients one interval to make progress.
   const bool watched = now - std::exchange(next_relief_, now + pause) < 4 * pause;
   if (!watched) return;
   if (request_manager_.wants_fetches_to_end())
@@ -113,9 +113,9 @@ void Clients::evict_stalled(Nanos now) {
   connections_.for_each([&](Connection& connection) {
     const std::size_t held = connection.held_bytes();
     if (held == 0) return;
-    // A quota has stopped it within a request, whose end sets the memory free.
+    // If a quota paused the connection in mid-request, let it finish so that the memory is freed.
     if (connection.let_go()) return;
-    // Who got its memory after a long wait has had the time to send what it has, or to read.
+    // A client that waited long for memory has had time to get ready, so its limit is shorter.
     const Nanos time_limit =
         connection.is_late() ? context_.options().stall_timeout / 4 : context_.options().stall_timeout;
     const Nanos stalled = now - connection.last_progress(now);

@@ -1,7 +1,7 @@
-// The clients that are connected to a core. While others wait for memory, those that hold some and do not go
-// on are closed.
+// Owns the client connections of one core. Under memory pressure it closes connections that hold memory
+// without making progress.
 //
-// Threading: one core. Memory: that of a connection is used again by the next one.
+// Threading: one core. Memory: Connection objects are reused.
 #pragma once
 
 #include <map>
@@ -23,19 +23,19 @@ class Clients {
   Clients& operator=(const Clients&) = delete;
 
   void adopt(io::AcceptedSocket socket);
-  void forget(Connection& connection);  // by the connection, when it is closed and quiet
+  void forget(Connection& connection);  // called by a connection once it is fully closed
   [[nodiscard]] std::size_t count() const { return open_; }
   [[nodiscard]] std::map<std::string, std::size_t> count_by_host();
-  // The open and the closed connections of kafka.listen.
+  // Returns a summary of the open and closed connections of kafka.listen.
   [[nodiscard]] ClientHistory history();
   void close_all();
-  // Ends the wait of requests that are parked.
+  // Ends all throttling and makes delayed requests respond now.
   void hurry();
-  // The catalog has other users: the connections are to end whose user is not as it was.
+  // Records that a user has changed, for close_outdated_sessions().
   void users_changed() { users_changed_ = true; }
-  // Does so, if there are.
+  // Closes the connections whose user has changed since they authenticated.
   void close_outdated_sessions();
-  // Others than before may be idle: the setting has changed.
+  // Rechecks all connections after the idle timeout setting has changed.
   void watch_idle();
   void do_work(Nanos now);
 

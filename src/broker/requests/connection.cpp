@@ -17,13 +17,13 @@ namespace {
 // The first pool buffer of a request that spans receive buffers.
 constexpr std::size_t kPartialBytesFirst = 64 * 1024;
 constexpr std::size_t kPartialBytesLeast = 1024;
-// A produce request that is longer than this, or than tuning.limits.request_bytes_max, is taken apart as it
-// arrives. Any other request must fit the latter.
+// A Produce request larger than this, or than tuning.limits.request_bytes_max, is streamed. All other
+// requests must fit in request_bytes_max.
 constexpr std::uint32_t kWholeBytesMax = 1024 * 1024;
 constexpr std::uint32_t kStreamedBytesMax = 256 * 1024 * 1024;
-constexpr Nanos kLastWords = 100 * kMillisecond;  // that the client reads before the end
+constexpr Nanos kLastWords = 100 * kMillisecond;  // time for the client to read the last response
 
-// What people point at this port by mistake. All of them begin with what would be a request of over 256 MiB.
+// A protocol that is sent to this port by mistake. Its first bytes decode as a request size over 256 MiB.
 struct Foreign {
   std::string_view reason;
   std::string_view fix;
@@ -45,7 +45,8 @@ const Foreign* foreign_protocol(std::uint32_t first_bytes) {
   return nullptr;
 }
 
-// "192.0.2.1:4711", "[::1]:4711". Empty: it is no address, and only rules for every host count.
+// Returns the host of "192.0.2.1:4711" or "[::1]:4711". Returns "" if there is no IP address, in which case
+// only ACLs with a wildcard host apply.
 std::string host_of(std::string_view address) {
   std::string_view host = address.substr(0, address.rfind(':'));
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
@@ -65,7 +66,7 @@ Connection::Connection(Broker& broker)
   memory_waiter_.retry = [](MemoryWaiter& waiter) {
     auto& self = *static_cast<Connection*>(waiter.context);
     self.retry();
-    // It begins to go on, or not, from here on.
+    // Time spent waiting for memory does not count as a stall.
     if (!waiter.linked()) self.last_progress_ = self.context_.env().clock.now();
   };
   idle_timer_.context = this;
@@ -101,15 +102,14 @@ void Connection::open(io::ConnectionId id, ListenerId listener, Nanos now) {
   watch_idle();
 }
 
-// One timer, set when it fires and not with each request: to the time at which the connection is idle unless
-// something happens until then. Who waits for an answer is not; who does not read what is sent, or does not
-// finish a request, is.
+// The timer is rearmed when it fires, not on each request. A client that waits for a response is not idle. A
+// client that stops reading responses or leaves a request incomplete is idle.
 void Connection::watch_idle() {
   const Nanos idle_max = context_.options().connection_idle;
   if (closing_) return;
   const Nanos now = context_.env().clock.now();
   if (end_at_ != 0) return now < end_at_ ? context_.env().clock.arm(idle_timer_, end_at_) : close();
-  if (held_until_ != 0) {  // by a quota, which is not idleness
+  if (held_until_ != 0) {  // a throttled connection is not idle
     if (now < held_until_) return context_.env().clock.arm(idle_timer_, held_until_);
     held_until_ = 0;
     last_progress_ = now;
@@ -170,7 +170,7 @@ void Connection::log_in_by_certificate() {
     context_.log().log_limited(
         broker_.authenticator().limiter(), obs::LogLevel::info, "login_put_off",
         {{"reason", "this node's list of users may be out of date"}, {"client", client_.address}});
-    return close();  // it dials again
+    return close();  // the client reconnects
   }
   auto claim = broker_.authenticator().examine_certificate(listener_, subject,
                                                            context_.env().net.peer_alternative_names(id_));
@@ -201,7 +201,7 @@ void Connection::stall(ByteView rest, io::ReceiveLoan loan) {
     receive_paused_ = true;
     context_.env().net.pause_receive(id_);
   }
-  if (stalled_.full()) {  // the kernel delivered far more after the pause than it may: give up on this client
+  if (stalled_.full()) {  // too much data arrived after the pause, so disconnect
     request_manager_.release_loan(loan);
     close();
     return;
@@ -209,8 +209,8 @@ void Connection::stall(ByteView rest, io::ReceiveLoan loan) {
   stalled_.push_back({rest, loan});
 }
 
-// When memory is short everybody has one request at a time: those who ask for much and read nothing hold
-// little. Strangers never have more.
+// When memory is short, each connection has one request at a time, so a client that reads no responses holds
+// little memory. Unauthenticated clients always have this limit.
 bool Connection::may_start_request() const {
   return request_count_ == 0 ||
          (request_count_ < context_.options().connection_requests_max &&
@@ -221,14 +221,14 @@ bool Connection::may_start_request() const {
 ByteView Connection::consume(ByteView bytes, io::ReceiveLoan loan) {
   ESC_ASSERT(!in_consume_);
   in_consume_ = true;
-  // A request may have ended the connection for those behind it.
+  // Handling a request can close the connection or stop its input.
   while (!bytes.empty() && !closing_ && !deaf_) {
     if (frame_bytes_ == 0 && !begin_frame(bytes)) continue;  // closing, or the prefix is not complete
     if (stream_ == nullptr && partial_.empty() && !may_start_request()) break;
     if (streamed_) {
       if (stream_ == nullptr && !start_stream()) break;
       feed_stream(bytes);
-      if (stream_ != nullptr) break;  // it wants more bytes, or waits
+      if (stream_ != nullptr) break;  // the stream needs more input or must wait
       continue;
     }
     if (partial_.empty() && lead_bytes_ == 0 && bytes.size() >= frame_bytes_) {
@@ -258,8 +258,8 @@ ByteView Connection::consume(ByteView bytes, io::ReceiveLoan loan) {
   return deaf_ ? ByteView() : bytes;
 }
 
-// Reads the size prefix, and the two bytes behind it that tell whether a long request can be taken apart.
-// False: they are not here yet, or the connection closes.
+// Reads the size prefix and, for a large request, the API key that decides whether it is streamed. Returns
+// false if more bytes are needed or the connection is closing.
 bool Connection::begin_frame(ByteView& bytes) {
   if (login_.ends_at != 0 && context_.env().clock.now() >= login_.ends_at) login_.missing = true;
   const std::uint32_t bytes_max = context_.options().request_bytes_max;
@@ -323,8 +323,8 @@ void Connection::reject_unauthenticated(std::uint32_t frame_bytes) {
   close_after_responses();
 }
 
-// First a small buffer, then one for the whole request: whoever has that needs nothing more to be served.
-// Small ones never take what these need, so that many who send at the same time do not wait for each other.
+// Allocates a small buffer first and then one for the whole request, which needs no further allocation. Small
+// buffers leave room for the full-size ones, so that concurrent senders cannot deadlock.
 bool Connection::grow_partial(std::size_t bytes_here) {
   const bool first = partial_.empty();
   const BufferPool& pool = request_manager_.request_pool();
@@ -332,7 +332,7 @@ bool Connection::grow_partial(std::size_t bytes_here) {
   if (first && pool.used() < pool.capacity() / 4) {
     wanted = std::min(wanted, kPartialBytesFirst);
   } else if (first && lead_bytes_ + bytes_here <= kPartialBytesLeast) {
-    wanted = std::min(wanted, lead_bytes_ + bytes_here);  // it has only begun
+    wanted = std::min(wanted, lead_bytes_ + bytes_here);  // only a few bytes have arrived
   }
   const ByteSpan larger = request_manager_.request_line().allocate(memory_waiter_, wanted);
   if (larger.empty()) return false;
@@ -370,7 +370,7 @@ bool Connection::is_late() {
   return memory_waiter_.is_late() || (!requests_.empty() && requests_.front().memory_waiter.is_late());
 }
 
-// Null: there are too many, and the connection closes.
+// Closes the connection and returns null if the core has too many requests.
 Request* Connection::add_request(std::uint32_t frame_bytes) {
   Request* const request = request_manager_.new_request();
   if (request == nullptr) {
@@ -407,14 +407,14 @@ void Connection::start_request(ByteView frame, io::ReceiveLoan loan, ByteSpan as
   request_manager_.dispatch(*request);
 }
 
-// False: the connection waits, behind requests that have not begun, or closes.
+// Returns false if the connection must wait or is closing.
 bool Connection::start_stream() {
-  // What this connection has asked before may wait to begin, and comes first.
+  // Earlier requests of this connection may be waiting to start, and must go first.
   if (request_count_ > 0 ? !request_manager_.may_begin() : request_manager_.is_in_debt()) {
     request_manager_.wait_for_memory(memory_waiter_);
     return false;
   }
-  Request* const request = add_request(kWholeBytesMax);  // it never has more in memory
+  Request* const request = add_request(kWholeBytesMax);  // the nominal memory use of a stream
   if (request == nullptr) return false;
   context_.metrics().requests.add();
   stream_ = std::make_unique<ProduceStream>(broker_, *request, frame_bytes_).release();
@@ -437,7 +437,7 @@ void Connection::feed_stream(ByteView& bytes) {
 
 void Connection::retry() {
   if (closing_ || in_consume_ || memory_waiter_.linked()) return;
-  if (stalled_.empty() && stream_ != nullptr) {  // all that it has not taken may be the end of its last field
+  if (stalled_.empty() && stream_ != nullptr) {  // the stream may be able to finish without more input
     ByteView nothing;
     feed_stream(nothing);
   }
@@ -458,12 +458,12 @@ void Connection::retry() {
   }
 }
 
-// Sends every answer at the head of the line that is final, as one gathered write.
+// Sends the completed responses at the front of the queue in one vectored write.
 void Connection::send_responses() {
   if (sending_ || closing_ || response_timer_.armed()) return;
   FixedVector<struct iovec, kPiecesPerSend> pieces;
   bool stop = false;
-  std::span<const struct iovec> alone;  // an answer of very many pieces travels by itself
+  std::span<const struct iovec> alone;  // a response with too many pieces is sent separately
   responses_in_send_ = 0;
   sending_bytes_ = 0;
   requests_.for_each([&](Request& request) {
@@ -483,7 +483,7 @@ void Connection::send_responses() {
   });
   if (responses_in_send_ == 0) return;
   if (alone.empty()) alone = {pieces.begin(), pieces.size()};
-  if (alone.empty()) {  // nothing to say (acks=0)
+  if (alone.empty()) {  // no response bytes (acks=0)
     on_sent();
     return;
   }
@@ -516,7 +516,7 @@ void Connection::on_sent() {
   retry();
 }
 
-// The oldest unanswered request may have waited for that.
+// Starts the oldest pending request if it was waiting to reach the front of the queue.
 void Connection::start_first() {
   if (closing_ || requests_.empty()) return;
   Request& request = requests_.front();
@@ -526,7 +526,7 @@ void Connection::start_first() {
   start(broker_, request);
 }
 
-// What an end sets off may release answered requests, so the search begins anew after each.
+// Firing a timer can release completed requests, so the search restarts after each one.
 void Connection::hurry(bool fetches_only) {
   while (!closing_) {
     io::Timer* parked = nullptr;
@@ -544,7 +544,7 @@ void Connection::admit(Claim claim) {
   const bool by_socket = context_.options().rules_of(listener_).of_administrators;
   client_.principal = "User:" + claim.user.name;
   client_.groups = auth::group_principals(claim.user.groups);
-  // Whoever may open the socket has that right, but whom a node acts for need not.
+  // Admin socket clients are administrators, but a user that a node impersonates does not inherit this.
   client_.administrator =
       is_administrator(context_.options(), claim.user) || (by_socket && claim.user.name == claim.name);
   if (const std::string& host = claim.client_host; !host.empty()) {
@@ -602,7 +602,7 @@ void Connection::end() {
   end_soon();
 }
 
-// Gives back everything that waits for more bytes.
+// Releases all buffers that hold unprocessed input.
 void Connection::abandon_input() {
   if (closing_) return;
   closing_ = true;
@@ -629,7 +629,7 @@ void Connection::on_closed(Errc) {
     request.connection = nullptr;
     if (request.complete || request.when_first != nullptr || request.memory_waiter.linked()) {
       request_manager_.release(request);
-    } else if (request.timer.armed()) {  // a parked fetch need not wait for nobody
+    } else if (request.timer.armed()) {  // end a delayed fetch now
       context_.env().clock.disarm(request.timer);
       request.timer.fire(request.timer);
     }

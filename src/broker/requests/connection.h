@@ -1,9 +1,10 @@
-// One client connection: cuts the byte stream into requests, sends the answers in request order.
+// One Kafka client connection. It splits the byte stream into frames (size-prefixed requests) and sends the
+// responses in request order.
 //
-// A request that lies in one receive buffer is used in place; one that spans buffers is put together in a
-// pool buffer, which is large only when many bytes have really come, so that announcing a large size costs
-// nothing. A long produce request is never put together (produce_stream.h). Too many unanswered requests, or
-// no memory, stop the receive; TCP's window does the rest.
+// A request within one receive buffer is used in place. A request that spans buffers is assembled in a pool
+// buffer that grows when the data arrives, so a large size prefix alone costs little. A large Produce request
+// is streamed instead (produce_stream.h). The connection stops reading when it has too many pending requests
+// or no memory, and TCP flow control then slows the client.
 #pragma once
 
 #include <array>
@@ -38,65 +39,65 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void on_sent() override;
   void on_closed(Errc reason) override;
 
-  // The answer of one of this connection's requests is final.
+  // Sends the completed responses. Called whenever a request completes.
   void response_ready() { send_responses(); }
   void close();
-  // The login holds no more: takes nothing more, and ends when the answers that are owed have left.
+  // Revokes the authentication, ignores further input, and closes after sending the pending responses.
   void end();
-  // Takes nothing more, and ends when the client has had the time to read the last pending response.
+  // Ignores further input and closes once the client has had time to read the last pending response.
   void end_soon();
-  // Takes nothing more, and ends when so much time has passed.
+  // Ignores further input and closes after `wait`.
   void end_after(Nanos wait);
-  // Reads nothing more from the client until then. What is here already is served.
+  // Stops reading until the given time. Requests already received are still served.
   void hold(Nanos until);
-  // Sends no response before that time.
+  // Holds back all responses until the given time.
   void delay_responses(Nanos until);
-  // Ends hold() and delay_responses() early. False: the connection was not held.
+  // Ends hold() and delay_responses() early. Returns false if no hold() was in effect.
   bool let_go();
-  // Ends the wait of its parked requests, or of its fetches only.
+  // Makes delayed requests, or only delayed fetches, respond now.
   void hurry(bool fetches_only = false);
-  // Ends a connection that is idle, and looks again when it will be.
+  // Closes the connection if it is idle, and otherwise schedules the next check.
   void watch_idle();
-  // Memory may have become free.
+  // Resumes processing stalled input, for example after memory was freed.
   void retry();
-  // That the client came by.
+  // Returns the listener that accepted this connection.
   [[nodiscard]] ListenerId listener() const { return listener_; }
   [[nodiscard]] const ClientIdentity& client() const { return client_; }
   [[nodiscard]] Nanos opened_at() const { return opened_at_; }
   [[nodiscard]] Authentication& login() { return login_; }
-  // The client has logged in.
+  // Sets the client's identity after successful authentication.
   void admit(Claim claim);
-  // The client id of the first request names the connection in the history.
+  // Records the client id of the first request for ClientHistory.
   void note_client_id(const std::optional<std::string_view>& client_id) {
     if (!has_sent_request_) [[unlikely]]
       note_first_request(client_id.value_or(""));
   }
   void note_software(std::string_view name, std::string_view version);
-  // Does nothing unless a client of kafka.listen has sent a request. The nodes' internal clients are left
-  // out.
+  // Adds this connection to `history` if it belongs to kafka.listen and has sent a request. The nodes'
+  // internal clients are omitted.
   void add_to(ClientHistory& history, bool is_open) const;
-  // No earlier request of this connection is unanswered.
+  // Returns true if `request` is the oldest pending request of this connection.
   [[nodiscard]] bool is_first(const Request& request) { return &requests_.front() == &request; }
   [[nodiscard]] MemoryWaiter& memory_waiter() { return memory_waiter_; }
 
-  // What the client reads, see fetch_session.h; null: it says so with each fetch.
+  // The incremental fetch session (fetch_session.h), or null if there is none.
   FetchSession* fetch_session = nullptr;
-  // Those that count for the client; null: nobody has looked for them.
+  // The quotas that apply to the client, or null if they have not been looked up.
   std::unique_ptr<ClientQuotas> quotas;
-  // Since when the client looks for leaders in vain, 0: it does not. See redirect.h.
+  // The time since which the client's lookups have found no leader, or 0. See redirect.h.
   Nanos search_since = 0;
-  // As the client has named itself in ApiVersions. See redirect.h.
+  // True if the client identified itself as librdkafka in ApiVersions. See redirect.h.
   bool is_librdkafka = false;
 
-  // For eviction: the memory that it holds because the client does not go on. Who waits for memory itself has
-  // no part in that.
+  // Returns the memory that is held until the client sends or reads more, for eviction decisions. Input
+  // buffers do not count while the connection itself waits for memory.
   [[nodiscard]] std::size_t held_bytes() const;
   [[nodiscard]] bool sending() const { return sending_; }
-  // Since when the client does not go on; asks the kernel about a send that is under way.
+  // Returns when the client last made progress. Queries the kernel if a send is in flight.
   [[nodiscard]] Nanos last_progress(Nanos now);
-  // The client has not taken the answers before.
+  // Returns true if earlier responses are still in the socket's send buffer.
   [[nodiscard]] bool is_behind() const { return context_.env().net.unsent_bytes(id_) > 0; }
-  // It got its memory after a long wait.
+  // Returns true if the connection or its oldest request had a long wait for memory.
   [[nodiscard]] bool is_late();
 
  private:
@@ -105,7 +106,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
     io::ReceiveLoan loan;
   };
 
-  // Consumes `bytes` as far as possible; the rest is what a stall left over.
+  // Consumes as much of `bytes` as possible and returns the rest.
   ByteView consume(ByteView bytes, io::ReceiveLoan loan);
   [[nodiscard]] bool may_start_request() const;
   [[nodiscard]] bool begin_frame(ByteView& bytes);
@@ -133,29 +134,29 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   ListenerId listener_;
   ClientIdentity client_;
   Authentication login_;
-  std::unique_ptr<ClientHistory::Labels> labels_;  // null: the history omits this connection
+  std::unique_ptr<ClientHistory::Labels> labels_;  // null if ClientHistory omits this connection
   bool has_sent_request_ = false;
-  bool may_show_certificate_ = false;  // nothing has been received: it is not known yet
+  bool may_show_certificate_ = false;  // check for a client certificate when the first data arrives
   MemoryWaiter memory_waiter_;
-  IntrusiveList<Request> requests_;  // unanswered, in order
+  IntrusiveList<Request> requests_;  // pending requests, oldest first
   std::uint32_t request_count_ = 0;
   std::uint64_t request_bytes_ = 0;
 
-  std::array<std::byte, 6> prefix_{};  // the size, and of a long request its API
+  std::array<std::byte, 6> prefix_{};  // the size prefix and, for a large request, the API key
   std::uint32_t prefix_bytes_ = 0;
-  std::uint32_t frame_bytes_ = 0;    // announced size of the frame being received, 0: between frames
-  std::uint32_t lead_bytes_ = 0;     // of the frame, in the prefix
-  bool streamed_ = false;            // the frame is a long produce request...
-  ProduceStream* stream_ = nullptr;  // ...which this takes, once it has begun
-  ByteSpan partial_;                 // pool buffer
+  std::uint32_t frame_bytes_ = 0;    // size of the frame being received, or 0 between frames
+  std::uint32_t lead_bytes_ = 0;     // bytes of the frame that were read into prefix_
+  bool streamed_ = false;            // the frame is a large Produce request
+  ProduceStream* stream_ = nullptr;  // consumes a streamed frame; null until it starts
+  ByteSpan partial_;                 // pool buffer in which a request is assembled
   std::uint32_t partial_used_ = 0;
 
   FixedVector<Stalled, 64> stalled_;
   bool receive_paused_ = false;
   bool closing_ = false;
-  bool deaf_ = false;  // what still comes is not for this node; the connection ends with the last answer...
-  Nanos end_at_ = 0;   // ...or then, if this is set
-  Nanos held_until_ = 0;  // 0: it is not
+  bool deaf_ = false;     // input is discarded, and the connection closes after the last response
+  Nanos end_at_ = 0;      // close time set by end_after(), or 0
+  Nanos held_until_ = 0;  // end of the current hold(), or 0
   bool lingers_ = false;  // the connection stays open for a moment after its last response
   bool in_consume_ = false;
   bool sending_ = false;
@@ -163,7 +164,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   std::size_t sending_bytes_ = 0;
   Nanos opened_at_ = 0;
   Nanos last_progress_ = 0;
-  std::uint64_t acknowledged_bytes_ = 0;  // when last_progress() asked
+  std::uint64_t acknowledged_bytes_ = 0;  // bytes acknowledged by TCP at the previous last_progress()
   io::Timer idle_timer_;                  // armed while the connection is open
   io::Timer response_timer_;              // armed while responses are delayed
 };

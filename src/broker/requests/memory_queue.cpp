@@ -7,7 +7,8 @@ namespace esc::broker {
 namespace {
 
 constexpr std::size_t kShortBlock = 32 * kKiB;
-constexpr std::size_t kPartForOthers = 16;  // of the pool, each for what never waits and for short blocks
+// One sixteenth of the pool is reserved for allocations that never wait, and another for small blocks.
+constexpr std::size_t kPartForOthers = 16;
 constexpr std::size_t kPartForLate = 4;
 constexpr std::uint32_t kServedPerIteration = 16;
 
@@ -17,7 +18,7 @@ ByteSpan MemoryQueue::allocate(MemoryWaiter& waiter, std::size_t bytes) {
   const std::size_t block = std::bit_ceil(bytes);
   if (block > kShortBlock && !newer_.empty() && serving_ != &waiter) return {};
   if (!has_room(waiter, block)) return {};
-  // Free memory may be in pieces that are too small. Who is next gets it all the same.
+  // The pool may be fragmented. borrow() then falls back to the heap, so the next waiter is still served.
   const bool beside = block > pool_.capacity() / 2;
   const ByteSpan memory = beside ? pool_.allocate_batch(bytes) : pool_.borrow(bytes);
   if (waiter.is_late()) {
@@ -30,7 +31,7 @@ ByteSpan MemoryQueue::allocate(MemoryWaiter& waiter, std::size_t bytes) {
 
 bool MemoryQueue::has_room(const MemoryWaiter& waiter, std::size_t block) const {
   const std::size_t capacity = pool_.capacity();
-  if (block > capacity / 2) return !waiter.is_late() || late_bytes_ == 0;  // it goes beside the pool
+  if (block > capacity / 2) return !waiter.is_late() || late_bytes_ == 0;  // allocated outside the pool
   const std::size_t kept = capacity / kPartForOthers * (block > kShortBlock ? 2 : 1);
   const std::size_t used = pool_.used() + block;
   const bool has_share =
@@ -50,7 +51,7 @@ std::uint32_t MemoryQueue::serve(Nanos now) {
   while (!newer_.empty() && now - newer_.front().since >= time_limit_) {
     MemoryWaiter& waiter = newer_.pop_front();
     waiter.behind = true;
-    older_.push_front(waiter);  // the client of the newest is the likeliest to be there
+    older_.push_front(waiter);  // the newest waiter's client is the least likely to have given up
   }
   return serve(older_) + serve(newer_);
 }
@@ -63,7 +64,7 @@ std::uint32_t MemoryQueue::serve(IntrusiveList<MemoryWaiter>& waiters) {
     waiter.retry(waiter);
     serving_ = nullptr;
     if (waiter.linked()) break;  // no memory yet
-    waiter.behind = false;       // it may have needed none
+    waiter.behind = false;       // the retry may not have allocated anything
   }
   return served;
 }

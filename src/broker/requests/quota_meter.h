@@ -1,11 +1,10 @@
-// How far somebody is ahead of a rate: a token bucket, kept as the one moment at which the rate will have
-// paid for all that was used.
+// A token bucket that measures how far a client exceeds a rate. Usage is converted to time (amount / rate),
+// and the only state is the time at which all usage so far is paid off. The time left until then is the debt.
 //
-// Kafka counts in eleven windows of a second, and lets a client wait until their average has come down to the
-// rate. That is the same wait in the long run, but the bucket needs one number, nobody gets eleven seconds'
-// worth at once, and what several cores have used may be added in any order.
+// Kafka instead averages over eleven one-second windows. The long-run throttling is the same, but the bucket
+// needs only one number, allows no eleven-second burst, and can add the usage of several cores in any order.
 //
-// Threading: single owner; pure.
+// Threading: single owner. The caller supplies the time.
 #pragma once
 
 #include <algorithm>
@@ -19,10 +18,10 @@ class QuotaMeter {
   // A year. The bound only keeps the arithmetic from overflowing.
   static constexpr Nanos kDebtMax = kSecond * 3600 * 24 * 365;
 
-  // So much of the rate may be used at once after a pause.
+  // After an idle period, a client may use `burst` worth of its rate at once.
   explicit QuotaMeter(Nanos burst) : burst_(burst), paid_at_(-burst) {}
 
-  // How long the rate, which is above 0, takes for this.
+  // Returns the time that `amount` takes at `rate`, which must be positive.
   [[nodiscard]] static Nanos price(double amount, double rate) {
     constexpr double kMax = 2.0 * static_cast<double>(kDebtMax);
     return static_cast<Nanos>(std::min(amount / rate * static_cast<double>(kSecond), kMax));
@@ -30,13 +29,13 @@ class QuotaMeter {
   void use(Nanos price, Nanos now) {
     paid_at_ = std::min(std::max(paid_at_, now - burst_) + price, now + kDebtMax);
   }
-  // A higher rate pays the debt sooner. `factor` is the old rate divided by the new one.
+  // Rescales the debt after the rate was raised. `factor` is the old rate divided by the new one.
   void shorten_debt(double factor, Nanos now) {
     if (paid_at_ > now) paid_at_ = now + static_cast<Nanos>(static_cast<double>(debt(now)) * factor);
   }
-  // How long to wait until nothing more is owed.
+  // Returns how long the client must wait to be within its rate again.
   [[nodiscard]] Nanos debt(Nanos now) const { return std::max<Nanos>(paid_at_ - now, 0); }
-  // As if nothing had ever been used.
+  // Returns true if the bucket is full, as in a new meter.
   [[nodiscard]] bool is_fresh(Nanos now) const { return paid_at_ <= now - burst_; }
 
  private:

@@ -15,18 +15,18 @@ namespace {
 using Entity = replica::QuotaEntity;
 
 constexpr Nanos kReportEvery = 100 * kMillisecond;
-// Requests are many and small; topics and connections come in bunches, for which Kafka, too, lets ten
-// seconds' worth pass.
+// Requests are frequent and small. Topic mutations and connections come in bursts, for which Kafka also
+// allows ten seconds of quota.
 constexpr Nanos kBurstOfRequests = kSecond;
 constexpr Nanos kBurstOfOthers = 10 * kSecond;
-// Heartbeats wait for this, too.
+// The request time throttle is short because it also delays heartbeats.
 constexpr Nanos kWaitForTimeMax = kSecond;
-// Clients would take the node for dead after a longer wait. Fetches and mutations check the debt themselves.
+// After a longer wait, clients would consider the node dead. Fetches and mutations check the debt themselves.
 constexpr Nanos kThrottleMax = 30 * kSecond;
 // A producer waits for the whole debt, so that connections take turns.
 constexpr Nanos kProduceThrottleMax = 600 * kSecond;
 constexpr Nanos kResponseDelayMax = 5 * kSecond;  // below the request timeout of stock clients
-// Meters of those who have gone are looked for from so many on.
+// Unused meters are removed once there are this many meters.
 constexpr std::size_t kMetersKept = 1'000;
 constexpr std::size_t kMetersMax = 20'000;
 
@@ -37,7 +37,7 @@ Nanos burst_of(QuotaKind kind) {
 
 Nanos throttle_for(QuotaKind kind, Nanos debt) {
   if (kind == QuotaKind::produced_bytes) return std::min(debt, kProduceThrottleMax);
-  // The wait grows beyond a second only when there are so many connections that this does not hold them.
+  // The wait exceeds a second only if the client has so many connections that its debt keeps growing.
   if (kind == QuotaKind::request_time)
     return std::min(debt, std::clamp(debt - kThrottleMax, kWaitForTimeMax, kThrottleMax));
   return std::min(debt, kThrottleMax);
@@ -49,7 +49,8 @@ const ClientQuotas::CoreShare* quota_share(const Connection* client, QuotaKind k
   return share.meter == nullptr ? nullptr : &share;
 }
 
-// Beside its time. The others, such as heartbeats, need not wait for what somebody reads and writes.
+// Returns the quota that applies to the API in addition to request time. Other APIs, such as heartbeats, are
+// not delayed by byte quotas.
 std::optional<QuotaKind> limited_by(wire::ApiKey api) {
   switch (api) {
     case wire::ApiKey::produce: return QuotaKind::produced_bytes;
@@ -132,15 +133,15 @@ std::int32_t Quotas::hold_up(Connection* client, wire::ApiKey api) {
   return static_cast<std::int32_t>(wait / kMillisecond);
 }
 
-// --- who is limited -----------------------------------------------------------------------------------
+// --- quota lookup --------------------------------------------------------------------------------------
 
-// For each kind the first entity counts that has a quota of it, in Kafka's order.
+// For each kind of quota, uses the first entity that defines it, in Kafka's order of precedence.
 std::unique_ptr<ClientQuotas> Quotas::find(const ClientIdentity& client, std::string_view client_id) {
   auto found = std::make_unique<ClientQuotas>();
   found->version = context_.cluster().quotas_version();
   found->client_id = client_id;
   const std::string user = client.principal.substr(auth::kPrincipalPrefix.size());
-  // The nodes' own services, and who came by the node's own socket.
+  // The nodes' internal clients and admin socket clients are exempt.
   if (user.starts_with(auth::kNodeUserPrefix)) return found;
   constexpr std::uint8_t kBoth = Entity::kUser | Entity::kClient;
   const std::array<Entity, 8> in_order = {Entity{.named = kBoth, .user = user, .client = found->client_id},
@@ -183,9 +184,9 @@ Nanos Quotas::reject_connection(const std::string& host) {
   return throttle_for(QuotaKind::connections, wait);
 }
 
-// --- what they use ------------------------------------------------------------------------------------
+// --- usage accounting ----------------------------------------------------------------------------------
 
-// Who comes with ever new names shares a meter with all others who do, once there are too many.
+// Once there are too many meters, all new entities share one.
 const std::shared_ptr<SharedMeter>& Quotas::meter_of(QuotaUse::Of of) {
   const auto known = meters_.find(of);
   if (known != meters_.end()) return known->second;

@@ -1,16 +1,17 @@
-// How much clients may take from this node, and how long who has taken more has to wait (docs/security.md).
+// Enforces client quotas on this node by throttling (docs/security.md). A request passes three steps:
 //
-//   recognize()  a request comes: which quotas count for its client
-//   use()        it takes bytes, time or partitions
-//   hold_up()    its answer leaves, and tells how long nothing more is read from the client
+//   recognize()  looks up the quotas that apply to the client
+//   use()        charges bytes, request time or partition mutations
+//   hold_up()    pauses reading from the client and returns the throttle time for the response
 //
-// Debt is never forgotten. A client could escape hold_up() by reconnecting, so a connection that starts in
-// debt gets its first response late, and requests are rejected while the debt is above kBacklogMax.
+// A client's debt is the time that it must wait to be within its quota again (quota_meter.h). Reconnecting
+// does not clear it. The node delays the first response on a connection that starts in debt, and rejects
+// requests while the debt exceeds kBacklogMax.
 //
-// Each core counts for itself, and tells the others ten times a second what was used. So all of them know
-// what a user owes, wherever he is connected; what he gets too much meanwhile he pays for later.
+// Each core meters its own connections and reports the usage to the other cores ten times a second, so a
+// quota covers the whole node. Any excess between reports is charged afterwards.
 //
-// Threading: one core. As long as the cluster has no quotas, each of these is one comparison.
+// Threading: one core. If the cluster has no quotas, each step costs one comparison.
 #pragma once
 
 #include <array>
@@ -30,7 +31,8 @@ namespace esc::broker {
 
 class Connection;
 
-// One thing that somebody has used: the entity has his names, never the default.
+// One entity's usage of one quota, as reported between cores. The entity has the client's actual names, even
+// if a default quota applies.
 struct QuotaUse {
   struct Of {
     QuotaKind kind{};
@@ -39,24 +41,24 @@ struct QuotaUse {
   };
   Of of{};
   Nanos price = 0;
-  double rate = 0;  // at which the price was computed
+  double rate = 0;  // the rate used to compute `price`
 };
 
-// What all connections of an entity use together.
+// The meter shared by all connections of one quota entity.
 struct SharedMeter {
   QuotaUse::Of of;
   QuotaMeter meter;
-  double rate = 0;   // at which the debt is paid
-  Nanos untold = 0;  // of it the other cores do not know
+  double rate = 0;   // the current quota
+  Nanos untold = 0;  // usage not yet reported to the other cores
 };
 
-// The quotas that count for the client of a connection.
+// The quotas that apply to one connection.
 struct ClientQuotas {
   struct CoreShare {
-    std::shared_ptr<SharedMeter> meter{};  // null: none
+    std::shared_ptr<SharedMeter> meter{};  // null if no quota of this kind applies
     double rate = 0;
   };
-  std::uint64_t version = 0;  // of the catalog's quotas
+  std::uint64_t version = 0;  // quotas_version() at the time of the lookup
   std::string client_id{};
   std::array<CoreShare, kQuotaKeys.size()> shares{};  // by QuotaKind
   bool has_produced = false;
@@ -64,7 +66,7 @@ struct ClientQuotas {
 
 class Quotas {
  public:
-  // Stock clients give up on a request after a minute at most, and send it again on a new connection.
+  // Stock clients abandon a request within a minute and resend it on a new connection.
   static constexpr Nanos kBacklogMax = 60 * kSecond;
   static constexpr std::string_view kProduceRejected =
       "the clients that share a producer_byte_rate are over a minute ahead of it: raise the quota, or use "
@@ -77,25 +79,27 @@ class Quotas {
 
   [[nodiscard]] bool any() const { return !context_.cluster().catalog().quotas().empty(); }
   void recognize(Connection& client, std::string_view client_id);
-  // Null: the client has gone.
+  // Charges `amount` to the client's quota. `client` is null if the connection has closed.
   void use(const Connection* client, QuotaKind kind, double amount) {
     if (any()) count(client, kind, amount);
   }
-  // Counts a Produce request. False: the caller must drop it and close the connection. The client then sends
-  // all pending requests again in their order, which it would not do after an error code.
+  // Charges a Produce request. If it returns false, the caller must drop the request and close the
+  // connection. The client then resends all pending requests in order, which it would not do after an error
+  // code.
   [[nodiscard]] bool admit_produce(Connection* client, std::uint32_t bytes, bool has_response) {
     return !any() || count_produce(client, bytes, has_response);
   }
-  // How long the client would have to wait now.
+  // Returns how long the client must wait to be within this quota.
   [[nodiscard]] Nanos debt(const Connection* client, QuotaKind kind) const;
-  // What the client may get at once; UINT32_MAX: as much as it wants.
+  // Returns the size limit of one Fetch response, or UINT32_MAX if no quota applies.
   [[nodiscard]] std::uint32_t fetch_bytes_max(const Connection* client) const;
-  // Returns the milliseconds for the answer.
+  // Throttles the connection if it is in debt, and returns throttle_time_ms for the response.
   std::int32_t hold_up(Connection* client, wire::ApiKey api);
-  // A client comes from this address. 0: it may; or how long it shall take until it hears that it may not.
+  // Applies the connection rate quota to a new connection. Returns 0 to accept it, and otherwise the delay
+  // before closing it.
   [[nodiscard]] Nanos reject_connection(const std::string& host);
 
-  // What was used at another core.
+  // Adds usage reported by another core.
   void add(const std::vector<QuotaUse>& uses);
 
  private:
@@ -105,7 +109,7 @@ class Quotas {
   void charge(const std::shared_ptr<SharedMeter>& meter, Nanos price);
   [[nodiscard]] std::unique_ptr<ClientQuotas> find(const ClientIdentity& client, std::string_view client_id);
   [[nodiscard]] const std::shared_ptr<SharedMeter>& meter_of(QuotaUse::Of of);
-  // The same meter, whose debt is paid at this rate from now on.
+  // Returns meter_of(of) after updating its rate.
   [[nodiscard]] const std::shared_ptr<SharedMeter>& meter_at(QuotaUse::Of of, double rate);
   void notify();
 
@@ -113,7 +117,7 @@ class Quotas {
   std::map<QuotaUse::Of, std::shared_ptr<SharedMeter>> meters_;
   Nanos next_sweep_ = 0;
   std::vector<std::shared_ptr<SharedMeter>> untold_;
-  io::Timer timer_;  // armed while there are some
+  io::Timer timer_;  // armed while there is unreported usage
 };
 
 }  // namespace esc::broker

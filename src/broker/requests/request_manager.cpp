@@ -44,7 +44,7 @@ void RequestManager::grow() {
   for (std::size_t i = 0; i < count; ++i) free_.push_back(&slabs_.back()[i]);
 }
 
-// --- the way of a request ----------------------------------------------------------------------------
+// --- request lifecycle ---------------------------------------------------------------------------------
 
 Request* RequestManager::new_request() {
   if (free_.empty()) grow();
@@ -61,8 +61,7 @@ Request* RequestManager::new_request() {
 
 void RequestManager::dispatch(Request& request) {
   context_.metrics().requests.add();
-  // After a pause of the process others may lead what it thinks it leads: its groups have to hear of that
-  // first.
+  // If the process was paused, this node may have lost leadership. Let the Raft groups find out first.
   const bool woken = context_.env().clock.now() - last_iteration_ >= kPause;
   if (may_begin() && !woken) return begin(request);
   if (!woken) context_.metrics().memory_stalls.add();
@@ -81,8 +80,8 @@ void RequestManager::begin(Request& request) {
   serve_(*request.broker, request);
 }
 
-// Its client may have a quota. The request may be gone when it is served; a connection stays, if only for the
-// next client.
+// Serves the request and charges the time to the client's quota. The handler may free the request, but the
+// Connection pointer stays valid because connections are pooled.
 void RequestManager::serve_measured(Request& request) {
   Connection* const client = request.connection;
   if (client != nullptr) broker_.quotas().recognize(*client, request.header.client_id.value_or(""));
@@ -168,7 +167,7 @@ void RequestManager::release(Request& request) {
   free_.push_back(&request);
 }
 
-// --- what it holds -----------------------------------------------------------------------------------
+// --- request and response memory -----------------------------------------------------------------------
 
 bool RequestManager::detach_frame(Request& request) {
   if (!request.loan.valid()) return true;
@@ -210,7 +209,7 @@ void RequestManager::release_loan(io::ReceiveLoan loan) {
 }
 
 ByteSpan RequestManager::allocate_records(Request& request, std::size_t bytes) {
-  // The kernel takes some answers for a client that reads none: it is not one of those who come.
+  // The kernel buffers some responses even if the client reads none, so such a client gets a low priority.
   if (response_pool_.used() > response_pool_.capacity() / 2 && request.connection != nullptr)
     request.memory_waiter.behind = request.memory_waiter.behind || request.connection->is_behind();
   const ByteSpan block = response_line_.allocate(request.memory_waiter, bytes);
@@ -224,7 +223,7 @@ void RequestManager::free_records(Request& request) {
   response_line_.settle(request.memory_waiter);
 }
 
-// --- who waits for that ------------------------------------------------------------------------------
+// --- waiting for memory --------------------------------------------------------------------------------
 
 void RequestManager::wait_for_memory(MemoryWaiter& waiter) {
   context_.metrics().memory_stalls.add();
@@ -248,7 +247,7 @@ bool RequestManager::is_under_pressure() const {
 }
 
 std::uint32_t RequestManager::do_work(Nanos now) {
-  // Before others begin: thousands of short requests could do so for ever, and leave nothing.
+  // Serve waiters before starting new requests, or a stream of small requests could starve them.
   std::uint32_t work = request_line_.serve(now);
   work += response_line_.serve(now);
   return work + begin_waiting();

@@ -8,8 +8,8 @@
 namespace esc::broker {
 namespace {
 
-// The first block holds what most need; each later one is as large as all before it, or four times, up to a
-// limit.
+// The first block is enough for most requests. Each further block is as large as all earlier blocks together
+// (four times that for responses), up to kBlockBytesMax.
 constexpr std::size_t kArenaBytesFirst = 4 * kKiB;
 constexpr std::size_t kResponseBytesFirst = kKiB;
 constexpr std::size_t kBlockBytesMax = 256 * kKiB;

@@ -1,4 +1,5 @@
-// The template members of RequestManager that handlers use. Private to the module.
+// Defines the RequestManager templates that handlers use to decode requests and send responses. This header
+// is private to the broker module.
 #pragma once
 
 #include <algorithm>

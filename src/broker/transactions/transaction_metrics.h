@@ -1,4 +1,4 @@
-// What the coordinators of this core count, as metrics.
+// Publishes the statistics of this core's transaction coordinators as metrics.
 #pragma once
 
 #include <map>
@@ -19,7 +19,7 @@ class TransactionMetrics {
         timed_out_(scope.counter("esc_transactions_timed_out_total",
                                  "Transactions that were aborted because they timed out.")) {}
 
-  // Once a second.
+  // Updates the metrics of one Raft group, at most once a second.
   void show(RaftGroupId group, const txn::Coordinator& coordinator, bool leading, Nanos now) {
     Shown& shown = groups_.try_emplace(group, scope_, group).first->second;
     if (now < shown.next) return;

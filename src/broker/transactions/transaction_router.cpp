@@ -10,8 +10,8 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::size_t kMessagesWaitingMax = 100'000;  // for one group
-// With one more message this is less than any link takes.
+constexpr std::size_t kMessagesWaitingMax = 100'000;  // per Raft group
+// A payload may exceed this by one message and still fits on every peer link.
 constexpr std::size_t kPathMessageBytes = 12 * kKiB;
 
 struct ForwardCall : Call {

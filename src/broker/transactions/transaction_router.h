@@ -1,6 +1,6 @@
-// Takes a message about a transaction towards the leader of its Raft group: to the core that has that group
-// on this node, and from there over the group's own link. What cannot leave is dropped: its sender asks
-// again.
+// Routes transaction messages to the leader of their destination Raft group. A message goes to the local core
+// that owns the Raft group, and from there over the peer link to the leader. Undeliverable messages are
+// dropped, and their senders retry.
 //
 // Threading: one core.
 #pragma once
@@ -17,10 +17,10 @@ class TransactionRouter {
  public:
   explicit TransactionRouter(CoreContext& context) : context_(context), waiting_(context.options().groups) {}
 
-  // For a group that another core has, or another node leads. It leaves with do_work().
+  // Queues a message for a Raft group that another core owns or another node leads. do_work() sends it.
   void send(txn::Message message);
   std::uint32_t do_work();
-  // The messages of a service; none when the bytes make no sense.
+  // Decodes a payload received from a peer. Returns no messages if it is malformed.
   [[nodiscard]] static std::vector<txn::Message> open(ByteView payload);
 
  private:
@@ -28,7 +28,7 @@ class TransactionRouter {
   [[nodiscard]] bool send_to_leader(replica::RaftGroup& group);
 
   CoreContext& context_;
-  std::vector<std::deque<txn::Message>> waiting_;  // by the group that they are for
+  std::vector<std::deque<txn::Message>> waiting_;  // indexed by destination Raft group
   std::vector<std::byte> payload_;
 };
 

@@ -56,18 +56,18 @@ bool Transactions::follow(Machine& machine) {
 wire::ErrorCode Transactions::check(RaftGroupId group) {
   const wire::ErrorCode code = groups_.check(group);
   if (code != wire::ErrorCode::none || follow(machine(group))) return code;
-  return wire::ErrorCode::coordinator_load_in_progress;  // the group's log is about to get the cluster's
-                                                         // level
+  // The Raft group has not yet committed the cluster's feature level.
+  return wire::ErrorCode::coordinator_load_in_progress;
 }
 
-// Its commands enter the log in this turn's do_work.
+// do_work() appends the resulting commands to the Raft log in the same loop iteration.
 void Transactions::begin(TransactionCall& call) {
   call.answer.code = check(call.group);
   if (call.answer.code != wire::ErrorCode::none) return context_.router().reply(call);
   machine(call.group).coordinator.request(std::move(call.request));
 }
 
-// One message can end a leadership and commit another leader's entries in the places of our own.
+// One message can both depose this leader and commit another leader's entries at the same indexes.
 bool Transactions::on_committed(RaftGroupId group, Index index, WallMs timestamp, ByteView command) {
   Machine& here = machine(group);
   if (here.term != Term(0) && context_.options().injected_bug != InjectedBug::deposed_coordinator_responds)
@@ -100,7 +100,7 @@ std::uint32_t Transactions::flush(Machine& machine) {
   while (const std::vector<std::byte>* command = machine.coordinator.proposal()) {
     const auto index = context_.group(machine.group)
                            ->append_command(logfmt::EntryKind::transactional_id, PartitionId(0), *command);
-    if (!index) break;  // no room now: next turn; no longer the leader: follow() sees it
+    if (!index) break;  // retry in the next iteration; follow() handles lost leadership
     if (const auto end = machine.coordinator.proposed(*index)) deliver(*end);
     ++work;
   }
@@ -135,7 +135,8 @@ void Transactions::deliver(const txn::Message& message) {
     if (follow(here)) here.coordinator.receive(message);
     return;
   }
-  // Offsets that were taken into a share enter the log before its end.
+  // Offsets staged in a transaction branch must enter the Raft log before the branch ends. The sender
+  // retries.
   if (groups_.has_proposals(message.group) && message.kind != txn::Message::Kind::joined) return;
   context_.group(message.group)->participant().receive(message);
 }

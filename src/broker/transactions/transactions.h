@@ -1,11 +1,13 @@
-// The transactions of this core: one txn::Coordinator per Raft group it owns, between the log and the
-// requests, and the messages between coordinators and the groups that have shares. A transactional id belongs
-// to the Raft group that a hash of its name picks, as a consumer group does.
+// Connects transaction requests to the Raft log. A core has one txn::Coordinator for each Raft group that it
+// owns. A hash of the transactional id selects the Raft group, as for consumer groups.
 //
-//   request -> TransactionCall to the group's core -> Coordinator -> command into the log -> committed
-//           -> answer -> call returns to the request's core
+//   request -> TransactionCall to the Raft group's core -> Coordinator -> Raft log -> commit
+//           -> response -> the call returns to the request's core
 //
-// Threading: the core of the broker.
+// This class also carries the messages between coordinators and transaction branches. A branch is the part of
+// a transaction that one Raft group stores.
+//
+// Threading: the broker's core.
 #pragma once
 
 #include <functional>
@@ -29,7 +31,7 @@ struct TransactionCall : Call {
 [[nodiscard]] inline RaftGroupId home_of_transactions(const CoreContext& context, std::string_view id) {
   return Coordinators::home(id, context.options().first_groups());
 }
-// `finish` runs on this core.
+// Sends the request to its transaction coordinator. `finish` receives the response on the calling core.
 void ask_coordinator(CoreContext& context, txn::Request request,
                      std::function<void(Broker&, const txn::Response&)> finish);
 
@@ -38,17 +40,17 @@ class Transactions {
   Transactions(CoreContext& context, Coordinators& groups, obs::Scope& metrics);
 
   void begin(TransactionCall& call);
-  // What a node says for an id of this Raft group: none where it is coordinated.
+  // Returns NONE if this node coordinates the Raft group's transactional ids, and otherwise the error for
+  // clients.
   [[nodiscard]] wire::ErrorCode check(RaftGroupId group);
-  // On every member; only a leader's knows more than the committed log.
+  // Returns the Raft group's coordinator. On a follower it has only the committed state.
   [[nodiscard]] txn::Coordinator& of(RaftGroupId group) { return machine(group).coordinator; }
 
-  // To whoever leads its group, from any core.
+  // Sends the message to the leader of its destination Raft group, which may belong to any core.
   void send(txn::Message message);
   void on_service(RaftGroupId group, ByteView payload);
 
-  // --- the log ---
-  // False: a command of a later release.
+  // Applies a committed command. Returns false if the command is from a later release and is not understood.
   [[nodiscard]] bool on_committed(RaftGroupId group, Index index, WallMs timestamp, ByteView command);
   void save(RaftGroupId group, std::vector<std::byte>& out) { machine(group).coordinator.save(out); }
   void begin_saving(RaftGroupId group, StateRecords& out, bool everything) {
@@ -60,19 +62,20 @@ class Transactions {
   }
 
   std::uint32_t do_work(Nanos now);
-  // Requests that wait are answered not_coordinator, and so is everything that comes later.
+  // Fails all waiting and future requests with NOT_COORDINATOR (16).
   void begin_shutdown() { do_work(context_.env().clock.now()); }
 
  private:
   struct Machine {
     RaftGroupId group;
-    Term term;  // of our leadership; 0: not led here
+    Term term;  // the term in which this node leads, or 0 if it is not the leader
     txn::Coordinator coordinator;
   };
   [[nodiscard]] Machine& machine(RaftGroupId group);
-  // Follows the Raft group's leadership, and the time. False: it is not coordinated here.
+  // Passes the time and any leadership change to the coordinator. Returns true if this node is the
+  // coordinator.
   bool follow(Machine& machine);
-  // Commands into the log, answers to their calls, messages on their way.
+  // Appends pending commands to the Raft log and sends pending messages and responses.
   std::uint32_t flush(Machine& machine);
   void deliver(const txn::Message& message);
 
