@@ -80,7 +80,7 @@ std::uint32_t Broker::do_work(Nanos now) {
   replica_watch_->do_work(now);
   limit_survey_->do_work(now);
   work += ended_waits_->do_work(context_.router());
-  clients_->close_outdated_sessions();  // before what has waited for the catalog goes on
+  clients_->close_outdated_sessions();  // before requests that waited for the catalog resume
   work += late_catalog_->do_work(now) + produce_queue_->do_work() + leader_hints_->do_work(now);
   work += request_manager_.do_work(now);
   clients_->do_work(now);
@@ -88,7 +88,7 @@ std::uint32_t Broker::do_work(Nanos now) {
   context_.omissions().do_work(now);
   context_.audit().do_work(now);
   work += audit_topic_->do_work(now) + canaries_->do_work(now);
-  // Last: it takes along what this turn has brought, and leaves the links to the others first.
+  // Transactions run last, to batch this iteration's messages and let the others use the peer links first.
   return work + transactions_->do_work(now);
 }
 

@@ -1,5 +1,5 @@
-// One handler per API, each in its own file under api/. A handler ends, at once or later, with
-// RequestManager::respond, complete or protocol_error for its request.
+// Declares the handler of each Kafka API. The definitions are in api/. A handler must finish its request,
+// immediately or later, with RequestManager::respond(), complete() or protocol_error().
 #pragma once
 
 #include "core/request_fields.h"
@@ -9,13 +9,14 @@
 
 namespace esc::broker {
 
-// handle_<name> for each API of esc/wire/api.h.
+// Declares handle_<name> for each API in esc/wire/api.h.
 #define ESC_DECLARE_HANDLER(name, ...) void handle_##name(Broker& broker, Request& request);
 ESC_APIS(ESC_DECLARE_HANDLER)
 #undef ESC_DECLARE_HANDLER
 
-// Picks the handler; answers ApiVersions of unknown versions, closes on anything unsupported. What follows
-// from the catalog may have to wait for it.
+// Dispatches a request to its handler. An unsupported API or version closes the connection, except that
+// ApiVersions always gets a response. A request that depends on the cluster metadata may first wait until
+// this node has caught up.
 void handle_request(Broker& broker, Request& request);
 void run_handler(Broker& broker, Request& request);
 

@@ -8,8 +8,8 @@ namespace esc::broker {
 
 namespace {
 
-// A client that has just got an answer asks again a moment later, and is told who leads now. Without that it
-// finds a closed connection, and some look for the next leader only when their metadata is old.
+// A grace period at shutdown, in which active clients send one more request and learn the new leader. After a
+// closed connection, some clients look for the leader only when their metadata expires.
 constexpr Nanos kLastRequests = 200 * kMillisecond;
 
 bool is_single(const CoreContext& context) {
@@ -31,10 +31,11 @@ void announce_port(Broker& broker, std::uint16_t port) {
 
 namespace {
 
-// How long a node of a cluster waits for leaders before it serves all the same.
+// How long a cluster member waits for leaders at startup before it accepts clients anyway.
 constexpr Nanos kFirstLeaderTimeout = 1500 * kMillisecond;
 
-// Of those that came later the ones without partitions may not have begun.
+// Ignores Raft groups that were added after bootstrap and have no partitions, because they may not have
+// started.
 bool every_group_led(const CoreContext& context) {
   const RaftGroupId used = context.cluster().catalog().groups_used();
   for (RaftGroupId id(0); id < RaftGroupId(context.options().first_groups()) || id < used; ++id) {
@@ -45,7 +46,7 @@ bool every_group_led(const CoreContext& context) {
 
 }  // namespace
 
-// With the level of a log that is new the first client finds all that this release can do.
+// A new single node sets its feature level first, so that the first client sees all features.
 bool controller_may_start(Broker& broker) {
   return !is_single(broker.context()) ||
          (every_group_led(broker.context()) && !broker.controller().upgrade().new_log_waits());

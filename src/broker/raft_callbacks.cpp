@@ -1,4 +1,4 @@
-// What the groups of this core tell: each thing goes to the part that it concerns.
+// Implements replica::RaftGroupObserver by passing each callback to the responsible broker component.
 #include "admin/audit_topic.h"
 #include "admin/controller.h"
 #include "admin/metadata_receiver.h"
@@ -16,9 +16,9 @@
 namespace esc::broker {
 namespace {
 
-// Before there were consumer groups the catalog stood alone, and begins with its own version, 1.
+// Version 1 predates consumer groups. It consists of the catalog alone, which starts with its own version, 1.
 constexpr std::uint32_t kMetadataVersion = 2;
-constexpr std::uint32_t kWithTransactions = 3;  // only where there have been any
+constexpr std::uint32_t kWithTransactions = 3;  // written only if there is transaction state
 
 Status evaluate(bool known, RaftGroupId group, Index index) {
   if (known) return {};
@@ -48,7 +48,7 @@ void Broker::on_branch_ended(RaftGroupId group, Index index, WallMs timestamp, s
 }
 
 void Broker::on_level(RaftGroupId group, FeatureLevel level) {
-  // Before the start of the controller not every core can be told.
+  // Before the controller starts, some cores may not be running.
   if (group == RaftGroupId(0) && controller_->live()) controller_->upgrade().on_level(level);
 }
 
@@ -101,7 +101,7 @@ void Broker::on_partition(RaftGroupId, replica::Partition& partition) {
   metadata_receiver_->on_partition(partition);
 }
 
-// The one table of the messages between brokers.
+// Dispatches all service messages from other nodes (esc/broker/services.h).
 void Broker::on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) {
   switch (service.kind) {
     case kServiceProducerIdRequest:
@@ -143,7 +143,7 @@ void Broker::on_leading(RaftGroupId group, Term term) {
 }
 
 void Broker::on_leader_changed(RaftGroupId group, NodeId leader, Term term) {
-  // Of this node on_leading speaks, once it may assign offsets.
+  // on_leading() announces this node later, when it is ready to assign offsets.
   const bool self = leader == context_.options().node;
   announce_leader(group, self ? NodeId(0) : leader, term);
 }

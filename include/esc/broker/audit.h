@@ -1,12 +1,13 @@
-// Who did what, from where, and whether it was done: lines of the log that no log.level keeps back.
+// The audit log of one core. An entry holds a client's principal and host, an action and its result. Entries
+// go to the server log regardless of log.level.
 //
-// The first of its kind is written at once. What is the same within ten seconds is counted, and told by one
-// more line then. Nobody waits: a line that finds the log full, or too many others, is dropped and counted.
+// The first occurrence of an entry is written immediately. Repetitions within the next ten seconds are
+// counted and then reported in one more line. Auditing never blocks. An entry is dropped and counted if the
+// logger's buffer or the table of recent entries is full.
 //
-// Where audit.topic is on, each line is kept until it is in the topic, too (src/broker/admin/audit_topic.h).
+// If audit.topic is enabled, each entry is also queued for the audit topic (src/broker/admin/audit_topic.h).
 //
-// Threading: one core. Memory: some 300 bytes for each line of the last ten seconds, 1,000 at the most; the
-// same for each that waits for the topic, 5,000 at the most.
+// Threading: one core. Memory: about 300 bytes per entry, for at most 1,000 recent and 5,000 queued entries.
 #pragma once
 
 #include <compare>
@@ -27,16 +28,16 @@ class Clock;
 
 namespace esc::broker {
 
-// Only nodes write there, as long as the audit does: see CoreContext::has_audit_topic().
+// Clients cannot write to this topic while CoreContext::has_audit_topic() is true.
 inline constexpr std::string_view kAuditTopic = "__audit";
 
 class Audit {
  public:
-  // What a client did, in words of the log. Users' text may be in `name` and `detail`.
+  // An action of a client. `name` and `detail` may contain untrusted text.
   struct Deed {
-    std::string_view act;              // "login", "create_topic"
-    std::string_view result = "done";  // or how it was refused
-    std::string_view name{};           // of what it was done to
+    std::string_view act;              // for example "login" or "create_topic"
+    std::string_view result = "done";  // "done", or the reason for the rejection
+    std::string_view name{};           // the name of the affected resource
     std::string_view detail{};
     std::string_view operation{};  // only for a denial: the ACL operation that the client lacked
   };
@@ -51,16 +52,18 @@ class Audit {
     std::uint64_t times = 1;
   };
 
-  // `missing` counts what the topic lacks; null: there is none.
+  // `missing` counts the entries that did not fit into the queue for the audit topic. It is null if that
+  // topic is disabled.
   Audit(obs::LogSource log, io::Clock& clock, obs::Counter& dropped, bool on, obs::Counter* missing = nullptr)
       : log_(log), clock_(clock), dropped_(dropped), missing_(missing), on_(on) {}
 
-  // Else all of it is without effect.
+  // Returns true if auditing is enabled. Otherwise note() does nothing.
   [[nodiscard]] bool on() const { return on_; }
   void note(const ClientIdentity& client, const Deed& deed);
-  // Writes how often things were repeated, once their ten seconds are over.
+  // Writes the repetition counts of the entries whose ten-second window has ended.
   void do_work(Nanos now);
-  // What the topic does not have yet, the oldest first. Whoever has brought it there takes it out.
+  // Returns the entries that are not yet in the audit topic, oldest first. The caller removes an entry after
+  // storing it.
   [[nodiscard]] std::deque<Reported>& for_topic() { return for_topic_; }
 
  private:
@@ -76,7 +79,7 @@ class Audit {
   obs::Counter* const missing_;
   const bool on_;
   std::map<Line, Seen> seen_;
-  std::size_t denials_ = 0;  // of these
+  std::size_t denials_ = 0;  // the number of rejected actions in `seen_`
   Nanos next_look_ = 0;
   std::deque<Reported> for_topic_;
 };

@@ -1,7 +1,8 @@
-// The Kafka side of one core: it owns what every part knows (CoreContext), the requests (RequestManager) and
-// the parts, and gives each its turn. Handlers, and calls of other cores, find here whom they need.
+// Broker serves the Kafka protocol on one core. It owns the shared state (CoreContext), the client requests
+// (RequestManager) and the other components, and polls them in each event loop iteration. API handlers and
+// calls from other cores reach the components through its accessors.
 //
-// Threading: one core; other cores reach it through Calls only.
+// Threading: one core. Other cores reach it only through a Call (call.h).
 #pragma once
 
 #include <memory>
@@ -41,17 +42,16 @@ class Broker final : public replica::RaftGroupObserver {
   Broker(const Broker&) = delete;
   Broker& operator=(const Broker&) = delete;
 
-  // --- for the core that runs it ------------------------------------------------------------------
-  void add_group(replica::RaftGroup& group) { context_.add_group(group); }  // at the start
-  void adopt(io::AcceptedSocket socket);                                    // a client's
+  // --- called by the event loop of the core ----------------------------------------------------------
+  void add_group(replica::RaftGroup& group) { context_.add_group(group); }  // only during startup
+  void adopt(io::AcceptedSocket socket);                                    // takes over a client connection
   std::uint32_t do_work(Nanos now);
-  // Begins nothing new; fetches that wait are answered at once.
+  // Stops starting new work, and responds immediately to waiting Fetch requests.
   void begin_shutdown();
   void close_all();
   [[nodiscard]] std::size_t connection_count() const;
 
-  // --- replica::RaftGroupObserver, in raft_callbacks.cpp
-  // ----------------------------------------------------
+  // --- replica::RaftGroupObserver, implemented in raft_callbacks.cpp ---------------------------------
   [[nodiscard]] Status on_metadata(RaftGroupId group, Index index, ByteView command) override;
   [[nodiscard]] Status on_coordinator(RaftGroupId group, Index index, WallMs timestamp,
                                       ByteView command) override;
@@ -69,14 +69,15 @@ class Broker final : public replica::RaftGroupObserver {
   void on_leader_changed(RaftGroupId group, NodeId leader, Term term) override;
   void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) override;
 
-  // --- its parts ----------------------------------------------------------------------------------
+  // --- components ------------------------------------------------------------------------------------
   [[nodiscard]] CoreContext& context() { return context_; }
   [[nodiscard]] const CoreContext& context() const { return context_; }
   [[nodiscard]] RequestManager& request_manager() { return request_manager_; }
   [[nodiscard]] Clients& clients() { return *clients_; }
   [[nodiscard]] Authenticator& authenticator() { return *authenticator_; }
   [[nodiscard]] Quotas& quotas() { return *quotas_; }
-  [[nodiscard]] Controller& controller() { return *controller_; }  // of use on the core of group 0
+  // The controller is active only on the core of Raft group 0.
+  [[nodiscard]] Controller& controller() { return *controller_; }
   [[nodiscard]] MetadataReceiver& metadata_receiver() { return *metadata_receiver_; }
   [[nodiscard]] Coordinators& coordinators() { return *coordinators_; }
   [[nodiscard]] Transactions& transactions() { return *transactions_; }
@@ -93,7 +94,8 @@ class Broker final : public replica::RaftGroupObserver {
   [[nodiscard]] Canaries& canaries() { return *canaries_; }
 
  private:
-  // Tells every core who leads the group; 0: nobody known. This node only once it may assign offsets.
+  // Publishes the leader of a Raft group to every core. `leader` is 0 if it is unknown. This node is
+  // published as the leader only after it is ready to assign offsets.
   void announce_leader(RaftGroupId group, NodeId leader, Term term);
 
   CoreContext context_;
@@ -107,7 +109,7 @@ class Broker final : public replica::RaftGroupObserver {
   std::unique_ptr<Transactions> transactions_;
   std::unique_ptr<CatalogWaiters> late_catalog_;
   std::unique_ptr<LeaderHints> leader_hints_;
-  std::unique_ptr<Canaries> canaries_;  // what it has sent may still wait in the next one
+  std::unique_ptr<Canaries> canaries_;  // must outlive `produce_queue_`, which may hold its calls
   std::unique_ptr<ProduceQueue> produce_queue_;
   std::unique_ptr<EndedWaits> ended_waits_;
   std::unique_ptr<ProducerIds> producer_ids_;

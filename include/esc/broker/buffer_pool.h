@@ -1,15 +1,17 @@
-// Variable-size buffers from one fixed block: a binary buddy allocator.
+// A binary buddy allocator that serves variable-size buffers from one fixed memory region.
 //
-// Requests that span receive buffers and responses being built live here, so their total is bounded by the
-// profile whatever clients do. O(log n) per call, no allocation after construction.
+// Pools hold responses and the requests that span receive buffers, so clients cannot make that memory grow
+// without bound. allocate() takes O(log n) and does not use the heap.
 //
-// What has begun must be able to end: borrow() goes on outside of the block when that is full, up to as much
-// again. While the pool is in debt nothing else gets memory, and nothing new begins
-// (RequestManager::dispatch). One record batch may be longer than all of the block: allocate_batch() puts it
-// beside, where it is in nobody's way, however slowly its client sends or reads it.
+// A request that has started must be able to finish. borrow() therefore falls back to the heap, up to a total
+// of twice the capacity. The pool is "in debt" while its usage exceeds its capacity. During that time
+// allocate() fails and no new request starts (RequestManager::dispatch).
 //
-// Threading: one core allocates and frees; another may fill a buffer it was handed. Errors: an empty span
-// when nothing large enough is free (back-pressure).
+// A record batch can be larger than the whole pool. allocate_batch() puts large batches on the heap under a
+// separate limit, so a client that transfers one slowly does not block other requests.
+//
+// Threading: one core allocates and frees; another core may fill a buffer. Errors: an allocation returns an
+// empty span if no memory is available, and the caller applies back-pressure.
 #pragma once
 
 #include <cstdint>
@@ -24,24 +26,27 @@ class BufferPool {
  public:
   static constexpr std::size_t kBlockBytesMin = 1024;
 
-  // `bytes` is rounded down to whole blocks of the largest power of two that fits.
+  // The capacity is `bytes`, rounded down to a multiple of kBlockBytesMin.
   explicit BufferPool(std::size_t bytes);
   BufferPool(const BufferPool&) = delete;
   BufferPool& operator=(const BufferPool&) = delete;
 
-  // At least `bytes`, rounded up to a power of two, kBlockBytesMin-aligned. Empty: none free.
+  // Allocates `bytes`, rounded up to a power of two and aligned to kBlockBytesMin. Returns an empty span if
+  // no such block is free.
   [[nodiscard]] ByteSpan allocate(std::size_t bytes);
-  // For what has begun. Empty: even the debt has its limit.
+  // Allocates like allocate(), but falls back to the heap. Returns an empty span if the debt limit is
+  // reached.
   [[nodiscard]] ByteSpan borrow(std::size_t bytes);
-  // For a record batch, of any size. Empty: none free, or as many long ones as there may be.
+  // Allocates memory for a record batch of any size. Returns an empty span if the pool is full or, for a
+  // large batch, if the limit for large batches is reached.
   [[nodiscard]] ByteSpan allocate_batch(std::size_t bytes);
-  // Exactly a span that one of these returned.
+  // Frees a buffer, which must be exactly the span that was allocated.
   void free(ByteSpan buffer);
 
   [[nodiscard]] std::size_t capacity() const { return capacity_; }
   [[nodiscard]] std::size_t used() const { return used_; }
   [[nodiscard]] bool in_debt() const { return used_ > capacity_; }
-  // The largest size allocate() could ever satisfy.
+  // Returns the largest size that allocate() can provide.
   [[nodiscard]] std::size_t bytes_max() const { return kBlockBytesMin << top_order_; }
 
  private:
@@ -63,13 +68,13 @@ class BufferPool {
   };
   std::size_t capacity_ = 0;
   std::size_t used_ = 0;
-  std::vector<ByteSpan> long_;  // beside the block
+  std::vector<ByteSpan> long_;  // the large batches on the heap
   std::size_t long_bytes_ = 0;
   std::uint32_t top_order_ = 0;
   std::unique_ptr<std::byte[], Release> memory_;
-  std::vector<FreeBlock*> free_;  // by order
-  std::vector<std::uint8_t>
-      free_order_;  // per smallest block: order + 1 of the free block starting here, or 0
+  std::vector<FreeBlock*> free_;  // free lists, indexed by order (log2 of size / kBlockBytesMin)
+  // For each smallest block, order + 1 of the free block that starts there, or 0 if there is none.
+  std::vector<std::uint8_t> free_order_;
 };
 
 }  // namespace esc::broker

@@ -1,5 +1,6 @@
-// A piece of work for another core, carried by reference: the object stays where it is, only the right
-// to touch it travels. Run on the target's core, returned to the origin, never touched by two cores at once.
+// Asynchronous calls between cores. The sender passes a pointer to a Call, so the object is never copied. The
+// target core has exclusive access to the object until it replies, and then access returns to the origin
+// core.
 #pragma once
 
 #include <cstdint>
@@ -14,33 +15,35 @@ class Broker;
 class Gather;
 
 struct Call : ListNode<Call> {
-  // On the target's core. It answers with Router::reply, at once or later.
+  // Runs on the target core. It must lead to Router::reply(), immediately or later.
   void (*run)(Call&, Broker& target) = nullptr;
-  // On the origin's core; the call is the origin's again.
+  // Runs on the origin core after the reply.
   void (*done)(Call&, Broker& origin) = nullptr;
   CoreId origin;
   CoreId target;
-  Gather* gather = nullptr;  // the origin's, that counts it
+  Gather* gather = nullptr;  // the Gather on the origin core that waits for this call, if any
 };
 
-// Work that would hold up a core. It runs on a thread beside the cores and touches only what it was given.
+// Work that is too slow for an event loop. It runs on a background thread (the side thread) and may access
+// only the data that it was given.
 struct SideCall {
   void (*run)(SideCall&) = nullptr;
-  // On the core that sent it.
+  // Runs on the sending core after `run` has returned.
   void (*done)(SideCall&, Broker& origin) = nullptr;
-  // Whoever reaches a listener causes it, as often as he likes: events do not wait for it.
+  // True if an unauthenticated client can trigger this work. Such work runs on the TLS handshake thread, if
+  // there is one, so that it cannot delay records.
   bool unauthenticated = false;
 };
 
-// The mesh as the broker sees it. Calls between two cores arrive in the order they were sent. A call to
-// the own core runs inside send(), its reply inside reply().
+// Delivers calls between the cores of a node. Calls from one core to another arrive in order. If a core calls
+// itself, `run` executes inside send() and `done` inside reply().
 class Router {
  public:
   virtual ~Router() = default;
-  virtual void send(Call& call) = 0;   // sets origin; `target` is set by the caller
-  virtual void reply(Call& call) = 0;  // on the target's core
+  virtual void send(Call& call) = 0;   // sets `origin`; the caller must set `target`
+  virtual void reply(Call& call) = 0;  // must be called on the target core
   virtual void send_to_side_thread(SideCall& call) = 0;
-  // What time it is, by the clocks of all nodes that are heard.
+  // Returns the wall-clock time, derived from the clocks of all reachable nodes.
   [[nodiscard]] virtual WallMs time() const = 0;
   [[nodiscard]] virtual std::uint32_t cores() const = 0;
   [[nodiscard]] virtual CoreId self() const = 0;

@@ -1,4 +1,5 @@
-// Who is behind a connection: what rights are checked against, and what logs and listings name.
+// The identity of the client on a connection. It is used for authorization and appears in the server log and
+// in client listings.
 #pragma once
 
 #include <string>
@@ -9,11 +10,11 @@
 namespace esc::broker {
 
 struct ClientIdentity {
-  std::string principal = "User:ANONYMOUS";  // as Kafka writes it: nobody has logged in
-  std::string address;                       // numeric, with its port; empty: not known
-  std::string host{};                        // the same as rules name it, without the port
-  bool administrator = false;                // may do everything
-  std::vector<std::string> groups{};         // Group:NAME
+  std::string principal = "User:ANONYMOUS";  // in Kafka's notation; anonymous until authenticated
+  std::string address;                       // IP address and port; empty if unknown
+  std::string host{};                        // the IP address alone, as ACLs spell it
+  bool administrator = false;                // administrators are exempt from ACLs
+  std::vector<std::string> groups{};         // the client's user groups, as "Group:NAME"
 
   [[nodiscard]] auth::Principals principals() const { return {principal, groups}; }
 };

@@ -1,5 +1,6 @@
-// A core's view of the cluster: nodes, topics with their settings, and who leads each group. Kept current by
-// broadcasts from group 0's core; read without synchronisation on the data path.
+// One core's view of the cluster. It holds the leader of each Raft group and a copy of the catalog, which is
+// the metadata that Raft group 0 replicates (nodes, topics, settings, users, ACLs and quotas). Other cores
+// send updates as messages, so the data path reads the view without locks.
 //
 // Threading: one core per instance.
 #pragma once
@@ -26,36 +27,36 @@ struct TopicView {
 };
 
 struct ClusterChange {
-  std::string topic;                                  // new, changed or removed; empty: none
-  std::vector<replica::PartitionAssignment> removed;  // its partitions, if it was removed
+  std::string topic;                                  // the affected topic; empty if none
+  std::vector<replica::PartitionAssignment> removed;  // the topic's partitions, if it was deleted
   bool node_settings = false;
   bool users = false;
 };
 
 struct RaftGroupView {
-  NodeId leader;  // 0: unknown; this node only once it may assign offsets
+  NodeId leader;  // 0 if unknown; names this node only after it is ready to assign offsets
   Term term;
-  NodeId last_leader;  // the one known last, and the one before; 0: none since the start
+  NodeId last_leader;  // the most recent known leader; 0 if there was none since startup
   NodeId previous_leader;
-  Nanos elected_at = 0;  // when last_leader was first heard of
-  Nanos lost_at = 0;     // since when nobody is known, if somebody was
+  Nanos elected_at = 0;  // when this node learned that `last_leader` was elected
+  Nanos lost_at = 0;     // when `leader` last changed from a node to unknown
 };
 
-// Without the canaries'.
+// Topic and partition counts, excluding the canary topic (used for health checks).
 struct TopicCount {
-  std::uint64_t version = 0;  // of the topics that were counted
+  std::uint64_t version = 0;  // topics_version() at the time of counting
   std::int32_t topics = 0;
-  std::vector<std::int32_t> partitions;  // by group
+  std::vector<std::int32_t> partitions;  // indexed by Raft group id
 };
 
 struct NodeView {
   replica::NodeRecord record;
-  bool gone = false;  // not named to clients, see node_watch.h
+  bool gone = false;  // the node is unreachable and not advertised to clients (see node_watch.h)
 };
 
 class ClusterView {
  public:
-  // `self` is where the configuration says, whatever others remember.
+  // The client address of `self` always comes from `nodes`, even if the catalog has a different one.
   ClusterView(const TopicSettings& defaults, std::uint32_t groups, std::vector<replica::NodeRecord> nodes,
               NodeId self)
       : defaults_(defaults), groups_(groups), in_sync_(groups) {
@@ -69,7 +70,8 @@ class ClusterView {
     if (change.nodes) take_nodes();
     if (change.leader_preferences) order_leaders();
     remember_changes(change, index);
-    if (!change.users) changed_principals_.merge(change.principals);  // users keep their rules
+    // A change of a user leaves the user's ACLs as they are.
+    if (!change.users) changed_principals_.merge(change.principals);
     if (change.quotas) ++quotas_version_;
     if (change.topic.empty())
       return {.topic = {}, .removed = {}, .node_settings = change.node_settings, .users = change.users};
@@ -104,7 +106,7 @@ class ClusterView {
     const replica::Topic* topic = catalog_.find(id);
     return topic == nullptr ? nullptr : find(std::string_view(topic->name));
   }
-  // A partition as clients name it; null when there is none.
+  // Returns the partition with this Kafka partition index, or null if there is none.
   [[nodiscard]] static const replica::PartitionAssignment* partition(const TopicView* topic,
                                                                      std::int32_t index) {
     if (topic == nullptr || index < 0 || static_cast<std::size_t>(index) >= topic->topic->partitions.size())
@@ -112,13 +114,13 @@ class ClusterView {
     return &topic->topic->partitions[static_cast<std::size_t>(index)];
   }
   [[nodiscard]] const std::map<std::string, TopicView, std::less<>>& topics() const { return views_; }
-  // Counts the changes of topics: what was found before holds as long as it stays.
+  // Returns a counter of topic changes. Lookup results remain valid while it is unchanged.
   [[nodiscard]] std::uint64_t topics_version() const { return topics_version_; }
-  // Counts them after a change only.
+  // Returns the counts, which are cached until a topic changes.
   [[nodiscard]] const TopicCount& count_topics();
   [[nodiscard]] const replica::Catalog& catalog() const { return catalog_; }
   [[nodiscard]] const TopicSettings& defaults() const { return defaults_; }
-  // False: they are the same as before.
+  // Sets the default topic settings. Returns true if they changed.
   bool set_defaults(const TopicSettings& defaults) {
     if (defaults == defaults_) return false;
     defaults_ = defaults;
@@ -126,35 +128,36 @@ class ClusterView {
     return true;
   }
 
-  // What the rules say: only this client may be asked for. Follows the rules of each when it is asked for,
-  // so that no core stops for those of all.
+  // Returns an authorizer that is up to date only for this client's principals. ACLs are indexed on demand
+  // for each principal, so that a core never stalls to index all of them.
   [[nodiscard]] const auth::Authorizer& authorizer_for(const auth::Principals& client);
-  // For a planted bug: nobody who has rights hears of other rules.
+  // Implements InjectedBug::old_acls_stay by ignoring ACL changes of principals that are already indexed.
   void keep_old_acls() {
     std::erase_if(changed_principals_, [this](const std::string& who) { return authorization_.has(who); });
   }
-  // The command that was the last to change users, rules or the settings about access: what was allowed
-  // before may not be now.
+  // Returns the Raft index of the last change to users, ACLs or authorization settings. Authorization
+  // decisions made before that change may be stale.
   [[nodiscard]] Index authorization_changed_at() const { return authorization_changed_at_; }
-  // The same for one client: what others are allowed does not count.
+  // Returns the Raft index of the last such change that may affect this principal.
   [[nodiscard]] Index authorization_changed_at(std::string_view principal, bool has_groups) const {
     const Index shared = has_groups ? std::max(all_changed_at_, groups_changed_at_) : all_changed_at_;
     const auto found = changed_at_.find(principal);
     return found == changed_at_.end() ? shared : std::max(found->second, shared);
   }
 
-  // Counts the changes of quotas.
+  // Returns a counter of quota changes.
   [[nodiscard]] std::uint64_t quotas_version() const { return quotas_version_; }
 
-  // Whether topics that are not in the view do not exist: see src/broker/admin/catalog_age.h.
+  // Returns true if the view has caught up with the cluster, so that a topic missing from it does not exist.
+  // See src/broker/admin/catalog_age.h.
   [[nodiscard]] bool current() const { return current_; }
   void set_current(bool current) { current_ = current; }
 
-  // What the cluster may use, see esc/base/feature_level.h. Only rises.
+  // Returns the cluster's feature level (esc/base/feature_level.h), which never decreases.
   [[nodiscard]] FeatureLevel level() const { return level_; }
   void set_level(FeatureLevel level) { level_ = std::max(level_, level); }
 
-  // All of the cluster, ascending by id.
+  // Returns all nodes of the cluster, sorted by id.
   [[nodiscard]] const std::vector<NodeView>& nodes() const { return nodes_; }
   [[nodiscard]] const NodeView* find_node(NodeId id) const {
     const auto found =
@@ -171,31 +174,32 @@ class ClusterView {
     nodes_ = std::move(views);
     order_leaders();
   }
-  // Counts the changes of the log's nodes: those of the configuration are version 0.
+  // Returns a counter of changes to the replicated node list. It is 0 while the nodes come from the
+  // configuration file.
   [[nodiscard]] std::uint64_t nodes_version() const { return nodes_version_; }
   void set_gone(const std::vector<NodeId>& gone) {
     for (NodeView& node : nodes_) node.gone = std::ranges::find(gone, node.record.node) != gone.end();
   }
-  // Who leads the group, as clients are told: 0 when nobody is known, or who is known is gone.
+  // Returns the leader to advertise to clients, or 0 if the leader is unknown or unreachable.
   [[nodiscard]] NodeId leader(RaftGroupId id) const {
     const NodeId leader = group(id).leader;
     const NodeView* node = find_node(leader);
     return node == nullptr || node->gone ? NodeId(0) : leader;
   }
 
-  // All nodes, in the order in which they shall lead the group: the first does when it can. Groups take turns
-  // unless somebody has chosen.
+  // Returns all nodes, with the most preferred leader of this Raft group first. By default, the preferred
+  // leaders are assigned to the Raft groups round-robin.
   [[nodiscard]] const std::vector<NodeId>& leader_preference(RaftGroupId id) const {
     return leader_preferences_[id.value()];
   }
-  // The first of the order that was chosen; 0: nobody has.
+  // Returns the preferred leader that an operator has set, or 0 if none is set.
   [[nodiscard]] NodeId chosen_leader(RaftGroupId id) const {
     return find_leader_preference(id) == nullptr ? NodeId(0) : leader_preference(id).front();
   }
 
   [[nodiscard]] const RaftGroupView& group(RaftGroupId id) const { return groups_[id.value()]; }
   void set_group(RaftGroupId id, const RaftGroupView& view) { groups_[id.value()] = view; }
-  // Who is in sync in a group that this node leads, ascending; empty: another node does.
+  // Returns the in-sync replicas, sorted by id. The list is empty unless this node leads the Raft group.
   [[nodiscard]] const std::vector<NodeId>& in_sync(RaftGroupId id) const { return in_sync_[id.value()]; }
   void set_in_sync(RaftGroupId id, const std::vector<NodeId>& nodes) { in_sync_[id.value()] = nodes; }
   [[nodiscard]] std::uint32_t group_count() const { return static_cast<std::uint32_t>(groups_.size()); }
@@ -239,7 +243,7 @@ class ClusterView {
     for (const auto& [name, topic] : catalog_.topics()) view_topic(topic);
   }
   void view_topic(const replica::Topic& topic);
-  // False: they are the same as before.
+  // Updates `access_settings_` from the catalog. Returns true if they changed.
   [[nodiscard]] bool takes_access_settings();
 
   TopicSettings defaults_;
@@ -248,16 +252,17 @@ class ClusterView {
   std::uint64_t topics_version_ = 1;
   TopicCount topic_count_;
   auth::Authorizer authorization_;
-  std::set<std::string, std::less<>> changed_principals_;  // whose rules `authorization_` does not have yet
-  replica::Settings access_settings_;                      // those of the nodes that are about access
+  // Principals whose ACLs are stale in `authorization_`.
+  std::set<std::string, std::less<>> changed_principals_;
+  replica::Settings access_settings_;  // the cluster-wide authorization settings
   Index authorization_changed_at_;
-  Index all_changed_at_;                                  // of everybody
-  Index groups_changed_at_;                               // of any user group
-  std::map<std::string, Index, std::less<>> changed_at_;  // of single principals since
+  Index all_changed_at_;                                  // last change that affects all principals
+  Index groups_changed_at_;                               // last change that affects a user group
+  std::map<std::string, Index, std::less<>> changed_at_;  // last change for each principal
   std::uint64_t quotas_version_ = 1;
   std::vector<RaftGroupView> groups_;
-  std::vector<std::vector<NodeId>> in_sync_;             // by group
-  std::vector<std::vector<NodeId>> leader_preferences_;  // likewise
+  std::vector<std::vector<NodeId>> in_sync_;             // indexed by Raft group id
+  std::vector<std::vector<NodeId>> leader_preferences_;  // indexed by Raft group id
   std::vector<NodeView> nodes_;
   replica::NodeRecord own_;
   std::uint64_t nodes_version_ = 0;

@@ -1,5 +1,6 @@
-// What every part of a core's broker may know: who and where it is, what surrounds it, and how the cluster
-// looks from here. It knows no part: whoever has only this reaches nobody else on the core.
+// The state that all broker components on one core share, including the I/O environment, options, metrics,
+// cluster view and Raft groups. It has no references to the components, so one component cannot reach another
+// through it.
 //
 // Threading: one core.
 #pragma once
@@ -29,11 +30,11 @@ class CoreContext {
 
   [[nodiscard]] io::Env& env() { return env_; }
   [[nodiscard]] obs::LogSource& log() { return log_; }
-  // Of lines about clients, who may do the same a thousand times.
+  // Returns the rate limiter for server log messages that clients can trigger.
   [[nodiscard]] obs::LogLimiter& client_limiter() { return client_limiter_; }
   [[nodiscard]] Denials& denials() { return denials_; }
-  // In observe mode, the missing permissions that would only shorten a response. One list can add thousands,
-  // so they have their own table.
+  // Returns the missing permissions that would only remove items from a response. They are recorded when
+  // kafka.authorization is "observe". One listing can add thousands, so they are kept apart from denials().
   [[nodiscard]] Denials& omissions() { return omissions_; }
   [[nodiscard]] BrokerMetrics& metrics() { return metrics_; }
   [[nodiscard]] Limits& limits() { return limits_; }
@@ -41,43 +42,45 @@ class CoreContext {
   [[nodiscard]] Router& router() { return router_; }
   [[nodiscard]] const Router& router() const { return router_; }
 
-  // Some change while the node runs, see node_settings.h...
+  // Returns the effective options, including dynamic settings (see node_settings.h).
   [[nodiscard]] const BrokerOptions& options() const { return options_; }
-  // ...which the file knows nothing of.
+  // Returns the options from the configuration file, without dynamic settings.
   [[nodiscard]] const BrokerOptions& file_options() const { return file_options_; }
-  // The cluster view has other settings of nodes. False: topics have the same defaults as before.
+  // Applies the dynamic settings in the cluster view to options(). Returns true if the topic defaults
+  // changed.
   bool adopt_settings();
   void set_advertised_port(std::uint16_t port);
 
   [[nodiscard]] ClusterView& cluster() { return cluster_; }
   [[nodiscard]] const ClusterView& cluster() const { return cluster_; }
-  // How many nodes hold each partition: all of them.
+  // Returns the number of nodes, because every node stores every partition.
   [[nodiscard]] std::size_t replication_factor() const { return cluster_.nodes().size(); }
-  // This core's view of the topics is as new as the cluster's, or not; its groups are told.
+  // Records whether this core's copy of the catalog (the cluster metadata) has caught up, and notifies the
+  // core's Raft groups.
   void set_catalog_current(bool current);
 
-  // Whether the audit goes into the topic kAuditTopic. Then, and only then, that one is the nodes' own:
-  // without it a topic of that name is as any other.
+  // Returns true if audit entries are written to kAuditTopic. Only then is that topic protected from clients.
+  // Otherwise a topic with that name is an ordinary topic.
   [[nodiscard]] bool has_audit_topic() const {
     return options_.audit_topic && cluster_.level() >= FeatureLevel(3);
   }
 
-  // Whether users or rules decide here what clients may do.
+  // Returns true if this node needs up-to-date users and ACLs to serve clients.
   [[nodiscard]] bool is_secured() const;
-  // Whether this core may go by them: they are as the cluster's, or were seconds ago. See
-  // src/broker/admin/authorization_lease.h. Always where they decide nothing.
+  // Returns true if this core may rely on its copy of the users and ACLs. That requires a valid lease
+  // (src/broker/admin/authorization_lease.h), unless is_secured() is false.
   [[nodiscard]] bool knows_authorization() const {
     return !is_secured() || env_.clock.since_boot() < authorization_known_until_;
   }
   void set_authorization_known_until(Nanos until) { authorization_known_until_ = until; }
 
-  // Null when another core has it.
+  // Returns the Raft group, or null if it runs on another core.
   [[nodiscard]] replica::RaftGroup* group(RaftGroupId id) { return groups_[id.value()]; }
   [[nodiscard]] const replica::RaftGroup* group(RaftGroupId id) const { return groups_[id.value()]; }
   void add_group(replica::RaftGroup& group);
 
   [[nodiscard]] Nanos started_at() const { return started_at_; }
-  // Nothing new begins.
+  // Returns true after begin_shutdown(). Components must then start no new work.
   [[nodiscard]] bool shutting_down() const { return shutdown_at_ != 0; }
   [[nodiscard]] Nanos shutdown_at() const { return shutdown_at_; }
   void begin_shutdown() { shutdown_at_ = env_.clock.now(); }
@@ -94,13 +97,13 @@ class CoreContext {
   Router& router_;
   const BrokerOptions file_options_;
   BrokerOptions options_;
-  replica::Settings reported_settings_;  // in the log of the node
+  replica::Settings reported_settings_;  // the dynamic settings already written to the server log
   ClusterView cluster_;
-  std::vector<replica::RaftGroup*> groups_;  // by id
-  const bool knows_clients_;                 // some listener needs a login, or takes certificates
+  std::vector<replica::RaftGroup*> groups_;  // indexed by Raft group id
+  const bool knows_clients_;  // True if a listener requires authentication or accepts client certificates.
   Nanos authorization_known_until_ = 0;
   const Nanos started_at_;
-  Nanos shutdown_at_ = 0;  // 0: it is not
+  Nanos shutdown_at_ = 0;  // 0 until shutdown begins
 };
 
 }  // namespace esc::broker

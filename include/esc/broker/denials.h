@@ -1,11 +1,11 @@
-// The distinct permissions that clients lacked. An operator reads them in the log, or by DescribeRefusals, to
-// find the ACLs that are missing.
+// A table of the distinct permissions that clients lacked. An operator reads them in the server log or
+// through the DescribeRefusals API to find missing ACLs.
 //
-// Each new entry gets a log line. Lines beyond the rate limit wait, and principals take turns. A repetition
-// is counted, and logged again only while the rate limit has room to spare. A full table drops an entry of
-// the principal that has the most, so one principal cannot displace all others.
+// Each new entry is logged. Lines that exceed the rate limit are queued and written round-robin by principal.
+// A repetition is counted, and logged again only if the rate limit has spare capacity. A full table evicts an
+// entry of the principal with the most entries, so one principal cannot displace all others.
 //
-// Threading: one core. Memory: about 500 bytes for each entry, and 2 KiB with the longest names.
+// Threading: one core. Memory: about 500 bytes per entry, or 2 KiB with the longest names.
 #pragma once
 
 #include <cstddef>
@@ -30,7 +30,7 @@ class Clock;
 
 namespace esc::broker {
 
-// The spelling of a resource type in the log lines and audit records of denials, such as "transactional-id".
+// Returns the name of a resource type for the server log and audit entries, such as "transactional-id".
 [[nodiscard]] std::string_view logged_name(auth::ResourceType type);
 
 struct Denial {
@@ -38,8 +38,8 @@ struct Denial {
   std::string host;
   auth::Operation operation{};
   auth::ResourceType type{};
-  std::string name;        // of the resource; cut where it is longer than any rule's
-  bool rejected = false;   // no: kafka.rights only observes
+  std::string name;        // the resource name, truncated to the longest that an ACL can have
+  bool rejected = false;   // false if the operation was allowed because of observe mode
   bool list_only = false;  // the request would succeed, but its response would omit something
   std::uint64_t times = 0;
   WallMs last = 0;
@@ -58,24 +58,24 @@ class Denials {
     std::string_view client_id{};
   };
 
-  // Log lines show the value of `total`. All entries have this `list_only`.
+  // `total` is the denial counter to show in log lines. `list_only` is copied to every entry.
   Denials(obs::LogSource log, io::Clock& clock, const obs::Counter& total, bool list_only)
       : log_(log), clock_(clock), total_(total), list_only_(list_only) {}
   Denials(const Denials&) = delete;
   Denials& operator=(const Denials&) = delete;
 
   void note(const ClientIdentity& client, const Missing& missing);
-  // Writes the log lines that have waited.
+  // Writes queued log lines as the rate limit allows.
   void do_work(Nanos now);
-  // The newest first.
+  // Returns all entries, most recently seen first.
   [[nodiscard]] std::vector<Denial> all() const;
-  // The number of entries that were dropped because the table was full.
+  // Returns the number of entries that were evicted because the table was full.
   [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
 
  private:
   struct Entry {
     Denial denial;
-    // These three describe the request that the next log line names.
+    // The address, client id and API of the latest request, for the next log line.
     std::string address{};
     std::string client_id{};
     std::string_view api{};
@@ -93,7 +93,7 @@ class Denials {
 
   [[nodiscard]] static Key key_of(const Denial& denial);
   void drop_one(Principals::iterator grown);
-  // Takes one line from the rate limit, unless fewer than `reserve` lines would remain.
+  // Takes one token from the rate limiter. Returns false if fewer than `reserve` tokens would remain.
   [[nodiscard]] bool take_line(Nanos now, std::size_t reserve);
   void write(Entry& entry, Nanos now);
 

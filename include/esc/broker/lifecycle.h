@@ -1,5 +1,7 @@
-// What a core asks of its broker when the node begins to serve, and when it ends. Threading: on the broker's
-// core.
+// Functions that a core calls on its broker during node startup and shutdown. The catalog is the cluster
+// metadata, which Raft group 0 replicates.
+//
+// Threading: the broker's core.
 #pragma once
 
 #include <optional>
@@ -8,30 +10,36 @@
 
 namespace esc::broker {
 
-// Tells every core the port that clients reach us on, unless one is configured.
+// Sets the advertised port on every core, unless one is configured.
 void announce_port(Broker& broker, std::uint16_t port);
 
-// After begin_shutdown: all requests are answered, and clients can find who leads now what this node led.
+// Returns true when all requests have completed after Broker::begin_shutdown(), and clients can find the new
+// leaders of the Raft groups that this node led.
 [[nodiscard]] bool drained(Broker& broker, Nanos now);
 
-// On the core of group 0, once every core is up. A single node waits until it leads its groups; a node of a
-// cluster starts at once.
+// Returns true if start_controller() may be called. A single node must first lead its Raft groups, whereas a
+// cluster member can start immediately. Call it on the core of Raft group 0 after all cores have started.
 [[nodiscard]] bool controller_may_start(Broker& broker);
 void start_controller(Broker& broker);
-// On the core of group 0, before each turn of the broker: the groups of the cluster, when this node has
-// opened others. They are opened at the next start. `at_once`: the node has not caught up since its start,
-// and leads nothing, or it cannot do without them; it begins again.
+// The cluster's number of Raft groups. other_groups() returns it if this node has not opened those Raft
+// groups, and is called on the core of Raft group 0 before each Broker::do_work().
+//
+// The node normally opens the missing Raft groups at its next start. If `at_once` is set, it restarts now.
+// That happens if they already hold partitions, or if the node has not caught up since startup and so leads
+// nothing.
 struct OtherRaftGroups {
   replica::RaftGroupCount count;
   bool at_once = false;
 };
 [[nodiscard]] std::optional<OtherRaftGroups> other_groups(Broker& broker);
-// The node may listen: its cores have the cluster view and, in a cluster, every group has a leader or the
-// others have had their time (a node without a quorum still answers Metadata).
+// Returns true when the node may open its listeners. All cores must have the catalog. A cluster member also
+// waits until every Raft group has a leader, but with a timeout, so that a node without a quorum still
+// responds to Metadata.
 [[nodiscard]] bool controller_ready(Broker& broker, Nanos now);
-// Clients that come here are served, or are told by whom: some group has a leader.
+// Returns true if the node can serve or redirect clients, which requires a current catalog and at least one
+// Raft group with a known leader.
 [[nodiscard]] bool serves(const Broker& broker);
-// Somebody can log in. Nothing: this node has not learned yet what the cluster knows.
+// Returns whether the catalog has any users, or nullopt if this node has not caught up yet.
 [[nodiscard]] std::optional<bool> has_users(const Broker& broker);
 
 }  // namespace esc::broker

@@ -1,8 +1,8 @@
-// Who waits for memory of one pool.
+// The queue of connections or requests that wait for memory from one BufferPool.
 //
-// A client that has gone looks like one that will go on; only time shows. So those who come and those who
-// have waited for long have a part of the pool each: a crowd of dead clients holds up itself, and nobody who
-// comes after it.
+// Only a timeout can distinguish a dead client from a slow one, so many dead clients would block a FIFO queue
+// for a long time. A waiter that has waited too long is therefore marked "late". Late waiters have a separate
+// queue and a limited part of the pool, so they delay each other but not new clients.
 //
 // Threading: one core.
 #pragma once
@@ -18,35 +18,38 @@
 namespace esc::broker {
 
 struct MemoryWaiter : ListNode<MemoryWaiter> {
-  void (*retry)(MemoryWaiter&) = nullptr;  // there may be memory now
+  void (*retry)(MemoryWaiter&) = nullptr;  // called when memory may be available
   void* context = nullptr;
   Nanos since = 0;
-  bool behind = false;         // has waited for long, or does not read what it gets
-  std::size_t late_bytes = 0;  // what it got all the same, and still has
+  bool behind = false;         // has waited too long, or its client does not read responses
+  std::size_t late_bytes = 0;  // bytes that it allocated while late and still holds
   [[nodiscard]] bool is_late() const { return behind || late_bytes > 0; }
 };
 
 class MemoryQueue {
  public:
-  // `time_limit`: for how long a waiter is one of those who come.
+  // A waiter becomes late after `time_limit`.
   MemoryQueue(BufferPool& pool, Nanos time_limit) : pool_(pool), time_limit_(time_limit) {}
 
-  // A part of the pool stays for short blocks, and another one for what never waits. Empty: join().
+  // Allocates memory, but leaves reserves for small blocks and for allocations that cannot wait. If the
+  // result is empty, the caller should join().
   [[nodiscard]] ByteSpan allocate(MemoryWaiter& waiter, std::size_t bytes);
-  // `retry` is called when it is this one's turn. Who joins from there keeps its place.
+  // Enqueues the waiter. Its `retry` is called when it is at the front. A waiter that joins again from within
+  // `retry` keeps its position.
   void join(MemoryWaiter& waiter, Nanos now);
-  // What the waiter got is free, or its client has done its part.
+  // Stops counting the waiter's memory as late. Call it when the memory is freed or the client has completed
+  // the transfer.
   void settle(MemoryWaiter& waiter) {
     late_bytes_ -= waiter.late_bytes;
     waiter.late_bytes = 0;
   }
-  // The waiter's client has gone.
+  // Removes a waiter whose client has disconnected.
   void leave(MemoryWaiter& waiter) {
     if (waiter.linked()) waiter.unlink();
     waiter.behind = false;
     settle(waiter);
   }
-  // Returns how many went on.
+  // Retries the waiters at the front of the queue. Returns the number that could proceed.
   std::uint32_t serve(Nanos now);
   [[nodiscard]] bool empty() const { return newer_.empty() && older_.empty(); }
 

@@ -1,4 +1,5 @@
-// What the requests of one core are counted in. What groups count by themselves is GroupMetrics'.
+// The request and connection metrics of one core. GroupMetrics exports the statistics of Raft groups and
+// consumer groups.
 #pragma once
 
 #include "esc/obs/metrics.h"
@@ -27,7 +28,7 @@ struct BrokerMetrics {
   obs::Counter& memory_stalls;
   obs::Counter& connections_rejected;
   obs::Counter& connections_throttled;
-  const obs::Gauge& datagram_open_links;  // the peer links of this core write it
+  const obs::Gauge& datagram_open_links;  // updated by this core's peer links
   obs::Gauge& connections;
   obs::Histogram& produce_latency;
   obs::Histogram& throttle;

@@ -1,4 +1,5 @@
-// What a node's brokers are told at their start, and what of it changes while they run (node_settings.h).
+// The options that each core's Broker receives at startup. Dynamic settings override some of them at runtime
+// (see node_settings.h).
 #pragma once
 
 #include <algorithm>
@@ -26,33 +27,34 @@ namespace esc::broker {
 
 class TokenValidator;
 
-// Bugs planted on purpose, so that the simulator can show that its checkers find them. Never set in service.
+// Deliberate bugs that the simulator injects to verify that its checkers detect them. They are never enabled
+// in production.
 enum class InjectedBug : std::uint8_t {
   none,
-  produce_without_commit,    // answers a producer when its records are appended
-  groups_not_saved,          // leaves the consumer groups out of checkpoints
-  nodes_changed_early,       // answers an operator when a change of the nodes is proposed
-  deleted_partitions_stay,   // groups do not follow the deletion of a topic
-  level_raised_early,        // raises the level without asking who can follow
-  fetch_parts_overlap,       // one partition's records are read over the end of another's
-  own_clock_decides,         // takes for the future what is ahead of this node's own clock
-  last_change_forgotten,     // a controller that loses its office takes its last change for not made
-  lease_from_response,       // a node goes by its rules for five seconds from the answer, not the question
-  revoked_early,             // the change of a right is answered while others may go by the old one
-  old_acls_stay,             // what rules have allowed somebody once outlives them
-  parked_fetch_unchecked,    // a fetch that has waited is answered whatever has changed
-  allow_before_deny,         // a rule that allows wins
-  half_a_change,             // of several rules that are made at once some are lost
-  nonce_by_suffix,           // a login may answer another challenge that ends like the one sent
-  join_not_awaited,          // answers a transaction's batch before its coordinator knows of it
-  stable_is_high_watermark,  // serves open transactions to those who read committed ones
-  deposed_coordinator_responds,  // takes its successor's entries for its own until the next turn
-  staged_offsets_stable          // tells a committed offset that an open transaction may still change
+  produce_without_commit,        // acknowledges records before they are committed
+  groups_not_saved,              // omits consumer groups from checkpoints
+  nodes_changed_early,           // acknowledges a membership change before it is committed
+  deleted_partitions_stay,       // keeps the partitions of a deleted topic
+  level_raised_early,            // raises the feature level without checking node support
+  fetch_parts_overlap,           // overlaps the records of two partitions in a Fetch buffer
+  own_clock_decides,             // checks timestamps against the local clock alone
+  last_change_forgotten,         // a deposed controller assumes that its last change failed
+  lease_from_response,           // starts the authorization lease at the response, not at the request
+  revoked_early,                 // acknowledges a revocation before it takes effect on all nodes
+  old_acls_stay,                 // keeps using a principal's ACLs after they change
+  parked_fetch_unchecked,        // does not authorize a Fetch again after it has waited
+  allow_before_deny,             // gives ALLOW precedence over DENY
+  half_a_change,                 // loses some of the ACLs that one request creates
+  nonce_by_suffix,               // accepts a SCRAM nonce if only its suffix matches
+  join_not_awaited,              // acknowledges a transactional batch before the coordinator knows of it
+  stable_is_high_watermark,      // serves open transactions to read_committed consumers
+  deposed_coordinator_responds,  // briefly mistakes the next coordinator's entries for its own
+  staged_offsets_stable          // returns a committed offset that an open transaction may change
 };
 
-// A line of the node's configuration file, for those who ask what the node runs with.
+// One key of the configuration file with its value and its default (`unless_set`), for DescribeConfigs.
 struct FileSetting {
-  std::string_view key;  // static text, like `meaning`
+  std::string_view key;  // `key` and `meaning` point to static strings
   std::string value;
   std::string unless_set;
   ConfigType type = ConfigType::string;
@@ -60,82 +62,88 @@ struct FileSetting {
   std::string_view meaning;
 };
 
-// Where clients come in beside the first listener, whose addresses the records of the nodes have.
+// An additional client listener. The addresses of the first listener are in replica::NodeRecord.
 struct MoreListener {
   struct Address {
     NodeId node;
     std::string host;
     std::uint16_t port = 0;
   };
-  std::vector<Address> addresses;  // that its clients use, as far as they are known
+  std::vector<Address> addresses;  // the advertised address of each node, if known
 };
 
-// What holds for the clients of a listener.
+// The security policy of a listener.
 struct ListenerRules {
-  bool requires_authentication = false;  // until then nothing is answered but what logins need
-  bool is_private = false;          // TLS or this machine only: passwords and tokens may pass as they are
-  bool takes_certificates = false;  // who shows one has logged in
-  bool of_administrators = false;   // whoever comes in may administer: the node's own socket
-  bool accepts_plaintext_nodes = false;  // only kafka.listen without TLS: see auth::NodeExtensions
-  auth::MechanismSet mechanisms{};       // that the configuration allows
+  bool requires_authentication = false;  // serves only handshake requests before authentication
+  bool is_private = false;               // TLS or local only, so cleartext passwords and tokens are safe
+  bool takes_certificates = false;       // a client certificate authenticates the client (mTLS)
+  bool of_administrators = false;        // all clients are administrators (the admin socket)
+  bool accepts_plaintext_nodes = false;  // only for kafka.listen without TLS (auth::NodeExtensions)
+  auth::MechanismSet mechanisms{};       // the enabled SASL mechanisms
 };
 
-// How a listener finds the user of a client certificate.
+// Defines how a listener derives the principal from a client certificate.
 struct PrincipalMapping {
   auth::PrincipalSource source = auth::PrincipalSource::subject;
-  std::string rules{};  // valid for auth::PrincipalRules::parse()
+  std::string rules{};  // in the syntax of auth::PrincipalRules::parse()
 };
 
-// Whether clients need rights: no; no, but the log says what they lack; yes.
+// The values of kafka.authorization. `off` ignores ACLs, `observe` logs denials but allows the operations,
+// and `on` enforces ACLs.
 enum class AuthorizationMode : std::uint8_t { off, observe, on };
 
 struct BrokerOptions {
   NodeId node{1};
-  std::vector<replica::NodeRecord> nodes;  // of the cluster, this one too; empty: a single node
-  std::string cluster_id;                  // as clients see it
+  std::vector<replica::NodeRecord> nodes;  // all nodes, including this one; empty for a single node
+  std::string cluster_id;                  // the id that is reported to clients
   std::string advertised_host;
   std::uint16_t advertised_port = 0;
-  std::vector<MoreListener> more_listeners;          // by ListenerId, from 1 on
-  std::vector<ListenerRules> listener_rules;         // by ListenerId; without: open to everybody
-  std::uint32_t open_addresses = 0;                  // where clients of other machines need no login
-  std::vector<PrincipalMapping> principal_mappings;  // by ListenerId; without: the whole subject
-  // As whom the nodes' own HTTP services log in; see esc/auth/node_access.h. They are in no catalog.
+  std::vector<MoreListener> more_listeners;  // indexed by ListenerId - 1
+  // Indexed by ListenerId. A listener without an entry requires no authentication.
+  std::vector<ListenerRules> listener_rules;
+  // The number of listen addresses that accept unauthenticated remote clients.
+  std::uint32_t open_addresses = 0;
+  // Indexed by ListenerId. A listener without an entry uses the whole certificate subject.
+  std::vector<PrincipalMapping> principal_mappings;
+  // The internal users with which the nodes' HTTP services authenticate (esc/auth/node_access.h). They are
+  // not part of the replicated metadata.
   std::vector<replica::User> node_users;
   std::string nonce_entropy;                      // random bytes for SCRAM nonces; empty in the simulator
   TokenValidator* tokens = nullptr;               // null if the node has no token issuer
-  std::vector<std::string> administrator_groups;  // names; their members are administrators
+  std::vector<std::string> administrator_groups;  // user groups whose members are administrators
   AuthorizationMode authorization =
-      AuthorizationMode::off;   // the stricter of the file's value and the cluster's
-  bool serves_cut_off = false;  // uses users and ACLs even if they may be stale
-  bool audit = false;           // see audit.h
-  bool audit_topic = false;     // its lines go into a topic, too
+      AuthorizationMode::off;  // The stricter of the value in the configuration file and the dynamic setting.
+  bool serves_cut_off = false;  // an isolated node keeps using possibly stale users and ACLs
+  bool audit = false;           // enables the audit log (audit.h)
+  bool audit_topic = false;     // also writes audit entries to a topic
   bool auto_create_topics = true;
   std::int32_t default_partitions = 1;
   TopicSettings topic_defaults;
-  std::uint32_t groups = 1;        // that this node has opened
-  std::uint32_t later_groups = 0;  // of these, come after the cluster's foundation: without consumer groups
+  std::uint32_t groups = 1;        // the number of Raft groups that this node has opened
+  std::uint32_t later_groups = 0;  // how many of them were added after the cluster's bootstrap
   std::uint32_t request_bytes_max = 8 * 1024 * 1024;
   std::uint32_t connection_requests_max = 256;
   std::uint32_t connection_bytes_max = 8 * 1024 * 1024;
-  Nanos connection_idle = 600 * kSecond;  // then a client that waits for nothing is closed; negative: never
+  Nanos connection_idle = 600 * kSecond;  // idle connection timeout; disabled if negative
   std::uint64_t fetch_session_bytes = 16 * kMiB;
-  std::uint64_t connections_max = 0;     // of this core, which its event loop enforces; 0: unknown
-  obs::HttpUsage* http_usage = nullptr;  // null: this core does not report the limits of HTTP
+  std::uint64_t connections_max = 0;     // per core, enforced by the event loop; 0 if unknown
+  obs::HttpUsage* http_usage = nullptr;  // null if this core does not report the HTTP limits
   std::uint32_t topics_max = 10'000;
   std::uint32_t partitions_max = 100'000;
   std::uint64_t request_pool_bytes = 16 * kMiB;
   std::uint64_t response_pool_bytes = 16 * kMiB;
   std::uint32_t receive_buffers = 64;
-  Nanos stall_timeout = 2 * kSecond;  // without progress, while others wait for memory
-  // While a group has no leader, clients that look for him wait this long. Longer than elections take.
+  // A connection that holds memory is closed after this time without progress, if others wait for memory.
+  Nanos stall_timeout = 2 * kSecond;
+  // How long a client request may wait for a Raft group to elect a leader. This exceeds a normal election.
   Nanos leader_timeout = 500 * kMillisecond;
-  coord::Options groups_options;  // of consumer groups
+  coord::Options groups_options;  // consumer group options
   txn::Options transactions;
   obs::LogLevel log_level = obs::LogLevel::info;
   std::vector<FileSetting> file_settings;
   BugInjection<InjectedBug> injected_bug;
 
-  // Consumer groups are in the first so many.
+  // Returns the number of Raft groups that were created at bootstrap. Only these store consumer groups.
   [[nodiscard]] std::uint32_t first_groups() const { return groups - later_groups; }
   [[nodiscard]] bool token_may_administer() const {
     return tokens != nullptr && !administrator_groups.empty();
@@ -143,7 +151,7 @@ struct BrokerOptions {
   [[nodiscard]] ListenerRules rules_of(ListenerId listener) const {
     return listener.value() < listener_rules.size() ? listener_rules[listener.value()] : ListenerRules();
   }
-  // As the configuration file has it; empty: there is no such key.
+  // Returns the value of a key of the configuration file, or an empty string for an unknown key.
   [[nodiscard]] std::string_view of_file(std::string_view key) const {
     const auto found = std::ranges::find(file_settings, key, &FileSetting::key);
     return found == file_settings.end() ? std::string_view() : std::string_view(found->value);

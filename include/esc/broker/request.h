@@ -1,4 +1,5 @@
-// One client request from its first byte to the last byte of its answer. Pooled; belongs to one connection.
+// The state of one client request, from its first received byte until its response is sent. Request objects
+// are pooled, and each belongs to one connection. A frame is one size-prefixed Kafka message.
 #pragma once
 
 #include <cstdint>
@@ -25,36 +26,37 @@ struct Request : ListNode<Request> {
   static constexpr std::size_t kDataBuffersMax = 72;
 
   Broker* broker = nullptr;
-  Connection* connection = nullptr;  // null once the connection is gone: finish quietly
+  Connection* connection = nullptr;  // null after the connection closes; no response is sent then
   wire::Request header;              // views into the frame
   ByteView frame;                    // the request's bytes, without the size prefix
-  std::uint32_t frame_bytes = 0;     // its size, also after release_frame
-  io::ReceiveLoan loan;              // the frame lies in a receive buffer...
-  ByteSpan assembled;                // ...or was put together in a pool buffer
-  RequestMemory memory;              // until the answer is written
-  void* state = nullptr;             // of the handler, in `memory`
+  std::uint32_t frame_bytes = 0;     // the frame size, still valid after release_frame()
+  io::ReceiveLoan loan;              // set if the frame is in a single receive buffer
+  ByteSpan assembled;                // set if the frame was copied into a pool buffer
+  RequestMemory memory;              // released when the response has been encoded
+  void* state = nullptr;             // the handler's state, allocated in `memory`
   Nanos started = 0;
   io::Timer timer;
 
   ResponseBuffer answer;
   FixedVector<ByteSpan, kDataBuffersMax>
-      data;                            // response memory that the answer points into: fetched records
-  LeaderHint* leader_notes = nullptr;  // who leads what was asked for in vain, see leader_hints.h
-  MemoryWaiter memory_waiter;          // for those records...
-  void (*when_memory)(Broker&, Request&) = nullptr;  // ...which this asks for
-  // Set while the request waits to be the oldest unanswered one of its connection.
+      data;  // Buffers from the response pool that hold fetched records. The response points into them.
+  LeaderHint* leader_notes = nullptr;  // current leaders to redirect the client to (leader_hints.h)
+  MemoryWaiter memory_waiter;          // the queue entry while the request waits for `data` buffers
+  void (*when_memory)(Broker&, Request&) = nullptr;  // retries the allocation of those buffers
+  // If set, this is called when the request becomes the oldest pending request of its connection.
   void (*when_first)(Broker&, Request&) = nullptr;
   bool is_bare_token = false;  // the frame is a SASL token without a request header (SaslHandshake 0)
-  bool complete = false;       // the answer (or its absence) is final
-  bool respond = true;         // acks=0 has no answer
-  bool close_after = false;    // the connection ends after this answer...
-  bool reset_after = false;    // ...by a reset, and the client knows that none will come
-  // Another node has passed it on, see catalog_waiters.h: it gets the answer.
+  bool complete = false;       // the handler has finished
+  bool respond = true;         // false if no response is sent, as for acks=0
+  bool close_after = false;    // close the connection after this request
+  bool reset_after = false;    // close with a TCP reset, so the client stops waiting for a response
+  // Set if node `for_node` forwarded the request (see catalog_waiters.h). Sends the response to that node.
   void (*pass_back)(Broker&, Request&) = nullptr;
   NodeId for_node;
   std::uint64_t for_tag = 0;
 
-  // Who asks: anonymous, from nowhere, when the connection is gone or another node has passed the request on.
+  // Returns the client's identity. It is anonymous and has no address if the connection has closed or another
+  // node forwarded the request.
   [[nodiscard]] const ClientIdentity& client() const;
 };
 

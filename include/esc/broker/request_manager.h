@@ -1,8 +1,9 @@
-// Where every request of a core is kept from its first byte until its answer has left: what it holds, when it
-// may begin, and how it ends.
+// Owns the client requests of one core. It allocates their memory, decides when each may start, encodes the
+// responses, and releases the requests afterward.
 //
-// Memory: two pools and the request slabs are fixed at construction. A client that would exceed them waits
-// (memory_queue.h), and so does every request that has not begun while one that has needs more than there is.
+// Memory: the sizes of the request pool and the response pool and the maximum number of requests are fixed. A
+// client that needs more must wait (memory_queue.h). A running request may exceed the capacity of a pool,
+// which is then "in debt". No new request starts until that memory is freed.
 //
 // Threading: one core.
 #pragma once
@@ -21,48 +22,52 @@ namespace esc::broker {
 
 class RequestManager {
  public:
-  // Between two turns of a core: shorter than elections take. The groups of the core come first after that.
+  // If the event loop has stalled for this long, new requests are deferred so that the Raft groups can first
+  // notice a leader change. The value is shorter than an election.
   static constexpr Nanos kPause = 50 * kMillisecond;
 
-  // Finds out what a request wants, and does it.
+  // The function that selects and runs the handler of a request.
   using Serve = void (*)(Broker&, Request&);
-  // `broker` is for those who serve: the desk hands it on with each request.
+  // `broker` is only passed on to the handlers.
   RequestManager(CoreContext& context, Broker& broker, Serve serve);
   RequestManager(const RequestManager&) = delete;
   RequestManager& operator=(const RequestManager&) = delete;
 
-  // --- a request's way, for connections -----------------------------------------------------------
-  [[nodiscard]] Request* new_request();  // null: too many
-  void dispatch(Request& request);       // it is here as a whole
-  void release(Request& request);        // gives back everything it holds
+  // --- request lifecycle, used by connections --------------------------------------------------------
+  [[nodiscard]] Request* new_request();  // returns null if too many requests are in use
+  void dispatch(Request& request);       // starts or queues a fully received request
+  void release(Request& request);        // frees the request and all its memory
   [[nodiscard]] bool quiet() const { return in_use_ == 0; }
 
-  // --- for those who serve it (the templates are in respond.h) ------------------------------------
-  // Decodes the body into a struct that lives as long as the request's memory. Null: protocol_error was
-  // called.
+  // --- used by handlers (the templates are defined in respond.h) -------------------------------------
+  //
+  // Decodes the request body into the request's memory. On failure, calls protocol_error() and returns null.
   template <class Message>
   const Message* decode(Request& request);
-  // Encodes `message`, gives back what the request needed for that, and completes it. Records are gathered
-  // from where they are. Whose quota is used up is told how long he has to wait.
+  // Encodes `message`, frees the request's working memory, and completes the request. Records are referenced,
+  // not copied. The response includes the throttle time if the client has exceeded a quota.
   template <class Message>
   void respond(Request& request, const Message& message);
-  // A request that cannot be understood or served: log, count, close after what is owed.
+  // Logs and counts a malformed or unsupported request. The connection closes after the responses to earlier
+  // requests are sent.
   void protocol_error(Request& request, std::string_view what);
-  // The answer is ready in request.answer, or there is none.
+  // Marks the request as finished. Its response, if any, must be in request.answer.
   void complete(Request& request);
-  // Moves a request that may have to wait for long out of its receive buffer, before it is decoded. False:
-  // no memory; protocol_error was called.
+  // Copies a request that may wait for a long time out of its receive buffer. Call it before decode(). If
+  // there is no memory, it calls protocol_error() and returns false.
   [[nodiscard]] bool detach_frame(Request& request);
-  // Gives back the request's own bytes early: nothing points into them any more.
+  // Frees the received bytes of the request early. No views into them may remain.
   void release_frame(Request& request);
 
   // --- memory -------------------------------------------------------------------------------------
   [[nodiscard]] BufferPool& request_pool() { return request_pool_; }
   [[nodiscard]] BufferPool& response_pool() { return response_pool_; }
-  // Memory for bytes that arrive. It leaves something to requests that are here: these need little, and end.
+  // Returns the queue that allocates memory for incoming bytes. It leaves a reserve for fully received
+  // requests, which need little memory to finish.
   [[nodiscard]] MemoryQueue& request_line() { return request_line_; }
   void wait_for_memory(MemoryWaiter& waiter);
-  // Memory for records that a fetch reads; Request::data has it. Empty: wait.
+  // Allocates a buffer for fetched records and adds it to Request::data. If the result is empty, the caller
+  // should call wait_for_response_memory().
   [[nodiscard]] ByteSpan allocate_records(Request& request, std::size_t bytes);
   void free_records(Request& request);
   void wait_for_response_memory(Request& request, void (*retry)(Broker&, Request&));
@@ -72,24 +77,26 @@ class RequestManager {
     return request_pool_.used() > request_pool_.capacity() / 4 * 3 ||
            response_pool_.used() > response_pool_.capacity() / 4 * 3;
   }
-  // Nobody waits for memory to begin.
+  // Returns true if a new request can start immediately.
   [[nodiscard]] bool may_begin() const { return beginning_.empty() && !is_in_debt(); }
-  // Somebody waits for what others hold.
+  // Returns true if a request or connection is waiting for memory, or if all receive buffers are in use.
   [[nodiscard]] bool is_under_pressure() const;
-  // A fetch may be answered before its time. Thousands that wait hold as much as a few that are long.
+  // Returns true if waiting Fetch requests should complete early to free memory. Each holds little, but there
+  // can be thousands.
   [[nodiscard]] bool wants_fetches_to_end() const {
     return !beginning_.empty() || (!request_line_.empty() && is_short_of_memory());
   }
 
-  // --- receive buffers, which go back to the kernel when no request points into them --------------
+  // --- receive buffers, which return to the kernel when no request references them -------------------
   void retain_loan(io::ReceiveLoan loan);
   void release_loan(io::ReceiveLoan loan);
-  // Half of them stay for what arrives: many requests may wait for long.
+  // Returns true if requests hold more than half of the receive buffers. The rest is reserved for incoming
+  // data, because requests may wait for a long time.
   [[nodiscard]] bool has_lent_enough() const { return loans_ > context_.options().receive_buffers / 2; }
 
-  // --- a turn of the core -------------------------------------------------------------------------
+  // --- event loop ------------------------------------------------------------------------------------
   void begin_iteration(Nanos now) { last_iteration_ = now; }
-  // Whoever waits for memory goes on, as far as there is some.
+  // Resumes waiting connections and requests while memory is available.
   std::uint32_t do_work(Nanos now);
 
  private:
@@ -109,11 +116,11 @@ class RequestManager {
   std::vector<std::unique_ptr<Request[]>> slabs_;
   std::vector<Request*> free_;
   std::size_t in_use_ = 0;
-  MemoryQueue request_line_;        // connections that wait for memory
-  MemoryQueue response_line_;       // fetches that do
-  std::deque<Request*> beginning_;  // wait until nobody is in debt, in the order in which they came
-  std::vector<std::uint32_t> loan_references_;  // by receive buffer
-  std::size_t loans_ = 0;                       // buffers with references
+  MemoryQueue request_line_;                    // connections that wait for memory
+  MemoryQueue response_line_;                   // Fetch requests that wait for memory
+  std::deque<Request*> beginning_;              // requests that wait to start, in arrival order
+  std::vector<std::uint32_t> loan_references_;  // the reference count of each receive buffer
+  std::size_t loans_ = 0;                       // the number of referenced receive buffers
   Nanos last_iteration_;
 };
 

@@ -1,8 +1,8 @@
-// What one request holds of its core's buffer pools. It grows block by block with what the request turns out
-// to need, and goes back at once: no handler counts blocks or frees anything.
+// The memory of one request and its response, taken from the core's buffer pools. It grows block by block and
+// is released as a whole, so handlers never free anything.
 //
-// Threading: the core of the pools; another core may use what was allocated. Errors: a null span when the
-// pool and its debt are used up.
+// Threading: the core that owns the pools allocates; another core may use the memory. Errors: an allocation
+// returns a null span if BufferPool::borrow() fails.
 #pragma once
 
 #include <sys/uio.h>
@@ -19,13 +19,14 @@
 
 namespace esc::broker {
 
-// Blocks of a pool, linked through their own first bytes.
+// A list of pool blocks, linked through a header at the start of each block.
 class PoolBlocks {
  public:
   PoolBlocks() = default;
   PoolBlocks(const PoolBlocks&) = delete;
   PoolBlocks& operator=(const PoolBlocks&) = delete;
-  // Room for `bytes`, and for more when a block of `block_bytes` has it. Empty: there is no memory.
+  // Adds a block and returns its usable space, which is at least `bytes`. `block_bytes` is the minimum size
+  // of the block. Returns an empty span if there is no memory.
   [[nodiscard]] ByteSpan take(BufferPool& pool, std::size_t bytes, std::size_t block_bytes = 0);
   void release();
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
@@ -40,7 +41,8 @@ class PoolBlocks {
   std::size_t bytes_ = 0;
 };
 
-// Everything that is decoded from a request, and that its handler needs until the answer is written.
+// An arena for the decoded request and the handler's state. It is released when the response has been
+// encoded.
 class RequestMemory final : public ArenaSource {
  public:
   void open(BufferPool& pool) { pool_ = &pool; }
@@ -49,7 +51,7 @@ class RequestMemory final : public ArenaSource {
   [[nodiscard]] std::span<T> allocate(std::size_t count) {
     return arena_.allocate<T>(count);
   }
-  // A copy that outlives the request's frame; empty without memory.
+  // Returns a copy of `text` that outlives the received bytes, or an empty view if there is no memory.
   [[nodiscard]] std::string_view keep(std::string_view text);
   void release();
   [[nodiscard]] std::span<std::byte> more(std::size_t bytes) override;
@@ -60,7 +62,7 @@ class RequestMemory final : public ArenaSource {
   Arena arena_{*this};
 };
 
-// The encoded answer, as the pieces of one gathered write.
+// An encoded response, held as the iovec list of one vectored write.
 class ResponseBuffer final : public wire::Outlet {
  public:
   void open(BufferPool& pool) { pool_ = &pool; }

@@ -1,5 +1,6 @@
-// Services between brokers: what the messages are that a group brings from node to node for the floor above
-// it (docs/formats/peer.md). Values are the protocol.
+// The types of service messages. Brokers on different nodes exchange these over the peer links of a Raft
+// group, outside the Raft log. The values are part of the peer protocol (docs/formats/peer.md) and must not
+// change.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +26,8 @@ inline constexpr std::uint16_t kServiceLeaseGiven = 79;
 inline constexpr std::uint16_t kServiceAudit = 80;
 inline constexpr std::uint16_t kServiceAuditStored = 81;
 inline constexpr std::uint16_t kServiceTransactions = 82;
-// OffsetFetch at a node that is not the coordinator, and the commit index that the node must reach.
+// A node that serves OffsetFetch without being the coordinator requests, and receives, the commit index that
+// it must reach first.
 inline constexpr std::uint16_t kServiceOffsetRead = 83;
 inline constexpr std::uint16_t kServiceOffsetReadIndex = 84;
 

@@ -1,11 +1,12 @@
-// Settings that change while a node runs have Kafka's names; the configuration file has others for them.
+// Maps the names of dynamic settings, which follow Kafka, to the keys of the configuration file.
 #pragma once
 
 #include <string_view>
 
 namespace esc::broker {
 
-// "num.partitions": "topics.default_partitions". Empty: the file has no such setting.
+// Returns the file's key for a dynamic setting, such as "topics.default_partitions" for "num.partitions".
+// Returns an empty string if there is none.
 [[nodiscard]] std::string_view file_key_of(std::string_view setting);
 
 }  // namespace esc::broker

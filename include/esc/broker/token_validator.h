@@ -1,4 +1,4 @@
-// Who knows the tokens of OAUTHBEARER: the node has one, for all its cores.
+// The interface that validates SASL/OAUTHBEARER tokens. All cores of a node share one instance.
 //
 // Threading: any thread.
 #pragma once
@@ -12,10 +12,11 @@ namespace esc::broker {
 class TokenValidator {
  public:
   virtual ~TokenValidator() = default;
-  // As auth::check_token(), and as slow. After Errc::not_found it looks whether the issuer has new keys: the
-  // same token may be good a moment later.
+  // Validates the token with auth::check_token(), which is slow. Errc::not_found means that the signing key
+  // is unknown. The validator then refreshes the issuer's keys, so a retry may succeed.
   [[nodiscard]] virtual Result<auth::Token> validate(std::string_view token, WallMs time) = 0;
-  // After Errc::not_found: true if the issuer's keys were read after the token's key was first missed.
+  // Returns true if the issuer's keys have been refreshed since validate() first failed to find this token's
+  // key. Call it after Errc::not_found.
   [[nodiscard]] virtual bool issuer_lacks_key(std::string_view token) = 0;
 };
 

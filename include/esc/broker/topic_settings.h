@@ -1,5 +1,5 @@
-// Topic configuration: what the settings of a topic come to, how they are changed and described. The keys
-// themselves are the table in src/broker/settings/topic_keys.cpp.
+// The effective settings of a topic, and functions that compute, change and describe them. An override is a
+// key that is set on the topic itself. The table of keys is in src/broker/settings/topic_keys.cpp.
 #pragma once
 
 #include <cstdint>
@@ -19,78 +19,84 @@
 namespace esc::broker {
 
 struct TopicSettings {
-  std::int64_t retention_ms = 604'800'000;  // -1: no limit
-  std::int64_t retention_bytes = -1;        // per partition; -1: no limit
+  std::int64_t retention_ms = 604'800'000;  // -1 for no limit
+  std::int64_t retention_bytes = -1;        // per partition; -1 for no limit
   std::int64_t segment_bytes = 64 * kMiB;
   std::int64_t max_message_bytes = 1'048'588;
   std::int64_t decompressed_record_bytes_max = std::numeric_limits<std::int32_t>::max() - 8;
-  std::int64_t min_insync_replicas = 1;  // beyond the majority that commits; of acks=all only
-  bool log_append_time = false;          // records carry the time of their append instead of the producer's
-  // Records whose event id was committed in this time, in the same partition, are dropped; -1: none are.
+  std::int64_t min_insync_replicas = 1;  // only for acks=all; a majority is always required
+  bool log_append_time = false;          // message.timestamp.type is LogAppendTime
+  // A record is dropped if its event id was committed to the same partition within this time. -1 disables
+  // deduplication.
   std::int64_t dedup_window_ms = -1;
-  std::int64_t dedup_window_bytes = 256 * kMiB;  // of memory and files for ids, per partition
-  // cleanup.policy: old segments are deleted, or sealed ones compacted, or both.
+  std::int64_t dedup_window_bytes = 256 * kMiB;  // memory and disk limit for a partition's event ids
+  // The two flags of cleanup.policy. Both can be set.
   bool cleanup_delete = true;
   bool cleanup_compact = false;
-  std::int64_t delete_retention_ms = 86'400'000;  // of tombstones, once they are compacted
+  std::int64_t delete_retention_ms = 86'400'000;  // how long compaction keeps a tombstone
   std::int64_t min_compaction_lag_ms = 0;
   double min_cleanable_dirty_ratio = 0.5;
-  std::string dedup_id = "header:event-id";  // where the id is: a header's name, or "key"
-  std::int64_t segment_ms = 604'800'000;     // of record time, from a segment's first batch on
+  std::string dedup_id = "header:event-id";  // the source of the event id, "header:NAME" or "key"
+  std::int64_t segment_ms = 604'800'000;     // measured by record timestamps, from the first batch
   std::int64_t max_compaction_lag_ms = std::numeric_limits<std::int64_t>::max();
-  // Of a record, compared with the server's clock; not when the topic stamps the time of the append.
+  // How far a record's timestamp may be behind or ahead of the server's clock. LogAppendTime topics ignore
+  // these limits.
   std::int64_t timestamp_before_max_ms = std::numeric_limits<std::int64_t>::max();
   std::int64_t timestamp_after_max_ms = std::numeric_limits<std::int64_t>::max();
-  // Batches in another codec are packed anew before they are stored; unset: all stay as they come.
+  // The codec of compression.type. Batches that use another codec are recompressed. If it is unset, batches
+  // are stored as received.
   std::optional<wire::Codec> codec;
   std::int64_t gzip_level = wire::CompressionSettings::kGzipLevel;
   std::int64_t lz4_level = wire::CompressionSettings::kLz4Level;
   std::int64_t zstd_level = wire::CompressionSettings::kZstdLevel;
-  // No setting of a topic, but of its node: as far as max.message.bytes goes.
+  // The node's upper bound for max.message.bytes. It cannot be set on a topic.
   std::int64_t message_bytes_limit = 1'048'588;
 
   friend bool operator==(const TopicSettings&, const TopicSettings&) = default;
 };
 
-// What a partition is told of its topic.
+// Passes the retention, timestamp and compaction settings to a partition.
 void apply_to(const TopicSettings& settings, replica::Partition& partition);
 
-// Where its segments end. That goes through the log of the partition's group, so that all members do alike.
+// Returns the size and age at which segments roll. These values are replicated through the partition's Raft
+// log, so that all replicas roll at the same offsets.
 [[nodiscard]] store::RollRules roll_rules(const TopicSettings& settings);
 
-// How a batch with this codec is to be stored; nothing: as it is.
+// Returns the settings for recompressing a batch that uses `codec`, or nullopt to store the batch as it is.
 [[nodiscard]] std::optional<wire::CompressionSettings> compression_of(const TopicSettings& settings,
                                                                       wire::Codec codec);
 
-// Views into `settings`.
+// Returns the location of the event id in a record. The result points into `settings`.
 [[nodiscard]] wire::EventIdRule event_id_rule(const TopicSettings& settings);
 
 using TopicOverrides = std::vector<std::pair<std::string, std::string>>;
 
-// Applies one key; the message says what is accepted, or which key was probably meant.
+// Sets one key. An error message lists the accepted values or suggests a similar key.
 [[nodiscard]] Status apply_override(TopicSettings& settings, std::string_view key, std::string_view value);
-// One key of a topic's configuration is to be changed. `append` and `subtract` are of keys that are lists.
+// A change to one configuration key. `append` and `subtract` apply only to list values.
 struct ConfigChange {
-  enum class Operation : std::uint8_t { set = 0, remove = 1, append = 2, subtract = 3 };  // Kafka's
+  // The numbers are those of Kafka's IncrementalAlterConfigs.
+  enum class Operation : std::uint8_t { set = 0, remove = 1, append = 2, subtract = 3 };
   Operation operation = Operation::set;
   std::string key;
-  std::string value;  // not of `remove`
+  std::string value;  // unused for `remove`
   bool operator==(const ConfigChange&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.operation, self.key, self.value); }
 };
-// The overrides of an existing topic after these changes of it; with `replaces_all` of a topic that has none.
-// Refused by name: what cannot be set, and what contradicts each other. `defaults`: of what is not
-// overridden. What only other servers know can be removed.
+// Applies `changes` to the overrides `before` and returns the result. `replaces_all` discards the existing
+// overrides first. `defaults` supplies the keys without an override. Invalid or conflicting values cause an
+// error that names the key. Removing an unknown key is allowed, unless it looks like a misspelling.
 [[nodiscard]] Result<TopicOverrides> change_overrides(const TopicSettings& defaults,
                                                       const TopicOverrides& before,
                                                       const std::vector<ConfigChange>& changes,
                                                       bool replaces_all);
-// A topic that is created now follows today's defaults also where topics that exist keep their old ones:
-// message.timestamp.after.max.ms is an hour.
+// Marks a new topic as using the current defaults, in which message.timestamp.after.max.ms is one hour.
+// Topics without the mark keep the earlier default.
 void adopt_new_defaults(TopicOverrides& overrides);
-// What holds without the topic's own settings.
+// Returns the defaults for this topic, which depend on the mark set by adopt_new_defaults().
 [[nodiscard]] TopicSettings resolve_defaults(const TopicSettings& defaults, const TopicOverrides& overrides);
-// Overrides from the log were checked before they were proposed; what this version does not know is skipped.
+// Returns the effective settings of a topic. The overrides were validated before they were proposed. Keys
+// that this release does not know are skipped.
 [[nodiscard]] TopicSettings resolve(const TopicSettings& defaults, const TopicOverrides& overrides);
 
 enum class ConfigType : std::uint8_t {
@@ -110,13 +116,14 @@ struct ConfigDescription {
   ConfigType type = ConfigType::string;
   bool read_only = false;
   std::string_view documentation;
-  std::string_view node_key;  // what a node's default of it is called in Kafka; may be empty
+  std::string_view node_key;  // the Kafka broker setting that holds the default; may be empty
 };
-// Every key with its effective value, ascending by key.
+// Returns every key with its effective value, sorted by key.
 [[nodiscard]] std::vector<ConfigDescription> describe(const TopicSettings& settings,
                                                       const TopicOverrides& overrides = {});
 
-// Kafka's rules for topic names: 1-249 of [a-zA-Z0-9._-], not "." or "..". Null when valid, else the reason.
+// Returns the reason why a topic name is invalid, or null if it is valid. As in Kafka, a name has 1 to 249
+// characters from [a-zA-Z0-9._-] and is not "." or "..".
 [[nodiscard]] const char* topic_name_problem(std::string_view name);
 
 }  // namespace esc::broker

@@ -9,7 +9,7 @@
 namespace esc::broker {
 namespace {
 
-// --- words --------------------------------------------------------------------------------------------
+// --- formatting ------------------------------------------------------------------------------------
 
 std::string audit_text(const SettingsChange& wanted) {
   using Operation = ConfigChange::Operation;
@@ -55,7 +55,7 @@ std::string audit_text(const std::vector<NodeId>& nodes) {
   return text;
 }
 
-// Whom quotas are for; * is each that has none of his own.
+// Formats a quota entity. "*" stands for the default entity.
 std::string audit_text(const replica::QuotaEntity& entity) {
   using Entity = replica::QuotaEntity;
   std::string text;
@@ -83,7 +83,7 @@ std::string audit_text(const std::vector<ChangeQuota::Change>& changes) {
   return text;
 }
 
-// --- orders -------------------------------------------------------------------------------------------
+// --- admin requests --------------------------------------------------------------------------------
 
 class AdminAuditWriter {
  public:

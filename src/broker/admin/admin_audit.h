@@ -1,6 +1,6 @@
-// What clients have ordered of the catalog, as lines of the audit.
+// Writes audit entries for admin requests, which change the cluster metadata.
 //
-// Threading: the core where the orders came in.
+// Threading: the core that received the requests.
 #pragma once
 
 #include <span>
@@ -10,8 +10,8 @@
 
 namespace esc::broker {
 
-// One line for each order, with its outcome; of rules one for each. No line has a password, or what is kept
-// of one.
+// Writes one entry with the outcome for each admin request, or for each ACL of an ACL change. Entries never
+// contain passwords or stored credentials.
 void audit_admin_requests(CoreContext& context, const ClientIdentity& client,
                           std::span<const CatalogRequest> admin_requests);
 

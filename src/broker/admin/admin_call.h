@@ -1,8 +1,9 @@
-// What clients want changed in the catalog: one call per request, carried out by the controller of
-// the node that leads group 0.
+// An AdminCall carries the changes that one client request makes to the catalog (the cluster metadata). Each
+// change is an admin request. The leader of Raft group 0 applies them in AdminQueue, and other nodes forward
+// them through AdminRelay.
 //
-// Threading: a Call; the core of group 0 has it from submit_admin_call() until it is replied to. Cold:
-// allocates.
+// Threading: the core of Raft group 0 owns the call from submit_admin_call() until it replies. Memory: uses
+// the heap, because this is not a hot path.
 #pragma once
 
 #include <memory>
@@ -22,47 +23,49 @@ struct AdminCall : Call, ListNode<AdminCall> {
   AdminCall(Request& from, Finish answer, bool only_checks = false)
       : request(&from), validate_only(only_checks), finish(answer) {}
 
-  Request* request = nullptr;  // null: a node's own wish
-  ClientIdentity client{};     // who may be gone when the orders are carried out
-  // Up to here, when the client was found to have the right; nothing: it needs none.
+  Request* request = nullptr;  // null if the call does not come from a local client
+  ClientIdentity client{};     // a copy, because the connection may close first
+  // ClusterView::authorization_changed_at() when the client was authorized. It is nullopt if the call needs
+  // no authorization.
   std::optional<Index> authorization_known{};
   bool validate_only = false;
-  bool automatic = false;  // topics on first use: whoever asks for metadata does not wait for a controller
+  bool automatic = false;  // automatic topic creation, which does not wait for a controller election
   std::vector<CatalogRequest> admin_requests;
-  Finish finish = nullptr;  // on the origin; the call is deleted afterwards
-  // Of the controller.
+  Finish finish = nullptr;  // runs on the origin core, after which the call is deleted
+  // State of AdminQueue.
   std::size_t cursor = 0;
-  std::size_t committed = 0;  // so many orders have an outcome that stands
-  std::size_t expected = 0;   // so many as soon as last_index is committed
-  replica::CommitWaiter led;  // while `asking`: whether this node led when it judged the others
+  std::size_t committed = 0;  // the number of admin requests whose outcome is final
+  std::size_t expected = 0;   // the value of `committed` once `last_index` is committed
+  replica::CommitWaiter led;  // waits for confirmation of leadership while `asking` is set
   bool asking = false;
   Index last_index;
-  Term term;                     // in which the orders are proposed; 0: none yet
-  Nanos lost_leadership_at = 0;  // this node led when it proposed the last one, and leads no longer
+  Term term;                     // the term of the proposals; 0 before the first
+  Nanos lost_leadership_at = 0;  // when this node was deposed with a proposal in flight
   bool was_applied = false;
-  Nanos known_since = 0;  // every core here has the change; 0: not yet
-  // Rights have been taken away by then (io::Clock::since_boot()), here: the answer waits. 0: none have.
+  Nanos known_since = 0;  // when all local cores had applied the change; 0 until then
+  // When the call revoked a permission (io::Clock::since_boot()), or 0 if it revoked none. The response waits
+  // until the revocation is in effect on all nodes.
   Nanos revoked_at = 0;
-  // Of the relay, where the call came in: whom it is asked of.
+  // State of AdminRelay on the forwarding node.
   std::uint64_t tag = 0;
-  NodeId asked;                       // 0: nobody now
-  Nanos last_word_until = 0;          // of that one when it leads no longer
-  std::size_t requested_changes = 0;  // the first of those that have no outcome
+  NodeId asked;                       // the node whose response is awaited; 0 if none
+  Nanos last_word_until = 0;          // the deadline for that node's response after it is deposed
+  std::size_t requested_changes = 0;  // the number of unsettled admin requests that were sent
   Nanos ask_at = 0;
-  Nanos find_until = 0;  // somebody who carries it out
-  Nanos find_for = 0;    // while somebody is asked: what was left of that
-  Nanos deadline = 0;    // of the answer
-  // Of the relay, where it is carried out for another node; that one's tag.
+  Nanos find_until = 0;  // the deadline for finding a leader that accepts the call
+  Nanos find_for = 0;    // the time left until `find_until` when the call was sent
+  Nanos deadline = 0;    // the deadline for the response
+  // On the leader, the node that forwarded the call (0 for a local call). `tag` is then that node's tag.
   NodeId for_node;
 };
 
-// Whether the client still has the right by which the call came in. It may wait for a leader, and the right
-// may end meanwhile.
+// Returns true if the authorization decision for the call is still valid. Permissions can change while a call
+// waits for a leader.
 [[nodiscard]] bool still_allowed(const CoreContext& context, const AdminCall& call);
-// Refuses what has no outcome yet: the client may ask anew.
+// Rejects all unsettled admin requests with NOT_CONTROLLER (41), so that the client retries.
 void reject_outdated(AdminCall& call);
 
-// Sends the call to the controller's core; `finish` runs on this core.
+// Sends the call to the core of Raft group 0. `finish` runs on the calling core.
 void submit_admin_call(CoreContext& context, std::unique_ptr<AdminCall> call);
 
 }  // namespace esc::broker

@@ -9,24 +9,24 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::size_t kMessageBytesMax = 512;  // of an outcome
+constexpr std::size_t kMessageBytesMax = 512;  // limit for AdminOutcome::message
 
 enum class AdminRequestKind : std::uint8_t {
   create_topic = 0,
   delete_topic = 1,
   add_partitions = 2,
   configure_topic = 3,
-  // Since level 2.
+  // Since feature level 2.
   configure_nodes = 4,
   configure_group = 5,
   choose_leader = 6,
   raise_group_count = 7,
-  // Since level 3. Each has a layout of its own: the order's fields.
+  // Since feature level 3. Each of these kinds is encoded as the fields of its own struct.
   change_user = 8,
   remove_user = 9,
   change_acls = 10,
   change_quota = 11,
-  // Since level 4.
+  // Since feature level 4.
   end_session = 12,
   change_user_and_groups = 13
 };
@@ -38,7 +38,7 @@ struct ChangeUserAndGroups {
   }
 };
 
-// What travels of the others: they have one layout, in which each has its own use for the fields.
+// The wire layout that kinds 0 to 7 share. The meaning of the fields depends on the kind.
 struct AdminRequestRecord {
   AdminRequestKind kind{};
   bool replaces_all = false;
@@ -48,7 +48,7 @@ struct AdminRequestRecord {
   std::string name{};
   TopicOverrides settings{};
   std::vector<ConfigChange> changes{};
-  // The kind comes first, and has been read.
+  // Omits `kind`, which precedes these fields and is handled separately.
   static void describe(auto& fields, auto& self) {
     fields(self.replaces_all, self.replication_factor, self.partitions, self.id, self.name, self.settings,
            self.changes);
@@ -88,7 +88,7 @@ AdminRequestRecord record_of(const ConfigureOwner& admin_request) {
           .changes = admin_request.wanted.changes};
 }
 
-// The nodes are settings, with their places as keys.
+// Encodes the node list as settings whose keys are the list positions.
 AdminRequestRecord record_of(const ChooseLeader& admin_request) {
   AdminRequestRecord record{.kind = AdminRequestKind::choose_leader,
                             .partitions = admin_request.partition,
@@ -176,7 +176,7 @@ std::optional<CatalogRequest::Asked> admin_request_of(AdminRequestRecord record)
     case AdminRequestKind::change_quota:
     case AdminRequestKind::end_session: break;  // see decode_admin_request()
   }
-  return std::nullopt;  // of a later release
+  return std::nullopt;  // a kind from a later release
 }
 
 bool is_known(const ConfigChange& change) {

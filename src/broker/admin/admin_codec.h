@@ -1,4 +1,5 @@
-// Orders and their outcomes as nodes tell each other: docs/formats/peer.md.
+// Encodes and decodes the admin requests and outcomes that nodes exchange. The format is in
+// docs/formats/peer.md.
 #pragma once
 
 #include <optional>
@@ -9,11 +10,12 @@
 namespace esc::broker {
 
 void encode(const CatalogRequest::Asked& asked, ByteWriter& writer);
-// Nothing: it is of a later release, or broken. Its outcome echoes what was asked until it is judged.
+// Returns nullopt if the request is malformed or comes from a later release. Until validation, the outcome
+// holds the topic id and partition count of the request.
 [[nodiscard]] std::optional<CatalogRequest> decode_admin_request(ByteReader& reader);
 
 void encode(AdminOutcome outcome, ByteWriter& writer);
-// What does not decode leaves the reader failed.
+// Decodes an outcome. Malformed input sets reader.failed().
 [[nodiscard]] AdminOutcome decode_outcome(ByteReader& reader);
 
 }  // namespace esc::broker

@@ -10,13 +10,13 @@
 namespace esc::broker {
 namespace {
 
-// Whether the order has, or may have, taken a right from somebody. So may one that finds nothing to take: who
-// asks again after a lost answer must not hear earlier that it is gone.
+// Returns true if the request may have revoked a permission. This includes a request that found nothing to
+// remove, because a retry after a lost response must also wait until the revocation is in effect.
 bool revokes(const BrokerOptions& options, const CatalogRequest& admin_request) {
   const bool is_gone = admin_request.outcome.code == wire::ErrorCode::resource_not_found;
   if (admin_request.outcome.code != wire::ErrorCode::none && !is_gone) return false;
-  // A new user keeps out who came under his name by a token; a locked one, by a certificate, too.
-  // A group can bring DENY ACLs.
+  // Creating a user shuts out token clients with the same name, and creating a locked user also shuts out
+  // mTLS clients. Joining a user group can activate DENY ACLs.
   if (const auto* const user = std::get_if<ChangeUser>(&admin_request.asked)) {
     return user->existing != ChangeUser::Existing::rejected || options.tokens != nullptr ||
            user->locked == FlagChange::yes || user->changes_groups();
@@ -66,9 +66,10 @@ std::uint32_t AdminQueue::do_work(Nanos now, Index known) {
   return 1;
 }
 
-// --- changes that take rights away ------------------------------------------------------------------------
+// --- revocations -----------------------------------------------------------------------------------
 
-// Of the first orders of the call, which are carried out.
+// Marks the call as a revocation if one of its first `admin_requests` entries, which are applied, revokes a
+// permission.
 void AdminQueue::note_revocations(AdminCall& call, std::size_t admin_requests) const {
   const BrokerOptions& options = context_.options();
   if (call.validate_only || options.injected_bug == InjectedBug::revoked_early) return;
@@ -77,7 +78,7 @@ void AdminQueue::note_revocations(AdminCall& call, std::size_t admin_requests) c
           [&](const CatalogRequest& admin_request) { return revokes(options, admin_request); }))
     return;
   call.revoked_at = context_.env().clock.since_boot();
-  // What was to be taken away may have been gone already, and other nodes may not know that yet.
+  // An earlier change may have removed the permission, and other nodes may not have applied it yet.
   call.last_index = std::max(call.last_index, master_.applied());
 }
 
@@ -103,7 +104,7 @@ std::uint32_t AdminQueue::reply_to_revocations(Index known) {
   });
 }
 
-// Every node knows the change, or goes by nothing older any more.
+// Returns true if every node has applied the change or no longer has a lease from before it.
 bool AdminQueue::holds_everywhere(const AdminCall& call, Index known) const {
   const Nanos now = context_.env().clock.since_boot();
   if (now >= call.revoked_at + AuthorizationLease::kOver) return true;
@@ -115,9 +116,10 @@ bool AdminQueue::holds_everywhere(const AdminCall& call, Index known) const {
   });
 }
 
-// --- one after the other ----------------------------------------------------------------------------------
+// --- proposals -------------------------------------------------------------------------------------
 
-// Proposes the orders of a call one by one, each against the state that the one before has led to.
+// Proposes the admin requests one at a time, validating each after the previous one is applied. Returns true
+// when all outcomes are final.
 bool AdminQueue::propose(AdminCall& call) {
   if (call.validate_only && master_.applied() >= call.last_index) validate(call);
   while (master_.applied() >= call.last_index) {
@@ -130,7 +132,7 @@ bool AdminQueue::propose(AdminCall& call) {
       const auto index =
           context_.group(RaftGroupId(0))
               ->append_command(logfmt::EntryKind::metadata, PartitionId(0), replica::encode(*command));
-      if (!index && index.error() == Errc::busy) return false;  // try again next turn
+      if (!index && index.error() == Errc::busy) return false;  // retry in the next iteration
       if (index) {
         call.last_index = *index;
         call.expected = call.cursor + 1;
@@ -144,7 +146,8 @@ bool AdminQueue::propose(AdminCall& call) {
   return false;
 }
 
-// As in the real call, each order meets the effects of the earlier ones. A copy of the catalog receives them.
+// Handles a validate_only call. The changes are applied to a copy of the catalog, so that each request sees
+// the effects of the earlier ones.
 void AdminQueue::validate(AdminCall& call) {
   std::optional<replica::Catalog> copy;
   while (call.cursor < call.admin_requests.size()) {
@@ -157,8 +160,8 @@ void AdminQueue::validate(AdminCall& call) {
   }
 }
 
-// Refusals, and changes that change nothing, are judged by the catalog as this node has it. A leader that was
-// deposed and does not know it yet has an old one.
+// Returns true if all outcomes are final. Rejections and no-op changes commit nothing, and a deposed leader
+// could base them on a stale catalog. They are final only after a majority confirms the leadership.
 bool AdminQueue::stands(AdminCall& call) {
   if (call.committed == call.admin_requests.size()) return true;
   call.asking = true;
@@ -172,9 +175,9 @@ bool AdminQueue::stands(AdminCall& call) {
   return !call.asking && call.committed == call.admin_requests.size();
 }
 
-// What was proposed last by a leader that lost its office is in the log of the next one, or never will be.
-// The catalog tells as soon as something of that leader is committed here. With it stands what was judged
-// before it; whatever was judged later is for the next leader, who may know more.
+// Resolves the last proposal after a loss of leadership, and returns false while it must wait. Once an entry
+// of the new leader is committed locally, the catalog shows whether the proposal survived. If it did, the
+// outcomes up to it are final. The remaining requests are reopened for the new leader.
 bool AdminQueue::settle_last(AdminCall& call, Nanos now) {
   if (call.expected > call.committed) {
     CatalogRequest& last = call.admin_requests[call.expected - 1];
@@ -200,8 +203,8 @@ bool AdminQueue::settle_last(AdminCall& call, Nanos now) {
   return true;
 }
 
-// A client's call is for the node that leads group 0. Nobody who asks for metadata waits until there is such
-// a node.
+// Passes a local call to the relay, which forwards it to the leader of Raft group 0. Returns false for a call
+// that was already forwarded, and for automatic topic creation while there is no leader.
 bool AdminQueue::hand_over(AdminCall& call) {
   if (call.for_node != NodeId(0)) return false;
   if (call.automatic && context_.group(RaftGroupId(0))->leader() == NodeId(0)) return false;
@@ -213,7 +216,8 @@ bool AdminQueue::hand_over(AdminCall& call) {
   return true;
 }
 
-// This node does not, or no longer, lead group 0: what it says so of was not done, and never will be.
+// Rejects the remaining requests with NOT_CONTROLLER (41), which guarantees that they were not applied and
+// never will be.
 void AdminQueue::reject_rest(AdminCall& call) {
   for (std::size_t i = call.committed; i < call.admin_requests.size(); ++i) {
     CatalogRequest& admin_request = call.admin_requests[i];
@@ -224,7 +228,7 @@ void AdminQueue::reject_rest(AdminCall& call) {
   call.last_index = call.committed == 0 ? Index(0) : master_.applied();
 }
 
-// As far as nodes can be reached, and say what they know.
+// Returns true if the change has reached every connected node that reports its progress in time.
 bool AdminQueue::known_everywhere(AdminCall& call, Nanos now) {
   if (call.last_index == Index(0)) return true;
   if (call.known_since == 0) call.known_since = now;

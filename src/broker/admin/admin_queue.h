@@ -1,14 +1,14 @@
-// Changes of the catalog, carried out one call after the other by the node that leads group 0.
+// Applies changes to the catalog (the cluster metadata) on the leader of Raft group 0, one AdminCall at a
+// time.
 //
-//   call -> judged by the catalog -> command in group 0's log -> committed -> known here and elsewhere ->
-//   reply
+//   validate -> append to the Raft log -> commit -> apply on all cores and reachable nodes -> reply
 //
-// What a node has not done when it loses its office is for the next leader.
+// If the node is not the leader or loses leadership, the remaining changes are forwarded to the new leader.
 //
-// A change that takes rights away is answered when no node goes by the old ones any more
-// (authorization_lease.h). The calls behind it do not wait for that.
+// The reply to a change that revokes permissions is delayed until no node can use the old permissions
+// (authorization_lease.h). Later calls do not wait for that reply.
 //
-// Threading: the core of group 0. Cold: allocates.
+// Threading: the core of Raft group 0. Memory: uses the heap, because this is not a hot path.
 #pragma once
 
 #include "admin_call.h"
@@ -19,26 +19,27 @@
 
 namespace esc::broker {
 
-// Nodes that can do this say up to where they know the catalog, and are sure of what they have not done.
+// A node that supports this feature level reports its applied catalog index. It returns NOT_CONTROLLER (41)
+// only for changes that will never be applied.
 inline constexpr FeatureLevel kLevelOfCatalogProgress{2};
 
 class AdminQueue {
  public:
-  // `master`: what group 0 has committed. `relay`: for calls that another node has to carry out. `leases`: by
-  // which the other nodes go.
+  // `master` is the committed catalog. `relay` forwards calls to the leader. `leases` tracks the
+  // authorization leases of the other nodes.
   AdminQueue(CoreContext& context, const replica::Catalog& master, const Upgrade& upgrade, AdminRelay& relay,
              const GivenLeases& leases)
       : context_(context), master_(master), upgrade_(upgrade), relay_(relay), leases_(leases) {}
   AdminQueue(const AdminQueue&) = delete;
   AdminQueue& operator=(const AdminQueue&) = delete;
 
-  // Orders that have a code already keep it.
+  // Queues a call. Admin requests that already have an error code keep it.
   void enqueue(AdminCall& call);
-  // `known`: up to where every core of this node knows the catalog.
+  // Advances the oldest call. `known` is the catalog index that all local cores have applied.
   std::uint32_t do_work(Nanos now, Index known);
-  // Everything that was asked for has its outcome, here or at the node that leads.
+  // Replies to a call whose outcomes are all final. The reply to a revocation is delayed.
   void reply(AdminCall& call);
-  // That node knows the catalog up to here.
+  // Records that `node` has applied the catalog up to `index`.
   void known_at(NodeId node, Index index) { update_.hear(node, index); }
 
  private:
@@ -60,7 +61,7 @@ class AdminQueue {
   const GivenLeases& leases_;
   CatalogProgress update_;
   IntrusiveList<AdminCall> calls_;
-  IntrusiveList<AdminCall> revocations_;  // that have been made
+  IntrusiveList<AdminCall> revocations_;  // applied revocations whose replies are delayed
 };
 
 }  // namespace esc::broker

@@ -10,20 +10,20 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::size_t kPayloadBytesMax = 1024 * 1024;  // what a link takes in one message, and some less
-constexpr Nanos kTryAgainAfter = kMillisecond;         // the link has one message of ours at a time
+constexpr std::size_t kPayloadBytesMax = 1024 * 1024;  // slightly below a peer link's message limit
+constexpr Nanos kTryAgainAfter = kMillisecond;         // a link queues one service message at a time
 
 bool open(const CatalogRequest& admin_request) {
   return !admin_request.settled;
 }
 
-// Clients do not give metadata half a minute.
+// Automatic topic creation gets a short timeout, because clients do not wait 30 seconds for Metadata.
 Nanos response_timeout(const AdminCall& call) {
   return call.automatic ? AdminRelay::kLeaderTimeout : AdminRelay::kResponseTimeout;
 }
 
-// What takes a user's rights away is answered when all nodes know of it. Who leads no longer is not told that
-// they do, and waits until their leases are over.
+// Returns how long to wait for a deposed leader. It no longer receives progress reports, so it responds to a
+// user change only after all authorization leases have expired.
 Nanos final_response_timeout(const AdminCall& call) {
   const bool of_users = std::ranges::any_of(call.admin_requests, [](const CatalogRequest& admin_request) {
     return std::holds_alternative<ChangeUser>(admin_request.asked) ||
@@ -43,7 +43,7 @@ void settle_all(AdminCall& call, wire::ErrorCode code, std::string_view message)
   }
 }
 
-// The next orders that fit into a message. One that fits into none is settled.
+// Encodes as many unsettled requests as fit into one message. Rejects any that is too large to forward.
 std::vector<std::byte> encode_admin_requests(AdminCall& call) {
   std::vector<std::byte> payload;
   std::vector<std::byte> one;
@@ -88,7 +88,7 @@ std::uint32_t AdminRelay::do_work(const View& view) {
   for (std::size_t count = responses_.size(); count > 0; --count) {
     Response answer = std::move(responses_.front());
     responses_.pop_front();
-    // One whose link is down has nobody to go to: that node asks again, or says that it does not know.
+    // Drop the response if the link is down. The other node retries or reports an unknown outcome.
     if (!hooks_.linked(answer.to)) continue;
     const peer::Service service{.kind = kServiceAdminDone, .tag = answer.tag};
     if (hooks_.send(answer.to, service, answer.payload)) {
@@ -134,8 +134,8 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
   return false;
 }
 
-// Who leads no longer answers soon, if it is sure of what it has done. It is not waited for where the next
-// one may do everything once more.
+// Returns true to stop waiting for the node that received the call. A deposed leader gets a grace period only
+// if its response is reliable (Hooks::sure) and some request is not idempotent.
 bool AdminRelay::asked_in_vain(AdminCall& call, const View& view) {
   if (!hooks_.linked(call.asked)) return true;
   if (call.asked == view.leader) return false;
@@ -181,24 +181,24 @@ void AdminRelay::on_outcomes(std::uint64_t tag, ByteView payload) {
   waiting_.for_each([&](AdminCall& call) {
     if (call.asked != NodeId(0) && call.tag == tag) found = &call;
   });
-  if (found == nullptr) return;  // it was given up, or asked of another node
+  if (found == nullptr) return;  // the call timed out or was sent to another node
   AdminCall& call = *found;
   ByteReader reader(payload);
   const Index index(reader.number<std::uint64_t>());
   std::vector<AdminOutcome> outcomes;
   while (!reader.failed() && !reader.at_end() && outcomes.size() < call.requested_changes)
     outcomes.push_back(decode_outcome(reader));
-  if (!reader.at_end() || outcomes.size() != call.requested_changes) return;  // the deadline ends it
+  if (!reader.at_end() || outcomes.size() != call.requested_changes) return;  // the call will time out
   const bool sure = hooks_.sure(call.asked);
   call.asked = NodeId(0);
-  call.find_until = last_now_ + call.find_for;  // its work does not count as a search
+  call.find_until = last_now_ + call.find_for;  // excludes the leader's processing time
   call.last_index = std::max(call.last_index, index);
   auto outcome = outcomes.begin();
   for (CatalogRequest& admin_request : call.admin_requests) {
     if (outcome == outcomes.end()) break;
     if (!open(admin_request)) continue;
     AdminOutcome& told = *outcome++;
-    // It led no longer: whoever does is asked.
+    // The node has lost leadership, so retry with the new leader.
     if (told.code == wire::ErrorCode::not_controller && (sure || admin_request.repeatable())) {
       call.ask_at = last_now_ + kAskAgainAfter;
       continue;

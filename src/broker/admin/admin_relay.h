@@ -1,15 +1,15 @@
-// Admin calls of a node that does not lead group 0: asked of the node that does, so that a client may come to
-// any. Many clients send what changes a topic's configuration to whichever node they like.
+// Forwards admin calls (metadata changes) to the leader of Raft group 0, so that clients can send them to any
+// node. Many clients send topic configuration changes to an arbitrary node.
 //
-//   client -> this node --kServiceAdmin--> leader of group 0: carried out as its own
-//   client <- this node <--kServiceAdminDone-- outcomes, and up to where group 0's log must be applied here
+//   client -> this node --kServiceAdmin--> leader, which applies the call like a local one
+//   client <- this node <--kServiceAdminDone-- outcomes, and the Raft index to apply before responding
 //
-// A leader that loses its office says what it has not done, and the next one is asked. Messages may be lost,
-// with the link or the leader: changes of a configuration come to the same however often they are made, and
-// are asked again. Of whatever else may have been done the client is told that the outcome is not known.
+// A deposed leader reports which requests it did not apply, and the relay sends those to the new leader. If
+// the link or the leader fails before the response arrives, the relay resends idempotent requests, such as
+// configuration changes. The others fail with REQUEST_TIMED_OUT (7), because their outcome is unknown.
 //
-// Threading: the core of group 0. Pure: links, time and leaders are told. Memory: the calls, which are their
-// requests'; of other nodes at most kForOthersMax, with their answers.
+// Threading: the core of Raft group 0. The class does no I/O itself, but uses Hooks and View. Memory: local
+// calls belong to their requests. The leader accepts at most kForOthersMax forwarded calls at a time.
 #pragma once
 
 #include <deque>
@@ -24,46 +24,48 @@ namespace esc::broker {
 
 class AdminRelay {
  public:
-  static constexpr Nanos kLeaderTimeout = 2 * kSecond;     // until somebody leads group 0
-  static constexpr Nanos kResponseTimeout = 30 * kSecond;  // until the leader has answered: its link is up
+  static constexpr Nanos kLeaderTimeout = 2 * kSecond;     // for finding a leader of Raft group 0
+  static constexpr Nanos kResponseTimeout = 30 * kSecond;  // for the response of a connected leader
   static constexpr Nanos kFinalResponseTimeout =
-      3 * kSecond;  // with one that leads no longer, and may stand still
+      3 * kSecond;  // The timeout for the response of a deposed leader, which may be stalled.
   static constexpr Nanos kAskAgainAfter = 20 * kMillisecond;
-  static constexpr std::size_t kAdminRequestsMax = 1000;  // in one message
+  static constexpr std::size_t kAdminRequestsMax = 1000;  // per message
   static constexpr std::size_t kForOthersMax = 256;
 
-  // The world outside.
+  // Callbacks into the rest of the broker.
   struct Hooks {
-    // False: not now, or no link.
+    // Sends a message. Returns false if the link is busy or down.
     std::function<bool(NodeId to, peer::Service service, ByteView payload)> send;
     std::function<bool(NodeId)> linked;
-    // What this node did not do because it leads no longer will never be done. Release 0.1.0 did not know.
+    // Returns true if NOT_CONTROLLER (41) from that node guarantees that a request will never be applied.
+    // Release 0.1.0 does not guarantee this.
     std::function<bool(NodeId)> sure;
-    std::function<void(AdminCall&)> apply_change;  // here: this node leads
-    std::function<void(AdminCall&)> reply;         // its orders have outcomes
-    // Whether the client still has the right to what it has ordered.
+    std::function<void(AdminCall&)> apply_change;  // applies the call locally, if this node leads
+    std::function<void(AdminCall&)> reply;         // called when all outcomes are final
+    // Returns true if the client is still authorized for the call.
     std::function<bool(const AdminCall&)> allowed = [](const AdminCall&) { return true; };
   };
   struct View {
     Nanos now = 0;
-    NodeId leader;         // of group 0, another node; 0: nobody known
-    bool leading = false;  // this node leads group 0
+    NodeId leader;         // the leader of Raft group 0; 0 if it is unknown or this node
+    bool leading = false;  // this node leads Raft group 0
     bool shutting_down = false;
-    Index known;  // of group 0's log, by every core here
+    Index known;  // the index of Raft group 0 that all local cores have applied
   };
 
-  // Tags of a process must not be those of the one before it: they begin above `tags_from`.
+  // Tags match responses to messages. They start above `tags_from` and must not repeat after a restart.
   AdminRelay(Hooks hooks, std::uint64_t tags_from) : hooks_(std::move(hooks)), last_tag_(tags_from) {}
 
-  // A call of this node's clients; orders that are settled, or have a code, stay as they are.
+  // Queues a local call for forwarding. Requests that are settled or have an error code are not forwarded.
   void take(AdminCall& call, Nanos now);
   std::uint32_t do_work(const View& view);
-  // kServiceAdminDone.
+  // Handles a kServiceAdminDone message.
   void on_outcomes(std::uint64_t tag, ByteView payload);
 
   // --- at the leader ---
-  // kServiceAdmin: the call of another node, to be carried out here and brought to answer(). Null: there are
-  // too many, or it does not decode.
+  //
+  // Decodes a kServiceAdmin message. The caller applies the call and then passes it to respond(). Returns
+  // null if the message is malformed or too many calls are pending.
   [[nodiscard]] std::unique_ptr<AdminCall> accept(NodeId from, std::uint64_t tag, ByteView payload);
   void respond(const AdminCall& call);
 
@@ -73,19 +75,19 @@ class AdminRelay {
     std::uint64_t tag = 0;
     std::vector<std::byte> payload;
   };
-  // True: the call has left this list.
+  // Returns true if the relay has finished with the call.
   [[nodiscard]] bool advance(AdminCall& call, const View& view);
   [[nodiscard]] bool asked_in_vain(AdminCall& call, const View& view);
   void ask(AdminCall& call, const View& view);
-  // The link or the leader is gone before there was an answer.
+  // Handles the loss of the link or the leader before the response has arrived.
   void lost(AdminCall& call, Nanos now);
 
   Hooks hooks_;
   IntrusiveList<AdminCall> waiting_;
   std::uint64_t last_tag_;
   Nanos last_now_ = 0;
-  std::size_t for_others_ = 0;      // accepted, not answered
-  std::deque<Response> responses_;  // that the link had no room for yet
+  std::size_t for_others_ = 0;      // the number of accepted calls that await respond()
+  std::deque<Response> responses_;  // responses that wait for room on the link
 };
 
 }  // namespace esc::broker

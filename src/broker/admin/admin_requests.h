@@ -1,5 +1,6 @@
-// What clients want changed in the catalog: a type for each order. `evaluate` (admin_validation.h) makes a
-// command of group 0's log of it; admin_codec.h brings it to the node that leads group 0.
+// The admin requests, with one type for each kind of change to the catalog (the cluster metadata).
+// admin_codec.h encodes a request for the leader of Raft group 0, where validate_request()
+// (admin_validation.h) turns it into a command for the Raft log.
 #pragma once
 
 #include <cstdint>
@@ -17,22 +18,22 @@
 
 namespace esc::broker {
 
-// Of each order: whether twice is as good as once (kRepeatable). Those that are not are looked for in the
-// catalog when it is unknown whether they were carried out: has_come_true().
+// In each type, kRepeatable is true if the request is idempotent. If the outcome of any other request is
+// unknown, has_come_true() looks for its effect in the catalog.
 
 struct CreateTopic {
   static constexpr bool kRepeatable = false;
   std::string topic{};
-  std::int32_t partitions = -1;          // -1: the default
-  std::int16_t replication_factor = -1;  // -1: the default
+  std::int32_t partitions = -1;          // -1 for the default
+  std::int16_t replication_factor = -1;  // -1 for the default
   TopicOverrides settings{};
   bool operator==(const CreateTopic&) const = default;
 };
 
 struct DeleteTopic {
   static constexpr bool kRepeatable = false;
-  std::string topic{};    // empty: by its id
-  replica::TopicId id{};  // counts without a name
+  std::string topic{};    // empty to delete by id
+  replica::TopicId id{};  // used only if `topic` is empty
   bool operator==(const DeleteTopic&) const = default;
 };
 
@@ -45,7 +46,7 @@ struct AddPartitions {
 
 struct SettingsChange {
   std::vector<ConfigChange> changes{};
-  bool replaces_all = false;  // what `changes` do not name is back at its default
+  bool replaces_all = false;  // resets the keys that are not in `changes` to their defaults
   bool operator==(const SettingsChange&) const = default;
 };
 
@@ -56,7 +57,7 @@ struct ConfigureTopic {
   bool operator==(const ConfigureTopic&) const = default;
 };
 
-// A node, all nodes or a consumer group.
+// Changes the dynamic settings of one node, all nodes or a consumer group.
 struct ConfigureOwner {
   static constexpr bool kRepeatable = true;
   replica::SettingsOwner owner{};
@@ -64,12 +65,12 @@ struct ConfigureOwner {
   bool operator==(const ConfigureOwner&) const = default;
 };
 
-// All partitions of a group have one leader, so the order is that of the partition's group.
+// Sets the preferred leaders of the partition's Raft group. This affects all partitions in that Raft group.
 struct ChooseLeader {
   static constexpr bool kRepeatable = true;
   std::string topic{};
   std::int32_t partition = 0;
-  std::vector<NodeId> nodes{};  // in the order in which they shall lead
+  std::vector<NodeId> nodes{};  // the most preferred leader first
   bool operator==(const ChooseLeader&) const = default;
 };
 
@@ -79,10 +80,10 @@ struct RaiseRaftGroupCount {
   bool operator==(const RaiseRaftGroupCount&) const = default;
 };
 
-// What a user shall be from now on; who is new is as_it_is without the rights.
+// The new value of a user's flag. For a new user, `as_it_is` means `no`.
 enum class FlagChange : std::int8_t { as_it_is = -1, no = 0, yes = 1 };
 
-// Since level 3, like the next ones.
+// Creates or changes a user. User, ACL and quota requests need feature level 3.
 struct ChangeUser {
   static constexpr bool kRepeatable = false;
   enum class Existing : std::uint8_t { optional, required, rejected };
@@ -90,11 +91,11 @@ struct ChangeUser {
   Existing existing = Existing::optional;
   FlagChange administrator = FlagChange::as_it_is;
   FlagChange locked = FlagChange::as_it_is;
-  std::vector<auth::Credential> credentials{};  // each in the place of the one for its mechanism
-  std::vector<auth::Hash> removed{};            // mechanisms, which the user must have
-  WallMs former_until = 0;                      // so long the passwords before count as well; 0: no longer
-  // Since level 4, and not part of the layout below.
-  std::vector<std::string> groups_removed{};  // first
+  std::vector<auth::Credential> credentials{};  // each replaces the credential of its SCRAM mechanism
+  std::vector<auth::Hash> removed{};            // mechanisms to remove, which the user must have
+  WallMs former_until = 0;                      // when the old passwords expire; 0 for immediately
+  // The user group changes need feature level 4 and are encoded separately from describe().
+  std::vector<std::string> groups_removed{};  // applied before `groups_added`
   std::vector<std::string> groups_added{};
   [[nodiscard]] bool changes_groups() const { return !groups_removed.empty() || !groups_added.empty(); }
   bool operator==(const ChangeUser&) const = default;
@@ -111,7 +112,7 @@ struct RemoveUser {
   static void describe(auto& fields, auto& self) { fields(self.name); }
 };
 
-// At once: those to be removed go first. What is there, or gone, already is as good.
+// Removes and then adds ACLs in one atomic change. Removing a missing ACL or adding an existing one succeeds.
 struct ChangeAcls {
   static constexpr bool kRepeatable = true;
   std::vector<auth::Acl> removed{};
@@ -120,13 +121,13 @@ struct ChangeAcls {
   static void describe(auto& fields, auto& self) { fields(self.removed, self.added); }
 };
 
-// Each quota that is named; the others of the entity stay.
+// Changes the listed quotas of an entity and keeps its other quotas.
 struct ChangeQuota {
   static constexpr bool kRepeatable = true;
   struct Change {
     std::string key{};
     double value = 0;
-    bool removed = false;  // the value does not count
+    bool removed = false;  // removes the quota and ignores `value`
     bool operator==(const Change&) const = default;
     static void describe(auto& fields, auto& self) { fields(self.key, self.value, self.removed); }
   };
@@ -136,23 +137,23 @@ struct ChangeQuota {
   static void describe(auto& fields, auto& self) { fields(self.entity, self.changes); }
 };
 
-// A user logs out of the console. Since level 4.
+// Logs a user out of the console. Needs feature level 4.
 struct EndSession {
   static constexpr bool kRepeatable = true;
   std::string user{};
-  WallMs session = 0;  // its expiry time
+  WallMs session = 0;  // the session's expiry time, which identifies it
   bool operator==(const EndSession&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.user, self.session); }
 };
 
-// What has become of an order.
+// The result of an admin request.
 struct AdminOutcome {
   wire::ErrorCode code = wire::ErrorCode::none;
   std::string message{};
-  // What the order left open; otherwise of no interest.
+  // Values that the request did not specify and validation has determined. Otherwise they are unused.
   replica::TopicId id{};
   std::int32_t partitions = -1;
-  std::string topic{};  // of an order that had only its id
+  std::string topic{};  // the topic name, if the request had only the id
   static void describe(auto& fields, auto& self) {
     fields(self.code, self.partitions, self.id, self.topic, self.message);
   }
@@ -164,7 +165,7 @@ struct CatalogRequest {
                    RaiseRaftGroupCount, ChangeUser, RemoveUser, ChangeAcls, ChangeQuota, EndSession>;
   Asked asked{};
   AdminOutcome outcome{};
-  bool settled = false;  // the outcome stands: not to be asked of another node again
+  bool settled = false;  // the outcome is final, so the request must not be forwarded again
 
   [[nodiscard]] bool repeatable() const {
     return std::visit([]<class T>(const T&) { return T::kRepeatable; }, asked);
@@ -173,7 +174,7 @@ struct CatalogRequest {
     outcome.code = why;
     outcome.message = std::move(text);
   }
-  // To be judged once more.
+  // Clears the outcome so that the request can be validated again.
   void reopen() {
     reject(wire::ErrorCode::none, {});
     outcome.topic.clear();

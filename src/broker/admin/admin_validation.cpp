@@ -17,13 +17,14 @@
 namespace esc::broker {
 namespace {
 
-// Topics of tools, such as __esctl_canary, work at the limits too.
+// Extra capacity, so that internal topics such as __esctl_canary can be created at the limits.
 constexpr std::size_t kInternalTopics = 20;
 constexpr std::size_t kInternalPartitions = 1000;
-// Each takes disk and memory on every node.
+// Each Raft group uses disk space and memory on every node.
 constexpr std::uint32_t kGroupsMax = 64;
 
-// More partitions of a topic: each to one of the groups that have the fewest of them, in turn.
+// Assigns each new partition to the Raft group with the fewest partitions of this topic. Ties are broken
+// round-robin.
 std::vector<replica::PartitionAssignment> assign(const CoreContext& context, const replica::Catalog& master,
                                                  const std::vector<replica::PartitionAssignment>& existing,
                                                  std::int32_t count) {
@@ -47,7 +48,8 @@ std::vector<replica::PartitionAssignment> assign(const CoreContext& context, con
 
 using RejectByLimit = std::function<void(Limit, const std::string& subject)>;
 
-// Of so many more partitions of a topic; empty: there is room.
+// Returns an error message if the additional topics and partitions would exceed a limit, or else an empty
+// string.
 std::string over_limits(const CoreContext& context, const replica::Catalog& master,
                         const RejectByLimit& reject_by_limit, const std::string& name, std::size_t topics,
                         std::size_t partitions) {
@@ -68,8 +70,8 @@ std::string over_limits(const CoreContext& context, const replica::Catalog& mast
   return {};
 }
 
-// The first topic whose name differs from `name` in nothing but dots and underscores from `at` on. Only names
-// whose beginnings exist are followed.
+// Returns the first topic whose name equals `name` when '.' and '_' are interchangeable from position `at`,
+// or null. The search follows only prefixes that exist.
 const std::string* colliding_topic(const replica::Catalog& master, std::string name, std::size_t at = 0) {
   const auto& topics = master.topics();
   at = name.find_first_of("._", at);
@@ -87,7 +89,7 @@ const std::string* colliding_topic(const replica::Catalog& master, std::string n
   return nullptr;
 }
 
-// Before level 2 no node stores a message that is longer than its log frames.
+// Returns the topic defaults. Below feature level 2, a batch must fit into one WAL frame.
 TopicSettings defaults_now(const CoreContext& context) {
   TopicSettings defaults = context.cluster().defaults();
   if (context.cluster().level() < FeatureLevel(2))
@@ -95,7 +97,7 @@ TopicSettings defaults_now(const CoreContext& context) {
   return defaults;
 }
 
-// A node of the release before would store batches as they come.
+// Rejects compression.type below feature level 2, because an older node would not recompress batches.
 Status check_level(const CoreContext& context, const TopicOverrides& overrides) {
   if (context.cluster().level() >= FeatureLevel(2) || !resolve({}, overrides).codec) return {};
   return fail(Errc::unsupported,
@@ -107,7 +109,7 @@ struct Rejected {
   wire::ErrorCode code;
   std::string message;
 };
-// Without a command: nothing has to change.
+// The result of validation. It holds nullopt if the request is valid but changes nothing.
 using Validated = std::expected<std::optional<replica::CatalogCommand>, Rejected>;
 
 std::unexpected<Rejected> rejected(wire::ErrorCode code, std::string message) {
@@ -121,7 +123,7 @@ std::unexpected<Rejected> no_such_topic(wire::ErrorCode code = wire::ErrorCode::
 struct Validator {
   CoreContext& context;
   const replica::Catalog& master;
-  AdminOutcome& outcome;  // gets what the order left open
+  AdminOutcome& outcome;  // receives the values that the request did not specify
   const RejectByLimit& reject_by_limit;
 
   Validated operator()(const CreateTopic& admin_request) const;
@@ -155,7 +157,7 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
   if (master.find(std::string_view(admin_request.topic)) != nullptr)
     return rejected(wire::ErrorCode::topic_already_exists,
                     "topic " + admin_request.topic + " already exists");
-  // Kafka's sentence: tools look for it.
+  // The message is Kafka's, because tools match it.
   if (const std::string* other = colliding_topic(master, admin_request.topic)) {
     return rejected(wire::ErrorCode::invalid_topic,
                     "Topic '" + admin_request.topic + "' collides with existing topic: " + *other);
@@ -164,7 +166,7 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
       admin_request.partitions == -1 ? context.options().default_partitions : admin_request.partitions;
   if (count < 1)
     return rejected(wire::ErrorCode::invalid_partitions, "the number of partitions must be at least 1");
-  // Every partition is on every node, which is never less safe than what was asked for.
+  // Every node stores every partition, which satisfies any smaller replication factor.
   const auto nodes = static_cast<std::int16_t>(context.replication_factor());
   if (admin_request.replication_factor != -1 &&
       (admin_request.replication_factor < 1 || admin_request.replication_factor > nodes)) {
@@ -232,7 +234,7 @@ Validated Validator::operator()(const ConfigureTopic& admin_request) const {
   return replica::SetOverrides{topic->id, *std::move(changed)};
 }
 
-// What is wrong with this change of a setting about access; empty: nothing.
+// Returns an error message if this change of an authorization setting is invalid, or else an empty string.
 std::string access_problem(const CoreContext& context, const replica::Catalog& master,
                            const replica::SettingsOwner& owner, std::string_view key,
                            const std::string* wanted) {
@@ -300,7 +302,7 @@ Validated Validator::operator()(const ChooseLeader& admin_request) const {
   return replica::SetLeaderPreference{std::move(wanted)};
 }
 
-// Partitions and consumer groups stay in their groups, so there are never fewer.
+// The count can only increase, because partitions and consumer groups cannot move between Raft groups.
 Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const {
   const replica::RaftGroupCount now = group_count(master, context.options());
   const auto wanted = static_cast<std::uint32_t>(std::max(admin_request.groups, 0));
@@ -366,7 +368,7 @@ Validated Validator::operator()(const ChangeUser& admin_request) const {
   if (user.groups.size() > auth::kGroupsOfUserMax)
     return rejected(wire::ErrorCode::policy_violation, std::string(kTooManyGroups));
   if (found != nullptr && user == before) return {};
-  // The node that took the request has seen level 4 if it changes groups.
+  // If the request changes user groups, the node that received it has already seen feature level 4.
   if (context.cluster().level() < kLevelOfCredentialOrigins && !admin_request.changes_groups())
     return replica::SetUser{std::move(user)};
   user.origin = origin_after(before, admin_request);

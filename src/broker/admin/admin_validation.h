@@ -1,6 +1,7 @@
-// What is asked, checked against the catalog as it is, becomes a command of group 0's log.
+// Validates admin requests against the catalog (the cluster metadata) and converts them to commands for the
+// log of Raft group 0. `master` is the committed catalog.
 //
-// Threading: the core of group 0, at the node that leads it. Cold: allocates.
+// Threading: the core of Raft group 0, on its leader. Memory: uses the heap, because this is not a hot path.
 #pragma once
 
 #include <optional>
@@ -16,22 +17,23 @@ inline constexpr std::size_t kUsersMax = 10'000;
 inline constexpr std::size_t kAclsMax = 50'000;
 inline constexpr std::size_t kQuotasMax = 10'000;
 
-// Nothing: the order's outcome says why there is no command, or nothing has to change. With a command the
-// outcome has what the order left open.
+// Returns the command to propose, and stores derived values such as a new topic id in the request's outcome.
+// Returns nullopt if the request changes nothing or is invalid. In the latter case the outcome holds the
+// error.
 [[nodiscard]] std::optional<replica::CatalogCommand> validate_request(CoreContext& context,
                                                                       const replica::Catalog& master,
                                                                       CatalogRequest& admin_request,
                                                                       bool validate_only);
 
-// Whether the catalog is as an order wanted it that was proposed once. False also for changes that may be
-// made twice.
+// Returns true if the catalog shows the effect of a request that was proposed. Always returns false for an
+// idempotent request, which can simply be repeated.
 [[nodiscard]] bool has_come_true(const replica::Catalog& master, const CatalogRequest& admin_request);
 
-// Where partitions may go. Groups that came later begin when every node has them, and then somebody leads
-// them: nobody waits for that.
+// Returns the Raft groups that can receive new partitions. A Raft group added after bootstrap starts only
+// when all nodes have opened it, so it is excluded until it has had a leader.
 [[nodiscard]] std::vector<RaftGroupId> groups_in_use(const CoreContext& context);
 
-// How many groups the cluster has; this node may have opened fewer.
+// Returns the cluster's number of Raft groups. This node may have opened fewer.
 [[nodiscard]] replica::RaftGroupCount group_count(const replica::Catalog& catalog,
                                                   const BrokerOptions& options);
 

@@ -13,17 +13,17 @@
 namespace esc::broker {
 namespace {
 
-// Lines of so long go together; the longest has some 4 KiB.
+// The entries of one interval form a batch. The longest entry has about 4 KiB.
 constexpr Nanos kAuditBatchEvery = 100 * kMillisecond;
 constexpr std::size_t kAuditBatchBytes = 32 * kKiB;
 constexpr Nanos kAuditTopicMadeAgainAfter = 5 * kSecond;
 constexpr Nanos kAuditTimeout = 5 * kSecond;
 constexpr Nanos kAuditAskAgainAfter = 500 * kMillisecond;
-// The link is down, or has a message of ours already.
+// The retry delay if the link is down or busy with another service message.
 constexpr Nanos kAuditSendAgainAfter = kMillisecond;
 constexpr std::size_t kAuditStoringMax = 256;
 
-// Operators change both as of any topic.
+// The initial retention. Operators can change it as for any topic.
 constexpr const char* kAuditRetentionMs = "7776000000";  // 90 days
 constexpr const char* kAuditRetentionBytes = "1073741824";
 
@@ -39,7 +39,7 @@ std::string audit_event(const Audit::Reported& told, NodeId node) {
 
 }  // namespace
 
-// What is answered to the process before must not be taken for this one's.
+// Tags start from the clock, so that responses to a previous process never match.
 AuditTopic::AuditTopic(CoreContext& context)
     : context_(context), last_tag_(static_cast<std::uint64_t>(context.env().clock.wall_ms()) << 16) {}
 
@@ -58,7 +58,7 @@ std::uint32_t AuditTopic::do_work(Nanos now) {
   });
 }
 
-// --- this core's lines ------------------------------------------------------------------------------------
+// --- sending this core's entries -------------------------------------------------------------------
 
 void AuditTopic::send_next(Nanos now) {
   const ClusterView& cluster = context_.cluster();
@@ -85,7 +85,7 @@ void AuditTopic::send_next(Nanos now) {
   context_.router().send(call_);
 }
 
-// Every node that needs it tries: one is the first.
+// Several nodes may try this concurrently, and one succeeds.
 void AuditTopic::create_topic() {
   auto call = std::make_unique<AdminCall>();
   call->automatic = true;
@@ -122,7 +122,7 @@ void AuditTopic::ask_for_producer(RaftGroupId group) {
   context_.router().send(producer_call_);
 }
 
-// What was not stored has to come with the same lines again.
+// A retry must contain exactly the same entries, because it reuses the sequence number.
 void AuditTopic::build_batch() {
   const std::deque<Audit::Reported>& lines = context_.audit().for_topic();
   const std::size_t wanted = compressed_ > 0 ? compressed_ : lines.size();
@@ -147,7 +147,7 @@ void AuditTopic::sent(AuditCall::Outcome outcome) {
   compressed_ = 0;
 }
 
-// --- the groups of this core ------------------------------------------------------------------------------
+// --- storing batches in this core's Raft groups ----------------------------------------------------
 
 void AuditTopic::enqueue(AuditCall& call) {
   call.outcome = AuditCall::Outcome::none;
@@ -180,7 +180,8 @@ void AuditTopic::on_service(RaftGroupId group, NodeId from, peer::Service servic
   if (reader.at_end() && outcome <= AuditCall::Outcome::no_such_producer) heard(service.tag, outcome);
 }
 
-// Whoever is not answered asks again: there is no room, no partition yet, or another leader.
+// Appends a batch. Sends no response if there is no room, the partition is missing or this node is not the
+// leader. The sender then retries.
 void AuditTopic::store(RaftGroupId id, NodeId from, std::uint64_t tag, ByteView payload) {
   replica::RaftGroup& group = *context_.group(id);
   ByteReader reader(payload);
@@ -218,7 +219,7 @@ void AuditTopic::respond(RaftGroupId group, NodeId to, std::uint64_t tag, AuditC
   if (to == context_.options().node) return heard(tag, outcome);
   std::vector<std::byte> told;
   ByteWriter(told).number(static_cast<std::uint8_t>(outcome));
-  // One that is lost is asked for again, and the batch is known then.
+  // If the response is lost, the sender retries and the batch is recognized as a duplicate.
   static_cast<void>(context_.group(group)->send_service(to, {.kind = kServiceAuditStored, .tag = tag}, told));
 }
 

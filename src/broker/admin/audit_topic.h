@@ -1,13 +1,13 @@
-// Brings the lines of the audit into the topic __audit, which is made when it is first needed.
+// Writes audit entries to the topic __audit, which it creates on first use.
 //
-//   each core --AuditCall--> core of the partition's group --kServiceAudit--> its leader
-//             <-------------                               <--kServiceAuditStored-- committed
+//   each core --AuditCall--> core of the partition's Raft group --kServiceAudit--> leader
+//             <-------------                                    <--kServiceAuditStored-- after the commit
 //
-// A core has one batch on its way, and sends it as an idempotent producer does: again until it is stored, and
-// it stands there once. Meanwhile Audit keeps the lines that come, and counts those for which it has no room.
-// No client waits for any of this.
+// Each core acts as an idempotent producer with one batch in flight. It retries until the batch is stored,
+// without creating duplicates. Meanwhile Audit queues new entries and counts those that do not fit. Clients
+// never wait for these writes.
 //
-// Threading: one core. Memory: a batch, and a few bytes for each that is being committed here.
+// Threading: one core. Memory: one batch, plus a few bytes for each batch that this core is committing.
 #pragma once
 
 #include <memory>
@@ -36,12 +36,13 @@ class AuditTopic {
   ~AuditTopic();
 
   std::uint32_t do_work(Nanos now);
-  // On the core of the call's group. Replied to when the batch is stored, or after some seconds without.
+  // Accepts a batch on the core of its Raft group. Replies when the batch is committed or rejected, or after
+  // a timeout.
   void enqueue(AuditCall& call);
   void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload);
 
  private:
-  // A batch in the log of a group that this node leads.
+  // A batch that this node has appended as the leader and that is not yet committed.
   struct Storing : replica::CommitWaiter {
     AuditTopic* topic = nullptr;
     RaftGroupId group;
@@ -62,16 +63,16 @@ class AuditTopic {
   void heard(std::uint64_t tag, AuditCall::Outcome outcome);
 
   CoreContext& context_;
-  // This core's lines.
+  // State for sending this core's entries.
   AuditCall call_;
   ProducerIdCall producer_call_;
-  bool under_way_ = false;  // one of the calls, or the order to make the topic
+  bool under_way_ = false;  // one of these calls, or the topic creation, is in flight
   Nanos next_at_ = 0;
   std::int64_t producer_ = -1;
   std::int32_t sequence_ = 0;
   std::vector<std::byte> batch_;
-  std::size_t compressed_ = 0;  // so many lines are in the batch, from the oldest on
-  // The groups of this core.
+  std::size_t compressed_ = 0;  // the number of entries in the batch, starting with the oldest
+  // State for storing batches in this core's Raft groups.
   IntrusiveList<Call> waiting_;
   std::uint64_t last_tag_;
   std::vector<std::unique_ptr<Storing>> storing_;

@@ -1,12 +1,15 @@
-// How a revoked right ends, at a node that is cut off as well.
+// Authorization leases ensure that a revoked permission stops working on every node, even an isolated one.
 //
-// A node goes by the users and rules that it knows only while it has a lease. It asks the leader of group 0
-// for one every second. The answer comes when a majority has confirmed that leader, and tells up to where the
-// node must know the catalog; then the lease lasts for five seconds, from the question. So a node that does
-// not hear of a change stops soon after that was committed, and the leader knows by when: until then it keeps
-// back the answer to the change. tests/broker/revocation_model_test.cpp tries every order of events.
+// Users and ACLs are stored in the catalog, the metadata that Raft group 0 replicates. A node uses its copy
+// only while it holds a lease, which it requests from that Raft group's leader every second. The leader
+// confirms its leadership with a majority and responds with its catalog index. Once the node has applied that
+// index, the lease is valid until five seconds after the request was sent.
 //
-// Pure. Threading: the core of group 0. All times are io::Clock::since_boot().
+// A node that misses a revocation therefore loses its lease by a time that the leader can compute. The leader
+// acknowledges the revocation only when every node has applied it or lost its lease.
+// tests/broker/revocation_model_test.cpp checks every interleaving.
+//
+// Threading: the core of Raft group 0. The classes do no I/O. All times are io::Clock::since_boot().
 #pragma once
 
 #include <algorithm>
@@ -20,37 +23,40 @@
 
 namespace esc::broker {
 
-// Of this node.
+// The lease that this node holds.
 class AuthorizationLease {
  public:
   static constexpr Nanos kLasts = 5 * kSecond;
-  // The same by the clock of any other node: while chrony sets clocks right they may differ by 18 %.
+  // The longest that a lease can last on another node's clock. Clock rates can differ by 18% while chrony
+  // slews them.
   static constexpr Nanos kOver = 5950 * kMillisecond;
   static constexpr Nanos kAskEvery = kSecond;
-  static constexpr Nanos kAskAgainAfter = 200 * kMillisecond;  // while there is none
-  static constexpr std::size_t kForwardedRequestsMax = 16;     // without an answer that counts
+  static constexpr Nanos kAskAgainAfter = 200 * kMillisecond;  // the interval without a valid lease
+  static constexpr std::size_t kForwardedRequestsMax = 16;     // the limit of pending lease requests
 
-  // Tags of a process must not be those of the one before it: an answer to that may still come.
+  // Tags match responses to requests. They start above `tags_from` and must not repeat after a restart,
+  // because an old response may still arrive.
   explicit AuthorizationLease(std::uint64_t tags_from) : last_tag_(tags_from) {}
 
   [[nodiscard]] bool is_due(Nanos now) const { return now >= ask_at_; }
-  // That the next question has.
+  // Returns the tag for the next request.
   [[nodiscard]] std::uint64_t next_tag() const { return last_tag_ + 1; }
-  // It has been sent, not before `now`.
+  // Records that a request was sent. `now` must not be later than the actual send time.
   void asked(Nanos now) {
     if (lease_requests_.size() == kForwardedRequestsMax) lease_requests_.erase(lease_requests_.begin());
     lease_requests_.push_back({.tag = ++last_tag_, .asked_at = now, .newest = {}});
     ask_at_ = now + (now < until_ ? kAskEvery : kAskAgainAfter);
   }
-  // The answer: the newest change of the catalog when the leader was confirmed. `counts_from` is for a
-  // planted bug.
+  // Records a response. `newest` is the leader's catalog index when its leadership was confirmed.
+  // `counts_from` is used only by an injected bug.
   void answered(std::uint64_t tag, Index newest, std::optional<Nanos> counts_from = {}) {
     const auto lease_request = std::ranges::find(lease_requests_, tag, &LeaseRequest::tag);
     if (lease_request == lease_requests_.end()) return;
     lease_request->newest = newest;
     lease_request->asked_at = counts_from.value_or(lease_request->asked_at);
   }
-  // The catalog is known up to here. True: the lease lasts longer now.
+  // Extends the lease using the responses whose index is at most `known`, the applied catalog index. Returns
+  // true if the lease was extended.
   [[nodiscard]] bool extend(Index known) {
     const Nanos before = until_;
     std::erase_if(lease_requests_, [&](const LeaseRequest& lease_request) {
@@ -74,13 +80,14 @@ class AuthorizationLease {
   std::vector<LeaseRequest> lease_requests_;
 };
 
-// Of the others, at the node that leads group 0.
+// Tracks the leases of the other nodes, on the leader of Raft group 0.
 class GivenLeases {
  public:
-  // Nobody tells the new leader what the one before it has given.
+  // Records the start of leadership. The previous leader may have granted leases to any node until `now`.
   void begin_term(Nanos now) { leads_since_ = now; }
   void asked_by(NodeId node, Nanos now) { asked_[node] = now; }
-  // Whether the node has no lease from before a change that was committed by `since`.
+  // Returns true if all leases that the node obtained before a change have expired. The change was committed
+  // at or before `since`.
   [[nodiscard]] bool are_over(NodeId node, Nanos since, Nanos now) const {
     const auto asked = asked_.find(node);
     const Nanos newest = std::max(leads_since_, asked == asked_.end() ? 0 : asked->second);

@@ -23,7 +23,7 @@ std::uint32_t AuthorizationWatch::do_work() {
     term_ = group.term();
     given_.begin_term(context_.env().clock.since_boot());
   }
-  // While rights are only observed, too: when they begin to count nobody has to wait.
+  // Hold a lease in observe mode too, so that clients need not wait when enforcement begins.
   const bool needs_lease =
       context_.is_secured() || context_.options().authorization == AuthorizationMode::observe;
   if (needs_lease && context_.cluster().level() >= FeatureLevel(3)) ask(group);
@@ -49,7 +49,7 @@ void AuthorizationWatch::ask(replica::RaftGroup& group) {
   lease_.asked(now);
 }
 
-// One after the other: who asks meanwhile needs a majority's word from after that.
+// Runs one leadership confirmation at a time. Requests that arrive during it must wait for the next one.
 void AuthorizationWatch::confirm(replica::RaftGroup& group) {
   if (confirming_ || arrived_.empty()) return;
   confirming_ = true;
@@ -64,7 +64,7 @@ void AuthorizationWatch::confirm(replica::RaftGroup& group) {
 void AuthorizationWatch::confirmed(bool leads) {
   confirming_ = false;
   for (LeaseRequest& lease_request : std::exchange(confirming_for_, {})) {
-    if (!leads) continue;  // whoever does is asked next
+    if (!leads) continue;  // the node will retry with the new leader
     lease_request.newest = master_.applied();
     if (lease_request.from == context_.options().node) {
       lease_.answered(lease_request.tag, lease_request.newest);

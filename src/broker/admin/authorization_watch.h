@@ -1,12 +1,13 @@
-// Keeps the lease of this node by which it goes by users and rules, and gives those of the others while it
-// leads group 0: see authorization_lease.h.
+// Renews the lease that allows this node to use its copy of the users and ACLs. On the leader of Raft group
+// 0, it also grants leases to the other nodes. See authorization_lease.h for the protocol.
 //
-//   any node --kServiceLease--> leader of group 0: confirmed by a majority
-//   any node <--kServiceLeaseGiven-- up to where it must know the catalog
+//   any node --kServiceLease--> leader, which confirms its leadership with a majority
+//   any node <--kServiceLeaseGiven-- the catalog (metadata) index that the node must apply
 //
-// Who needs neither logins nor rights asks for nothing. Messages may be lost: the next question comes soon.
+// A node that uses neither authentication nor authorization requests no lease. Lost messages are harmless,
+// because requests are periodic.
 //
-// Threading: the core of group 0.
+// Threading: the core of Raft group 0.
 #pragma once
 
 #include <vector>
@@ -19,11 +20,12 @@ namespace esc::broker {
 
 class AuthorizationWatch {
  public:
-  // `master`: what group 0 has committed.
+  // `master` is the committed catalog.
   AuthorizationWatch(CoreContext& context, const replica::Catalog& master);
 
   void on_service(NodeId from, peer::Service service, ByteView payload);
-  // Whatever `master` has was sent to every core before: what they are told here comes behind it.
+  // Renews and grants leases. All changes in `master` must already have been sent to every core, so that they
+  // arrive before the extended lease.
   std::uint32_t do_work();
   [[nodiscard]] const GivenLeases& given() const { return given_; }
 
@@ -31,7 +33,7 @@ class AuthorizationWatch {
   struct LeaseRequest {
     NodeId from;
     std::uint64_t tag = 0;
-    Index newest;  // of the answer
+    Index newest;  // the catalog index for the response
   };
   void ask(replica::RaftGroup& group);
   void confirm(replica::RaftGroup& group);
@@ -46,8 +48,8 @@ class AuthorizationWatch {
   replica::CommitWaiter led_;
   bool confirming_ = false;
   std::vector<LeaseRequest> confirming_for_;
-  std::vector<LeaseRequest> arrived_;    // since then
-  std::vector<LeaseRequest> responses_;  // the link has one message at a time
+  std::vector<LeaseRequest> arrived_;    // requests that wait for the next confirmation
+  std::vector<LeaseRequest> responses_;  // unsent responses; a link takes one message at a time
 };
 
 }  // namespace esc::broker

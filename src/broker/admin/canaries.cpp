@@ -17,13 +17,15 @@ namespace {
 
 constexpr std::string_view kCanaryEvent = "canary";
 constexpr std::size_t kCanaryBatchBytes = 256;
-// For room in the ring and for replicas, as a client would wait.
+// The produce timeout, which covers waiting for room in the frame ring and for replicas.
 constexpr Nanos kCanaryTimeout = kSecond;
-// Another node has made the topic, and this one hears of it in a moment.
+// The retry delay if another node created the topic first. This node will see the topic shortly.
 constexpr Nanos kCanaryTopicAgainAfter = 10 * kMillisecond;
-// Whoever deals out partitions has yet to hear that the group has begun: they must not pile up in the others.
+// The controller may not know yet that a new Raft group has started. Fast retries would add surplus
+// partitions to the other Raft groups.
 constexpr Nanos kCanaryPartitionsAgainAfter = kSecond;
-// Thousands may wait for a group that hangs, while others of this core serve.
+// Limits scans of the waiting calls. Thousands may wait for a stalled Raft group while the others serve
+// clients.
 constexpr Nanos kCanaryLookEvery = kMillisecond;
 
 struct CanaryRound {
@@ -62,14 +64,14 @@ void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos time_limit,
   });
 }
 
-// Stays until the next one is sent: whoever says that it has landed may still look at it.
+// A canary lives until the next one is sent, because the produce path may access it after completing it.
 struct Canaries::Canary : ProduceCall {
   explicit Canary(RaftGroupId id) : group(id), room(id.value() + 1) {}
 
   RaftGroupId group;
   bool landed = false;
   ProduceItem event;
-  std::vector<replica::CommitWaiter> room;  // for `waiters`
+  std::vector<replica::CommitWaiter> room;  // storage for `waiters`
   std::array<std::byte, kCanaryBatchBytes> bytes{};
 };
 
@@ -95,7 +97,7 @@ void Canaries::enqueue(CanaryCall& call) {
   any_update_ = true;
 }
 
-// --- events -----------------------------------------------------------------------------------------------
+// --- canary records --------------------------------------------------------------------------------
 
 void Canaries::look_after(Nanos now) {
   if (context_.shutting_down()) return;
@@ -146,14 +148,14 @@ void Canaries::send(RaftGroupId group, const TopicView& topic, PartitionId parti
 void Canaries::landed(Canary& canary) {
   canary.landed = true;
   const Nanos took = context_.env().clock.now() - canary.started;
-  // So that an idle cluster is measured, too: esctl cluster slow.
+  // This gives `esctl cluster slow` latency samples even on an idle cluster.
   context_.metrics().produce_latency.record(static_cast<std::uint64_t>(took));
   settle(canary.group, {.code = canary.event.code,
                         .failure = canary.event.reason == nullptr ? "" : canary.event.reason,
                         .took = took});
 }
 
-// For all who wait. They are answered in the next turn.
+// Gives the outcome to all waiting calls. They are replied to in the next event loop iteration.
 void Canaries::settle(RaftGroupId group, CanaryOutcome outcome) {
   any_update_ = true;
   outcome.wanted = outcome.known = true;
@@ -176,7 +178,7 @@ bool Canaries::finished(CanaryCall& call, Nanos now) {
   return true;
 }
 
-// --- their topic ------------------------------------------------------------------------------------------
+// --- the canary topic ------------------------------------------------------------------------------
 
 void Canaries::make_partitions(Nanos now) {
   if (making_ || now < make_again_at_ || !context_.cluster().current()) return;
@@ -185,7 +187,7 @@ void Canaries::make_partitions(Nanos now) {
       static_cast<std::int32_t>(std::ranges::count_if(groups_in_use(context_), [topic](RaftGroupId group) {
         return canary_partition(topic, group) == nullptr;
       }));
-  if (missing == 0) return;  // the group has just begun
+  if (missing == 0) return;  // the Raft group has only just started
   auto call = std::make_unique<AdminCall>();
   call->automatic = true;
   if (topic == nullptr) {
@@ -205,7 +207,7 @@ void Canaries::make_partitions(Nanos now) {
   submit_admin_call(context_, std::move(call));
 }
 
-// Every node that needs partitions asks for them, and one is the first.
+// Handles the outcome of make_partitions(). Losing the race against another node is not an error.
 void Canaries::made(const AdminOutcome& outcome) {
   making_ = false;
   any_update_ = true;

@@ -1,12 +1,12 @@
-// Whether groups store events, for whoever may describe the cluster: in each group that this node leads, an
-// event is committed in the topic __esctl_canary. The topic, and a partition of it for every group, are made
-// when they are missing.
+// A canary is a test record that a leader commits to the topic __esctl_canary to check that a Raft group
+// accepts writes. Any client with Describe permission on the cluster can request the check. The topic has a
+// partition in each Raft group and is created or extended on demand.
 //
-//   commit_canaries --CanaryCall--> each core --ProduceCall--> its groups, as the batch of a client
+//   commit_canaries --CanaryCall--> each core --ProduceCall--> its Raft groups, like a client's batch
 //
-// However many ask, one such event is under way in a group, and who asks meanwhile gets its outcome.
+// At most one canary per Raft group is in flight, and concurrent callers share its outcome.
 //
-// Threading: one core. Memory: the last event of each group that somebody has asked for.
+// Threading: one core. Memory: the latest canary of each Raft group.
 #pragma once
 
 #include <functional>
@@ -23,21 +23,22 @@ namespace esc::broker {
 
 struct CanaryOutcome {
   bool wanted = false;
-  bool known = false;  // what follows
+  bool known = false;  // true when the following fields are valid
   wire::ErrorCode code = wire::ErrorCode::none;
-  std::string failure{};  // for people, beside the code; may be empty
-  Nanos took = 0;         // the event, or waiting for it in vain
+  std::string failure{};  // a human-readable error message; may be empty
+  Nanos took = 0;         // the commit latency, or the time until the timeout
 };
 
-// By group, as far as this node has it.
+// One entry for each Raft group that this node has opened, indexed by id.
 using CanaryOutcomes = std::vector<CanaryOutcome>;
 
-// Finds out what is wanted within so much time. `then` runs on this core, within the call at the earliest.
+// Commits a canary in each Raft group whose entry has `wanted` set, and waits at most `time_limit`. `then`
+// runs on the calling core, possibly before this function returns.
 void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos time_limit,
                      std::function<void(CanaryOutcomes)> then);
 
 struct CanaryCall : Call {
-  std::span<CanaryOutcome> outcomes;  // each core touches those of its own groups
+  std::span<CanaryOutcome> outcomes;  // each core accesses only the entries of its own Raft groups
   Nanos time_limit = 0;
   Nanos asked = 0;
 };
@@ -48,13 +49,13 @@ class Canaries {
   ~Canaries();
 
   std::uint32_t do_work(Nanos now);
-  // Replied to when all that is wanted of this core's groups is known.
+  // Queues a call. It is replied to when the requested outcomes of this core's Raft groups are known.
   void enqueue(CanaryCall& call);
 
  private:
   struct Canary;
 
-  void look_after(Nanos now);  // what somebody waits for
+  void look_after(Nanos now);  // sends the canaries that calls are waiting for
   void look_after(RaftGroupId group, Nanos now);
   void send(RaftGroupId group, const TopicView& topic, PartitionId partition, Nanos now);
   void landed(Canary& canary);
@@ -66,10 +67,10 @@ class Canaries {
 
   CoreContext& context_;
   IntrusiveList<Call> waiting_;
-  bool any_update_ = false;  // for somebody who waits, since the last look at all of them
-  Nanos look_at_ = 0;        // again, without any
-  std::vector<std::unique_ptr<Canary>> canaries_;  // the last one, by group; null: none yet
-  bool making_ = false;                            // the topic, or partitions of it
+  bool any_update_ = false;                        // a call or an outcome has arrived since the last scan
+  Nanos look_at_ = 0;                              // the time of the next scan if nothing arrives
+  std::vector<std::unique_ptr<Canary>> canaries_;  // the latest canary per Raft group, or null
+  bool making_ = false;                            // topic or partition creation is in flight
   Nanos make_again_at_ = 0;
 };
 

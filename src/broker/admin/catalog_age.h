@@ -1,10 +1,10 @@
-// Whether this node's catalog is as new as the cluster's. It is not after a start, and after a while without
-// a leader, until everything is here that was committed meanwhile: before that the node might take topics for
-// unknown, or lead partitions of topics that were deleted.
+// Tracks whether this node's catalog (the metadata that Raft group 0 replicates) is current. After startup,
+// or when a leader reappears after a long absence, the catalog is stale until the node has caught up. A node
+// that trusted a stale catalog could report existing topics as unknown or lead partitions of deleted topics.
 //
-// A node that loses its leader keeps what it knows: elections take milliseconds.
+// Losing the leader does not by itself make the catalog stale, because elections take only milliseconds.
 //
-// Pure. Threading: the core of group 0.
+// Threading: the core of Raft group 0. The class does no I/O.
 #pragma once
 
 #include <optional>
@@ -17,19 +17,19 @@ namespace esc::broker {
 
 class CatalogAge {
  public:
-  // Longer than elections take.
+  // After this time without a leader, the node must catch up again. It exceeds a normal election.
   static constexpr Nanos kAwayAfter = kSecond;
 
   struct Look {
     Nanos now = 0;
-    bool leader_known = false;  // of group 0
-    bool caught_up = false;     // group 0 here, with what that leader has told of
-    Index was_applied;          // the newest change of the catalog that is committed here...
-    Index known;                // ...and the newest that every core has
+    bool leader_known = false;  // Raft group 0 has a known leader
+    bool caught_up = false;     // the local replica has reached that leader's commit index
+    Index was_applied;          // the latest catalog change that is committed on this node
+    Index known;                // the latest catalog change that all local cores have applied
   };
 
   [[nodiscard]] bool current() const { return current_; }
-  // True: that has changed.
+  // Updates the state from an observation. Returns true if current() has changed.
   bool look(const Look& seen) {
     if (!seen.leader_known) {
       if (lost_at_ == 0) lost_at_ = seen.now;
@@ -50,9 +50,9 @@ class CatalogAge {
 
  private:
   bool current_ = false;
-  bool away_ = false;  // nobody has led for a while
+  bool away_ = false;  // no leader was known for at least kAwayAfter
   Nanos lost_at_ = 0;
-  std::optional<Index> wanted_;  // every core needs this change
+  std::optional<Index> wanted_;  // the index that all cores must apply to be current
 };
 
 }  // namespace esc::broker

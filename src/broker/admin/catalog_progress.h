@@ -1,7 +1,7 @@
-// Up to where other nodes know the catalog. A change of topics is answered when all nodes that can be reached
-// have it: clients ask any of them next.
+// Tracks how far the other nodes have applied the catalog (the cluster metadata). The leader acknowledges a
+// change only when all reachable nodes have applied it, because the client may contact any of them next.
 //
-// Pure. Threading: the core of group 0, at the node that leads it.
+// Threading: the core of Raft group 0, on its leader. The class does no I/O.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +14,7 @@ namespace esc::broker {
 
 class CatalogProgress {
  public:
-  // A node that takes longer is not waited for again before it speaks.
+  // The leader waits this long for a node, and then ignores the node until its next report.
   static constexpr Nanos kTimeout = 200 * kMillisecond;
 
   void hear(NodeId node, Index known) {
@@ -22,14 +22,14 @@ class CatalogProgress {
     speaker.known = known;
     speaker.silent = false;
   }
-  // Whether the node knows the change, which was carried out at `since`, or is not waited for.
+  // Returns true if the node has applied `change` or has timed out. The wait began at `since`.
   [[nodiscard]] bool has(NodeId node, Index change, Nanos since, Nanos now) {
     Node& asked = find(node);
     if (asked.known >= change || asked.silent) return true;
     asked.silent = now - since >= kTimeout;
     return asked.silent;
   }
-  // The same, however long it takes.
+  // Returns true only if the node has reported that it applied `change`.
   [[nodiscard]] bool knows(NodeId node, Index change) const {
     const auto asked = std::ranges::find(nodes_, node, &Node::id);
     return asked != nodes_.end() && asked->known >= change;

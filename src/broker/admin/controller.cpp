@@ -17,11 +17,11 @@ constexpr Nanos kWatchInterval = 10 * kMillisecond;
 
 }  // namespace
 
-// One change on its way to every core.
+// A catalog change that is being sent to all cores.
 struct Controller::Broadcast {
   Controller* controller = nullptr;
   MetadataChange change;
-  std::vector<MetadataCall> calls;  // by core
+  std::vector<MetadataCall> calls;  // indexed by core
   Gather gather;
 };
 
@@ -60,7 +60,7 @@ void submit_admin_call(CoreContext& context, std::unique_ptr<AdminCall> call) {
     if (depends_on_catalog(context, *sent.request))
       sent.authorization_known = context.cluster().authorization_changed_at();
   }
-  // It may take long, and has copies of what was asked; Metadata reads its request again.
+  // The call may take long and has its own copies of the data. Only Metadata reads its request again.
   if (sent.request != nullptr && !sent.automatic)
     sent.request->broker->request_manager().release_frame(*sent.request);
   sent.target = context.router().core_of(RaftGroupId(0));
@@ -78,7 +78,7 @@ void submit_admin_call(CoreContext& context, std::unique_ptr<AdminCall> call) {
 
 bool Controller::on_metadata(Index index, ByteView command) {
   if (master_.apply(index, command).unknown) return false;
-  // Broadcast from do_work: we are inside the group's commit here.
+  // Defer the broadcast to do_work(), because this runs inside the Raft group's commit.
   if (live_) changes_.push_back({index, std::vector<std::byte>(command.begin(), command.end()), false});
   return true;
 }
@@ -90,7 +90,7 @@ void Controller::save(StateRecords& out, bool everything) {
 
 Status Controller::load(ByteView state) {
   Status status = master_.load(state);
-  // At runtime it comes with a snapshot from the leader.
+  // After startup, the state comes from a snapshot of the leader.
   if (status && live_) {
     changes_.push_back({master_.applied(), std::vector<std::byte>(state.begin(), state.end()), true});
   }
@@ -174,7 +174,7 @@ std::uint32_t Controller::relay_work(Nanos now) {
                          .known = finished_});
 }
 
-// Tells every core which nodes are gone, whenever that changes.
+// Sends the set of unreachable nodes to every core whenever it changes.
 void Controller::watch_nodes(Nanos now) {
   if (!live_ || now < next_watch_) return;
   next_watch_ = now + kWatchInterval;
@@ -191,7 +191,8 @@ void Controller::watch_age(Nanos now) {
   const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   if (!age_.look({.now = now,
                   .leader_known = group.leader() != NodeId(0),
-                  .caught_up = group.caught_up() && !upgrade_.new_log_waits(),  // its level comes first
+                  // Wait for the initial feature level of a new cluster.
+                  .caught_up = group.caught_up() && !upgrade_.new_log_waits(),
                   .was_applied = master_.applied(),
                   .known = finished_}))
     return;
@@ -207,7 +208,7 @@ std::optional<OtherRaftGroups> Controller::other_groups() const {
   const replica::RaftGroupCount count = group_count(master_, here);
   const bool same_first = count.groups - count.later == here.first_groups();
   if (count.groups <= here.groups && same_first) return std::nullopt;
-  // A partition without its group: this node was not there when all others began that group.
+  // A partition is in a Raft group that started while this node was away.
   const bool lacks_partitions = master_.groups_used() > RaftGroupId(here.groups);
   return OtherRaftGroups{.count = count, .at_once = !has_caught_up_ || lacks_partitions};
 }
@@ -230,7 +231,7 @@ void Controller::on_admin_requests(NodeId from, std::uint64_t tag, ByteView payl
   submit_admin_call(context_, std::move(call));
 }
 
-// Topics that clients of a node of release 0.1 want on first use. It hears no answer.
+// Handles automatic topic creation for a node of release 0.1, which expects no response.
 void Controller::on_requested_changes(ByteView payload) {
   if (!context_.options().auto_create_topics) return;
   if (!context_.group(RaftGroupId(0))->leading() || queued_changes_ == kRequestedChangesMax) return;
@@ -248,8 +249,8 @@ void Controller::on_requested_changes(ByteView payload) {
   submit_admin_call(context_, std::move(call));
 }
 
-// Once, at the start: who belongs to the cluster the log says, whatever is in the file. Where a node lives is
-// for its own file to say.
+// Warns at startup if the configuration file lists other nodes than the catalog, which takes precedence.
+// Addresses are not compared, because each node's own file defines its address.
 void Controller::compare_nodes() {
   if (master_.nodes().nodes.empty()) return;
   const auto list = [](const std::vector<replica::NodeRecord>& nodes) {

@@ -1,7 +1,10 @@
-// The catalog, on the core of group 0. Every node applies group 0's log, and broadcasts each change to its
-// cores. The node that leads the group also carries out what changes it: see AdminQueue.
+// Controller owns this node's committed copy of the catalog, the cluster metadata that Raft group 0
+// replicates. It runs on every node, applies committed changes and broadcasts them to all cores. On the
+// leader of Raft group 0, it also proposes changes (see AdminQueue).
 //
-//   group 0 log -> committed, on every node -> broadcast -> each core: MetadataReceiver
+//   log of Raft group 0 -> Controller on each node -> MetadataReceiver on each core
+//
+// Threading: the core of Raft group 0.
 #pragma once
 
 #include <deque>
@@ -30,25 +33,25 @@ class Controller {
   explicit Controller(CoreContext& context);
   ~Controller();
 
-  // Committed or replayed. False: a command of a later release.
+  // Applies a committed or replayed command. Returns false for an unknown command from a later release.
   [[nodiscard]] bool on_metadata(Index index, ByteView command);
   void save(std::vector<std::byte>& out) const { master_.save(out); }
-  // As one state record, unless the catalog is unchanged since the last call.
+  // Saves the catalog as one checkpoint record if it has changed since the last call or `everything` is set.
   void save(StateRecords& out, bool everything);
   [[nodiscard]] Status load(ByteView state);
-  // Every core is up: tells all of them the whole cluster view. ready() turns true when they have it.
+  // Sends the whole catalog to all cores, which must be running. ready() becomes true when they have it.
   void start();
   [[nodiscard]] bool live() const { return live_; }
   [[nodiscard]] bool ready() const { return ready_; }
   [[nodiscard]] Nanos started_at() const { return started_at_; }
-  // See lifecycle.h.
+  // See OtherRaftGroups in lifecycle.h.
   [[nodiscard]] std::optional<OtherRaftGroups> other_groups() const;
   [[nodiscard]] AdminQueue& queue() { return queue_; }
   [[nodiscard]] NodeAdmin& node_admin() { return node_admin_; }
   [[nodiscard]] Upgrade& upgrade() { return upgrade_; }
   [[nodiscard]] AdminRelay& relay() { return relay_; }
   [[nodiscard]] AuthorizationWatch& authorization() { return authorization_; }
-  // Of another node's controller.
+  // Handle kServiceAdmin and kServiceCreateTopics messages from other nodes.
   void on_admin_requests(NodeId from, std::uint64_t tag, ByteView payload);
   void on_requested_changes(ByteView payload);
   std::uint32_t do_work(Nanos now);
@@ -70,12 +73,12 @@ class Controller {
   Index saved_{0};  // the catalog index of the last state record
   NodeWatch watch_;
   CatalogAge age_;
-  bool has_caught_up_ = false;  // since the start
-  NodeId reported_;             // the leader of group 0, up to where every core here knows the catalog
+  bool has_caught_up_ = false;  // the catalog has been current at least once since startup
+  NodeId reported_;             // the leader to which this node reported the index `reported_until_`
   Index reported_until_;
   Upgrade upgrade_;
   NodeAdmin node_admin_;
-  std::vector<NodeId> watched_;  // kept for its memory
+  std::vector<NodeId> watched_;  // a scratch buffer, reused to avoid allocations
   Nanos next_watch_ = 0;
   bool live_ = false;
   bool ready_ = false;
@@ -83,10 +86,10 @@ class Controller {
   AuthorizationWatch authorization_;
   AdminRelay relay_;
   AdminQueue queue_;
-  std::uint32_t queued_changes_ = 0;                    // of other nodes
-  std::deque<MetadataChange> changes_;                  // not broadcast yet
-  std::vector<std::unique_ptr<Broadcast>> broadcasts_;  // under way
-  Index finished_;                                      // broadcasts up to here have ended
+  std::uint32_t queued_changes_ = 0;                    // pending kServiceCreateTopics calls
+  std::deque<MetadataChange> changes_;                  // changes that are not yet broadcast
+  std::vector<std::unique_ptr<Broadcast>> broadcasts_;  // broadcasts in flight
+  Index finished_;                                      // the index that all cores have applied
 };
 
 }  // namespace esc::broker

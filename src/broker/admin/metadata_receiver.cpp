@@ -65,7 +65,7 @@ std::uint32_t MetadataReceiver::do_work() {
   return work;
 }
 
-// Every member compacts on its own, so not only the leader's partitions must know the topic's settings.
+// Applies the topic's settings on followers too, because each replica compacts independently.
 void MetadataReceiver::notify_partitions(const TopicView& view) {
   for (const replica::PartitionAssignment& assignment : view.topic->partitions) {
     replica::RaftGroup* const group = context_.group(assignment.group);
@@ -79,7 +79,7 @@ void MetadataReceiver::notify_all_partitions() {
   reconciler_.cluster_changed();
 }
 
-// Of other nodes, and of who shall lead them.
+// Passes the node list and the preferred leader to each Raft group of this core.
 void MetadataReceiver::notify_groups() {
   const ClusterView& cluster = context_.cluster();
   const bool new_nodes = cluster.nodes_version() != nodes_version_;
@@ -89,7 +89,7 @@ void MetadataReceiver::notify_groups() {
     if (group == nullptr) continue;
     if (new_nodes) group->set_nodes(cluster.catalog().nodes());
     group->set_preferred_leader(cluster.chosen_leader(RaftGroupId(id)));
-    // Groups that came later. As long as the catalog does not name them it is not this cluster's newest.
+    // A Raft group added after bootstrap gets its voters only from a catalog recent enough to include it.
     if (id >= context_.options().first_groups() && id < cluster.catalog().groups().groups)
       group->set_initial_voters(staying_nodes(cluster));
   }
@@ -99,7 +99,7 @@ void MetadataReceiver::notify_groups() {
 void MetadataReceiver::warn_if_leaving() {
   const replica::NodeList& nodes = context_.cluster().catalog().nodes();
   const replica::NodeRecord* own = nodes.find(context_.options().node);
-  // A node that joins reads lists from before it was added.
+  // A joining node replays older node lists that do not include it.
   const bool removed = std::ranges::find(nodes.removed, context_.options().node) != nodes.removed.end();
   if (own != nullptr ? !own->leaving : !removed) return;
   context_.log().warn(

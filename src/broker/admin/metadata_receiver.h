@@ -1,7 +1,8 @@
-// What every core does with a change of the metadata: its cluster view, its options and its groups follow.
-// The controller sends the changes, and hears when the groups that are led here are in line.
+// Applies changes of the catalog (the cluster metadata) to one core's cluster view, options and Raft groups.
+// The Controller sends each change as a MetadataCall. The receiver replies when the Raft groups that this
+// core leads have committed the resulting partition changes.
 //
-// Threading: the core of the broker.
+// Threading: the broker's core.
 #pragma once
 
 #include <deque>
@@ -20,10 +21,10 @@ struct MetadataChange {
   bool whole = false;
 };
 
-// One change on its way to one core.
+// Delivers one change to one core.
 struct MetadataCall : Call {
   const MetadataChange* change = nullptr;
-  std::uint64_t version = 0;  // of the receiving core's cluster view, with the change
+  std::uint64_t version = 0;  // the receiving core's Reconciler::version() after the change
 };
 
 class MetadataReceiver {
@@ -32,26 +33,26 @@ class MetadataReceiver {
       : context_(context), clients_(clients), reconciler_(context) {}
 
   void receive(MetadataCall& call);
-  // The partition exists from now on, and gets the settings of its topic.
+  // Applies the topic's settings to a newly created partition.
   void on_partition(replica::Partition& partition);
   std::uint32_t do_work();
 
  private:
-  // False: topics have the same defaults as before.
+  // Applies the dynamic node settings. Returns true if the topic defaults changed.
   bool adopt_settings();
   void notify_partitions(const TopicView& view);
   void notify_all_partitions();
   void notify_groups();
   void warn_if_leaving();
   void raise_levels();
-  // The groups that are led here have the level of the cluster.
+  // Returns true if all Raft groups that this core leads have reached the cluster's feature level.
   [[nodiscard]] bool levels_settled() const;
 
   CoreContext& context_;
   Clients& clients_;
   Reconciler reconciler_;
-  std::uint64_t nodes_version_ = 0;     // of the cluster view, as this core's groups know it
-  std::deque<MetadataCall*> received_;  // not answered yet
+  std::uint64_t nodes_version_ = 0;     // the node list version last passed to the Raft groups
+  std::deque<MetadataCall*> received_;  // calls that await their reply
 };
 
 }  // namespace esc::broker

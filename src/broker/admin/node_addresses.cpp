@@ -10,10 +10,11 @@ namespace {
 
 constexpr std::size_t kHostBytesMax = 255;
 constexpr Nanos kUntilTaken = 500 * kMillisecond;
-// Without a list in the log nobody can see what the leader's file says of this node.
+// The report interval while the catalog has no node list. This node then cannot check which address the
+// leader has for it.
 constexpr Nanos kUnseen = 10 * kSecond;
 
-// An address of clients or of nodes.
+// Returns true if this is the node's client address or peer address.
 bool lives_at(const replica::NodeRecord& node, const std::string& host, std::uint16_t port) {
   return (node.host == host && node.port == port) || (node.peer_host == host && node.peer_port == port);
 }
@@ -29,7 +30,7 @@ void move(replica::NodeRecord& record, const replica::NodeRecord& home) {
   record.peer_port = home.peer_port;
 }
 
-// Why the node cannot live where it says, among the others; empty: it can.
+// Returns the reason why the node cannot use its new addresses, or an empty string if it can.
 std::string reject_home(const replica::NodeRecord& moved, const std::vector<replica::NodeRecord>& nodes,
                         FeatureLevel level, const std::function<bool(NodeId)>& here) {
   if (!usable_address(moved.host, moved.port) || !usable_address(moved.peer_host, moved.peer_port))
@@ -37,7 +38,7 @@ std::string reject_home(const replica::NodeRecord& moved, const std::vector<repl
   if (level < kLevelWithNames && !numeric_address(moved.peer_host))
     return "the peer address must be an IP address until you run esctl cluster upgrade --finalize";
   for (const replica::NodeRecord& other : nodes) {
-    // Who is away may have moved, too.
+    // Skip disconnected nodes, because their addresses may have changed too.
     if (other.node == moved.node || !here(other.node)) continue;
     const bool of_clients = lives_at(other, moved.host, moved.port);
     if (!of_clients && !lives_at(other, moved.peer_host, moved.peer_port)) continue;
@@ -92,7 +93,7 @@ std::vector<NodeAddresses::Rejected> NodeAddresses::settle(replica::NodeList& no
     const replica::NodeRecord* const home = find(record.node);
     if (home != nullptr && here(record.node)) move(record, *home);
   }
-  // Who stays where he was may be in the way of the next one.
+  // Repeat until stable, because a rejected node keeps its old address, which can cause a new conflict.
   std::vector<Rejected> rejected;
   for (bool all_fit = false; !all_fit;) {
     all_fit = true;

@@ -1,12 +1,13 @@
-// Where the nodes live. Each one's own file says it: the node tells the leader of group 0, which writes it
-// into the list of nodes, and so everybody hears of it, clients too.
+// Propagates changes of node addresses. Each node's configuration file defines its own addresses. The node
+// reports them to the leader of Raft group 0, which updates the replicated node list. Other nodes and clients
+// learn the addresses from that list.
 //
-//   own file -> kServiceHome -> leader of group 0: settle() -> the list in group 0's log (NodeAdmin)
+//   configuration file -> kServiceHome -> settle() on the leader -> NodeAdmin proposes the node list
 //
-// An address at which another node lives is not taken: the cluster goes on with the one that it knows. Two
-// nodes may change places, as what both say counts together.
+// The leader rejects an address that another node uses, and keeps the previous one. It evaluates all reports
+// together, so two nodes can swap addresses.
 //
-// Threading: the core of group 0. Memory: an address per node.
+// Threading: the core of Raft group 0. Memory: one record per node.
 #pragma once
 
 #include <functional>
@@ -22,26 +23,26 @@
 
 namespace esc::broker {
 
-// What others can connect to, as far as one can see.
+// Returns true if the address has a port and a host that is not a wildcard. Does not test reachability.
 [[nodiscard]] bool usable_address(const std::string& host, std::uint16_t port);
 [[nodiscard]] bool numeric_address(const std::string& host);
-// Release 0.1.0 asks no name server.
+// Host names in peer addresses need this feature level, because release 0.1.0 does not resolve them.
 inline constexpr FeatureLevel kLevelWithNames{2};
 
 class NodeAddresses {
  public:
-  // `own`: as the configuration has it; without a port there is nothing to tell.
+  // `own` is this node's record from the configuration file. It is not reported if it has no peer port.
   explicit NodeAddresses(replica::NodeRecord own) : own_(std::move(own)) {}
 
   // --- at every node ---
   struct View {
     Nanos now = 0;
-    NodeId leader;                            // of group 0, another node; 0: nobody known
-    const replica::NodeList* list = nullptr;  // that is committed, as far as is known here
+    NodeId leader;  // The leader of Raft group 0, or 0 if it is unknown, disconnected or this node.
+    const replica::NodeList* list = nullptr;  // the locally committed node list
   };
-  // What the leader is to hear now; empty: nothing.
+  // Returns the report to send to the leader, or an empty vector if none is due.
   [[nodiscard]] std::vector<std::byte> next_update(const View& view);
-  // It has not left: to be asked for again.
+  // Makes the report due again immediately.
   void on_send_failed() { next_update_ = 0; }
 
   // --- at the leader ---
@@ -50,7 +51,8 @@ class NodeAddresses {
     NodeId node;
     std::string why;
   };
-  // Puts everybody where he lives. `here`: whether the node runs, and is linked.
+  // Writes the reported addresses into `nodes` and returns the rejected changes. `here` returns true for a
+  // node that is running and connected.
   [[nodiscard]] std::vector<Rejected> settle(replica::NodeList& nodes, FeatureLevel level,
                                              const std::function<bool(NodeId)>& here) const;
 
@@ -58,7 +60,7 @@ class NodeAddresses {
   [[nodiscard]] const replica::NodeRecord* find(NodeId node) const;
 
   replica::NodeRecord own_;
-  std::vector<replica::NodeRecord> reported_;  // by others
+  std::vector<replica::NodeRecord> reported_;  // the latest reports of the other nodes
   NodeId reported_to_;
   Nanos next_update_ = 0;
 };

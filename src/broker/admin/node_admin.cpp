@@ -10,20 +10,20 @@ namespace esc::broker {
 namespace {
 
 constexpr Nanos kCheckInterval = 50 * kMillisecond;
-constexpr Nanos kHeardOf = kSecond;  // a voter that counts as alive; its link is up, too
+constexpr Nanos kHeardOf = kSecond;  // a connected voter is alive if it responded within this time
 constexpr Nanos kSettleInterval = 100 * kMillisecond;
 
 std::string name_of(NodeId node) {
   return "node " + std::to_string(node.value());
 }
 
-// As its configuration has it; without an address when there is none.
+// Returns this node's record from the configuration, or one without addresses if it is not listed.
 replica::NodeRecord own_record(const BrokerOptions& options) {
   const auto own = std::ranges::find(options.nodes, options.node, &replica::NodeRecord::node);
   return own == options.nodes.end() ? replica::NodeRecord{.node = options.node} : *own;
 }
 
-// Whether a group of this core may still count the node as a member.
+// Returns true if a Raft group of this core may still count the node as a member.
 bool counts(CoreContext& here, NodeId node) {
   for (std::uint32_t id = 0; id < here.options().groups; ++id) {
     const replica::RaftGroup* group = here.group(RaftGroupId(id));
@@ -45,7 +45,7 @@ replica::NodeList NodeAdmin::current(const replica::Catalog& master, const Broke
 std::uint32_t NodeAdmin::do_work(Nanos now, const replica::Catalog& master, Index known) {
   const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   if (!group.leading() || group.term() != term_) {
-    // What was proposed and is not committed may be lost with the leadership.
+    // An uncommitted proposal may be lost when leadership changes.
     pending_ = Index(0);
     nobody_counts_ = NodeId(0);
     term_ = group.leading() ? group.term() : Term(0);
@@ -101,8 +101,7 @@ bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const replica::Ca
   } else {
     request_add(admin_request, nodes);
   }
-  // What is as it was asked for is committed once more: only a leader that was not deposed meanwhile may say
-  // so.
+  // Commit even an unchanged list, so that a deposed leader cannot report success.
   return admin_request.code != wire::ErrorCode::none || propose(nodes, admin_request.index);
 }
 
@@ -132,10 +131,10 @@ std::string NodeAdmin::reject_add(const replica::NodeList& nodes, const replica:
 
 void NodeAdmin::request_add(NodeChangeRequest& admin_request, replica::NodeList& nodes) {
   const auto known = std::ranges::find(nodes.nodes, admin_request.record.node, &replica::NodeRecord::node);
-  if (known != nodes.nodes.end() && *known == admin_request.record) return;  // asked again
+  if (known != nodes.nodes.end() && *known == admin_request.record) return;  // a repeated request
   replica::NodeRecord staying = admin_request.record;
   staying.leaving = true;
-  if (known != nodes.nodes.end() && *known == staying) {  // it was to be removed, and stays
+  if (known != nodes.nodes.end() && *known == staying) {  // cancels a decommission
     known->leaving = false;
     return;
   }
@@ -161,7 +160,7 @@ std::string NodeAdmin::reject_remove(const replica::NodeList& nodes, NodeId node
     if (other.leaving) return name_of(other.node) + " is being decommissioned; wait until that has finished";
   }
   if (nodes.nodes.size() == 1) return "the only node of a cluster cannot be removed";
-  // As its leader sees group 0, and all groups have the same members.
+  // Checking Raft group 0 is enough, because all Raft groups have the same members.
   const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   const raft::Core& core = group.core();
   const Nanos now = context_.env().clock.now();
@@ -189,7 +188,7 @@ void NodeAdmin::request_remove(NodeChangeRequest& admin_request, replica::NodeLi
     admin_request.message = "no such node";
     return;
   }
-  if (found->leaving) return;  // asked again
+  if (found->leaving) return;  // a repeated request
   if (std::string problem = reject_remove(nodes, admin_request.record.node); !problem.empty()) {
     admin_request.code = wire::ErrorCode::policy_violation;
     admin_request.message = std::move(problem);
@@ -202,12 +201,12 @@ bool NodeAdmin::propose(const replica::NodeList& nodes, Index& index) {
   const auto proposed = context_.group(RaftGroupId(0))
                             ->append_command(logfmt::EntryKind::metadata, PartitionId(0),
                                              replica::encode(replica::SetNodes{nodes}));
-  if (!proposed) return false;  // no room now; not the leader any more: the next turn sees it
+  if (!proposed) return false;  // no room or no longer the leader; handled in the next iteration
   index = pending_ = *proposed;
   return true;
 }
 
-// --- where nodes live -------------------------------------------------------------------------------------
+// --- address changes -------------------------------------------------------------------------------
 
 void NodeAdmin::report_address(Nanos now, const replica::Catalog& master) {
   replica::RaftGroup& group = *context_.group(RaftGroupId(0));
@@ -219,8 +218,8 @@ void NodeAdmin::report_address(Nanos now, const replica::Catalog& master) {
     homes_.on_send_failed();
 }
 
-// The first list is that of this node's file. It has to have every member, or the one that it lacks would
-// have to go.
+// The first replicated node list comes from this node's configuration file. It must include every Raft
+// member, because a missing member would be removed.
 bool NodeAdmin::has_all_members(const replica::NodeList& nodes) const {
   const raft::Configuration& members = context_.group(RaftGroupId(0))->core().configuration();
   return std::ranges::all_of(members.incarnations, [&](const raft::MemberIncarnation& member) {
@@ -231,7 +230,7 @@ bool NodeAdmin::has_all_members(const replica::NodeList& nodes) const {
 void NodeAdmin::follow_homes(Nanos now, const replica::Catalog& master) {
   if (now < next_settling_ || context_.options().nodes.size() < 2) return;
   next_settling_ = now + kSettleInterval;
-  // A log that is new gets its level first.
+  // A new cluster sets its feature level first.
   if (upgrade_.new_log_waits()) return;
   const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   const replica::NodeList before = current(master, context_.options());
@@ -258,7 +257,7 @@ void NodeAdmin::follow_homes(Nanos now, const replica::Catalog& master) {
   }
 }
 
-// --- the second half of a removal -----------------------------------------------------------------------
+// --- the second step of a decommission -------------------------------------------------------------
 
 void NodeAdmin::finish_removal(Nanos now, const replica::Catalog& master) {
   const auto& nodes = master.nodes().nodes;
@@ -277,7 +276,8 @@ void NodeAdmin::finish_removal(Nanos now, const replica::Catalog& master) {
   }
 }
 
-// Every node has a copy of every group: those here tell whether the change is committed there.
+// Checks whether all Raft groups have committed the node's removal. The local replicas suffice, because every
+// node replicates every Raft group.
 void NodeAdmin::check_leaving(NodeId node) {
   checking_ = true;
   ask_every_core(

@@ -1,9 +1,11 @@
-// Changes of the cluster's nodes, on the core of group 0 at the node that leads it: one after the other, each
-// a whole list of nodes in group 0's log. A removal takes two of them: `leaving` first, which every group's
-// leader answers by taking the node out of its members; and when no group counts it any more, the list
-// without it.
+// Adds and decommissions nodes and updates their addresses. The leader of Raft group 0 proposes one change at
+// a time, each as a complete node list in the catalog (the cluster metadata).
 //
-// Threading: the core of group 0. Memory: one small object per order.
+// A decommission takes two changes. The first marks the node as `leaving`, which makes the leader of each
+// Raft group remove it from the membership. When all Raft groups have done so, the second deletes the node
+// from the list.
+//
+// Threading: the core of Raft group 0. Memory: one small object per request.
 #pragma once
 
 #include <string>
@@ -21,34 +23,35 @@ struct Request;
 struct NodeChangeRequest : Call, ListNode<NodeChangeRequest> {
   Request* request = nullptr;
   bool remove = false;
-  replica::NodeRecord record;  // to remove: only the id
+  replica::NodeRecord record;  // a removal uses only the node id
   wire::ErrorCode code = wire::ErrorCode::none;
   std::string message;
-  Index index;  // of the proposal; 0: none
+  Index index;  // the Raft index of the proposal; 0 if there is none
 };
 
 class NodeAdmin {
  public:
-  // `upgrade`: what depends on the level of a new log waits for it.
+  // `upgrade` is used to delay address changes until a new cluster has its feature level.
   NodeAdmin(CoreContext& context, const Upgrade& upgrade);
 
   void enqueue(NodeChangeRequest& admin_request) { admin_requests_.push_back(admin_request); }
-  // `master`: what group 0 has committed; `known`: up to where every core of this node knows it.
+  // Advances pending changes. `master` is the committed catalog, and `known` is the catalog index that all
+  // local cores have applied.
   std::uint32_t do_work(Nanos now, const replica::Catalog& master, Index known);
 
-  // kServiceHome: where another node lives.
+  // Handles kServiceHome, in which another node reports its addresses.
   void on_home(NodeId from, ByteView payload) { homes_.on_report(from, payload); }
 
-  // The nodes now: those of the log, or of the configuration as long as the log has none.
+  // Returns the node list of the catalog, or that of the configuration file if the catalog has none.
   [[nodiscard]] static replica::NodeList current(const replica::Catalog& master,
                                                  const BrokerOptions& options);
-  // What is wrong with adding this node to those; empty: nothing. Pure.
+  // Returns the reason why the node cannot be added, or an empty string if it can.
   [[nodiscard]] static std::string reject_add(const replica::NodeList& nodes,
                                               const replica::NodeRecord& added);
 
  private:
   std::uint32_t respond(const replica::Catalog& master, Index known);
-  // False: no room now, try again.
+  // Proposes or rejects the change. Returns false if the Raft log has no room and the caller must retry.
   [[nodiscard]] bool apply_change(NodeChangeRequest& admin_request, const replica::Catalog& master);
   void request_add(NodeChangeRequest& admin_request, replica::NodeList& nodes);
   void request_remove(NodeChangeRequest& admin_request, replica::NodeList& nodes);
@@ -63,10 +66,10 @@ class NodeAdmin {
   CoreContext& context_;
   const Upgrade& upgrade_;
   IntrusiveList<NodeChangeRequest> admin_requests_;
-  Index pending_;  // proposed last; the next one waits for it
+  Index pending_;  // the latest proposal, which must be applied before the next one
   Term term_;
   bool checking_ = false;
-  NodeId nobody_counts_;  // a node that is leaving, and has left every group
+  NodeId nobody_counts_;  // a leaving node that all Raft groups have removed; 0 if none
   Nanos next_check_ = 0;
   NodeAddresses homes_;
   Nanos next_settling_ = 0;

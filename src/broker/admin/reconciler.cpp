@@ -52,7 +52,7 @@ std::uint32_t Reconciler::advance(replica::RaftGroup& group, RaftGroupState& sta
   for (; state.cursor < state.work.size(); ++state.cursor) {
     const Work& next = state.work[state.cursor];
     const auto index = propose(group, next);
-    if (!index) return work;  // no room, or no longer the leader: looked at again next turn
+    if (!index) return work;  // no room or no longer the leader; handled in the next iteration
     state.last = *index;
     ++work;
   }
@@ -73,10 +73,10 @@ std::expected<Index, Errc> Reconciler::propose(replica::RaftGroup& group, const 
   ESC_UNREACHABLE("kind of work");
 }
 
-// What the group has too few or too many of, and which segments end by other rules.
+// Lists the partitions to create, to delete, and to give new segment roll settings.
 void Reconciler::plan(replica::RaftGroup& group, RaftGroupState& state) const {
-  // An earlier leader of the group may have known more than this cluster view; when that has caught up, what
-  // is in none of its changes has gone.
+  // An earlier leader may have created partitions that this view did not know. When the view catches up,
+  // compare everything to find those that were deleted since.
   const bool ahead = group.partition_max() >= context_.cluster().catalog().next_partition_id();
   const bool caught_up = state.ahead && !ahead;
   state.ahead = ahead;
@@ -145,7 +145,7 @@ void Reconciler::plan_removal(PartitionId id, RaftGroupState& state) const {
   state.work.emplace_back().identity.id = id;
 }
 
-// Partitions are created in the order of their numbers.
+// Partitions must be created in id order (see reconciler.h).
 void Reconciler::sort_by_id(RaftGroupState& state) {
   std::ranges::sort(state.work, {}, [](const Work& work) { return work.identity.id; });
 }

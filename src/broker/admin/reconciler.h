@@ -1,18 +1,16 @@
-// Brings the groups that this node leads in line with the cluster view: partitions to create and to delete,
-// and other rules of where their segments end, are proposed to the groups' own logs. Every node watches the
-// same cluster view, and only a group's leader acts, so whoever leads next goes on where the last one
-// stopped.
+// Keeps the partitions of each Raft group consistent with the topics in the cluster view. It proposes
+// partition creations, deletions and segment roll settings to the log of that Raft group. Only the leader
+// acts, but every node has the view, so a new leader continues where the previous one stopped.
 //
-// The cluster view may lag behind what an earlier leader of the group has seen. Partition numbers only grow
-// and are never used again, which decides what a stale cluster view cannot know:
-//   not yet in the cluster view (number >= its next one): left alone;
-//   gone from the group but still in the cluster view: creations are proposed in the order of their numbers,
-//   so one below the highest that the group has ever had has been deleted before, and is not made again.
+// The view may be older than the one that a previous leader used. This is safe because partition ids only
+// increase and are never reused:
+//   - A partition whose id the view has not yet allocated is newer than the view, so it is kept.
+//   - Partitions are created in id order. A missing partition whose id does not exceed the highest id that
+//     the Raft group has ever had was therefore deleted, and is not created again.
 //
-// A group is compared with the whole cluster view when leadership arrives; from then on with what has
-// changed.
+// A new leader compares the Raft group with the whole view. After that it examines only changed topics.
 //
-// Threading: the core of the broker.
+// Threading: the broker's core.
 #pragma once
 
 #include <cstdint>
@@ -29,11 +27,12 @@ class Reconciler {
  public:
   explicit Reconciler(CoreContext& context) : context_(context) {}
 
-  // The cluster view has changed: as a whole, or in one topic. The version counts changes, from 1.
+  // Records a change of the whole view or, in the second overload, of one topic. Each call increments
+  // version().
   void cluster_changed() { whole_ = ++version_; }
   void cluster_changed(ClusterChange change) { changes_.push_back({++version_, std::move(change)}); }
   [[nodiscard]] std::uint64_t version() const { return version_; }
-  // What the cluster view wanted at `version` is committed in every group of this core that is led here.
+  // Returns true if all Raft groups that this core leads have committed the changes up to `version`.
   [[nodiscard]] bool settled(std::uint64_t version) const;
   std::uint32_t do_work();
 
@@ -41,16 +40,16 @@ class Reconciler {
   struct Work {
     enum class Kind : std::uint8_t { create, remove, roll };
     Kind kind = Kind::remove;
-    replica::PartitionIdentity identity;  // only the id counts for a deletion
+    replica::PartitionIdentity identity;  // a deletion uses only the id
   };
   struct RaftGroupState {
-    Term term;                  // of our leadership; 0: not led here
-    std::uint64_t done = 0;     // version reached
-    std::uint64_t planned = 0;  // version of `work`; 0: no plan
+    Term term;                  // the term in which this node leads; 0 if it is not the leader
+    std::uint64_t done = 0;     // the latest version that is fully committed
+    std::uint64_t planned = 0;  // the version that `work` leads to; 0 if there is no plan
     std::vector<Work> work;
     std::size_t cursor = 0;
-    Index last;          // of the proposals
-    bool ahead = false;  // the group has had partitions that the cluster view does not know yet
+    Index last;          // the index of the latest proposal
+    bool ahead = false;  // the Raft group has had partitions that are newer than the view
   };
   [[nodiscard]] static std::expected<Index, Errc> propose(replica::RaftGroup& group, const Work& work);
   void plan(replica::RaftGroup& group, RaftGroupState& state) const;
@@ -63,14 +62,14 @@ class Reconciler {
   [[nodiscard]] std::uint32_t advance(replica::RaftGroup& group, RaftGroupState& state) const;
 
   CoreContext& context_;
-  std::vector<RaftGroupState> groups_;  // by id
+  std::vector<RaftGroupState> groups_;  // indexed by Raft group id
   std::uint64_t version_ = 0;
-  std::uint64_t whole_ = 0;  // the newest version that is not among the changes
+  std::uint64_t whole_ = 0;  // the latest version at which the whole view changed
   struct Change {
     std::uint64_t version = 0;
     ClusterChange what;
   };
-  std::deque<Change> changes_;  // that some group here has not followed
+  std::deque<Change> changes_;  // changes that some Raft group has yet to commit
 };
 
 }  // namespace esc::broker

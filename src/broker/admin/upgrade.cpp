@@ -21,10 +21,10 @@ std::uint32_t Upgrade::do_work(Nanos now) {
   if (context_.options().injected_bug == InjectedBug::level_raised_early)
     first->raise_level(first->level_max(context_.options().node));
   if (new_log_waits()) {
-    look(now);  // those who have just elected a leader are linked
+    look(now);  // the nodes that just elected the leader are connected now
     if (new_log_waits()) first->raise_level(std::min(first->begun_at(), level_of_seen()));
   }
-  // That it is new is known by its first entry.
+  // Keep the first entry, which identifies the Raft log as new.
   first->keep_whole_log(first->core().commit_index() == Index(0) || new_log_waits());
   if (now >= next_report_) notify(now);
   return respond();
@@ -42,7 +42,7 @@ bool Upgrade::new_log_waits() const {
          first->level() < level_of_seen();
 }
 
-// --- who can do what ------------------------------------------------------------------------------------
+// --- feature levels that the nodes support ---------------------------------------------------------
 
 void Upgrade::look(Nanos now) {
   next_look_ = now + kLookInterval;
@@ -60,7 +60,8 @@ void Upgrade::look(Nanos now) {
   std::swap(nodes_, looked_);
 }
 
-// A leader that began after a node went down has never heard it.
+// Reports the feature levels of disconnected nodes. A leader that started after a node went down has no other
+// source for them.
 void Upgrade::notify(Nanos now) {
   next_report_ = now + kReportInterval;
   if (nodes_.size() < 2) return;
@@ -114,7 +115,7 @@ std::string Upgrade::describe_blockers(FeatureLevel level) const {
   return who;
 }
 
-// --- orders ---------------------------------------------------------------------------------------------
+// --- admin requests --------------------------------------------------------------------------------
 
 std::uint32_t Upgrade::respond() {
   std::uint32_t work = 0;
@@ -128,7 +129,7 @@ std::uint32_t Upgrade::respond() {
   return work;
 }
 
-// False: it is on its way.
+// Finalizes the upgrade or rejects the request. Returns false while the change is in progress.
 bool Upgrade::apply_change(FeatureLevelRequest& admin_request) {
   replica::RaftGroup& first = *context_.group(RaftGroupId(0));
   const FeatureLevel wanted = first.level_max(context_.options().node);

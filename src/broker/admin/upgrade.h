@@ -1,12 +1,14 @@
-// Brings the cluster from one level to the next (esc/base/feature_level.h). Group 0's log says which level
-// the cluster has; whoever leads another group brings that group's log to it (MetadataReceiver).
+// Raises the cluster's feature level (esc/base/feature_level.h). The log of Raft group 0 defines the feature
+// level, and the leaders of the other Raft groups copy it to their logs (MetadataReceiver).
 //
-// An operator asks for it, and every node must be able to follow, also one that is down: each node remembers
-// what the others could do when there was a link last, and tells those it has a link to about those it has
-// none to. A cluster whose log began with this release gets its level by itself, without waiting for nodes
-// that have never come: there is no older release to go back to.
+// An operator requests the upgrade. All nodes must support the new feature level, including nodes that are
+// down. Each node therefore remembers what its peers supported when they were last connected, and shares that
+// with the other nodes.
 //
-// Threading: the core of group 0. Memory: a few words per node.
+// A cluster that was bootstrapped with this release sets its feature level automatically. It does not wait
+// for nodes that have never connected, because there is no earlier release to downgrade to.
+//
+// Threading: the core of Raft group 0. Memory: a few words per node.
 #pragma once
 
 #include <string>
@@ -19,10 +21,10 @@ namespace esc::broker {
 
 struct Request;
 
-// What a node can do, and when that was so.
+// The highest feature level that a node supports, and when that was last observed.
 struct NodeFeatureLevel {
   NodeId node;
-  FeatureLevel level_max;  // 0: not known
+  FeatureLevel level_max;  // 0 if unknown
   Nanos seen_at = 0;
 };
 
@@ -31,7 +33,7 @@ struct FeatureLevelRequest : Call, ListNode<FeatureLevelRequest> {
   bool finalize = false;
   wire::ErrorCode code = wire::ErrorCode::none;
   std::string message;
-  std::vector<NodeFeatureLevel> nodes;  // of the cluster, ascending
+  std::vector<NodeFeatureLevel> nodes;  // the result, with all nodes sorted by id
 };
 
 class Upgrade {
@@ -39,13 +41,14 @@ class Upgrade {
   Upgrade(CoreContext& context, const replica::Catalog& master) : context_(context), master_(master) {}
 
   std::uint32_t do_work(Nanos now);
-  // Its log has another level: tells every core.
+  // Sends the new feature level of Raft group 0 to every core.
   void on_level(FeatureLevel level);
-  // Its log is new, and is about to get its level: what depends on that is decided afterwards. Not when the
-  // catalog has something: whoever leads has decided.
+  // Returns true if a new cluster is about to set its initial feature level. Decisions that depend on the
+  // feature level must wait. Returns false once any metadata change is committed, because the leader sets the
+  // feature level first.
   [[nodiscard]] bool new_log_waits() const;
   void enqueue(FeatureLevelRequest& admin_request) { admin_requests_.push_back(admin_request); }
-  // What another node knows of those that it has no link to.
+  // Handles kServiceLevels, in which a peer reports the feature levels of the nodes that it cannot reach.
   void on_heard(ByteView payload);
 
  private:
@@ -53,18 +56,18 @@ class Upgrade {
   void notify(Nanos now);
   [[nodiscard]] std::uint32_t respond();
   [[nodiscard]] bool apply_change(FeatureLevelRequest& admin_request);
-  // What everybody can do who was ever seen.
+  // Returns the highest feature level that all nodes seen so far support.
   [[nodiscard]] FeatureLevel level_of_seen() const;
-  // Who keeps the cluster from this level, as a sentence; empty: nobody.
+  // Returns a message that names the nodes that prevent this feature level, or an empty string if none does.
   [[nodiscard]] std::string describe_blockers(FeatureLevel level) const;
 
   CoreContext& context_;
-  const replica::Catalog& master_;        // what group 0 has committed
-  std::vector<NodeFeatureLevel> nodes_;   // ascending
-  std::vector<NodeFeatureLevel> looked_;  // kept for its memory,
-  std::vector<std::byte> reported_;       // likewise
+  const replica::Catalog& master_;        // the committed cluster metadata
+  std::vector<NodeFeatureLevel> nodes_;   // sorted by node id
+  std::vector<NodeFeatureLevel> looked_;  // a scratch buffer for look()
+  std::vector<std::byte> reported_;       // a scratch buffer for notify()
   IntrusiveList<FeatureLevelRequest> admin_requests_;
-  FeatureLevel known_level_;  // to every core
+  FeatureLevel known_level_;  // the feature level that all local cores have received
   Nanos next_look_ = 0;
   Nanos next_report_ = 0;
 };

@@ -7,8 +7,8 @@
 namespace esc::broker {
 namespace {
 
-// Below feature level 4 only the salts show that esctl made the credentials. Java and librdkafka use longer
-// ones.
+// Returns true if esctl derived all the user's credentials from one password. Below feature level 4, only the
+// salt length shows this. Java and librdkafka use longer salts.
 bool has_one_password(const replica::User& user) {
   if (user.origin != replica::CredentialOrigin::unrecorded)
     return user.origin == replica::CredentialOrigin::one_password;

@@ -20,7 +20,8 @@ wire::ErrorCode denial_code(ResourceType type) {
   return wire::ErrorCode::cluster_authorization_failed;
 }
 
-// That rules can give of it. The rest is for administrators, so that nobody else takes away what he has done.
+// The operations that ACLs can grant on the audit topic. The others need an administrator, so that users
+// cannot erase their audit trail.
 constexpr std::uint32_t kOfAudit = auth::bit(auth::Operation::read) | auth::bit(auth::Operation::describe) |
                                    auth::bit(auth::Operation::describe_configs);
 
@@ -125,7 +126,7 @@ void Access::report(Denials& table, auth::Operation operation, ResourceType type
 
 wire::ErrorCode Access::reject(auth::Operation operation, ResourceType type, std::string_view name,
                                bool holds) const {
-  // Who has hung up is not told, and is nobody any more.
+  // Do not report a denial for a disconnected client, whose identity is no longer known.
   if (request_.connection != nullptr) {
     context_.metrics().denials.add();
     report(context_.denials(), operation, type, name, holds);

@@ -1,15 +1,14 @@
-// What the client of a request may do, for the handlers: the rules of the catalog (esc/auth/authorizer.h),
-// and whether they hold.
+// Access authorizes the operations of one request against the ACLs (esc/auth/authorizer.h). Handlers use it
+// like this:
 //
 //   const Access access(context, request);
 //   item.code = access.check_topic(auth::Operation::read, name);
 //
-// While kafka.rights is off everybody may do everything, and an administrator always may. While it observes,
-// nothing is refused, but what would be is logged and counted. Only nodes write to the topic of the audit, if
-// there is one.
+// ACLs are ignored for administrators and when kafka.authorization is "off". In "observe" mode, denials are
+// logged and counted, but the operations are allowed. In every mode, only nodes may write to the audit topic.
 //
-// Threading: one core; made anew whenever somebody asks, for the connection may end. Cheap when rights are
-// off.
+// Threading: one core. Do not keep an Access across a wait, because the connection may close. Checks are
+// cheap when authorization is off.
 #pragma once
 
 #include <cstdint>
@@ -22,21 +21,23 @@
 
 namespace esc::broker {
 
-// For people, beside the code.
+// The message that accompanies an authorization error code.
 inline constexpr std::string_view kNotAuthorized = "the ACLs do not allow this operation";
 
-// An older node would ignore a DENY for a CIDR range or a user group, and it rejects ACLs that have no
-// effect.
+// ACLs for CIDR ranges or user groups, and ACLs without effect, need this feature level. An older node would
+// ignore a DENY of the first two kinds, and rejects the third.
 inline constexpr FeatureLevel kLevelOfAllAcls{4};
 
 class Access {
  public:
   Access(CoreContext& context, const Request& request);
 
-  // No rule counts for this client.
+  // Returns true if ACLs do not apply to this client.
   [[nodiscard]] bool unlimited() const { return mode_ == AuthorizationMode::off; }
 
-  // None, or how Kafka refuses an operation on a resource of this type: 29, 30, 31, 53.
+  // Returns `none` if the operation is allowed. Otherwise reports the denial and returns
+  // TOPIC_AUTHORIZATION_FAILED (29), GROUP_AUTHORIZATION_FAILED (30), CLUSTER_AUTHORIZATION_FAILED (31) or
+  // TRANSACTIONAL_ID_AUTHORIZATION_FAILED (53).
   [[nodiscard]] wire::ErrorCode check(auth::Operation operation, auth::ResourceType type,
                                       std::string_view name) const;
   [[nodiscard]] wire::ErrorCode check_topic(auth::Operation operation, std::string_view name) const {
@@ -48,31 +49,37 @@ class Access {
   [[nodiscard]] wire::ErrorCode check_cluster(auth::Operation operation) const {
     return check(operation, auth::ResourceType::cluster, auth::kClusterName);
   }
-  // For the settings of what Kafka gives this number: a topic, the nodes, a consumer group.
+  // Checks access to the settings of a topic, node or consumer group. `resource_type` is the number that
+  // Kafka's configuration APIs use.
   [[nodiscard]] wire::ErrorCode check_settings(auth::Operation operation, std::int8_t resource_type,
                                                std::string_view name) const;
-  // Who may create topics on the cluster may create each, but for the audit's.
+  // Checks for Create on the topic or on the cluster. Create on the cluster does not cover the audit topic.
   [[nodiscard]] wire::ErrorCode check_creation(std::string_view topic) const;
-  // Who may ask how the cluster is may also find out whether it stores events. Nodes try that for him
-  // (admin/canaries.h), but esctl of release 0.2.0 writes canaries itself, and makes their topic.
+  // Returns true if the client may write canaries (health check records), which requires Describe on the
+  // cluster. Nodes normally write them (admin/canaries.h), but esctl 0.2.0 creates the topic and writes them
+  // itself.
   [[nodiscard]] bool tries_canaries() const;
-  // Who may write to any topic may have a producer id.
+  // Checks that the client may obtain a producer id. It needs Write on some topic or IdempotentWrite on the
+  // cluster.
   [[nodiscard]] wire::ErrorCode check_producer() const;
 
-  // Whether an ACL grants this operation on the cluster, for APIs that accept it in place of their usual
-  // permission. Observe mode makes no exception here, so that the usual check runs and reports.
+  // Returns true if the client has this permission on the cluster, which some APIs accept in place of their
+  // usual permission. It can return false in observe mode too, so that the usual check runs and reports the
+  // denial.
   [[nodiscard]] bool has_on_cluster(auth::Operation operation) const;
-  // Whether Create or Delete on the cluster covers this topic. It covers all but the audit topic.
+  // Returns true if the client's Create or Delete permission on the cluster covers this topic. It covers
+  // every topic except the audit topic.
   [[nodiscard]] bool cluster_covers(auth::Operation operation, std::string_view topic) const;
-  // Whether the ACLs let the operation pass in the current mode. Nothing is reported.
+  // Returns true if the operation is allowed in the current mode. Does not report a denial.
   [[nodiscard]] bool allows(auth::Operation operation, auth::ResourceType type, std::string_view name) const;
-  // The same for a part of a response that is omitted without an error. Observe mode reports the omission.
+  // Returns true if a response may list the resource, and false if it must silently omit it. In observe mode,
+  // returns true and records the missing permission.
   [[nodiscard]] bool shows(auth::ResourceType type, std::string_view name,
                            auth::Operation operation = auth::Operation::describe) const;
   [[nodiscard]] bool shows_topic(std::string_view name) const {
     return shows(auth::ResourceType::topic, name);
   }
-  // As clients are told them.
+  // Returns the bit mask for Kafka's authorized_operations response fields.
   [[nodiscard]] std::int32_t authorized_operations(auth::ResourceType type, std::string_view name) const;
 
  private:
@@ -80,7 +87,7 @@ class Access {
   [[nodiscard]] std::uint32_t operations(auth::ResourceType type, std::string_view name) const;
   void report(Denials& table, auth::Operation operation, auth::ResourceType type, std::string_view name,
               bool holds) const;
-  // Unless the refusal holds it is only told.
+  // Reports a denial. Returns the error code if the denial is enforced (`holds`), and `none` otherwise.
   [[nodiscard]] wire::ErrorCode reject(auth::Operation operation, auth::ResourceType type,
                                        std::string_view name, bool holds) const;
 

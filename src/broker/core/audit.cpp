@@ -9,7 +9,8 @@ namespace {
 constexpr Nanos kRepeatsWithin = 10 * kSecond;
 constexpr Nanos kAuditLookEvery = kSecond;
 constexpr std::size_t kLinesMax = 1000;
-// Who is refused may think of ever new names: that must not hide what others do.
+// Rejected actions get only half of the table, so a client that tries many names cannot crowd out other
+// entries.
 constexpr std::size_t kDenialsMax = kLinesMax / 2;
 constexpr std::size_t kAuditBytesShown = 200;
 constexpr std::size_t kForTopicMax = 5000;

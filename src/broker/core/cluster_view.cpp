@@ -6,8 +6,8 @@
 namespace esc::broker {
 namespace {
 
-// Whoever may describe the cluster writes canaries, so their topic stays small, whatever its settings say. An
-// event of esctl has some 80 bytes.
+// Any client with Describe on the cluster can write canaries, so these limits override the topic's settings.
+// A canary from esctl has about 80 bytes.
 constexpr std::int64_t kCanaryBytesMax = 1024;
 constexpr std::int64_t kCanarySegmentBytes = std::int64_t{kMiB};
 constexpr std::int64_t kCanaryRetentionBytes = 16 * kCanarySegmentBytes;

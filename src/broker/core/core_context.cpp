@@ -44,13 +44,13 @@ void CoreContext::add_group(replica::RaftGroup& group) {
 
 void CoreContext::set_catalog_current(bool current) {
   cluster_.set_current(current);
-  for (std::uint32_t id = 1; id < options_.groups; ++id) {  // group 0 has the catalog in its own log
+  for (std::uint32_t id = 1; id < options_.groups; ++id) {  // Raft group 0 stores the catalog itself
     if (groups_[id] != nullptr) groups_[id]->set_catalog_current(current);
   }
 }
 
-// A cluster below feature level 3 has no users and no ACLs. The file can enforce ACLs before the node knows
-// the feature level; clients then wait, because they take a denial as final.
+// A cluster below feature level 3 has no users or ACLs. If the configuration file enforces ACLs and the node
+// does not know the feature level yet, clients must wait, because they would treat a denial as final.
 bool CoreContext::is_secured() const {
   const bool enforces = options_.authorization == AuthorizationMode::on;
   if (cluster_.level() < FeatureLevel(3)) return enforces && !cluster_.current();

@@ -1,10 +1,10 @@
-// The same question to every core of this node, for cold paths.
+// Runs a function on every core of this node and collects the results. It is not meant for hot paths.
 //
-//   ask_every_core(router, [](Broker& target) { return ...; }, [](auto& answers) { ... });
+//   ask_every_core(router, [](Broker& target) { return ...; }, [](auto& results) { ... });
 //
-// Threading: the question runs on every core, at once, and only reads what it has captured; what follows runs
-// on the core that asks, when the last answer is there, for the own core alone before this returns. Memory:
-// one allocation of all calls, freed after that.
+// Threading: `ask` runs on all cores concurrently, so it must not modify its captures. `then` runs on the
+// calling core after the last result arrives. With only one core, that happens before ask_every_core()
+// returns. Memory: the calls are allocated on the heap and freed after `then`.
 #pragma once
 
 #include <memory>
@@ -58,7 +58,7 @@ class EveryCore {
   Gather gather_;
 };
 
-// `then` gets the parts, by core, each with its `answer`.
+// Runs `ask` on every core. `then` receives one CorePart per core, with the result in `answer`.
 template <class Ask, class Then>
 void ask_every_core(Router& router, Ask ask, Then then) {
   EveryCore<Ask, Then>::start(router, std::move(ask), std::move(then));

@@ -1,4 +1,5 @@
-// Topics, partitions and nodes as requests name them. Kafka's APIs have several names for the same fields.
+// Utilities for the topic, partition and node fields of requests. They hide the different names that Kafka's
+// APIs use for the same field.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +13,14 @@
 
 namespace esc::broker {
 
-// By its id, or by its name, as older versions do. Null: there is none.
+// Finds a topic by id or, for older API versions, by name. Returns null if it does not exist.
 [[nodiscard]] inline const TopicView* find_topic(const ClusterView& cluster, bool by_id, const wire::Uuid& id,
                                                  std::string_view name) {
   return by_id ? cluster.find(replica::TopicId(id.bytes)) : cluster.find(name);
 }
 
-// Where the partition that a client names is: fills item.partition and item.group. False, with item.code,
-// when there is none.
+// Sets item.partition and item.group (the Raft group) for a Kafka partition index. If the partition does not
+// exist, sets item.code and returns false.
 template <class Item>
 bool locate(const TopicView* view, std::int32_t index, Item& item) {
   const replica::PartitionAssignment* assignment = ClusterView::partition(view, index);
@@ -47,7 +48,7 @@ template <class Partition>
     return partition.partition;
 }
 
-// Of all topics together.
+// Returns the total number of partitions in a request's topic list.
 template <class Topics>
 [[nodiscard]] std::size_t count_partitions(const Topics& topics) {
   std::size_t count = 0;
@@ -72,20 +73,20 @@ template <class Topics>
   return node == NodeId(0) ? -1 : static_cast<std::int32_t>(node.value());
 }
 
-// Whether a group that coordinates transactions can have given this producer id.
+// Returns true if the producer id maps to a Raft group that has a transaction coordinator.
 [[nodiscard]] inline bool has_coordinator(const BrokerOptions& options, std::int64_t producer) {
   return producer >= 0 && txn::coordinator_of(producer) < RaftGroupId(options.first_groups());
 }
 
-// Whether this node may answer a reader of a partition that the cluster view knows. `leader_epoch` is the one
-// the client believes in, -1: none. In Kafka's order: epochs first, then leadership.
+// Checks whether this node may serve a read of a partition that is in the cluster view. `leader_epoch` is the
+// client's epoch, or -1 if it sent none. As in Kafka, the epoch is checked before leadership.
 [[nodiscard]] inline wire::ErrorCode check_reader(const replica::RaftGroup& group,
                                                   const replica::Partition* partition,
                                                   std::int32_t leader_epoch) {
   const auto epoch = static_cast<std::int32_t>(group.term().value());
   if (leader_epoch != -1 && leader_epoch < epoch) return wire::ErrorCode::fenced_leader_epoch;
   if (leader_epoch > epoch) return wire::ErrorCode::unknown_leader_epoch;
-  // A partition that the leader has not created yet exists in a moment: retriable all the same.
+  // The leader will create a missing partition shortly, so that error is retriable too.
   if (!group.leading() || partition == nullptr) return wire::ErrorCode::not_leader_or_follower;
   return wire::ErrorCode::none;
 }

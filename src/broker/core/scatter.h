@@ -1,13 +1,15 @@
-// One request, split among the cores that have what it is about, and gathered again.
+// Splits a request among the cores that own its partitions, and gathers the results. An item is one unit of
+// work, usually one partition of the request.
 //
-//   Gather              counts what is under way, and goes on when the last is back
-//   Part<Item>          the items of a request that concern one core's groups, in request order
-//   Scatter             items, parts and their memory: a handler's state derives from it
-//   scatter_partitions  that state, for a request whose answer has its shape
+//   Gather              counts calls in flight and runs a callback after the last reply
+//   Part<Item>          the call that carries the items for one core, in request order
+//   Scatter             holds the items and parts, and is the base of a handler's state
+//   scatter_partitions  builds that state if the response has the same structure as the request
 //
-// Threading: as Call; an item is touched by its group's core until its part has been replied to. Memory: that
-// of the request, or of whoever prepares it. `Item` has RaftGroupId group, wire::ErrorCode code and Item*
-// next.
+// An Item must have the members `RaftGroupId group`, `wire::ErrorCode code` and `Item* next`.
+//
+// Threading: the core of an item's Raft group owns the item until it replies to the part (see Call). Memory:
+// from the RequestMemory that is passed to prepare().
 #pragma once
 
 #include <algorithm>
@@ -26,7 +28,8 @@ class Gather {
  public:
   using Then = void (*)(void* context);
 
-  // `then` runs on this core when everything that is sent from now on is back, within sent() at the earliest.
+  // Starts a round of calls. `then` runs on this core once sent() has been called and all replies have
+  // arrived, possibly inside sent().
   void begin(void* context, Then then) {
     context_ = context;
     then_ = then;
@@ -35,7 +38,7 @@ class Gather {
   void send(Router& router, Call& call, CoreId core, void (*run)(Call&, Broker&)) {
     send(router, call, core, run, [](Call& base, Broker&) { base.gather->arrived(); });
   }
-  // For a `done` of the caller's, which ends with arrived().
+  // Sends a call with a custom `done` callback, which must call arrived() last.
   void send(Router& router, Call& call, CoreId core, void (*run)(Call&, Broker&),
             void (*done)(Call&, Broker&)) {
     ++left_;
@@ -46,7 +49,7 @@ class Gather {
     router.send(call);
   }
   void sent() { arrived(); }
-  // Those of the parts, one for each core, that `wanted` picks; and then sent().
+  // Sends parts[i] to core i if `wanted` selects it, and then calls sent().
   template <class Parts, class Wanted>
   void send_parts(Router& router, Parts& parts, void (*run)(Call&, Broker&), Wanted wanted) {
     for (std::uint32_t core = 0; core < parts.size(); ++core) {
@@ -58,12 +61,12 @@ class Gather {
   void send_parts(Router& router, Parts& parts, void (*run)(Call&, Broker&)) {
     send_parts(router, parts, run, [](const auto&) { return true; });
   }
-  // More will be sent: `then` waits for arrived() once more.
+  // Delays `then` until one additional arrived(), so that more calls can be sent.
   void hold() { ++left_; }
   void arrived() {
     if (--left_ == 0) then_(context_);
   }
-  // Besides the call that is arriving nothing is under way.
+  // Returns true, inside a `done` callback, if no other call is in flight.
   [[nodiscard]] bool last() const { return left_ == 1; }
 
  private:
@@ -76,9 +79,9 @@ template <class T>
 struct Part : Call {
   using Item = T;
 
-  Broker* owner = nullptr;  // where it runs
+  Broker* owner = nullptr;  // the broker of the target core
   Item* first = nullptr;
-  std::uint32_t waiting = 0;  // visits that have not ended, see visit_items
+  std::uint32_t waiting = 0;  // the number of unfinished visits (see visit_items)
 
   [[nodiscard]] bool has_items() const { return first != nullptr; }
   void visited() {
@@ -86,7 +89,7 @@ struct Part : Call {
   }
 };
 
-// Every item without an error goes to its core's part. Returns how many parts have any.
+// Links each item without an error into the part for its core. Returns the number of non-empty parts.
 template <class P>
 std::uint32_t split(const Router& router, std::span<typename P::Item> items, std::span<P> parts) {
   std::uint32_t used = 0;
@@ -107,17 +110,18 @@ struct Scatter {
   using Finish = void (*)(Broker&, Request&);
 
   std::span<Item> items;  // in request order
-  std::span<P> parts;     // by core; one without items does not travel
+  std::span<P> parts;     // indexed by core; empty parts are not sent
   Gather gather;
   Finish finish = nullptr;
 
-  // False: no memory.
+  // Allocates `count` items and the parts. Returns false if there is no memory.
   [[nodiscard]] bool prepare(const Broker& broker, RequestMemory& memory, std::size_t count) {
     items = memory.allocate<Item>(count);
     parts = memory.allocate<P>(broker.context().router().cores());
     return items.data() != nullptr && parts.data() != nullptr;
   }
-  // Runs `run` for the items of each core; then `then` here, for a request whose state this is.
+  // Runs `run` on each core that has items, and afterward `then` on this core. request.state must point to
+  // this object.
   void send(Broker& broker, Request& request, void (*run)(Call&, Broker&), Finish then) {
     split(broker.context().router(), items, parts);
     finish = then;
@@ -129,7 +133,8 @@ struct Scatter {
   }
 };
 
-// A state of the handler's, which begins with its Scatter, becomes that of the request. Null: no memory.
+// Allocates a handler's State and stores it in request.state. Scatter must be the first base class of State.
+// Returns null if there is no memory.
 template <class State>
 [[nodiscard]] State* make_scatter(Broker& broker, Request& request, std::size_t count) {
   const auto states = request.memory.allocate<State>(1);
@@ -138,10 +143,13 @@ template <class State>
   return &states[0];
 }
 
-// The state of a request that names partitions topic by topic. It has a `response` of the same shape, in
-// which all but the outcomes is written; each item has its place there as `answer`. `take(asked, item,
-// topic)` adds what the API asks of a partition; the topic is null when there is none. Topics to which the
-// client may not do what is `needed` are refused; without `needed` none is. Null: no memory.
+// Builds the State for a request that lists partitions by topic, or returns null if there is no memory. It
+// fills State::response with the same topics and partitions, and points each item's `answer` to its entry
+// there.
+//
+// `take(partition, item, topic)` copies the API-specific fields into the item. `topic` is null for an unknown
+// topic. If `needed` is set, the client must have that permission on a topic, or its items get an
+// authorization error.
 template <class State, class Topics, class Take>
 [[nodiscard]] State* scatter_partitions(Broker& broker, Request& request, const Topics& asked,
                                         std::optional<auth::Operation> needed, Take take) {
@@ -171,8 +179,8 @@ template <class State, class Topics, class Take>
   return state;
 }
 
-// What a part runs when its items can be visited one by one. A visit that waits adds one to part.waiting and
-// ends with part.visited().
+// Visits each item of a part and then replies. Use it as the part's `run`. An asynchronous visit increments
+// part.waiting and calls part.visited() when it finishes.
 template <class P, void (*visit)(P&, typename P::Item&)>
 void visit_items(Call& base, Broker& owner) {
   auto& part = static_cast<P&>(base);

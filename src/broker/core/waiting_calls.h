@@ -1,4 +1,4 @@
-// Calls that wait for something are looked at once a turn, in order.
+// Polls a list of waiting calls, typically once per event loop iteration.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +7,8 @@
 
 namespace esc::broker {
 
-// `finished(T&)` gets each call out of the list; one that is not finished goes back to its place. Returns how
-// many are.
+// Unlinks each call and passes it to `finished`. Calls for which it returns false go back into the list in
+// their original order. Returns the number of finished calls.
 template <class T, class F>
 std::uint32_t look_again(IntrusiveList<T>& waiting, F&& finished) {
   std::uint32_t count = 0;

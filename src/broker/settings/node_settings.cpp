@@ -22,9 +22,9 @@ constexpr std::size_t kShownMax = 200;
 constexpr std::array<std::string_view, 2> kTruth = {"false", "true"};
 constexpr std::array<std::string_view, 2> kCutOffWords = {"refuse", "serve"};
 constexpr std::array<std::string_view, 3> kAuthorizationModes = {"off", "observe",
-                                                                 "on"};  // as AuthorizationMode
+                                                                 "on"};  // Indexed by AuthorizationMode.
 constexpr std::array<std::string_view, 4> kLevels = {"debug", "info", "warn",
-                                                     "error"};  // as obs::FeatureLevel
+                                                     "error"};  // Indexed by obs::LogLevel.
 
 // `Access` is a captureless lambda from BrokerOptions& to the field.
 template <class Access>
@@ -97,7 +97,7 @@ constexpr std::array kNodeKeys = {
 };
 static_assert(std::ranges::is_sorted(kNodeKeys, {}, &NodeKey::name));
 
-// Where people look for settings that are fixed while a node runs, or have another name.
+// Maps the name of a Kafka broker setting to the corresponding key of the configuration file.
 struct Elsewhere {
   std::string_view kafka;
   std::string_view here;
@@ -129,7 +129,7 @@ constexpr std::array kElsewhere = {
 constexpr std::array<std::string_view, 3> kThrottles = {"follower.replication.throttled.rate",
                                                         "leader.replication.throttled.rate",
                                                         "replica.alter.log.dirs.io.max.bytes.per.second"};
-// Defaults of topics, which the file calls otherwise.
+// Topic defaults that have a different name in the configuration file.
 constexpr std::array kTopicFileKeys = {
     Elsewhere{"message.max.bytes", "topics.max_message_bytes"},
     Elsewhere{"log.retention.bytes", "topics.retention_bytes"},
@@ -187,7 +187,7 @@ Status set(const NodeKey& key, BrokerOptions& options, std::string_view value) {
   return {};
 }
 
-// A default of topics, by the name that it has here.
+// Sets a topic default. Error messages use its broker-level name.
 Status set_default(const TopicKey& key, BrokerOptions& options, std::string_view value) {
   TopicKey named = key;
   named.name = key.node_name;
@@ -238,7 +238,7 @@ bool is_throttle(std::string_view name) {
   return std::ranges::find(kThrottles, name) != kThrottles.end();
 }
 
-// The new value of a setting that is not removed, when it is accepted.
+// Validates a change other than a removal, and returns the new value.
 Result<std::string> changed_node_value(const BrokerOptions& of_file, BrokerOptions& options,
                                        const replica::Settings& before, const ConfigChange& change) {
   if (const NodeKey* const key = find_key(kNodeKeys, change.key)) {
@@ -318,7 +318,7 @@ void take_settings(const BrokerOptions& of_file, const replica::Catalog& catalog
   for (const NodeKey& key : kNodeKeys) key.set(options, key.get(of_file));
   options.topic_defaults = of_file.topic_defaults;
   for (const auto& owner : {settings_of_all_nodes(), settings_owner(of_file.node)}) {
-    // They were checked before they were proposed; what this version does not know is skipped.
+    // The values were validated before they were proposed. Keys unknown to this release are skipped.
     for (const auto& [name, value] : catalog.settings_of(owner)) {
       if (const NodeKey* const key = find_key(kNodeKeys, name)) {
         (void)set(*key, options, value);

@@ -1,9 +1,11 @@
-// The settings of nodes and of consumer groups that change while the cluster runs. They are in group 0's log:
-// of one node, of all nodes, of a group. What holds for a node, strongest first: its own, those of all nodes,
-// its configuration file. The exception is kafka.rights, which is never weaker than in the file.
+// The dynamic settings of nodes and consumer groups. They are stored in the catalog, the metadata that Raft
+// group 0 replicates. A per-node value overrides a cluster-wide value, which overrides the configuration
+// file. The exception is kafka.authorization, which is never weaker than in the file.
 //
-// A node's settings have Kafka's names; where Kafka has none, that of the configuration file. Defaults of
-// topics are among them, by the names that topic_keys.h gives them.
+// Node settings use Kafka's names, or the key of the configuration file if Kafka has no equivalent. They
+// include the topic defaults (TopicKey::node_name in topic_keys.h).
+//
+// In this file, `of_file` is the options from the configuration file, without dynamic settings.
 #pragma once
 
 #include <cstdint>
@@ -23,33 +25,34 @@ inline constexpr std::int8_t kResourceGroup = replica::SettingsOwner::kGroup;
 
 struct NodeKey {
   std::string_view name;
-  std::string_view file_key;  // in the configuration file; empty: the cluster has it, no node of its own
+  std::string_view file_key;  // the key in the configuration file; empty if the setting is only dynamic
   ConfigType type = ConfigType::int32;
   std::int64_t min = 0;
   std::int64_t max = 0;
-  std::span<const std::string_view> words{};  // instead of a number: its place among them
+  std::span<const std::string_view> words{};  // the names of an enumeration, indexed by value
   std::int64_t (*get)(const BrokerOptions&) = nullptr;
   void (*set)(BrokerOptions&, std::int64_t) = nullptr;
   std::string_view documentation;
 };
-// Whether clients need rights.
+// The stored name of kafka.authorization, which controls whether ACLs are enforced.
 inline constexpr std::string_view kAuthorizationKey = "kafka.rights";
-// Whether a node serves by users and rules that may be out of date.
+// The stored name of kafka.when_isolated, which controls whether an isolated node keeps using possibly stale
+// users and ACLs.
 inline constexpr std::string_view kCutOffKey = "kafka.cut_off";
-// These are for administrators, and the same on all nodes.
+// Returns true for the authorization settings, which are cluster-wide and only administrators may change.
 [[nodiscard]] constexpr bool is_about_access(std::string_view key) {
   return key == kAuthorizationKey || key == kCutOffKey;
 }
 // Fails if the configuration file overrides this dynamic value.
 [[nodiscard]] Status check_against_file(const BrokerOptions& of_file, std::string_view name,
                                         std::string_view value);
-// Ascending by name.
+// Returns the dynamic node settings, sorted by name.
 [[nodiscard]] std::span<const NodeKey> node_keys();
 [[nodiscard]] std::string value_of(const NodeKey& key, const BrokerOptions& options);
-// What kafka-reassign-partitions --throttle sets, and removes when it is done. Kept and shown, without
-// effect: who follows from far behind is slowed down so that clients do not notice.
+// Returns the keys that `kafka-reassign-partitions --throttle` sets and later removes. They are stored and
+// shown but have no effect, because lagging followers are throttled automatically.
 [[nodiscard]] std::span<const std::string_view> throttle_keys();
-// Whether a key of the configuration file is among the settings above, or is a default of topics.
+// Returns true if a key of the configuration file corresponds to a dynamic node setting or topic default.
 [[nodiscard]] bool is_shown_by_kafkas_name(std::string_view file_key);
 
 [[nodiscard]] replica::SettingsOwner settings_owner(NodeId node);
@@ -57,22 +60,22 @@ inline constexpr std::string_view kCutOffKey = "kafka.cut_off";
   return {.type = kResourceBroker, .name = {}};
 }
 
-// What the log says for this node, over what its file says.
+// Updates `options` to the values of the file, overridden by the dynamic settings for this node.
 void take_settings(const BrokerOptions& of_file, const replica::Catalog& catalog, BrokerOptions& options);
 
-// A line for each setting that holds over what the file says, unless it is among those `told`.
+// Logs each dynamic setting for this node that is not yet in `told`, and then updates `told`.
 void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const replica::Catalog& catalog,
                   replica::Settings& told);
 
-// The settings after these changes of them; with `replaces_all` of none but those about access, for who does
-// not know them must not open the cluster. The message of a refusal says what is accepted, or where else the
-// setting is.
+// Returns the settings after applying `changes`. `replaces_all` first discards the existing settings, except
+// for the authorization settings, so that a tool unaware of them cannot disable authorization. An error
+// message lists the accepted values or explains where to set the key.
 [[nodiscard]] Result<replica::Settings> change_node_settings(const BrokerOptions& of_file,
                                                              const replica::Settings& before,
                                                              const std::vector<ConfigChange>& changes,
                                                              bool replaces_all);
 
-// Of consumer groups whose partitions the coordinator assigns (KIP-848).
+// A dynamic setting of consumer groups that use server-side assignment (KIP-848).
 struct ConsumerGroupKey {
   std::string_view name;
   std::int32_t coord::ConsumerTimes::* field;

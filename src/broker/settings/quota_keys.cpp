@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t kEntityBytesMax = 255;
 constexpr std::string_view kOfAddresses = kQuotaKeys.back();
 
-// Kafka takes whole numbers for these only.
+// Returns true for the quotas that Kafka requires to be integers.
 bool is_whole(std::string_view key) {
   return key.ends_with("_byte_rate") || key == kOfAddresses;
 }

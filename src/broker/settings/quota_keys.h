@@ -1,6 +1,7 @@
-// What quotas limit, and for whom each may be, as Kafka has it.
+// The kinds of client quota and their validation, as in Kafka. A quota applies to an entity, which is a user,
+// a client id, both, or an IP address.
 //
-// Threading: any; pure.
+// Threading: any thread; the functions are pure.
 #pragma once
 
 #include <array>
@@ -14,15 +15,15 @@ namespace esc::broker {
 
 enum class QuotaKind : std::uint8_t { produced_bytes, fetched_bytes, request_time, mutations, connections };
 
-// In the order of QuotaKind; all are per second, and that of requests is the part of a core's time in
-// percent.
+// The quota names, indexed by QuotaKind. request_percentage is a percentage of one core's time, and the
+// others are rates per second.
 inline constexpr std::array<std::string_view, 5> kQuotaKeys = {
     "producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate",
     "connection_creation_rate"};
 
-// What is wrong with the entity; empty: nothing.
+// Returns the reason why the entity is invalid, or an empty string if it is valid.
 [[nodiscard]] std::string entity_problem(const replica::QuotaEntity& entity);
-// What is wrong with this quota of it; empty: nothing.
+// Returns the reason why the quota is invalid for the entity, or an empty string if it is valid.
 [[nodiscard]] std::string quota_problem(const replica::QuotaEntity& entity, std::string_view key,
                                         double value);
 

@@ -16,9 +16,9 @@ namespace {
 constexpr std::int64_t kMax = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kInt32Max = std::numeric_limits<std::int32_t>::max();
 constexpr std::int64_t kJavaArrayMax = kInt32Max - 8;
-// Times within a slice of the window are kept in 32 bits of milliseconds.
+// The window is limited because times within one of its slices are stored as 32-bit milliseconds.
 constexpr std::int64_t kDedupWindowMsMax = std::int64_t{90} * 24 * 3600 * 1000;
-// A segment is a file and some KiB of memory.
+// Segments must not roll too often, because each costs a file and a few KiB of memory.
 constexpr std::int64_t kRollMsMin = 1000;
 constexpr std::int64_t kMessageBytesMin = 1024;
 constexpr std::string_view kCompressionOfProducer = "producer";
@@ -38,7 +38,7 @@ Status check_number(std::string_view value, std::int64_t min, std::int64_t max, 
   return {};
 }
 
-// Up to what the node takes at all.
+// Accepts values up to the node's own limit.
 Status set_max_message_bytes(TopicSettings& settings, std::string_view value) {
   Status status =
       check_number(value, kMessageBytesMin, settings.message_bytes_limit, &settings.max_message_bytes);
@@ -60,7 +60,7 @@ std::string dedup_id(const TopicSettings& settings) {
   return settings.dedup_id;
 }
 
-// Words in any order, as Kafka takes them.
+// Accepts the policies in any order, as Kafka does.
 Status set_cleanup_policy(TopicSettings& settings, std::string_view value) {
   bool deletes = false;
   bool compacts = false;
@@ -107,7 +107,7 @@ std::string compression(const TopicSettings& settings) {
                                     : kCompressionOfProducer);
 }
 
-// Partitions and brokers as PARTITION:BROKER,..., or * for all.
+// Validates a list of throttled replicas, which is PARTITION:BROKER,... or * for all.
 Status check_throttled(std::string_view value) {
   if (value.empty() || value == "*") return {};
   for (const std::string_view pair : words_of(value)) {
@@ -244,8 +244,8 @@ static_assert(std::ranges::is_sorted(kTopicKeys, {}, &TopicKey::name));
 
 constexpr std::size_t kNameMax = 64;
 
-// Letters to be put in, taken out, replaced or swapped with their neighbour (optimal string alignment). Both
-// have kNameMax letters at most.
+// Returns the edit distance, counting insertions, deletions, substitutions and adjacent swaps (optimal string
+// alignment). Both strings must have at most kNameMax characters.
 std::size_t distance(std::string_view left, std::string_view right) {
   std::array<std::array<std::size_t, kNameMax + 1>, 3> rows;
   for (std::size_t i = 0; i <= left.size(); ++i) {
@@ -288,7 +288,7 @@ std::string_view nearest_topic_key(std::string_view name) {
 
 std::string_view nearest_name(std::string_view name, std::span<const std::string_view> names) {
   if (name.size() > kNameMax) return {};
-  // A third of a short name may be wrong, three letters of a long one.
+  // Allow one edit per three characters, and at most three edits.
   std::size_t least = std::min<std::size_t>(name.size() / 3, 3) + 1;
   std::string_view nearest;
   for (const std::string_view each : names) {

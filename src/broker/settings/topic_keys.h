@@ -1,8 +1,8 @@
-// The settings of topics: one row each, with what is accepted and where it counts. Kafka 4.4's are all here:
-// those without an effect in this server, because nothing here could follow them or needs to, are kept as
-// text and shown, so that tools which set them find them again.
+// The table of topic configuration keys. Each row defines the accepted values and the field of TopicSettings
+// that the key sets. The table has all keys of Kafka 4.4. Keys that have no effect on this server are still
+// stored and shown, so that tools can read back what they set.
 //
-// Source: Kafka's topic configuration reference, and KIP-226 for the names of a node's defaults.
+// Source: Kafka's topic configuration reference, and KIP-226 for the names of the broker-level defaults.
 #pragma once
 
 #include <cstdint>
@@ -16,16 +16,16 @@
 
 namespace esc::broker {
 
-// Of a dedup.id that names a header instead of the key.
+// The prefix of a dedup.id value that names a record header.
 inline constexpr std::string_view kIdHeaderPrefix = "header:";
 
-// What a value must be, and where it goes.
+// Each rule type defines how a value is validated and stored. A NumberRule accepts an integer in a range.
 struct NumberRule {
   std::int64_t TopicSettings::* field;
   std::int64_t min;
   std::int64_t max;
 };
-struct WordRule {  // one of two
+struct WordRule {  // accepts one of two words and stores a bool
   bool TopicSettings::* field;
   std::string_view off;
   std::string_view on;
@@ -34,47 +34,49 @@ struct OwnRule {
   Status (*set)(TopicSettings& settings, std::string_view value);
   std::string (*get)(const TopicSettings& settings);
 };
-struct KeptRule {  // without effect; a number when `max` is not 0, else as the type says
+struct KeptRule {  // has no effect; an integer if `max` is not 0, otherwise checked by TopicKey::type
   std::string_view unless_set;
   std::int64_t min = 0;
   std::int64_t max = 0;
 };
-struct FixedRule {  // the only value is what this server does anyway
+struct FixedRule {  // accepts only the value that describes this server's behavior
   std::string_view value;
   std::string_view why;
 };
 
 struct TopicKey {
   std::string_view name;
-  std::string_view node_name;  // of its default in a node's configuration; empty: Kafka's nodes have none
+  std::string_view node_name;  // the Kafka broker setting that holds the default; empty if none
   ConfigType type;
   std::variant<NumberRule, WordRule, OwnRule, KeptRule, FixedRule> rule;
   std::string_view documentation;
 };
 
-// Ascending by name.
+// Returns all keys, sorted by name.
 [[nodiscard]] std::span<const TopicKey> topic_keys();
 [[nodiscard]] const TopicKey* find_topic_key(std::string_view name);
-// The known name that was probably meant; empty: none is near.
+// Returns the topic key most similar to `name`, or an empty string if none is close.
 [[nodiscard]] std::string_view nearest_topic_key(std::string_view name);
 
-// The one of `names` that was probably meant; empty: none is near.
+// Returns the entry of `names` most similar to `name`, or an empty string if none is close.
 [[nodiscard]] std::string_view nearest_name(std::string_view name, std::span<const std::string_view> names);
 
-// What the name is set to; null: nothing.
+// Returns the value of a setting, or null if it is not set.
 [[nodiscard]] const std::string* find_setting(const TopicOverrides& settings, std::string_view name);
 
 [[nodiscard]] std::string_view trimmed(std::string_view text);
-// Of a list; at least one, which may be empty.
+// Splits a comma-separated list. Returns at least one element, which may be empty.
 [[nodiscard]] std::vector<std::string_view> words_of(std::string_view list);
 
-// Sets it, where it has an effect; the message says what is accepted. `value` is without blanks around it.
+// Validates `value`, which must be trimmed, and stores it in `settings` if the key has an effect. An error
+// message lists the accepted values.
 [[nodiscard]] Status set(const TopicKey& key, TopicSettings& settings, std::string_view value);
-// What the key is set to by a change that does not remove it; `before`: what it was set to, null: `defaults`
-// count. Not checked.
+// Returns the value that results from a set, append or subtract operation, without validating it. `before` is
+// the current override, or null to start from `defaults`.
 [[nodiscard]] Result<std::string> changed_value(const TopicKey& key, const TopicSettings& defaults,
                                                 const std::string* before, const ConfigChange& change);
-// The value in effect; `kept`: what a key without effect was set to, or null.
+// Returns the effective value. For a key with a KeptRule, `kept` is the stored override, or null if there is
+// none.
 [[nodiscard]] std::string value_of(const TopicKey& key, const TopicSettings& settings,
                                    const std::string* kept);
 

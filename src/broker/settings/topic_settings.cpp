@@ -8,12 +8,13 @@
 namespace esc::broker {
 namespace {
 
-// Among a topic's overrides, never shown: it was created under the defaults of this number. Versions that do
-// not know it skip it.
+// A hidden override that records the version of the defaults with which a topic was created. Older releases
+// ignore it.
 constexpr std::string_view kDefaultsKey = "esc.defaults";
 constexpr std::string_view kDefaultsNow = "2";
 constexpr std::int64_t kTimestampAfterMaxMs = 3'600'000;
-// Every core of every node holds them; a reassignment of 10,000 partitions lists them all in its throttles.
+// Every core of every node holds the overrides. The limit leaves room for the throttled replica lists of a
+// reassignment of 10,000 partitions.
 constexpr std::size_t kOverridesBytesMax = 256 * kKiB;
 
 std::unexpected<Error> unknown_key(std::string_view key) {
@@ -24,7 +25,7 @@ std::unexpected<Error> unknown_key(std::string_view key) {
   return fail(Errc::unsupported, std::move(message));
 }
 
-// As Kafka takes it: blanks around a value do not count, nor does the case of a boolean.
+// Normalizes a value as Kafka does, by trimming spaces and converting booleans to lower case.
 std::string tidy(const TopicKey& key, std::string_view value) {
   std::string text(trimmed(value));
   if (key.type != ConfigType::boolean) return text;
@@ -32,7 +33,8 @@ std::string tidy(const TopicKey& key, std::string_view value) {
   return text;
 }
 
-// A list with words more or less than `before`. One that is there, or is not there, already is no mistake.
+// Appends to or subtracts from a list. Appending an existing element or subtracting a missing one has no
+// effect.
 std::string changed_list(std::string_view before, const ConfigChange& change) {
   std::vector<std::string_view> words = before.empty() ? std::vector<std::string_view>() : words_of(before);
   for (const std::string_view word : words_of(change.value)) {
@@ -48,7 +50,7 @@ std::string changed_list(std::string_view before, const ConfigChange& change) {
   return after;
 }
 
-// What no single key says.
+// Checks the constraints that involve several keys.
 Status check_together(const TopicSettings& settings, const TopicOverrides& overrides) {
   if (settings.min_compaction_lag_ms > settings.max_compaction_lag_ms) {
     return fail(Errc::invalid_argument,
@@ -80,7 +82,7 @@ void apply_to(const TopicSettings& settings, replica::Partition& partition) {
 }
 
 store::RollRules roll_rules(const TopicSettings& settings) {
-  // What must be compacted by then must be in a sealed segment by then (KIP-354).
+  // Only sealed segments are compacted, so they must roll within max.compaction.lag.ms (KIP-354).
   const std::int64_t ms = settings.cleanup_compact
                               ? std::min(settings.segment_ms, settings.max_compaction_lag_ms)
                               : settings.segment_ms;
@@ -121,7 +123,7 @@ Result<TopicOverrides> change_overrides(const TopicSettings& defaults, const Top
   for (const ConfigChange& change : changes) {
     const TopicKey* const key = find_topic_key(change.key);
     const bool remove = change.operation == ConfigChange::Operation::remove;
-    // Who copies topics between clusters puts back to their defaults all settings of the other one.
+    // Allow removing unknown keys, because mirroring tools reset every key that the source cluster has.
     if (key == nullptr && (!remove || !nearest_topic_key(change.key).empty())) return unknown_key(change.key);
     std::optional<std::string> value;
     if (!remove) {
@@ -161,7 +163,7 @@ TopicSettings resolve_defaults(const TopicSettings& defaults, const TopicOverrid
 
 TopicSettings resolve(const TopicSettings& defaults, const TopicOverrides& overrides) {
   TopicSettings settings = resolve_defaults(defaults, overrides);
-  // Set when a node took more than this one does now.
+  // Accept an override that was set when the node's limit was higher. It is clamped below.
   settings.message_bytes_limit = std::numeric_limits<std::int32_t>::max();
   for (const auto& [key, value] : overrides) {
     const TopicKey* const known = find_topic_key(key);
