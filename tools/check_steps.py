@@ -113,7 +113,7 @@ class Check:
         return self.end_to_end(runner, "release", "--changed-since", self.base, "--repeat", STRESS_ROUNDS, "--busy", JOBS, "--jobs", E2E_JOBS)
 
     def tidy(self, runner: Runner) -> Outcome:
-        return run_tidy(runner, changes.changed_files(self.base), with_critical=not self.only_changed)
+        return run_tidy(runner, self.base, with_critical=not self.only_changed)
 
     def steps(self) -> list[Step]:
         """Steps that compute run in this order."""
@@ -141,7 +141,7 @@ class Check:
             Step("released", "the earlier releases from git history, for the upgrade tests", build_released,
                  "reproduce with: tools/build released-VERSION; in a shallow clone first: git fetch --unshallow", 15),
             Step("package", "the Debian package under systemd in bare Debian 12 and 13; the console built by Debian 12's Node.js; "
-                 "the commands of operations.md on four servers; upgrades from earlier releases", self.package,
+                 "the commands of the operator guides on four servers; upgrades from earlier releases", self.package,
                  "one alone: tools/package/test.py bookworm; tests/e2e/run --filter operate --filter upgrade", 25, ("release", "released"),
                  waits=True),
             Step("slow-unit", "the slow unit tests under sanitizers", run_slow_tests, "one test alone: tools/test --variant asan NAME", 25),

@@ -2,6 +2,10 @@
 
 It checks every changed file, and then as many of the critical files as fit into CRITICAL_SECONDS. A file that has passed with the same
 preprocessed text and the same configuration is not checked again on this machine.
+
+One file takes about 20 seconds, so a rename across the whole tree would take hours. If more than REWORDED_MAX files were only reworded
+(reworded.py), these files are therefore checked in one bundle per build target. A bundle gets every check except the static analyzer,
+which follows control flow, and a rewording leaves that unchanged. A file with a finding in its bundle is then checked alone.
 """
 
 import hashlib
@@ -14,15 +18,17 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from changes import source_digest
+from changes import changed_files, source_digest
 from check_results import one
 from check_run import CACHE, JOBS, LOGS, ROOT, Outcome, Runner
+from reworded import reworded_files
 
 TIDY = "clang-tidy-19"
 BUILD = ROOT / "build" / "tsan"   # the only variant that compiles each file alone
 PASSED = CACHE / "tidy"
 CRITICAL = ["src/raft/*.cpp", "src/wal/*.cpp", "src/ring/*.cpp", "src/logfmt/*.cpp", "src/io/*.cpp", "src/store/*.cpp", "src/replica/**/*.cpp"]
 CRITICAL_SECONDS = 120
+REWORDED_MAX = 100
 FASTER = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always"}   # as for the compilers in tools/build
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 
@@ -62,23 +68,63 @@ def compile_commands() -> dict[str, list[str]]:
     return {str(path.relative_to(ROOT)): shlex.split(command) for path, command in entries if ROOT / "build" not in path.parents}
 
 
+def compiler_and_options(command: list[str]) -> list[str]:
+    return [word for word in command[:command.index("-MD")] if word != "ccache"]
+
+
 def fingerprint(name: str, command: list[str]) -> str:
     """A hash of everything that decides the result. It is the same in every clone. Comments count, because NOLINT is one."""
-    options = [word for word in command[:command.index("-MD")] if word != "ccache"]
+    options = compiler_and_options(command)
     text = subprocess.run([*options, "-E", "-C", "-dD", command[-1]], cwd=BUILD, capture_output=True, check=False).stdout
     setup = subprocess.run([TIDY, "--dump-config", name, "--"], cwd=ROOT, capture_output=True, check=True).stdout
     return hashlib.sha256((shlex.join(options).encode() + setup + text).replace(bytes(ROOT), b"")).hexdigest()
 
 
-def run_tidy(runner: Runner, changed_files: list[str], with_critical: bool) -> Outcome:
+def check_bundle(runner: Runner, target: str, names: list[str], command: list[str]) -> list[str]:
+    """Checks source files of one build target together, and returns those that must be checked alone."""
+    bundle, log = BUILD / f"tidy-{target}.cpp", LOGS / f"tidy-{target}.log"
+    bundle.write_text("".join(f'#include "{ROOT / name}"\n' for name in names))
+    passed = PASSED / fingerprint(str(bundle), [*command[:-1], str(bundle)])
+    if passed.exists():
+        return []
+    code = runner.command(TIDY, "--quiet", "--checks=-clang-analyzer-*", r"--header-filter=(include/esc|src|perf|tools)/|\.cpp$", bundle, "--",
+                          f"-working-directory={BUILD}", *compiler_and_options(command)[1:], "-Wno-error", env=FASTER, log=log)
+    output = log.read_text(errors="replace")
+    runner.note(f"bundle of {len(names)} files of {target}" + (f"\n{output}" if code else ""))
+    log.unlink()
+    if code == 0:
+        passed.touch()
+        return []
+    if "clang-diagnostic-error" in output:   # the bundle did not compile
+        return names
+    found = {(BUILD / path).resolve() for path in re.findall(r"^(.+?):\d+:\d+: error:", output, re.MULTILINE)}
+    return sources_for(ROOT, sorted(str(path.relative_to(ROOT)) for path in found if ROOT in path.parents), names) or names
+
+
+def check_in_bundles(runner: Runner, names: list[str], commands: dict[str, list[str]]) -> list[str]:
+    """Returns the source files that must be checked alone."""
+    targets: dict[str, list[str]] = {}
+    for name in names:
+        object_file = Path(commands[name][commands[name].index("-o") + 1])
+        targets.setdefault(object_file.parent.name, []).append(name)
+    with ThreadPoolExecutor(max_workers=JOBS) as pool:
+        results = pool.map(lambda target: check_bundle(runner, target, targets[target], commands[targets[target][0]]), targets)
+        return [name for result in results for name in result]
+
+
+def run_tidy(runner: Runner, base: str, with_critical: bool) -> Outcome:
     if runner.command("tools/build", "--werror", "tsan", "build.ninja") != 0:
         return one(1, "tools/build could not configure build/tsan")
     commands = compile_commands()
-    changed = sources_for(ROOT, changed_files, sorted(commands))
-    critical = sorted({name for pattern in CRITICAL for path in ROOT.glob(pattern) if (name := str(path.relative_to(ROOT))) in commands}
-                      - set(changed)) if with_critical else []
-    random.Random(source_digest()).shuffle(critical)
     PASSED.mkdir(parents=True, exist_ok=True)
+    files = changed_files(base)
+    changed = alone = sources_for(ROOT, files, sorted(commands))
+    if len(reworded := reworded_files(ROOT, base, files)) > REWORDED_MAX:
+        alone = sources_for(ROOT, [name for name in files if name not in reworded], sorted(commands))
+        alone += check_in_bundles(runner, sorted(set(changed) - set(alone)), commands)
+    critical = sorted({name for pattern in CRITICAL for path in ROOT.glob(pattern) if (name := str(path.relative_to(ROOT))) in commands}
+                      - set(alone)) if with_critical else []
+    random.Random(source_digest()).shuffle(critical)
 
     def check(name: str, end: float) -> Outcome:
         if time.monotonic() > end:
@@ -96,8 +142,9 @@ def run_tidy(runner: Runner, changed_files: list[str], with_critical: bool) -> O
 
     end = time.monotonic() + CRITICAL_SECONDS
     with ThreadPoolExecutor(max_workers=JOBS) as pool:
-        ends = [float("inf")] * len(changed) + [end] * len(critical)
-        outcome = sum(pool.map(check, changed + critical, ends), Outcome())
+        ends = [float("inf")] * len(alone) + [end] * len(critical)
+        outcome = sum(pool.map(check, alone + critical, ends), Outcome())
     checked = outcome.passed + outcome.failed
-    outcome.notes.append(f"checked {len(changed)} changed files and {checked - len(changed)} of {len(critical)} critical files")
+    outcome.notes.append(f"checked {len(alone)} changed files alone, {len(set(changed) - set(alone))} in bundles, "
+                         f"and {checked - len(alone)} of {len(critical)} critical files")
     return outcome
