@@ -9,6 +9,7 @@ Each rule is a function from a source file (or the tree) to findings; the table 
 
 import re
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
 # Lowest first. A module may include lower floors only: nothing sideways, no cycles.
@@ -71,6 +72,15 @@ BANNED_TEXT = [
     (re.compile(r"\b(TODO|FIXME|XXX|HACK)\b"), "an unfinished note: finish it, or open an issue"),
     (re.compile(r"(?<![\w.$}])/(work|home|Users|root)/[A-Za-z]"), "a path of somebody's own machine"),
 ]
+# Words that must not replace the standard terms. They are banned in pages and in the comments of C++ files.
+RETIRED_WORDS = {
+    r"anew": "again", r"mend(?:s|ed|ing)?": "fix", r"patience": "timeout", r"strangers?": "unauthenticated client", r"doors?": "listener",
+    r"put aside": "quarantine", r"carr(?:y|ies|ied) out": "apply", r"whoever": "a named subject", r"rights": "authorization, permissions or ACLs",
+    r"judge[sd]?": "validate, authorize or evaluate", r"trouble": "error", r"desk": "request manager", r"lanes?": "datagram path",
+    r"parcels?": "message", r"poured": "resent by TCP", r"planted": "injected",
+}
+RETIRED = re.compile(r"(?<![\w./-])(?:" + "|".join(f"({word})" for word in RETIRED_WORDS) + r")(?![\w/-]|\.\w)", re.IGNORECASE)
+QUOTED_NAME = re.compile(r'`[^`]*`|\*\*\w+\*\*|"\w+"')  # published names keep their spelling
 RELATIVE_PATH = re.compile(r"""(?:^|[\s"'`(<])((?:\.\./)+[A-Za-z][\w./-]*)""")
 
 NAMED_PATH = re.compile(r"`((?:src|include|tools|tests|perf|docs|tuning)/[\w./-]+)`")  # in pages
@@ -116,8 +126,8 @@ def check_includes(path, text):
             if other not in FLOOR_OF:
                 yield Finding(path, number, f"includes unknown module {other}: add it to FLOORS")
             elif module in FLOOR_OF and other != module and FLOOR_OF[other] >= FLOOR_OF[module]:
-                yield Finding(path, number, f"{module} (floor {FLOOR_OF[module]}) includes {other} (floor {FLOOR_OF[other]}): "
-                                            "only lower floors may be included")
+                yield Finding(path, number, f"{module} (layer {FLOOR_OF[module]}) includes {other} (layer {FLOOR_OF[other]}): "
+                                            "only lower layers may be included")
         elif module and match.group(1) == '"' and name.startswith("..") and leaves_module(path, name):
             yield Finding(path, number, f"includes {name}: another module's private header; use its contract")
 
@@ -127,12 +137,12 @@ def check_meson_needs(root):
         module = build.parent.name
         path = build.relative_to(root)
         if module not in FLOOR_OF:
-            yield Finding(path, 1, f"module {module} has no floor: add it to FLOORS")
+            yield Finding(path, 1, f"module {module} has no layer: add it to FLOORS")
             continue
         match = re.search(r"module_needs\s*=\s*\[(.*?)\]", build.read_text(), re.DOTALL)
         for need in re.findall(r"'([a-z_]+)'", match.group(1)) if match else []:
             if need not in FLOOR_OF or FLOOR_OF[need] >= FLOOR_OF[module]:
-                yield Finding(path, 1, f"{module} links {need}, which is not on a lower floor")
+                yield Finding(path, 1, f"{module} links {need}, which is not in a lower layer")
 
 
 def check_purity(path, text, code):
@@ -219,6 +229,15 @@ def check_text(root, path, text):
                 yield Finding(path, number, f"{named}: no such path in this repository")
 
 
+def check_wording(path: Path, text: str) -> Iterator[Finding]:
+    if path.suffix not in CODE_SUFFIXES | {".md"}:
+        return
+    for number, line in enumerate(text.splitlines(), 1):
+        prose = line if path.suffix == ".md" else line.partition("// ")[2]
+        for match in RETIRED.finditer(QUOTED_NAME.sub("", prose)):
+            yield Finding(path, number, f"retired word '{match[0]}': use {list(RETIRED_WORDS.values())[match.lastindex - 1]}")
+
+
 def check_dead_files(root):
     for pattern in ("src/*/**/*.cpp", "tests/*/**/*.cpp"):
         for source in sorted(root.glob(pattern)):
@@ -246,6 +265,7 @@ def check_tree(root):
         except UnicodeDecodeError:
             continue
         findings += check_text(root, path, text)
+        findings += check_wording(path, text)
         if path.suffix not in CODE_SUFFIXES:
             continue
         code = strip_comments_and_strings(text)
@@ -264,8 +284,8 @@ def main():
     findings = check_tree(root)
     for finding in findings:
         print(f"{finding.path}:{finding.line}: {finding.message}")
-    print(f"{len(findings)} violation{'' if len(findings) == 1 else 's'} of the house rules" if findings
-          else "The house rules hold.")
+    print(f"{len(findings)} violation{'' if len(findings) == 1 else 's'} of the source rules" if findings
+          else "The source rules pass.")
     return 1 if findings else 0
 
 

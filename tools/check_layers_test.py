@@ -122,6 +122,12 @@ class PlantedViolations(unittest.TestCase):
         self.write("docs/c.md", "read ../elsewhere/notes.md first\n")
         self.assert_found("docs/c.md:1", "no such path")
 
+    def test_retired_words_are_banned_except_in_published_names(self):
+        self.write("docs/a.md", "The JSON field `trouble` and the key kafka.rights keep their names.\n")
+        self.assertEqual(self.findings(), [])
+        self.write("src/wal/wal.cpp", "int x;  // Patience of the client.\n")
+        self.assert_found("wal.cpp:1", "use timeout")
+
     def test_pages_name_files_that_exist(self):
         self.write("docs/PAGE.md", "`src/wal/wal.cpp` and `tests/corpus/TARGET`\n")
         self.assertEqual(self.findings(), [])
@@ -140,7 +146,7 @@ class PlantedViolations(unittest.TestCase):
 
     def test_a_module_without_a_floor(self):
         self.write("src/attic/meson.build", "module_sources = []\n")
-        self.assert_found("attic has no floor")
+        self.assert_found("attic has no layer")
 
 
 if __name__ == "__main__":
