@@ -17,7 +17,7 @@ struct Shape {
   int code;
 };
 
-// The codes are Confluent's; who has a client for them expects these.
+// Uses the codes of Confluent's REST Proxy, because its clients expect them.
 Shape shape_of(ErrorCode code) {
   switch (code) {
     case ErrorCode::unknown_topic_or_partition:

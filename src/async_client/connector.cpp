@@ -42,7 +42,7 @@ Task<Result<std::unique_ptr<KafkaLink>>> Connector::open_by(bool tls, const std:
                                                   .token_failure = std::string(token_failure)}};
       status = co_await link->log_in(timeout, login);
     }
-    // Releases without SASL skip SCRAM. A node with kafka.tls cannot tell them from an impostor.
+    // Releases without SASL skip SCRAM. A node with kafka.tls cannot distinguish them from an impostor.
     if (status && options_.tls && !link->logged_in())
       status = fail(KafkaLink::kLoginRejected, "it does not offer SCRAM");
     if (status) co_return std::move(link);

@@ -19,7 +19,7 @@ constexpr std::int32_t kJoins = 0;
 constexpr std::int32_t kLeaves = -1;
 constexpr std::int32_t kRebalanceTimeoutMs = 60'000;
 constexpr Nanos kRetryPause = 1 * kSecond;
-constexpr Nanos kResponseTimeout = 5 * kSecond;  // of who subscribes
+constexpr Nanos kResponseTimeout = 5 * kSecond;  // how long joined() waits
 
 std::string new_member_id() {
   std::string id = to_base64(random_bytes(16)).substr(0, 22);
@@ -84,7 +84,7 @@ Task<Outcome<Nanos>> ConsumerMembership::beat() {
   const Beat& answer = reply->message;
   if (answer.error_code == ErrorCode::unknown_member_id ||
       answer.error_code == ErrorCode::fenced_member_epoch) {
-    epoch_ = kJoins;  // the group has given it up: what it had belongs to others
+    epoch_ = kJoins;  // the member was fenced and has lost its partitions
     partitions_.clear();
     ++version_;
     reports_partitions_ = true;
@@ -109,7 +109,7 @@ Task<Outcome<Nanos>> ConsumerMembership::beat() {
   partitions_ = std::move(partitions);
   ++version_;
   changed_.ring();
-  reports_partitions_ = true;  // at once: others wait for what this one gives up
+  reports_partitions_ = true;  // acknowledge at once, because other members wait for revoked partitions
   co_return Nanos{0};
 }
 

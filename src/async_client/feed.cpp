@@ -13,7 +13,7 @@ using wire::ErrorCode;
 constexpr std::int32_t kFetchWaitMs = 2'000;
 constexpr Nanos kFullPause = 50 * kMillisecond;
 constexpr Nanos kErrorPause = 100 * kMillisecond;
-constexpr Nanos kLookAround = 10 * kSecond;  // for partitions that are new
+constexpr Nanos kLookAround = 10 * kSecond;  // the interval between checks for new partitions
 
 }  // namespace
 
@@ -53,7 +53,7 @@ void Feed::grow(const wire::MetadataResponse::Topic& topic) {
   }
 }
 
-// Who leads what of it. Partitions without a leader are left for the next time, those that are gone for good.
+// Groups the partitions by leader address. Skips those without a leader, and drops those that were deleted.
 Task<Outcome<std::map<std::string, Feed::Spots>>> Feed::leaders() {
   std::set<std::string> names;
   for (const auto& [spot, offset] : fetched_) names.insert(spot.topic);
@@ -88,14 +88,14 @@ Task<void> Feed::fetch(std::string address, Spots spots) {
     }
     const auto led = co_await fetch_once(address, spots);
     if (!led || !*led) break;
-    // Short answers have room for the first ones only: each is first in its turn.
+    // A small response has room only for the first partitions, so rotate them for fairness.
     if (spots.front().topic == spots.back().topic) std::ranges::rotate(spots, spots.begin() + 1);
   }
-  co_await kafka_.pause(kErrorPause);  // elections take that long
+  co_await kafka_.pause(kErrorPause);  // allow time for an election
   stale_.ring();
 }
 
-// False: somebody else leads one of them.
+// Returns false if a partition has an error, usually because its leader has changed.
 Task<Outcome<bool>> Feed::fetch_once(const std::string& address, const Spots& spots) {
   std::vector<wire::FetchRequest::Partition> partitions;
   for (const PartitionRef& spot : spots) {
@@ -103,7 +103,7 @@ Task<Outcome<bool>> Feed::fetch_once(const std::string& address, const Spots& sp
                           .fetch_offset = fetched_[spot],
                           .partition_max_bytes = options_.fetch_bytes});
   }
-  std::vector<wire::FetchRequest::Topic> topics;  // spots are in the order of their topics
+  std::vector<wire::FetchRequest::Topic> topics;  // `spots` is grouped by topic
   for (std::size_t begin = 0, end = 0; begin < spots.size(); begin = end) {
     while (end < spots.size() && spots[end].topic == spots[begin].topic) ++end;
     topics.push_back({.topic = spots[begin].topic, .partitions = {&partitions[begin], end - begin}});
@@ -120,7 +120,7 @@ Task<Outcome<bool>> Feed::fetch_once(const std::string& address, const Spots& sp
   const Nanos time_limit = Kafka::kTimeout + kFetchWaitMs * kMillisecond;
   const auto reply = co_await (*lease)->call<wire::FetchResponse>(request, time_limit, kFetchByName);
   if (!reply) co_return reject(503, reply.error().message);
-  if (rests != rests_) co_return true;  // these were passed over meanwhile
+  if (rests != rests_) co_return true;  // rest() has moved the positions, so the response is stale
   bool led = reply->message.error_code == ErrorCode::none;
   for (const auto& topic : reply->message.responses) {
     for (const auto& partition : topic.partitions) {
@@ -138,7 +138,7 @@ void Feed::take(const PartitionRef& spot, const wire::FetchResponse::Partition& 
   if (position == fetched_.end()) return;
   const std::int64_t end = client::readable_end(partition, options_.isolation);
   if (partition.error_code == ErrorCode::offset_out_of_range) {
-    const bool lost = position->second < partition.log_start_offset;  // to retention: what is left is next
+    const bool lost = position->second < partition.log_start_offset;  // deleted by retention
     position->second =
         lost || !options_.restart_at_end ? std::max<std::int64_t>(partition.log_start_offset, 0) : end;
   }
@@ -148,7 +148,7 @@ void Feed::take(const PartitionRef& spot, const wire::FetchResponse::Partition& 
     denied_topics_.erase(spot.topic);
   if (partition.error_code != ErrorCode::none) return;
   ReadResult answer{.records = {}, .next = position->second};
-  // What cannot be read holds nobody up: it is passed over like a batch without records.
+  // An unreadable batch is skipped, so that it does not block the feed.
   (void)take_records(partition, options_.isolation, spot, position->second, SIZE_MAX, answer);
   position->second = answer.next;
   ends_[spot] = std::max(answer.next, end);

@@ -20,11 +20,11 @@ namespace {
 
 using wire::ErrorCode;
 
-// Later versions know topics by their ids.
+// The highest versions that identify topics by name instead of by id.
 constexpr std::int16_t kCommitByName = 9;
 constexpr std::int16_t kOffsetsByName = 9;
 
-constexpr Nanos kListTimeout = 5 * kSecond;  // with elections
+constexpr Nanos kListTimeout = 5 * kSecond;  // allows for an election
 constexpr Nanos kListResponseWithin = 2 * kSecond;
 constexpr Nanos kListPause = 100 * kMillisecond;
 
@@ -63,7 +63,7 @@ Task<Outcome<DescribedGroup>> describe_classic(Kafka& kafka, const std::string& 
   co_return std::move(described);
 }
 
-// Nothing: the group is of the other kind, or there is none.
+// Returns nullopt if the consumer group uses the classic protocol or does not exist.
 Task<Outcome<std::optional<DescribedGroup>>> describe_consumer(Kafka& kafka, const std::string& group) {
   const wire::String name = group;
   const wire::ConsumerGroupDescribeRequest request{.group_ids = {&name, 1}};
@@ -91,16 +91,17 @@ Task<Outcome<std::optional<DescribedGroup>>> describe_consumer(Kafka& kafka, con
   co_return std::optional(std::move(described));
 }
 
-// What nodes have told. Each Raft group has consumer groups of its own, which its leader coordinates.
+// The merged responses of the nodes. Each consumer group belongs to one Raft group, whose leader is its
+// coordinator.
 struct DescribedGroups {
   std::map<std::string, ListedGroup> groups;
   std::set<std::int32_t> raft_groups;
-  std::set<std::int32_t> led;  // of these, by nodes that have told all they coordinate
+  std::set<std::int32_t> led;  // the Raft groups whose leader has returned a complete list
 
   [[nodiscard]] bool all() const { return !raft_groups.empty() && led.size() == raft_groups.size(); }
 };
 
-// A node that does not answer tells nothing: who leads what it led tells in its place, or nobody.
+// Adds one node's consumer groups. If it does not respond, they are missing until a new leader reports them.
 Task<void> ask_groups(Kafka& kafka, Kafka& nodes, std::string address, std::int32_t node,
                       DescribedGroups& told) {
   auto lease = co_await kafka.connect(address);
@@ -217,7 +218,7 @@ namespace {
 constexpr std::string_view kGroupHasMembers =
     "it has active members. Stop them, or wait until their sessions time out";
 
-// A partition with the result `expected` is no error.
+// The error code `expected` counts as success for a partition.
 Task<Outcome<void>> send_commit(Kafka& kafka, const std::string& group, const Offsets& offsets,
                                 const Committer& who, ErrorCode expected) {
   std::map<std::string, std::vector<wire::OffsetCommitRequest::Partition>> by_topic;

@@ -98,7 +98,7 @@ void Kafka::avoid(const std::string& address) {
   contacts_.avoid(address, std::chrono::steady_clock::now());
 }
 
-// This node; while it does not take clients, or is cut off, one of the others.
+// Connects to this node, or to another one while this node is isolated or does not accept clients.
 Task<Outcome<Kafka::Lease>> Kafka::any() {
   std::vector<std::string> first;
   if (std::string own = connector_.own_address(); !own.empty()) first.push_back(std::move(own));
@@ -137,7 +137,7 @@ Task<Outcome<client::Reply<wire::MetadataResponse>>> Kafka::metadata_of(const st
   if (!reply) co_return reply;
   const auto& topics = reply->message.topics;
   const ErrorCode code = code_of_one(topics);
-  // Leaders that are missing are told by their partitions.
+  // A missing leader is not an error here, because each partition reports it separately.
   if (code != ErrorCode::none && code != ErrorCode::leader_not_available)
     co_return std::unexpected(error_of(code, "topic " + topic));
   co_return std::move(*reply);

@@ -47,7 +47,7 @@ Task<Status> KafkaLink::open(Nanos time_limit, std::optional<ops::NodeKey> key) 
 }
 
 Task<Status> KafkaLink::learn_versions(Nanos time_limit) {
-  // Version 0 is understood by every broker, and says all that is needed.
+  // Every broker supports version 0, and its response has all the fields that are needed.
   const wire::ApiVersionsRequest request;
   const ByteView message = dialogue_.ask(ByteSpan(request_.get(), kRequestBytesMax), request, 0);
   const Result<ByteView> body = co_await exchange(message, time_limit);
@@ -57,8 +57,8 @@ Task<Status> KafkaLink::learn_versions(Nanos time_limit) {
   co_return Status{};
 }
 
-// A node of an older release knows no logins, and needs none: it does not offer them, or refuses the
-// mechanism.
+// A release without SASL lacks the handshake or rejects the mechanism. Both count as success, because such a
+// node requires no authentication.
 Task<Status> KafkaLink::log_in(Nanos time_limit, const KafkaCredentials& login) {
   logged_in_ = false;
   const wire::SaslHandshakeRequest requested{.mechanism = auth::mechanism_name(login.hash)};

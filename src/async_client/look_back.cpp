@@ -15,14 +15,14 @@ namespace esc::async_client {
 
 namespace {
 
-constexpr std::int64_t kWindowGrows = 4;  // times
+constexpr std::int64_t kWindowGrows = 4;  // growth factor
 constexpr std::size_t kChunkAtOnce = 256 * 1024;
 constexpr Nanos kReadPause = 50 * kMillisecond;
-constexpr Nanos kSilenceBefore = 10 * kSecond;  // then a partition has no leader
+constexpr Nanos kSilenceBefore = 10 * kSecond;  // without progress, assume that a leader is missing
 
 using Take = std::function<void(ReadRecord&)>;
 
-// All events of the partitions from one offset up to another.
+// Calls `take` for each record in the range [from, to) of each partition.
 Task<Outcome<void>> read_between(Kafka& kafka, const Offsets& from, const Offsets& to, Isolation isolation,
                                  const Take& take) {
   Feed feed(kafka, from, {.isolation = isolation});
@@ -41,7 +41,8 @@ Task<Outcome<void>> read_between(Kafka& kafka, const Offsets& from, const Offset
   co_return Outcome<void>();
 }
 
-// Windows of this size before `to`, as far as the log goes. Empty: there is nothing before.
+// Returns the start of the window of `size` offsets before `to`. Omits partitions that have no earlier
+// offsets.
 Offsets window_before(const Offsets& to, const Offsets& firsts, std::int64_t size) {
   Offsets from;
   for (const auto& [spot, end] : to) {
@@ -62,12 +63,12 @@ Task<Outcome<Offsets>> begin_of_last(Kafka& kafka, const std::string& topic, con
     co_return reject(503, 50302, "some partitions are temporarily unavailable: try again");
   Offsets begins = ends;
   Offsets to = ends;
-  std::map<PartitionRef, std::int64_t> left;  // events that are still wanted
+  std::map<PartitionRef, std::int64_t> left;  // the number of records still to find
   for (const auto& [spot, end] : ends) left[spot] = count;
-  // Windows before what is known already, each larger than the one before it.
+  // Read backward in windows of increasing size.
   for (std::int64_t size = count; !to.empty(); size *= kWindowGrows) {
     const Offsets from = window_before(to, *firsts, size);
-    std::map<PartitionRef, std::deque<std::int64_t>> offsets;  // the last ones of each window
+    std::map<PartitionRef, std::deque<std::int64_t>> offsets;  // the last record offsets in each window
     const Take take = [&](ReadRecord& record) {
       const PartitionRef spot{record.topic, record.partition};
       auto& last = offsets[spot];

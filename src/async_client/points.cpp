@@ -13,7 +13,7 @@ namespace esc::async_client {
 
 namespace {
 
-constexpr std::chrono::seconds kPointTimeout{5};  // with elections
+constexpr std::chrono::seconds kPointTimeout{5};  // allows for an election
 constexpr Nanos kPointPause = 100 * kMillisecond;
 
 std::unexpected<ApiError> leaderless(const std::string& topic) {
@@ -55,7 +55,7 @@ Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic,
   }
 }
 
-// Events are deleted up to these offsets, and groups go on there: nobody guesses where a partition begins.
+// Fails instead of guessing an offset, because callers use the result to delete records and reset offsets.
 Task<Outcome<Offsets>> offsets_of(Kafka& kafka, const std::string& topic, Point point, const Offsets& ends) {
   if (point.kind == Point::Kind::end) co_return ends;
   const bool has_gaps = point.kind == Point::Kind::last && co_await is_compacted(kafka, topic);

@@ -13,20 +13,20 @@ using wire::ErrorCode;
 
 constexpr std::int16_t kProduceByName = 12;
 constexpr std::int32_t kProduceTimeoutMs = 4'000;
-constexpr Nanos kStoredWithin = 5 * kSecond;   // then another node may lead
-constexpr std::size_t kRecordBytesExtra = 64;  // lengths, times
+constexpr Nanos kStoredWithin = 5 * kSecond;   // then retry, because the leader may have changed
+constexpr std::size_t kRecordBytesExtra = 64;  // room for lengths and timestamps
 constexpr std::size_t kHeaderBytesExtra = 20;
 
 struct Batch {
   std::int32_t partition = 0;
-  std::vector<std::size_t> records;  // by position in the request
+  std::vector<std::size_t> records;  // indexes into the request's records
 };
 
 bool has_event_id(const NewRecord& record) {
   return std::ranges::any_of(record.headers, [](const auto& header) { return header.first == "event-id"; });
 }
 
-// Records of one partition stay together and in order, up to one with an event id.
+// Batches the records by partition, in order. A record with an event id gets its own batch.
 std::vector<Batch> batches_of(const std::vector<NewRecord>& records) {
   std::vector<Batch> batches;
   for (std::size_t i = 0; i < records.size(); ++i) {
@@ -59,7 +59,7 @@ std::size_t room_for(const std::vector<NewRecord>& records, const Batch& batch) 
   return bytes;
 }
 
-// `room` has the bytes.
+// The result points into `room`.
 ByteView encode(const std::vector<NewRecord>& records, const Batch& batch, const wire::BatchOptions& options,
                 std::vector<std::byte>& room) {
   room.resize(room_for(records, batch));
@@ -78,13 +78,13 @@ ErrorCode code_of(const wire::ProduceResponse& response) {
   return response.responses[0].partition_responses[0].error_code;
 }
 
-// The partition does not know what the producer believes to have stored, or knows more.
+// Returns true if the broker's producer state differs from this client's.
 bool is_sequence_error(ErrorCode code) {
   return code == ErrorCode::out_of_order_sequence_number || code == ErrorCode::invalid_producer_epoch ||
          code == ErrorCode::unknown_producer_id;
 }
 
-// The first record's offset; the others follow.
+// Sends one batch and returns its base offset.
 Task<Outcome<std::int64_t>> send(Kafka& kafka, const std::string& topic, std::int32_t partition,
                                  ByteView batch) {
   const wire::ProduceRequest::Partition data{partition, batch};
@@ -107,7 +107,7 @@ Task<Outcome<std::int64_t>> send(Kafka& kafka, const std::string& topic, std::in
   co_return std::unexpected(rejected(error_of(code, "topic " + topic, detail)));
 }
 
-// `producer` is one whose batches have all been answered, or nobody.
+// `producer` must have no batch with an unknown outcome. If it is null, one is taken from the pool.
 Task<Outcome<std::int64_t>> store_batch(Kafka& kafka, Producers& producers, const std::string& topic,
                                         const std::vector<NewRecord>& records, const Batch& batch,
                                         std::unique_ptr<Producer>& producer) {
@@ -122,7 +122,7 @@ Task<Outcome<std::int64_t>> store_batch(Kafka& kafka, Producers& producers, cons
   std::vector<std::byte> room;
   const ByteView bytes = encode(records, batch, options, room);
   auto offset = co_await send(kafka, topic, batch.partition, bytes);
-  constexpr std::uint32_t kNumbers = 0x80000000;  // they begin anew behind the largest
+  constexpr std::uint32_t kNumbers = 0x80000000;  // sequence numbers wrap around at 2^31
   if (offset)
     next = static_cast<std::int32_t>((static_cast<std::uint32_t>(next) + batch.records.size()) % kNumbers);
   if (!offset && offset.error().code == kUnknownOutcome) {
@@ -142,7 +142,7 @@ Task<Outcome<std::vector<Stored>>> produce(Kafka& kafka, Producers& producers, W
   if (partitions == 0) co_return reject(503, 50302, "topic " + topic + " has no partitions yet");
   for (NewRecord& record : records) {
     if (record.timestamp < 0) record.timestamp = now;
-    // Without a key the records of one request stay together; the next request goes elsewhere.
+    // All records without a key go to one partition, which varies between requests.
     if (!record.partition) {
       record.partition = record.key ? client::partition_of(*record.key, partitions)
                                     : static_cast<std::int32_t>(now % partitions);

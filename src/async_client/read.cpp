@@ -113,11 +113,11 @@ Errc take_records(const wire::FetchResponse::Partition& fetched, Isolation isola
   return Errc::ok;
 }
 
-// Clients go on behind the last record that they got: an empty answer would leave them where they are.
+// HTTP clients resume after the last record that they received, so an empty result would stall them.
 Task<Outcome<ReadResult>> read_records(Kafka& kafka, ReadRequest request) {
   using Clock = std::chrono::steady_clock;
   const auto until = Clock::now() + std::chrono::milliseconds(request.wait_ms);
-  std::int64_t end = INT64_MAX;  // when it began
+  std::int64_t end = INT64_MAX;  // the end offset at the first fetch
   while (true) {
     auto answer = co_await read_once(kafka, request);
     if (!answer || !answer->records.empty() || answer->next == request.offset) co_return std::move(answer);

@@ -43,7 +43,7 @@ Task<void> ask_offsets(Kafka& kafka, std::string address, const Partitions& led,
   }
 }
 
-// Of all partitions of a topic, from those who lead them right now.
+// Sends ListOffsets for all partitions of a topic to their current leaders.
 Task<Outcome<void>> ask_leaders(Kafka& kafka, const std::string& topic, std::int64_t timestamp,
                                 const TakeFound& take, Isolation isolation = Isolation::read_uncommitted) {
   const auto metadata = co_await kafka.metadata_of(topic);

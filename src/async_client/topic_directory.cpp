@@ -13,8 +13,8 @@ namespace {
 
 using Response = wire::DescribeTopicPartitionsResponse;
 
-constexpr Nanos kAgeOfEach =
-    100 * kMicrosecond;  // partition: brokers shall not spend their time on telling them
+// The cache lifetime per partition. Large lists are refreshed less often, to limit the load on brokers.
+constexpr Nanos kAgeOfEach = 100 * kMicrosecond;
 
 void add(const Response::Topic& topic, TopicRow& row) {
   row.internal = topic.is_internal;
@@ -56,7 +56,7 @@ Task<Outcome<std::vector<TopicRow>>> TopicWalk::next() {
 
 Task<Outcome<std::shared_ptr<const TopicRows>>> TopicDirectory::ask() {
   const std::vector<std::string> none;
-  (void)co_await kafka_.metadata(&none);  // who else can be asked when this node is cut off
+  (void)co_await kafka_.metadata(&none);  // discovers other brokers, in case this node becomes isolated
   auto all = std::make_shared<TopicRows>();
   all->at = std::chrono::steady_clock::now();
   TopicWalk walk(kafka_);

@@ -40,7 +40,7 @@ Task<void> add_coordinated(Kafka& kafka, std::string address, const TransactionQ
   }
 }
 
-// Returns for how many of the partitions the node has answered.
+// Returns the number of partitions for which the node returned a result.
 Task<std::size_t> add_open_parts(Kafka& kafka, std::string address, wire::DescribeProducersRequest::Topic led,
                                  std::vector<OpenPart>& parts) {
   auto lease = co_await kafka.connect(std::move(address));
@@ -79,7 +79,7 @@ Task<Outcome<OpenParts>> open_parts_of(Kafka& kafka, const std::string& topic) {
   const auto metadata = co_await kafka.metadata_of(topic);
   if (!metadata) co_return std::unexpected(metadata.error());
   const auto& told = metadata->message.topics[0];
-  // Else the audit would have a refusal for each time that a console asks.
+  // Check the permission first, so that a polling console does not fill the audit log with denials.
   const bool may_read =
       told.topic_authorized_operations == wire::kNoAuthorizedOperations ||
       (static_cast<std::uint32_t>(told.topic_authorized_operations) & auth::bit(auth::Operation::read)) != 0;

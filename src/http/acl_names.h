@@ -1,4 +1,4 @@
-// The words of REST v3 for what rules have numbers for.
+// The names that REST v3 uses for the resource types, pattern types, operations and permissions of ACLs.
 #pragma once
 
 #include <array>
@@ -8,7 +8,7 @@
 
 namespace esc::http {
 
-// By Kafka's numbers.
+// Each array is indexed by Kafka's numeric code.
 inline constexpr std::array<std::string_view, 8> kTypeWords = {
     "UNKNOWN", "ANY", "TOPIC", "GROUP", "CLUSTER", "TRANSACTIONAL_ID", "DELEGATION_TOKEN", "USER"};
 inline constexpr std::array<std::string_view, 5> kPatternWords = {"UNKNOWN", "ANY", "MATCH", "LITERAL",

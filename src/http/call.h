@@ -1,4 +1,4 @@
-// A request on its way through a handler, and what handlers are.
+// The context that an HTTP handler receives, and helpers for building its response.
 #pragma once
 
 #include <cstdint>
@@ -24,16 +24,16 @@ struct Call {
   Services& services;
   Kafka& kafka;
   const ops::HttpRequest& request;
-  std::vector<std::string> parts;            // of the path, where the route has a '*'
-  std::map<std::string, std::string> query;  // the last one of a name counts; read by Fields
-  std::string base;                          // "http://HOST:PORT/PATH", as the client calls this node
+  std::vector<std::string> parts;            // the path segments that match each '*' of the route
+  std::map<std::string, std::string> query;  // the parameters; the last duplicate wins
+  std::string base;                          // this node's URL for the client: "http://HOST:PORT/PATH"
   AuthenticatedUser visitor;
 
-  // The body, which has to be an object. The view is valid as long as the request.
+  // Parses the body, which must be a JSON object. The view is valid as long as the request.
   [[nodiscard]] Outcome<json::JsonView> object() const;
 };
 
-// Why this text cannot be read as JSON, with its line and column.
+// Returns an error that explains why `text` is not valid JSON, with the line and column.
 [[nodiscard]] ApiError no_json(std::string_view text, json::LinePlace begins = {});
 
 using HandlerResult = Outcome<ops::HttpResponse>;
@@ -46,11 +46,11 @@ using HandlerResult = Outcome<ops::HttpResponse>;
   return {.status = 204, .content_type = {}, .body = {}};
 }
 
-// A number in a path.
+// Parses a numeric path segment. `what` names it in the error, for example "partition".
 [[nodiscard]] Outcome<std::int32_t> index_of(const std::string& text, std::string_view what);
 
 [[nodiscard]] std::string percent_encoded(std::string_view text);
-// Nothing: a % without two digits.
+// Returns nullopt if a % is not followed by two hexadecimal digits.
 [[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
 
 }  // namespace esc::http

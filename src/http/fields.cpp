@@ -14,7 +14,7 @@ namespace esc::http {
 
 namespace {
 
-constexpr std::size_t kShownBytesMax = 100;  // of what is refused
+constexpr std::size_t kShownBytesMax = 100;  // limits the input that an error message quotes
 
 }  // namespace
 
@@ -72,7 +72,7 @@ std::string Fields::line_of(const json::JsonView& json) const {
   return fmt::format(" ({})", begins_.behind(json.before()).in_words());
 }
 
-// A value that is missing is told where the object begins that lacks it.
+// The error for a missing field gives the position of the enclosing object.
 void Fields::reject_field(std::string_view name, std::string_view why, int code) {
   if (failure_) return;
   const Field* field = find(name);
@@ -146,7 +146,7 @@ std::vector<json::JsonView> Fields::needed_list(std::string_view name) {
   return items;
 }
 
-// A name that is wrong explains a value that is missing, and is told first.
+// An unknown name is reported first, because a misspelling also explains a missing field.
 Outcome<void> Fields::check() const {
   for (std::size_t at = 0; at < fields_.size(); ++at) {
     const std::string& name = fields_[at].name;

@@ -1,8 +1,8 @@
-// What a request says: the members of a JSON object, or the parameters of an address.
+// Reads and validates the members of a JSON object or the query parameters of a URL.
 //
-// Who reads them asks for each that there may be. The others are slips of the pen and refused by their names,
-// like values of the wrong kind: passed over, "valeu" would store an event without a value. Of a body, its
-// line and column are told, too.
+// A handler reads every field that it supports and then calls check(), which rejects unknown names and
+// invalid values. If unknown names were ignored, the misspelling "valeu" would store a record without a
+// value. An error in a JSON body includes the line and column.
 //
 //   Fields record(json, 422);
 //   const auto partition = record.number("partition", 0, INT32_MAX);
@@ -24,61 +24,62 @@ namespace esc::http {
 
 class Fields {
  public:
-  // Refuses with this status (api_error.h). `place` is where the object stands, "records[2]"; empty: it is
-  // all. `begins`: where the text does that it was parsed from.
+  // Reads a JSON object. `status` is the HTTP status for errors. `place` is the object's path, such as
+  // "records[2]", and is empty at the top level. `begins` is the position of the parsed text in the body.
   Fields(const json::JsonView& object, unsigned status, std::string place = {}, json::LinePlace begins = {});
-  // Proxies and browsers add parameters of their own: only what is nearly a known one is refused.
+  // Reads query parameters. Proxies and browsers add their own, so an unknown name is rejected only if it
+  // resembles a known one.
   explicit Fields(const std::map<std::string, std::string>& query);
-  // An object in this one.
+  // Returns a reader for a nested object. Pass it to take_error() after use.
   [[nodiscard]] Fields inner(const json::JsonView& object, const std::string& name) const;
 
-  // Names outlive this. Nothing: it is missing, null, or refused. Text and numbers may stand for each other,
-  // as in Confluent's API.
+  // These functions read an optional field. The result is empty if the field is missing, null or invalid.
+  // Strings and numbers are interchangeable, as in Confluent's API. `name` must outlive this object.
   [[nodiscard]] std::optional<json::JsonView> any(std::string_view name);
   [[nodiscard]] std::optional<std::string> text(std::string_view name);
   [[nodiscard]] std::optional<std::int64_t> number(std::string_view name, std::int64_t low = 0,
                                                    std::int64_t high = INT64_MAX);
   [[nodiscard]] std::optional<bool> truth(std::string_view name);
   [[nodiscard]] std::vector<json::JsonView> list(std::string_view name);
-  // Refused when they are missing.
+  // These functions read a required field, and record an error if it is missing.
   [[nodiscard]] std::string needed_text(std::string_view name);
   [[nodiscard]] std::int64_t needed_number(std::string_view name, std::int64_t low = 0,
                                            std::int64_t high = INT64_MAX);
   [[nodiscard]] std::vector<json::JsonView> needed_list(std::string_view name);
 
-  // There, if only as null.
+  // Returns true if the field is present, even if it is null.
   [[nodiscard]] bool has(std::string_view name) const;
-  // There may be such fields, and they mean nothing here.
+  // Declares fields that are accepted but ignored.
   void pass_over(std::initializer_list<std::string_view> names);
-  // "headers[0].value is no base64 (line 1, column 40)"; the first trouble is told. `code`: unless it is the
-  // status.
+  // Records an error with the field's path and position. Only the first error is kept. If `code` is 0, the
+  // HTTP status serves as the error code.
   void reject_field(std::string_view name, std::string_view why, int code = 0);
   void take_error(const Fields& inner);
 
-  // When all was asked for.
+  // Fails if a field is unknown or invalid. Call it after all fields have been read.
   [[nodiscard]] Outcome<void> check() const;
-  // The same for a body. A field that stands among the parameters of the address would be passed over.
+  // Like check(), but also rejects a body field that was sent as a query parameter and would be ignored.
   [[nodiscard]] Outcome<void> check(const std::map<std::string, std::string>& parameters) const;
 
  private:
   struct Field {
     std::string name;
-    std::optional<json::JsonView> json;  // of an object
-    std::string parameter{};             // of an address
+    std::optional<json::JsonView> json;  // the value of a JSON member
+    std::string parameter{};             // the value of a query parameter
     [[nodiscard]] bool null() const { return json && json->text() == "null"; }
-    // Text, or what is written like it: a number, true, false.
+    // Returns a string, number or boolean as text.
     [[nodiscard]] std::optional<std::string> written() const;
   };
-  [[nodiscard]] const Field* find(std::string_view name) const;  // the last one counts
+  [[nodiscard]] const Field* find(std::string_view name) const;  // the last duplicate wins
   [[nodiscard]] const Field* ask(std::string_view name);
   [[nodiscard]] std::string path_of(std::string_view name) const;
-  // " (line 1, column 40)"; nothing in an address.
+  // Returns the value's position in the form " (line 1, column 40)".
   [[nodiscard]] std::string line_of(const json::JsonView& json) const;
 
   unsigned status_ = 400;
   std::string place_;
   json::LinePlace begins_;
-  std::optional<json::JsonView> object_;  // nothing: these are parameters
+  std::optional<json::JsonView> object_;  // unset for query parameters
   std::vector<Field> fields_;
   std::vector<std::string_view> known_;
   std::optional<ApiError> failure_;

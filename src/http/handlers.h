@@ -1,4 +1,4 @@
-// The handlers that the table of routes names, file by file.
+// Declares the HTTP handlers that routes.cpp refers to, grouped by the file that defines them.
 #pragma once
 
 #include "call.h"
@@ -70,7 +70,7 @@ Task<HandlerResult> v2_offsets(Call& call);
 Task<HandlerResult> v2_brokers(Call& call);
 
 // v2_records.cpp
-Task<HandlerResult> v2_produce(Call& call);  // into a topic, or, with a second part, into a partition
+Task<HandlerResult> v2_produce(Call& call);  // serves both the topic route and the partition route
 Task<HandlerResult> v2_read(Call& call);
 
 // v2_consumers.cpp

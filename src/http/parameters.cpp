@@ -12,7 +12,7 @@
 namespace esc::http {
 namespace {
 
-constexpr std::size_t kShownPointMax = 100;  // bytes of what is refused
+constexpr std::size_t kShownPointMax = 100;  // bytes of input that an error message quotes
 constexpr std::size_t kFieldsMax = 20;
 
 }  // namespace

@@ -11,11 +11,11 @@ namespace esc::http {
 
 namespace {
 
-// Of an address of HTTP: "https", "events.example:8443", "/console".
+// The parts of a URL, for example "https", "events.example:8443" and "/console".
 struct AddressParts {
   std::string scheme;
   std::string host;
-  std::string path{};  // without a slash at its end
+  std::string path{};  // without a trailing slash
 
   [[nodiscard]] std::string text() const { return fmt::format("{}://{}{}", scheme, host, path); }
 };
@@ -35,12 +35,12 @@ AddressParts parts_of(const ops::HttpRequest& request, bool tls) {
           .path = path.starts_with('/') ? without_slash(path) : std::string()};
 }
 
-// What may stand in the field of a cookie, where a semicolon would begin something else.
+// Returns true if the path is safe in a Set-Cookie header, where a semicolon starts a new attribute.
 bool is_plain_path(std::string_view path) {
   return std::ranges::all_of(path, [](char c) { return c > ' ' && c < '\x7f' && c != ';'; });
 }
 
-// The console's page has no name of its own: its address ends with a slash.
+// Splits the URL of the console's page, which has no file name and ends with a slash.
 AddressParts parts_of(std::string_view address) {
   address = address.substr(0, address.find_first_of("?#"));
   const std::size_t colon = std::min(address.find("://"), address.size());

@@ -1,6 +1,7 @@
-// A proxy between a client and this node: what the client calls the node, and what the proxy has left out.
+// Support for reverse proxies. These functions reconstruct the URL by which a client reaches this node, and
+// detect mistakes in the proxy's configuration.
 //
-// Pure. Proxies say it in fields that no page of a browser can add to what it asks for.
+// They rely on the X-Forwarded-* headers, which a page of another origin cannot add to a request.
 #pragma once
 
 #include <string>
@@ -11,35 +12,37 @@
 
 namespace esc::http {
 
-// "events.example" of "events.example, inner.example": what the first of several proxies has seen.
+// Returns the first value of a comma-separated header, which comes from the proxy nearest to the client.
 [[nodiscard]] std::string_view first_of(std::string_view field);
 
-// "https://events.example/console": links in answers begin with it.
+// Returns the base URL for links in responses, for example "https://events.example/console".
 [[nodiscard]] std::string address_of(const ops::HttpRequest& request, bool tls);
 
-// How a browser reaches this node, as far as its cookies go. A proxy can only add encryption: it speaks TLS
-// with the node, too, or is on the node's machine, else there is no login.
+// The properties of a browser's connection that determine cookie attributes. A proxy's headers can turn
+// `is_encrypted` on, but never off. Logins require a proxy to use TLS to the node or to run on its machine.
 struct BrowserRoute {
   bool is_encrypted = false;
-  std::string path{};  // below which the browser finds the node: "/console"; empty: it has the whole host
+  std::string path{};  // the proxy's path prefix, such as "/console"; empty if there is none
 };
 [[nodiscard]] BrowserRoute browser_way(const ops::HttpRequest& request, bool tls);
 
-// What a page of the console knows of its way to the node.
+// The console's own report about its connection to the node.
 struct PageView {
-  std::string address{};      // of the page, as the browser shows it
-  bool has_websocket = true;  // one has come through
+  std::string address{};      // the page's URL in the browser
+  bool has_websocket = true;  // true if a WebSocket connection has succeeded
 };
 
+// A setting that is missing from the configuration of the proxy or the node.
 struct Omission {
   struct Line {
     std::string_view where;  // "nginx", "apache", "caddy", "traefik", or the node's own configuration
     std::string text;
   };
   std::string_view what;
-  std::string effect;         // a sentence
-  std::vector<Line> lines{};  // one of them is missing; a kind of proxy that needs none has none
+  std::string effect;         // a sentence that describes the consequence
+  std::vector<Line> lines{};  // the configuration line to add, for each kind of proxy that needs one
 };
+// Compares the console's report with the request's headers, and returns the missing settings.
 [[nodiscard]] std::vector<Omission> left_out(const SiteOptions& options, const ops::HttpRequest& request,
                                              const PageView& page);
 

@@ -15,7 +15,7 @@ namespace {
 using enum Effect;
 
 constexpr std::string_view kFormType = "application/x-www-form-urlencoded";
-constexpr std::size_t kFormBytesMax = 64 * 1024;  // a stream keeps them as long as it lives
+constexpr std::size_t kFormBytesMax = 64 * 1024;  // a stream holds its parameters until it ends
 
 // clang-format off
 constexpr Route kRoutes[] = {
@@ -139,7 +139,7 @@ std::string_view take_part(std::string_view& path) {
   return part;
 }
 
-// What stands for the stars; nothing when the path is another one.
+// Returns the path segments that match each '*', or nullopt if the path does not match the pattern.
 std::optional<std::vector<std::string>> match(std::string_view pattern, std::string_view path) {
   std::vector<std::string> parts;
   while (!pattern.empty() && !path.empty()) {
@@ -157,7 +157,7 @@ std::optional<std::vector<std::string>> match(std::string_view pattern, std::str
   return parts;
 }
 
-// As forms write it: "a=1&b=two+words".
+// Parses URL-encoded form data such as "a=1&b=two+words".
 std::map<std::string, std::string> form_in(std::string_view rest) {
   std::map<std::string, std::string> query;
   while (!rest.empty()) {
@@ -181,7 +181,7 @@ std::span<const Route> routes() {
 Found find_route(std::string_view method, std::string_view path) {
   Found found;
   if (!path.starts_with('/')) return found;
-  // Examples for these APIs end some addresses with a slash.
+  // Published examples for these APIs use a trailing slash in some URLs.
   if (path.size() > 2 && path.ends_with('/') && !path.ends_with("//")) path.remove_suffix(1);
   for (const Route& route : kRoutes) {
     auto parts = match(route.path, path);

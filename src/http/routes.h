@@ -1,4 +1,4 @@
-// Which request is answered by whom.
+// The routing table, which maps an HTTP method and path to a handler.
 #pragma once
 
 #include <map>
@@ -13,31 +13,32 @@
 
 namespace esc::http {
 
-// What a request does: no more than what everybody may see, a login or its end, a look at metrics, the rest.
+// The kind of access that a route needs. `none` is public, `enters` is a login or logout, and `watches` reads
+// metrics. `reads` and `changes` read and modify the cluster's data.
 enum class Effect : std::uint8_t { none, enters, watches, reads, changes };
 
 struct Route {
   std::string_view method;
-  std::string_view path;  // '*' stands for one part of it
+  std::string_view path;  // '*' matches one path segment
   Effect effect = Effect::reads;
-  Task<HandlerResult> (*handler)(Call&) =
-      nullptr;  // one of these two; both: `stream` takes a body that comes in parts
-  // Answers by itself once it has returned without trouble.
+  // A route has `handler`, `stream` or both. If it has both, `stream` handles requests with a chunked body.
+  Task<HandlerResult> (*handler)(Call&) = nullptr;
+  // A handler that writes its own response. If it returns an error instead, the caller sends that error.
   Task<Outcome<void>> (*stream)(Call&, ops::HttpExchange&) = nullptr;
 };
 
 [[nodiscard]] std::span<const Route> routes();
 
 struct Found {
-  const Route* route = nullptr;  // null: none with this method
+  const Route* route = nullptr;  // null if no route matches both the method and the path
   bool path_known = false;
   std::vector<std::string> parts{};
 };
 [[nodiscard]] Found find_route(std::string_view method, std::string_view path);
 
 [[nodiscard]] std::map<std::string, std::string> query_of(std::string_view target);
-// Those of the address, and, where a POST only reads, of a form in its body: the positions of many partitions
-// are longer than an address may be.
+// Returns the query parameters. For a read-only POST, it adds the form fields of the body, because the
+// offsets of many partitions can exceed the maximum length of a URL.
 [[nodiscard]] Outcome<std::map<std::string, std::string>> parameters_of(const ops::HttpRequest& request,
                                                                         Effect effect);
 [[nodiscard]] inline std::string_view path_of(std::string_view target) {

@@ -1,5 +1,5 @@
-// What outlives a request: the way to the cluster, consumers, and what is asked so often that it is kept.
-// Cached responses belong to one user, set of groups and client address, because ACLs depend on them.
+// The state that HTTP handlers keep between requests: Kafka clients, consumer instances and caches. Each
+// combination of user, user groups and client address has its own caches, because ACLs depend on all three.
 #pragma once
 
 #include <chrono>
@@ -27,14 +27,14 @@
 
 namespace esc::http {
 
-// What all users share. The options outlive it.
+// The state that all users share. The options must outlive it.
 struct SharedServices {
   SharedServices(boost::asio::io_context& context, const SiteOptions& site);
 
   const SiteOptions& options;
   const monitor::LocalNode local;
   async_client::Connector connector;
-  Kafka nodes;  // as this node itself: no answer to a request comes from there
+  Kafka nodes;  // has the node's own identity, so its responses must not be passed on to clients
   const std::shared_ptr<async_client::LinkPool> links =
       std::make_shared<async_client::LinkPool>();  // for the requests of clients
   HttpAuthenticator gate;
@@ -42,8 +42,8 @@ struct SharedServices {
   const ClientAddresses addresses;
   search::ScanThrottle scan_throttle;
   monitor::Survey survey;
-  std::size_t streams = 0;  // answers without an end
-  // Each page of events has it from its beginning until its client has it all: so they are counted.
+  std::size_t streams = 0;  // the number of open streams
+  // Each page of records holds a copy of this pointer until it is sent, so use_count() counts these pages.
   const std::shared_ptr<void> page = std::make_shared<char>();
 };
 
@@ -62,7 +62,7 @@ struct UserServices {
 // The services for one user at one client address.
 class Services {
  public:
-  static constexpr std::size_t kStreamsMax = 256;  // of the node
+  static constexpr std::size_t kStreamsMax = 256;  // for the whole node
 
   // `everybody` and `user` outlive this object.
   Services(SharedServices& everybody, UserServices& user, const async_client::Caller& caller)
@@ -91,11 +91,11 @@ class Services {
   async_client::TopicDirectory catalog;
   ResponseCache shared;
   monitor::State state;
-  bool may_watch = false;  // the cluster, as a broker has said last
+  bool may_watch = false;  // the broker's last decision about Describe on the cluster
   std::shared_ptr<const monitor::Permissions> last_permissions = std::make_shared<monitor::Permissions>();
 };
 
-// Those of all users who have asked for something lately.
+// Creates and caches the Services of each recent caller.
 class ServicesByUser {
  public:
   static constexpr std::size_t kUsersMax = 256;

@@ -20,8 +20,8 @@ namespace {
 
 constexpr unsigned kNotLoggedIn = 401;
 
-// Programs are told how to log in. A browser would ask for a password itself, and then send it with whatever
-// any page asks for: it gets the console's page instead.
+// Builds an error response. Browsers get no WWW-Authenticate challenge, because they would prompt for a
+// password and then attach it to requests from any page. They use the console's login page instead.
 ops::HttpResponse rejection(const ApiError& failure, const ops::HttpRequest& request) {
   ops::HttpResponse answer = error_response(failure);
   const bool is_browser = !request.field(kConsoleField).empty() || !request.field("Sec-Fetch-Site").empty() ||
@@ -52,7 +52,7 @@ std::optional<ops::HttpResponse> reject_compressed(const ops::HttpRequest& head)
   return answer;
 }
 
-// Where programs ask, which read an answer of any kind as JSON.
+// Returns true for API paths, whose clients parse every response as JSON.
 bool is_api(std::string_view path) {
   constexpr std::array kApis = {"/v3", "/api", "/topics", "/consumers", "/brokers", "/stream"};
   return std::ranges::any_of(kApis, [&](std::string_view api) {
@@ -116,8 +116,7 @@ class Site final : public ops::HttpSite {
     const bool is_open = found.route->effect == Effect::none || found.route->effect == Effect::enters;
     if (!is_open) visitor = co_await shared_services_->gate.enter(request);
     if (!visitor) co_return exchange->respond(rejection(visitor.error(), request));
-    // Open routes send no requests for the client. They share one entry, so that they cannot evict the
-    // users'.
+    // Public routes send no requests for the client. They share one cache entry, so they cannot evict users.
     Outcome<std::string> host{};
     if (!is_open) host = shared_services_->addresses.of(request, visitor->user, options_.time());
     if (!host) co_return exchange->respond(error_response(host.error()));
@@ -137,7 +136,7 @@ class Site final : public ops::HttpSite {
       if (!answered) exchange->respond(error_response(answered.error()));
       co_return;
     }
-    // Which has both answers a body as it comes when its length is not known.
+    // A route with both handlers uses the streaming one if the body is chunked.
     const bool comes_in_parts = !request.field("Transfer-Encoding").empty();
     if (found.route->stream != nullptr && (found.route->handler == nullptr || comes_in_parts)) {
       const auto streamed = co_await found.route->stream(call, *exchange);
@@ -151,7 +150,7 @@ class Site final : public ops::HttpSite {
   const SiteOptions options_;
   std::unique_ptr<SharedServices> shared_services_;
   std::unique_ptr<ServicesByUser> services_;
-  Tasks requests_;  // end before what they use
+  Tasks requests_;  // declared last, so that the coroutines are destroyed before the services
 };
 
 }  // namespace

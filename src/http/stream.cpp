@@ -57,7 +57,7 @@ Task<bool> Stream::open() {
   co_return !gone_;
 }
 
-// {"credits": 100}: so many messages more.
+// Reads flow control messages. {"credits": 100} allows the node to send 100 more messages.
 Task<void> Stream::take_credits() {
   while (true) {
     const auto message =
@@ -110,7 +110,7 @@ Task<bool> Stream::send(const std::vector<Message>& messages) {
 Task<bool> Stream::keep_alive() {
   const bool allowed = co_await is_allowed();
   if (!allowed) co_return false;
-  if (socket_) co_return true;  // it has pings
+  if (socket_) co_return true;  // a WebSocket has its own pings
   co_return co_await put(":\n\n");
 }
 

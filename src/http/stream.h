@@ -1,5 +1,5 @@
-// Answers without an end, one message after the other: Server-Sent Events, or a WebSocket when the client
-// asks for one.
+// A long-lived HTTP response that carries a sequence of messages. It uses Server-Sent Events, or a WebSocket
+// if the client requests an upgrade.
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,7 @@
 
 namespace esc::http {
 
-// One of the places that a node has for them.
+// Reserves one of the node's Services::kStreamsMax stream slots for the lifetime of this object.
 class StreamPlace {
  public:
   [[nodiscard]] static Outcome<StreamPlace> take(Services& services);
@@ -30,9 +30,9 @@ class StreamPlace {
 };
 
 struct Message {
-  std::string_view event{};  // empty: "message"
-  std::string id{};          // from where a browser goes on by itself
-  std::string data;          // JSON in one line
+  std::string_view event{};  // the message type; empty for the default, "message"
+  std::string id{};          // the position from which a browser resumes after it reconnects
+  std::string data;          // JSON on one line
 };
 
 class Stream {
@@ -45,17 +45,18 @@ class Stream {
   Stream(const Stream&) = delete;
   Stream& operator=(const Stream&) = delete;
 
-  // False: the client has gone.
+  // Starts the response. Returns false if the client has disconnected.
   [[nodiscard]] Task<bool> open();
-  // A WebSocket waits for a credit first. False: the client has gone, or may see no more.
+  // Sends the messages. On a WebSocket, it first waits for flow control credits from the client. Returns
+  // false if the client has disconnected or its authentication is no longer valid.
   [[nodiscard]] Task<bool> send(const std::vector<Message>& messages);
-  // When there was nothing to send for a while.
+  // Keeps an idle connection open. Returns false in the same cases as send().
   [[nodiscard]] Task<bool> keep_alive();
   [[nodiscard]] bool gone() const { return gone_ || exchange_.gone(); }
 
  private:
   Task<void> take_credits();
-  // The login that it began with still counts.
+  // Returns true if the authentication with which the stream began is still valid.
   [[nodiscard]] Task<bool> is_allowed();
   [[nodiscard]] Task<bool> put(std::string text);
 

@@ -65,7 +65,7 @@ bool JsonCursor::pass_string() {
   return end != std::string_view::npos;
 }
 
-// There is a quotation mark before it.
+// The string's opening quote precedes `at`, so the loop cannot run past the start of the text.
 bool JsonCursor::is_escaped(std::size_t at) const {
   std::size_t backslashes = 0;
   while (text_[at - 1 - backslashes] == '\\') ++backslashes;

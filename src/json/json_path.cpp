@@ -44,7 +44,7 @@ bool find_in(std::string_view value, PathRest path, const TakeValue& take, int d
 
 std::optional<JsonPath> json_path(std::string_view text) {
   JsonPath path(1);
-  bool named = false;  // the last one has a name
+  bool named = false;  // true once the current segment has a name
   while (!text.empty()) {
     const char c = text.front();
     text.remove_prefix(1);

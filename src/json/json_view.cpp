@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
-// What the library passes over: a byte order mark at the beginning, and all that follows a zero byte.
+// Finds input that the JSON library silently ignores: a leading byte order mark, and text after a zero byte.
 JsonFault passed_over_in(std::string_view text) {
   if (text.starts_with(kByteOrderMark)) return {.at = 0, .why = "it begins with a byte order mark"};
   return {.at = std::min(text.find('\0'), text.size()), .why = "it contains a zero byte"};
@@ -34,13 +34,14 @@ JsonFault fault_in(std::string_view text) {
   } catch (const Json::parse_error& error) {
     const std::size_t at = error.byte == 0 ? 0 : error.byte - 1;
     if (end < text.size() && at >= end) return fault;
-    // "... while parsing value - invalid literal; last read: 'nul'; expected ...": what was read may be long.
+    // Extract the reason from "... while parsing value - invalid literal; last read: 'nul'; expected ...".
+    // The quoted input is dropped, because it may be long.
     const std::string_view told = error.what();
     const std::size_t dash = told.find(" - ");
     const std::string_view why = dash == std::string_view::npos ? told : told.substr(dash + 3);
     fault = {.at = std::min(at, end), .why = std::string(why.substr(0, why.find("; last read")))};
   } catch (const Json::out_of_range& error) {
-    // "... number overflow parsing '1e999'": it has no position.
+    // The message "... number overflow parsing '1e999'" has no position, so search for the number.
     const std::string_view told = error.what();
     const std::size_t number = std::min(told.find('\'') + 1, told.size());
     const std::string_view digits = told.substr(number, told.rfind('\'') - number);

@@ -19,10 +19,10 @@ namespace esc::monitor {
 
 namespace {
 
-constexpr std::int64_t kUnreadMsMax = 300'000;  // consumers that are restarted are back by then
-constexpr std::int64_t kLateMsMin = 60'000;     // nobody minds less
+constexpr std::int64_t kUnreadMsMax = 300'000;  // long enough for consumers to restart
+constexpr std::int64_t kLateMsMin = 60'000;     // a smaller lag is not reported
 constexpr std::size_t kLooksMin = 6;
-constexpr std::size_t kCurveMinutesMin = 60;  // a burst tells nothing about a week
+constexpr std::size_t kCurveMinutesMin = 60;  // a short burst must not be extrapolated to a week
 constexpr double kDaysWarned = 7;
 constexpr double kDaysBad = 1;
 constexpr double kFreeShareBad = 0.05;
@@ -38,7 +38,7 @@ std::string records_text(std::int64_t count) {
   return fmt::format("{} record{}", fmt::group_digits(count), count == 1 ? "" : "s");
 }
 
-// Each look of the second half is above all of the first one: what only goes up and down is not counted.
+// Returns true if every sample in the second half exceeds all in the first, which excludes mere fluctuation.
 bool grows(const std::deque<ConsumerGroupFacts::Look>& looks) {
   if (looks.size() < kLooksMin) return false;
   const auto middle = looks.begin() + static_cast<std::ptrdiff_t>(looks.size() / 2);
@@ -59,7 +59,7 @@ std::vector<std::pair<std::string, TopicLag>> late_topics(const ConsumerGroupFac
   return late;
 }
 
-// " on orders and other topics"; nothing, when nobody may know.
+// Returns text such as " on orders and other topics", or an empty string if no topic is visible.
 std::string on_topics(const AttentionItem& need) {
   if (need.topics.empty()) return "";
   return fmt::format(" on {}{}", shown(need.topics.front().first),
@@ -71,7 +71,7 @@ std::string partitions_text(const std::vector<std::int32_t>& partitions) {
   return fmt::format("partition{} {}", partitions.size() == 1 ? "" : "s", fmt::join(partitions, ", "));
 }
 
-// Some partitions have events, and no member has them, though the group has members.
+// Reports lagging partitions that are unassigned although the consumer group has members.
 std::optional<AttentionItem> evaluate_unread(AttentionItem need) {
   const auto found = std::ranges::find_if(need.topics, [](const auto& entry) {
     const TopicLag& lag = entry.second;
@@ -90,7 +90,7 @@ std::optional<AttentionItem> evaluate_unread(AttentionItem need) {
   return need;
 }
 
-// The estimate for topics, with used bytes in the place of offsets. `curve` has minutes and free bytes.
+// Reuses the growth estimator for topics, with used bytes as offsets. `curve` has (minute, free bytes) pairs.
 double growth_per_day(const std::vector<std::pair<double, double>>& curve, double total_bytes) {
   const auto point = [&](const std::pair<double, double>& each) {
     return client::GrowthEstimate::Found{.offset = std::llround(total_bytes - each.second),
@@ -119,7 +119,7 @@ std::optional<AttentionItem> evaluate_group(const std::string& name, const Consu
   if (group.lag_events <= 0) return std::nullopt;
   AttentionItem need{.group = name, .topics = late_topics(group)};
   if (!group.has_members()) {
-    // Without a time of the events it counts how long somebody has looked.
+    // If the lag in time is unknown, use the age of the oldest sample.
     const std::int64_t since =
         group.lag_ms >= 0 || group.looks.empty() ? group.lag_ms : now - group.looks.front().at;
     need.level = since >= kUnreadMsMax ? Severity::bad : Severity::warn;
@@ -169,7 +169,8 @@ std::optional<AttentionItem> evaluate_disk(const DiskCurve& disk) {
 }
 
 std::optional<AttentionItem> evaluate_follower(std::int32_t node, const std::vector<double>& behind_ms) {
-  const auto slow = std::ranges::count_if(behind_ms, [](double ms) { return ms > kBehindMsMax; });  // NaN: no
+  // skips NaN
+  const auto slow = std::ranges::count_if(behind_ms, [](double ms) { return ms > kBehindMsMax; });
   if (slow < kSlowMinutes) return std::nullopt;
   AttentionItem need{.kind = "follower_slow"};
   need.node = node;

@@ -9,14 +9,14 @@ namespace esc::monitor {
 
 namespace {
 
-// "Node 3 does", "Nodes 2 and 3 do".
+// Returns text such as "Node 3 is" or "Nodes 2 and 3 are".
 std::string subject(const std::vector<std::int32_t>& nodes) {
   if (nodes.size() == 1) return fmt::format("Node {} is", nodes[0]);
   const std::vector<std::int32_t> first(nodes.begin(), nodes.end() - 1);
   return fmt::format("Nodes {} and {} are", fmt::join(first, ", "), nodes.back());
 }
 
-// How many more voters a group can lose and still write; below 0: it has stopped.
+// Returns how many more voters the Raft group can lose, or a negative number if it has lost its quorum.
 int spare_of(const RaftGroupStatus& group, const std::vector<NodeStatus>& nodes) {
   const auto answers = [&nodes](std::int32_t id) {
     const auto found = std::ranges::find(nodes, id, &NodeStatus::id);

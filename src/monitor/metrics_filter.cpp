@@ -9,7 +9,7 @@ namespace esc::monitor {
 
 namespace {
 
-// `rest` begins behind the brace of name{key="value",key="value"}.
+// `rest` begins after the opening brace of name{key="value",key="value"}.
 std::map<std::string_view, std::string> sample_labels(std::string_view rest) {
   std::map<std::string_view, std::string> labels;
   for (std::size_t equals = rest.find("=\""); equals != std::string_view::npos; equals = rest.find("=\"")) {

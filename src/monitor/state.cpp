@@ -24,7 +24,7 @@ constexpr Nanos kStateOthersPause = 20 * kMillisecond;
 constexpr std::size_t kEventsMax = 50;
 constexpr std::size_t kLatencySeconds = 10;
 constexpr double kPercentile = 0.99;
-constexpr std::int32_t kNoticedTermsMs = 3'600'000;  // elections that are worth a line at the first look
+constexpr std::int32_t kNoticedTermsMs = 3'600'000;  // the first poll lists elections up to this age
 
 double seconds_since(std::chrono::steady_clock::time_point then) {
   return std::chrono::duration<double>(std::chrono::steady_clock::now() - then).count();
@@ -51,7 +51,7 @@ Task<Json> State::newest() {
   co_return last_;
 }
 
-// Nodes that are gone, too. Without an answer those known before stay.
+// Lists all nodes, including those that are down. Keeps the previous list if the request fails.
 Task<void> State::list_nodes() {
   if (nodes_.empty()) {
     hidden_ = co_await may_not_watch(kafka_, options_);
@@ -104,7 +104,7 @@ Task<void> State::refresh() {
   last_ = json(now);
 }
 
-// What it was is forgotten, too.
+// Replaces the state with a permission notice, and discards the data that was collected earlier.
 void State::hide() {
   records_ = -1;
   records_per_second_ = 0;
@@ -120,8 +120,7 @@ void State::hide() {
   last_["cluster_id"] = options_.cluster_id;
 }
 
-// As the node knows it that leads in the highest term. Groups that the cluster got later are left out until
-// they begin.
+// Uses the report of the leader with the highest term. Newly added Raft groups are omitted until they start.
 std::vector<State::RaftGroup> State::groups() const {
   std::size_t count = 0;
   for (const Node& node : nodes_) {
@@ -186,7 +185,7 @@ void State::note_changes(const std::vector<RaftGroup>& groups) {
       note(fmt::format("Node {} leads Raft group {}{}", group.leader, i,
                        led_[i].first < 0 ? "" : fmt::format(" (previous leader: node {})", led_[i].first)));
     }
-    // What was before somebody looked is known by its age only.
+    // The time of an election before the first poll is computed from its reported age.
     if (first && group.elected_ms >= 0 && group.elected_ms < kNoticedTermsMs) {
       note(fmt::format("Node {} leads Raft group {}", group.leader, i));
       events_.front().at -= group.elected_ms;
@@ -196,18 +195,18 @@ void State::note_changes(const std::vector<RaftGroup>& groups) {
   sort_by(events_, std::greater(), &Event::at);
 }
 
-// Events a second over the whole cluster; how long producers at this node waited in the last ten seconds.
+// Computes the cluster's record rate, and this node's p99 produce latency over the last ten seconds.
 void State::measure(const std::vector<RaftGroup>& groups) {
   std::int64_t records = 0;
   for (const RaftGroup& group : groups) records += group.records;
   const double elapsed = seconds_since(at_);
-  // A group without a leader tells nothing: what is known stays.
+  // A Raft group without a leader reports no count, so the previous values are kept.
   if (std::ranges::count(groups, -1, &RaftGroup::leader) == 0) {
     if (records_ >= 0)
       records_per_second_ = static_cast<double>(std::max<std::int64_t>(records - records_, 0)) / elapsed;
     records_ = records;
   }
-  if (elapsed > kLatencySeconds) latencies_.clear();  // nobody looked
+  if (elapsed > kLatencySeconds) latencies_.clear();  // the snapshots are too old
   const auto total = std::make_unique<obs::Histogram>();
   options_.metrics->add_histogram("esc_produce_latency_seconds", *total);
   std::vector<std::uint64_t> buckets(obs::Histogram::kBucketCount);
@@ -240,7 +239,7 @@ Json State::node_json(const Node& node, const std::vector<RaftGroup>& groups) co
   json["version"] = node.status->version;
   json["uptime_ms"] = node.status->uptime_ms;
   json["cores"] = node.status->cores;
-  json["disk"] = nullptr;  // release 0.1.0 does not tell
+  json["disk"] = nullptr;  // release 0.1.0 does not report it
   if (node.status->disk_bytes > 0)
     json["disk"] = {{"total_bytes", node.status->disk_bytes}, {"free_bytes", node.status->disk_free_bytes}};
   json["disks"] = Json::array();

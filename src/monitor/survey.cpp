@@ -25,26 +25,26 @@ namespace esc::monitor {
 namespace {
 
 constexpr Nanos kNodesEvery = 10 * kSecond;
-constexpr Nanos kListsEvery = 10 * kSecond;  // or more rarely, where there is much
+constexpr Nanos kListsEvery = 10 * kSecond;  // the minimum; grows with the number of items
 constexpr Nanos kEachPartition = 6 * kMillisecond;
 constexpr Nanos kEachGroup = 50 * kMillisecond;
 constexpr std::chrono::minutes kOthersEvery{1};
 constexpr Nanos kBreath = 5 * kMillisecond;
-constexpr std::size_t kGroupsKept = 200;         // in the history: those that are behind most
-constexpr std::size_t kTopicsKept = 250;         // the largest
+constexpr std::size_t kGroupsKept = 200;         // the history keeps those with the largest lag
+constexpr std::size_t kTopicsKept = 250;         // the history keeps the largest
 constexpr std::chrono::minutes kGrowthEvery{1};  // lookups by time read from the disk
 constexpr std::int64_t kSameElectionMs = 5'000;
-constexpr std::int64_t kSameLossMs = 15'000;  // they look every ten seconds
+constexpr std::int64_t kSameLossMs = 15'000;  // each node polls only every ten seconds
 constexpr double kUnknownState = std::numeric_limits<double>::quiet_NaN();
 
-// Nothing: it is null.
+// Returns nullopt if the value is not a number, for example null.
 std::optional<double> number_of(std::string_view json) {
   double number = 0;
   const auto [end, error] = std::from_chars(json.data(), json.data() + json.size(), number);
   return error == std::errc() && end == json.data() + json.size() ? std::optional(number) : std::nullopt;
 }
 
-// The first `count` by what `size` says of them, the largest first.
+// Returns the `count` entries with the largest `size`, in descending order.
 template <class Facts, class Size>
 std::vector<const std::pair<const std::string, Facts>*> largest(const std::map<std::string, Facts>& all,
                                                                 std::size_t count, Size size) {
@@ -55,7 +55,7 @@ std::vector<const std::pair<const std::string, Facts>*> largest(const std::map<s
   return rows;
 }
 
-// None while the members share out their partitions, or when nobody can tell which these are.
+// Returns the assigned partitions. The set is empty during a rebalance, or if the assignment is unknown.
 std::set<async_client::PartitionRef> read_by_members(const async_client::DescribedGroup& group) {
   std::set<async_client::PartitionRef> read;
   if (group.state != "Stable") return read;
@@ -98,7 +98,7 @@ void ConsumerGroupFacts::take_lag(const wire::GroupLagResponse& lag,
     topic.unread_ms = std::max(topic.unread_ms, one.lag_ms);
   }
   for (auto& [name, topic] : topics) std::ranges::sort(topic.unread);
-  // The looks have counted topics that are gone, or that are not told to a user.
+  // Discard the samples if they include topics that have been removed or are hidden from the user.
   const bool has_fewer =
       std::ranges::any_of(before, [&](const auto& entry) { return !topics.contains(entry.first); });
   if (!has_fewer) return;
@@ -247,7 +247,7 @@ Task<void> Survey::watch_nodes() {
   }
 }
 
-// An election is known by its age, so one that was before the start of this node is noted, too, but once.
+// Leaders report the age of their election, so an election before this node's start is also recorded, once.
 void Survey::note_marks(const std::vector<State::RaftGroup>& groups) {
   const WallMs now = wall_ms();
   for (const client::NodeReport& node : state_.words()) {
@@ -280,13 +280,13 @@ void Survey::note(const ops::History::Mark& mark) {
   if (!is_known) history_->mark(mark);
 }
 
-// A minute has what was counted from its first look to that of the next minute.
+// The values of a minute cover the time from its first poll to the first poll of the next minute.
 void Survey::record(const std::vector<State::RaftGroup>& groups) {
   const std::int64_t minute = wall_ms() / ops::History::kMinuteMs;
   const auto now = Clock::now();
   std::int64_t records = 0;
   for (const State::RaftGroup& group : groups) records += group.records;
-  if (std::ranges::count(groups, -1, &State::RaftGroup::leader) > 0) records = -1;  // who leads, tells
+  if (std::ranges::count(groups, -1, &State::RaftGroup::leader) > 0) records = -1;  // only leaders report it
   if (begin_.minute >= 0) {
     Numbers numbers;
     const double elapsed = std::chrono::duration<double>(now - begin_.at).count();
@@ -369,7 +369,7 @@ Task<void> Survey::watch_groups() {
   }
 }
 
-// Those that cannot be asked right now stay as they were.
+// A consumer group keeps its previous values if its coordinator does not respond.
 Task<Outcome<void>> Survey::measure_groups() {
   const auto listed = co_await async_client::list_groups(nodes_, nodes_);
   if (!listed) co_return std::unexpected(listed.error());
@@ -470,7 +470,7 @@ Task<void> Survey::measure_growth(std::map<async_client::PartitionRef, async_cli
   }
 }
 
-// Every node has every partition: one is asked.
+// One node's response is enough, because every node has a replica of every partition.
 Task<Outcome<void>> Survey::measure_bytes() {
   const wire::DescribeLogDirsRequest request;
   const auto reply =

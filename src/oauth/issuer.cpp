@@ -14,8 +14,8 @@ namespace {
 using Steady = std::chrono::steady_clock;
 
 constexpr std::chrono::hours kReadEvery{1};
-// Any client can present tokens with unknown keys, so the reads that they cause are limited. The pause for a
-// key that is missed for the first time is shorter than the five seconds for which its client waits.
+// Any client can present tokens with unknown keys, so the resulting reads are rate-limited. For a key that is
+// new, the interval is shorter than the five seconds for which the client waits.
 constexpr std::chrono::minutes kAskIssuerEvery{1};
 constexpr std::chrono::seconds kAskForNewKeyEvery{3};
 constexpr std::size_t kMissedKeysMax = 1024;

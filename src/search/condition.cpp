@@ -21,7 +21,7 @@ struct NumberRead {
   bool is_whole = false;
 };
 
-// As JSON writes numbers. Nothing: it is none, like "1.2.3", or "nan".
+// Parses a JSON number. Returns nullopt for other text, such as "1.2.3" or "nan".
 std::optional<NumberRead> number_in(std::string_view text) {
   const std::size_t sign = text.starts_with('-') ? 1 : 0;
   if (text.size() <= sign || text[sign] < '0' || text[sign] > '9') return std::nullopt;
@@ -46,7 +46,7 @@ bool means(std::string_view word, std::string_view keyword) {
 
 }  // namespace
 
-// Reads the words of a condition, and keeps the first trouble.
+// A recursive descent parser for filter expressions. It reports the first error.
 class ConditionReader {
  public:
   using Part = Condition::Part;
@@ -98,13 +98,14 @@ class ConditionReader {
       take_plain();
     }
   }
-  // Quotes within a word stay: they belong to the names of fields. One around all of it goes.
+  // Removes quotes that enclose the whole token. Quotes inside a token stay, because they delimit field
+  // names.
   void take_plain() {
     const std::size_t begin = at_;
     std::size_t quoted_end = 0;
     while (at_ < text_.size() && !ends_word(text_[at_])) {
       const char c = text_[at_];
-      if (c != '"' && (c != '\'' || at_ > begin)) {  // "don't" has none
+      if (c != '"' && (c != '\'' || at_ > begin)) {  // the apostrophe in "don't" is not a quote
         ++at_;
         continue;
       }
@@ -145,7 +146,7 @@ class ConditionReader {
     }
     return left;
   }
-  // Parts in a row belong together, with "and" between them or without.
+  // Parses a conjunction. The keyword "and" between terms is optional.
   std::size_t read_both(int depth) {
     std::size_t left = read_one(depth);
     while (word_.kind != WordKind::end && word_.kind != WordKind::closes && !is_keyword("or")) {
@@ -173,7 +174,7 @@ class ConditionReader {
     return read_term();
   }
 
-  // A field with what it is compared with, or a text alone.
+  // Parses a comparison, or a bare text to search for.
   std::size_t read_term() {
     const Word subject = word_;
     const std::string raw(raw_);
@@ -220,7 +221,7 @@ class ConditionReader {
     return std::nullopt;
   }
 
-  // @ begins what is said of the event itself; all else is a field of its value.
+  // A name that starts with @ is an attribute of the record. Any other name is a field of its value.
   static bool set_subject(Part& part, const Word& subject, std::string_view raw) {
     if (subject.kind == WordKind::quoted) {
       part.path = {subject.text};
@@ -256,7 +257,7 @@ class ConditionReader {
     return false;
   }
 
-  // Times and sizes are numbers that people write with units.
+  // Converts a time or a size with a unit to a plain number.
   void set_unit(Part& part) {
     std::optional<std::int64_t> number;
     if (part.about == About::time) number = parse_moment(part.literal.text, now_);
@@ -280,7 +281,7 @@ class ConditionReader {
   WallMs now_;
   std::size_t at_ = 0;
   Word word_;
-  std::string_view raw_;  // the last plain or quoted word as it stands there
+  std::string_view raw_;  // the source text of the last plain or quoted token
   Condition condition_;
   std::string failure_;
 };
@@ -336,7 +337,7 @@ bool Condition::compare(const Part& part, const async_client::RecordView& event)
   return part.literal.is_null && !found;
 }
 
-// Of key and value, or of fields within them.
+// Compares a whole key or value, or a JSON field in it.
 bool Condition::compare_json(const Part& part, const async_client::RecordView::Bytes& json) {
   const bool wants_null = part.literal.is_null;
   if (!json) return wants_null;

@@ -17,11 +17,11 @@ namespace esc::search {
 
 namespace {
 
-constexpr std::size_t kPartitionsMax = 1'000;  // their positions are the id of every event
+constexpr std::size_t kPartitionsMax = 1'000;  // each stream message's id lists all positions
 constexpr std::size_t kFieldBytesMax = 1'000;
-constexpr std::int64_t kLookedForMax = 10'000;  // events of all partitions: they are read twice
+constexpr std::int64_t kLookedForMax = 10'000;  // records in all partitions; these are read twice
 
-// Text that people can read, line ends and tabs too; anything else is base64.
+// Returns true for printable text, including newlines and tabs. Other data is shown as base64.
 bool readable(std::string_view bytes) {
   std::string without_space(bytes);
   std::ranges::replace_if(without_space, [](char c) { return c == '\n' || c == '\r' || c == '\t'; }, ' ');
@@ -38,7 +38,7 @@ Json bytes_json(const async_client::RecordView::Bytes& bytes, std::size_t bytes_
   return json;
 }
 
-// As it is, or, where it is long, its beginning as text.
+// Returns the field as JSON, or as a truncated string if it is too long.
 Json field_json(const async_client::RecordView::Bytes& value, const json::JsonPath& path) {
   const auto found = value ? json::value_at(*value, path) : std::nullopt;
   if (!found) return nullptr;
@@ -96,7 +96,7 @@ bool go_to(std::string_view id, const std::string& topic, async_client::Offsets&
   for (const auto part : std::views::split(id, ',')) {
     const std::string_view position(part);
     const bool is_word = position.find(':') == std::string_view::npos && !position.empty();
-    if (is_word && position.data() != id.data()) break;  // about the stream, behind the positions
+    if (is_word && position.data() != id.data()) break;  // a suffix such as "end" follows the positions
     const std::size_t colon = std::min(position.find(':'), position.size());
     const auto partition = parse_integer(position.substr(0, colon));
     const auto offset = parse_integer(position.substr(std::min(colon + 1, position.size())));

@@ -8,11 +8,11 @@ namespace esc::search {
 namespace {
 
 constexpr Nanos kThrottleCheckInterval = 50 * kMillisecond;
-constexpr Nanos kRestMax = 500 * kMillisecond;  // also after a read that has waited for an election
+constexpr Nanos kRestMax = 500 * kMillisecond;  // caps the pause after a read that an election delayed
 
 }  // namespace
 
-// Every node writes what is produced anywhere into its log.
+// The local WAL shows the activity of all producers, because every node replicates every partition.
 bool ScanThrottle::producers_are_active() {
   if (metrics_ == nullptr) return false;
   const Nanos now = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::nanoseconds(1);

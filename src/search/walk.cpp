@@ -12,15 +12,15 @@ using wire::ErrorCode;
 
 constexpr std::size_t kCursorsAtOnce = 8;
 constexpr std::int64_t kFetchBytesMin = 16 * 1024;
-// An answer takes 17 times as much memory. From 8 MiB on the allocator gives it back at once, and each one
-// begins with page faults.
+// A decoded response takes 17 times its size in memory. The allocator returns blocks of 8 MiB or more to the
+// kernel at once, so every larger response would cause page faults.
 constexpr std::int64_t kFetchBytesMax = 384 * 1024;
-constexpr std::int64_t kPartBytes = 4 * kMiB;  // a part of the past is read from its begin to its end
+constexpr std::int64_t kPartBytes = 4 * kMiB;  // a backward walk must read a whole Part at a time
 constexpr std::int64_t kFirstPartEvents = 16;
-constexpr std::int64_t kPartGrows = 4;              // times
-constexpr std::int64_t kEventBytesGuessed = 2'000;  // until some were read
+constexpr std::int64_t kPartGrows = 4;              // growth factor
+constexpr std::int64_t kEventBytesGuessed = 2'000;  // the assumed record size before the first read
 constexpr std::size_t kSightOverhead = 500;
-constexpr std::chrono::milliseconds kLookAtOnce{50};  // then others have the server's thread
+constexpr std::chrono::milliseconds kLookAtOnce{50};  // then the walk yields the thread
 constexpr Nanos kLeaderWait = 10 * kSecond;
 constexpr Nanos kLeaderLook = 100 * kMillisecond;
 
@@ -37,7 +37,7 @@ async_client::RecordView::Bytes view_of_bytes(const wire::NullableBytes& bytes) 
   return as_text(*bytes);
 }
 
-// But for its partition.
+// Fills `event` from the record. The caller sets the partition.
 void take_view(const wire::BatchView& batch, const wire::Record& record, async_client::RecordView& event) {
   event.offset = batch.base_offset() + record.offset_delta;
   event.timestamp =
@@ -158,7 +158,7 @@ Task<Outcome<void>> Walk::read_some(std::vector<Cursor*> cursors) {
   co_return Outcome<void>();
 }
 
-// Into the past a part begins before all that is known, and its last event is the next one.
+// In a backward walk, the Part precedes all offsets read so far, and its last record is returned first.
 Task<void> Walk::read_part(Cursor& cursor) {
   const Part part = part_at(cursor, options_.newest_first ? cursor.last : cursor.first);
   cursor.part_bytes = 0;
@@ -184,7 +184,7 @@ Walk::Part Walk::part_at(const Cursor& cursor, std::int64_t edge) const {
   return {edge - std::min(cursor.part_events, edge - cursor.first), edge};
 }
 
-// Long events fill a part sooner.
+// Sizes the next Part from the average record size, so that it has at most about kPartBytes.
 void Walk::size_next_part(Cursor& cursor, std::int64_t events) {
   cursor.event_bytes = cursor.part_bytes / std::max<std::int64_t>(events, 1) + 1;
   cursor.part_events =
@@ -199,17 +199,18 @@ Task<Outcome<void>> Walk::read_between(Cursor& cursor, Part part) {
     const auto reply = co_await next_reply(cursor, part);
     if (!reply) co_return std::unexpected(reply.error());
     const auto& told = reply->told();
-    const bool is_gone = told.error_code == ErrorCode::offset_out_of_range;  // by retention
+    const bool is_gone = told.error_code == ErrorCode::offset_out_of_range;  // deleted by retention
     if (is_gone) cursor.first = std::max(cursor.first, told.log_start_offset);
     const std::int64_t next = is_gone ? told.log_start_offset : measure(cursor, reply->batches(), part);
-    // Whose quota is used up gets nothing for a while.
+    // A client that exceeds its quota receives empty responses for a while.
     if (!is_gone && next <= part.from && told.high_watermark > part.from) {
       if (began >= heard + std::chrono::nanoseconds(kLeaderWait)) co_return cannot_be_read();
       co_await kafka_.pause(kLeaderLook);
       continue;
     }
     heard = began;
-    const std::int64_t end = next > part.from ? std::min(next, part.to) : part.to;  // else that was all
+    // no progress ends the Part
+    const std::int64_t end = next > part.from ? std::min(next, part.to) : part.to;
     if (end == part.to) size_next_part(cursor, whole.to - whole.from);
     read_ahead(cursor, end < part.to ? Part{end, part.to}
                                      : part_at(cursor, options_.newest_first ? whole.from : whole.to));
@@ -224,7 +225,7 @@ Task<Outcome<void>> Walk::read_between(Cursor& cursor, Part part) {
   co_return Outcome<void>();
 }
 
-// What was read ahead, if it is this.
+// Returns the prefetched response if it matches, and otherwise fetches.
 Task<Walk::Fetched> Walk::next_reply(const Cursor& cursor, Part part) {
   const bool is_ahead = ahead_of_ == &cursor && ahead_from_ == part.from;
   if (is_ahead) ahead_of_ = nullptr;
@@ -232,8 +233,8 @@ Task<Walk::Fetched> Walk::next_reply(const Cursor& cursor, Part part) {
   co_return co_await fetch(cursor.partition, part.from, fetch_bytes(cursor.event_bytes, part.to - part.from));
 }
 
-// Where several partitions are read side by side, one is looked at while the others are on their way. Short
-// walks would seldom need it.
+// Prefetches only for a single partition, because concurrent reads of several already overlap with filtering.
+// Short walks would rarely use the prefetched data.
 void Walk::read_ahead(const Cursor& cursor, Part part) {
   if (options_.reader == nullptr || reading_ > 1 || part.from >= part.to) return;
   ahead_of_ = &cursor;
@@ -241,7 +242,7 @@ void Walk::read_ahead(const Cursor& cursor, Part part) {
   ahead_.begin(fetch(cursor.partition, part.from, fetch_bytes(cursor.event_bytes, part.to - part.from)));
 }
 
-// While it rests, nothing is on its way for it, either.
+// A pause begins only after the prefetch has finished, so that the walk causes no I/O during the pause.
 Task<void> Walk::give_way(const Cursor& cursor, Clock::time_point began) {
   const auto rest = [&] {
     const std::chrono::nanoseconds work = Clock::now() - began;
@@ -358,7 +359,7 @@ std::int64_t Walk::look_at(Cursor& cursor, const Read& read, Part part) {
     if (batch->next_offset() <= part.from || batch->control()) continue;
     if (batch->base_offset() >= part.to) break;
     const auto records = plain_.of(*batch);
-    if (!records) continue;  // what cannot be read holds nobody up
+    if (!records) continue;  // skip an unreadable batch
     wire::RecordIterator iterator(*records, batch->record_count());
     while (const auto record = iterator.next()) {
       const std::int64_t offset = batch->base_offset() + record->offset_delta;
@@ -373,7 +374,7 @@ std::int64_t Walk::look_at(Cursor& cursor, const Read& read, Part part) {
   return part.to;
 }
 
-// Of the past the newest ones stay. What is let go is read again when its turn comes.
+// If the buffer is full, a backward walk keeps the newest matches. It reads the dropped ones again later.
 void Walk::keep(Cursor& cursor, const async_client::RecordView& event) {
   ++searched_;
   if (cursor.part_begins || !options_.newest_first) cursor.edge = event.timestamp;

@@ -1,4 +1,4 @@
-// A clock that somebody waits for, and that others can ring early.
+// A timed wait for a coroutine, which other code on the same thread can end early.
 #pragma once
 
 #include "esc/async/task.h"
@@ -13,10 +13,10 @@ class Alarm {
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
-  // Until the time is up, or somebody rings; at once when somebody has since the last time. One waits at
-  // most.
+  // Waits until the timeout expires or ring() is called. Returns at once if ring() was called since the last
+  // wait. Only one coroutine may wait at a time.
   [[nodiscard]] Task<void> wait(Nanos at_most);
-  // Who waits goes on after the caller, never within it.
+  // Wakes the waiting coroutine. It resumes later from the event loop, never inside this call.
   void ring();
 
  private:

@@ -4,10 +4,11 @@
 
 namespace esc::async {
 
-// How long others wait before they look again.
+// The interval at which other coroutines poll a busy flag.
 inline constexpr Nanos kOthersPause = 5 * kMillisecond;
 
-// True while it lives, however it ends.
+// A scope guard that sets a flag while a coroutine does shared work, so that others wait for the result. The
+// flag is cleared even if the coroutine is destroyed early.
 class Busy {
  public:
   explicit Busy(bool& flag) : flag_(flag) { flag_ = true; }

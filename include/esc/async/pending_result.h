@@ -1,6 +1,6 @@
-// An answer that is on its way while whoever wants it does something else.
+// Runs a Task in the background and keeps its result until the caller awaits it, like a future.
 //
-// Threading: one thread. What is destroyed, or begun anew, gives up what was on its way.
+// Destroying the object or calling begin() again cancels a running task. Threading: one thread.
 #pragma once
 
 #include <optional>
@@ -18,17 +18,17 @@ class PendingResult {
   PendingResult(const PendingResult&) = delete;
   PendingResult& operator=(const PendingResult&) = delete;
 
-  // Begins at once. What the task refers to outlives this.
+  // Starts the task immediately. Everything that the task refers to must outlive this object.
   void begin(Task<T> task) {
     tasks_.clear();
     response_.reset();
     tasks_.run(keep(std::move(task)));
   }
-  // Returns when nothing is on its way. One waits at most.
+  // Waits until no task is running. Only one coroutine may wait at a time.
   [[nodiscard]] Task<void> rest() {
     while (tasks_.count() > 0) co_await come_.wait(kLook);
   }
-  // Once for each begin().
+  // Waits for the result and returns it. Call it at most once for each begin().
   [[nodiscard]] Task<T> take() {
     co_await rest();
     T answer = std::move(response_.value());
@@ -46,7 +46,7 @@ class PendingResult {
 
   std::optional<T> response_;
   Alarm come_;
-  Tasks tasks_;  // end first
+  Tasks tasks_;  // declared last, so that the task is destroyed first
 };
 
 }  // namespace esc::async

@@ -1,9 +1,10 @@
-// So many do something at a time. The others wait, and have their turns in the order in which they came.
+// A first-in, first-out semaphore for coroutines. Constructing a Place joins the queue, and destroying it
+// releases the permit or leaves the queue.
 //
-//   Turns::Place place(turns);
-//   const bool has_come = co_await place.comes(kSecond);   until the place is given up
+//   Semaphore::Place place(semaphore);
+//   const bool acquired = co_await place.comes(kSecond);
 //
-// Threading: the server's thread.
+// Threading: the HTTP server's thread.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +29,7 @@ class Semaphore {
     Place(const Place&) = delete;
     Place& operator=(const Place&) = delete;
 
-    // False: the time is up.
+    // Waits for a permit. Returns false if the timeout expires first.
     [[nodiscard]] Task<bool> comes(Nanos within);
 
    private:
@@ -41,7 +42,7 @@ class Semaphore {
  private:
   boost::asio::io_context& context_;
   const std::size_t at_once_;
-  std::deque<Place*> places_;  // the first ones have their turns
+  std::deque<Place*> places_;  // the first at_once_ entries hold the permits
 };
 
 }  // namespace esc::async

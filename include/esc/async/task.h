@@ -1,16 +1,16 @@
-// Coroutines of the one thread that serves HTTP: what a request needs is written one step after the other,
-// and nobody waits for anybody.
+// Coroutine types for the HTTP server's thread. They let a handler be written as sequential code without
+// blocking other requests.
 //
-//   Task<int> number(Kafka& kafka) { ... co_return 7; }     begins when it is awaited
-//   const int seven = co_await number(kafka);
-//   tasks.run(answer(exchange));                            one that nobody awaits
+//   Task<int> number(Kafka& kafka) { ... co_return 7; }
+//   const int seven = co_await number(kafka);   // a Task starts when it is awaited
+//   tasks.run(respond(exchange));               // or it runs in the background
 //
-// g++ 12 destroys some temporaries of an expression with co_await twice: structs without constructors, made
-// with braces or by a default argument, and lambdas that hold more than references. And a condition with
-// co_await may put its value where the frame of the coroutine begins, which ends the program. Give all of
-// these a name.
+// Use named variables to avoid two bugs of g++ 12:
+// - Some temporaries in a co_await expression are destroyed twice. This affects aggregates created with
+//   braces or as default arguments, and lambdas that capture by value.
+// - A co_await in a condition may overwrite the start of the coroutine frame, which crashes the program.
 //
-// Threading: one thread. A coroutine may be destroyed while it waits: it is never resumed then.
+// Threading: one thread. A suspended coroutine may be destroyed, and is then never resumed.
 #pragma once
 
 #include <coroutine>
@@ -28,7 +28,7 @@ class Task;
 
 namespace detail {
 
-// Goes on with who awaits.
+// Resumes the awaiting coroutine when a task finishes.
 struct Return {
   [[nodiscard]] bool await_ready() const noexcept { return false; }
   template <class Promise>
@@ -74,7 +74,8 @@ struct Promise<void> : PromiseBase {
 
 }  // namespace detail
 
-// What it refers to outlives it: await it where it is made.
+// A lazily started coroutine with a result of type T. Its reference arguments must outlive it, so await it in
+// the expression that creates it.
 template <class T>
 class [[nodiscard]] Task {
  public:
@@ -110,8 +111,9 @@ inline Task<void> Promise<void>::get_return_object() {
 }
 }  // namespace detail
 
-// Awaits what ends with a callback: co_await ended<int>([&](auto done) { start(done); }). The callback comes
-// once at most, and never before `start` has returned. After the coroutine was destroyed it does nothing.
+// Makes a callback-based operation awaitable: co_await ended<int>([&](auto done) { start(done); }). The
+// operation must call `done` at most once, and only after `start` has returned. `done` has no effect if the
+// coroutine has been destroyed.
 template <class T, class Start>
 class EndedBy {
  public:
@@ -144,7 +146,7 @@ template <class T, class Start>
   return EndedBy<T, Start>(std::move(start));
 }
 
-// Coroutines that nobody awaits. Those that have not ended are destroyed with it.
+// Owns coroutines that run in the background. The destructor destroys those that have not finished.
 class Tasks {
  public:
   Tasks() = default;
@@ -173,7 +175,7 @@ class Tasks {
       [[nodiscard]] std::suspend_never initial_suspend() const noexcept { return {}; }
       [[nodiscard]] std::suspend_never final_suspend() const noexcept { return {}; }
       void return_void() {}
-      void unhandled_exception() {}  // no memory: the exchange is given up, the others go on
+      void unhandled_exception() {}  // running out of memory ends only this task
 
       Tasks& tasks;
     };

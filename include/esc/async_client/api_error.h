@@ -1,5 +1,5 @@
-// What a request is refused with: an HTTP status, and the error code and message that Confluent's REST APIs
-// have in the body for it.
+// The error type of HTTP requests. It holds the HTTP status, and the error code and message for the response
+// body in the format of Confluent's REST APIs.
 #pragma once
 
 #include <expected>
@@ -12,31 +12,31 @@ namespace esc::async_client {
 
 struct ApiError {
   unsigned status = 500;
-  int code = 0;  // the status with two digits more, or the status
+  int code = 0;  // the HTTP status, often with two more digits, such as 40403
   std::string message;
-  bool passes = false;  // by itself, while the cluster elects or starts
+  bool passes = false;  // true if the error is transient, for example during an election
 };
 
-// The code of what may have been done or not.
+// The error code of a request that may or may not have been applied.
 inline constexpr int kUnknownOutcome = 50003;
 
 template <class T>
 using Outcome = std::expected<T, ApiError>;
 
 [[nodiscard]] std::unexpected<ApiError> reject(unsigned status, int code, std::string message);
-// 422 of the older API, 400 of the newer one; the code is the status.
+// Uses the status as the error code. An invalid body gets status 422 in REST v2 and 400 in REST v3.
 [[nodiscard]] std::unexpected<ApiError> reject(unsigned status, std::string message);
 
-// Of an answer of a broker; `what` was wanted ("topic orders"), `detail` may be empty.
+// Converts a Kafka error. `what` names the resource, such as "topic orders". `detail` may be empty.
 [[nodiscard]] ApiError error_of(wire::ErrorCode code, std::string_view what, std::string_view detail = {});
 
-// Nobody knows whether it was done; `why` is the last that was heard.
+// Returns a kUnknownOutcome error. `why` is the error of the last attempt.
 [[nodiscard]] ApiError unknown(const ApiError& why);
 
-// Of what was refused for certain: with 50302 where asking again may help.
+// Replaces kUnknownOutcome with the retriable code 50302, for a request that was certainly not applied.
 [[nodiscard]] ApiError rejected(ApiError failure);
 
-// What was asked for may have been done in spite of this answer (docs/guarantees.md, Writing).
+// Returns true if a request may have been applied despite this error (docs/guarantees.md, Writes).
 [[nodiscard]] bool may_be_done(wire::ErrorCode code);
 
 }  // namespace esc::async_client

@@ -1,5 +1,5 @@
-// When topics or groups were last changed through this node. Who has changed them sees it at once: what was
-// kept from before does not count any more.
+// Tracks when a user last changed a topic or consumer group through this node. Caches discard older entries,
+// so that the user sees the change immediately.
 #pragma once
 
 #include <chrono>
@@ -11,11 +11,12 @@ class Changes {
   using Clock = std::chrono::steady_clock;
 
   void note() { last_ = Clock::now(); }
-  // Whether an answer that was asked for at this time has all of them.
+  // Returns true if data that was requested at time `asked` reflects all changes.
   [[nodiscard]] bool known(Clock::time_point asked) const { return asked >= last_ + kSpread; }
 
  private:
-  static constexpr std::chrono::milliseconds kSpread{500};  // until every node knows of a change
+  // the time allowed for a change to reach all nodes
+  static constexpr std::chrono::milliseconds kSpread{500};
   Clock::time_point last_{};
 };
 

@@ -1,4 +1,4 @@
-// Settings of topics and brokers, read and changed.
+// Reads and changes the settings of topics and brokers.
 #pragma once
 
 #include <optional>
@@ -12,14 +12,14 @@
 
 namespace esc::async_client {
 
-// Whose settings they are.
+// The resource that settings belong to: a topic, one broker or all brokers.
 struct ConfigOwner {
-  static constexpr std::int8_t kTopic = 2;  // Kafka's numbers
+  static constexpr std::int8_t kTopic = 2;  // Kafka's resource type codes
   static constexpr std::int8_t kBroker = 4;
 
   std::int8_t type = kTopic;
-  std::string name{};      // without one: all brokers
-  std::int32_t node = -1;  // only this one knows them
+  std::string name{};      // the topic name or broker id; empty for all brokers
+  std::int32_t node = -1;  // the node that must receive the request; -1 for any node
 
   [[nodiscard]] static ConfigOwner topic(std::string name) {
     return {.type = kTopic, .name = std::move(name)};
@@ -29,22 +29,22 @@ struct ConfigOwner {
   }
   [[nodiscard]] static ConfigOwner all_brokers() { return {.type = kBroker}; }
 
-  // "topic orders"
+  // Returns a name for error messages, such as "topic orders".
   [[nodiscard]] std::string shown() const;
 };
 
 [[nodiscard]] Task<Outcome<client::Reply<wire::DescribeConfigsResponse>>> describe_configs(
     Kafka& kafka, const ConfigOwner& owner);
-// Of many topics; one that is gone meanwhile has an error code.
+// Describes several topics in one request. The result for a deleted topic has an error code.
 [[nodiscard]] Task<Outcome<client::Reply<wire::DescribeConfigsResponse>>> describe_topic_configs(
     Kafka& kafka, const std::vector<std::string>& topics);
 
-// Offsets of its events have gaps between them.
+// Returns true if the topic is compacted, so that its offsets may have gaps.
 [[nodiscard]] Task<bool> is_compacted(Kafka& kafka, const std::string& topic);
 
 struct ConfigChange {
   std::string name;
-  std::optional<std::string> value;  // nothing: back to the default
+  std::optional<std::string> value;  // nullopt restores the default
 };
 [[nodiscard]] Task<Outcome<void>> change_configs(Kafka& kafka, const ConfigOwner& owner,
                                                  const std::vector<ConfigChange>& changes,

@@ -43,11 +43,11 @@ class Connector {
 
   [[nodiscard]] boost::asio::io_context& context() { return context_; }
   [[nodiscard]] std::string own_address() const { return options_.own_address(); }
-  // The node user's password from the current secret; empty without a secret.
+  // Returns the node user's password, derived from the current secret, or an empty string without a secret.
   [[nodiscard]] std::string password() const { return users_.empty() ? "" : users_.front().password; }
 
  private:
-  // Tries each secret.
+  // Connects with or without TLS, and tries each secret.
   [[nodiscard]] Task<Result<std::unique_ptr<KafkaLink>>> open_by(bool tls, const std::string& address,
                                                                  const Caller& caller, Nanos timeout,
                                                                  std::string_view token_failure);

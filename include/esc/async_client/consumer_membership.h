@@ -1,5 +1,5 @@
-// A member of a consumer group whose coordinator assigns the partitions (KIP-848): heartbeats, for as long as
-// it lives.
+// Maintains one member of a consumer group with the KIP-848 protocol, in which the coordinator assigns the
+// partitions. The object sends heartbeats in the background until it leaves or is destroyed.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace esc::async_client {
 
 struct Subscription {
   std::vector<std::string> topics;
-  std::string pattern{};  // of RE2; instead of topics
+  std::string pattern{};  // an RE2 regular expression, used instead of `topics`
 };
 
 class ConsumerMembership {
@@ -31,26 +31,27 @@ class ConsumerMembership {
 
   // Sends the following heartbeats through this client.
   void use(std::shared_ptr<Kafka> kafka) { kafka_ = std::move(kafka); }
-  // Once, at first: whether the group takes it. Trouble that passes is none yet.
+  // Waits for the first heartbeat response, and fails if the coordinator rejects the member. Transient errors
+  // are ignored. Call it once, after construction.
   [[nodiscard]] Task<Outcome<void>> joined();
-  // What it may read; grows and shrinks with the group. `version` counts the changes.
+  // Returns the current assignment. version() increases whenever the assignment changes.
   [[nodiscard]] const std::set<PartitionRef>& partitions() const { return partitions_; }
   [[nodiscard]] std::uint64_t version() const { return version_; }
-  // Until the partitions have changed since `version`, or the time is up.
+  // Waits until the assignment is newer than `version`, or the timeout expires.
   [[nodiscard]] Task<void> changed_since(std::uint64_t version, Nanos at_most);
   void interrupt() { changed_.ring(); }
-  // Why the group does not take it; nothing while all is well.
+  // Returns the error of the last heartbeat, or nullopt if it succeeded.
   [[nodiscard]] const std::optional<ApiError>& failure() const { return failure_; }
 
   [[nodiscard]] const std::string& id() const { return id_; }
   [[nodiscard]] std::int32_t epoch() const { return epoch_; }
   [[nodiscard]] const Subscription& subscription() const { return subscription_; }
-  // Tells the group; no heartbeat follows.
+  // Leaves the consumer group and stops the heartbeats.
   [[nodiscard]] Task<void> leave();
 
  private:
   Task<void> live();
-  Task<Outcome<Nanos>> beat();  // the time until the next one
+  Task<Outcome<Nanos>> beat();  // sends a heartbeat and returns the delay until the next
   Task<Outcome<void>> learn_names();
 
   std::shared_ptr<Kafka> kafka_;  // a coroutine keeps a copy while it waits, because use() replaces it
@@ -58,8 +59,8 @@ class ConsumerMembership {
   const Subscription subscription_;
   const std::string id_;
   std::int32_t epoch_ = 0;
-  bool reports_partitions_ = true;  // with the next heartbeat
-  bool responded_ = false;          // the first one
+  bool reports_partitions_ = true;  // the next heartbeat must include the owned partitions
+  bool responded_ = false;          // the first heartbeat has completed
   std::map<wire::Uuid, std::string> names_;
   std::set<PartitionRef> partitions_;
   std::uint64_t version_ = 0;

@@ -1,7 +1,8 @@
-// Records of many partitions as they come: one long poll at each node that leads some of them.
+// Continuously fetches records from many partitions, with one long-polling Fetch request for each leader. The
+// feed follows leader changes and can pick up new partitions.
 //
-// What nobody takes is held up to a limit, and then no more is fetched: a slow reader costs one bounded
-// buffer. Leaders may change, topics may grow. Threading: the server's thread.
+// Fetching pauses while the buffer is full, so a slow reader uses a bounded amount of memory.
+// Threading: the HTTP server's thread.
 #pragma once
 
 #include <chrono>
@@ -23,39 +24,43 @@ namespace esc::async_client {
 
 class Feed {
  public:
-  static constexpr std::size_t kHeldBytesMax = 1 * kMiB;  // the last fetch may go over it by its own size
+  static constexpr std::size_t kHeldBytesMax = 1 * kMiB;  // the buffer size; the last fetch may exceed it
 
-  static constexpr std::int32_t kFetchBytes = 256 * 1024;  // at a time
+  static constexpr std::int32_t kFetchBytes = 256 * 1024;  // for each Fetch request
 
   struct Options {
-    // Where an offset leads that the log has not any more, or not yet.
+    // If true, a position beyond the end of a partition resets to the end. Every other out-of-range position
+    // resets to the log start offset.
     bool restart_at_end = false;
-    // A whole topic: partitions that it gets meanwhile are read from their beginning.
+    // If set, the feed also reads partitions that are added to this topic later, from their beginning.
     std::string growing_topic{};
     std::int32_t fetch_bytes = kFetchBytes;
-    std::size_t held_bytes_max = kHeldBytesMax;  // 1: nothing is fetched ahead
+    std::size_t held_bytes_max = kHeldBytesMax;  // the value 1 disables prefetching
     Isolation isolation = Isolation::read_uncommitted;
   };
   Feed(Kafka& kafka, std::map<PartitionRef, std::int64_t> positions, Options options);
   Feed(const Feed&) = delete;
   Feed& operator=(const Feed&) = delete;
 
-  // At least one record, or none when the time is up. At most about `bytes_max`, but one.
+  // Waits for records and returns up to about `bytes_max` bytes, or one record if it is larger. The result is
+  // empty if the timeout expires.
   [[nodiscard]] Task<std::vector<ReadRecord>> next(Nanos at_most, std::size_t bytes_max);
-  // next() gives what there is.
+  // Makes a waiting next() return early.
   void interrupt() { arrived_.ring(); }
-  // Behind what next() has given; once it has given all, also behind markers and aborted records.
+  // Returns the offset after the last record that next() returned from each partition. When the buffer is
+  // empty, the positions also advance past transaction markers and aborted records.
   [[nodiscard]] const std::map<PartitionRef, std::int64_t>& positions() const { return given_; }
-  // Passes over what the brokers had when they answered last, but for the newest `leave` of each partition,
-  // and asks them for nothing until then. Returns how many events that were.
+  // Skips ahead to `leave` offsets before the last known end of each partition, and pauses fetching until the
+  // given time. Returns the number of skipped offsets.
   std::int64_t rest(std::chrono::steady_clock::time_point until, std::int64_t leave);
-  // All that was there at these ends has been given.
+  // Returns true if next() has returned all records before these offsets.
   [[nodiscard]] bool past(const std::map<PartitionRef, std::int64_t>& ends) const;
-  // The topics are gone.
+  // Returns true if all of the feed's topics have been deleted.
   [[nodiscard]] bool ended() const { return fetched_.empty(); }
-  // The user may not read a topic, or not any more.
+  // Returns true if a broker has denied access to one of the topics.
   [[nodiscard]] bool rejected() const { return !denied_topics_.empty(); }
-  // Asks a broker whether the user may still read the prefetched records. Also false if no broker responds.
+  // Checks with a broker that the user may still read the prefetched records. Returns false if access is
+  // denied or no broker responds.
   [[nodiscard]] Task<bool> may_read_held();
 
  private:
@@ -70,18 +75,18 @@ class Feed {
 
   Kafka& kafka_;
   const Options options_;
-  std::map<PartitionRef, std::int64_t> fetched_;  // behind what was fetched
+  std::map<PartitionRef, std::int64_t> fetched_;  // the next offset to fetch
   std::map<PartitionRef, std::int64_t> given_;
-  std::map<PartitionRef, std::int64_t> ends_;  // as the brokers have told
+  std::map<PartitionRef, std::int64_t> ends_;  // the end offsets from the latest responses
   std::chrono::steady_clock::time_point rests_until_{};
   int rests_ = 0;
   std::set<std::string> denied_topics_;
   std::deque<ReadRecord> held_;
   std::size_t held_bytes_ = 0;
   async::Alarm arrived_;
-  async::Alarm stale_;  // somebody else leads now
+  async::Alarm stale_;  // rung when the leaders must be looked up again
   Tasks fetchers_;
-  Tasks steering_;  // ends first
+  Tasks steering_;  // declared last, so that it is destroyed first
 };
 
 }  // namespace esc::async_client

@@ -1,4 +1,5 @@
-// Consumer groups, of either kind: whose members assign the partitions, or the coordinator.
+// Lists and describes consumer groups, and reads and commits their offsets. Both the classic protocol and the
+// consumer protocol (KIP-848) are supported.
 #pragma once
 
 #include <cstdint>
@@ -18,13 +19,13 @@ namespace esc::async_client {
 
 struct ListedGroup {
   std::string id;
-  std::string state;  // "Stable"
+  std::string state;  // for example "Stable"
   std::string protocol_type;
-  std::string kind;  // "classic" or "consumer": who assigns the partitions, a member or the coordinator
+  std::string kind;  // the group protocol, "classic" or "consumer"
   std::int32_t coordinator = -1;
 };
-// All of them, by name. Trouble while some have no coordinator that answers.
-// The user of `kafka` may lack the right to ask whether the list is whole: `nodes` does that.
+// Returns all consumer groups, sorted by name. Fails if a coordinator is unavailable. `nodes` has the node's
+// own identity and checks that the list is complete, which the user of `kafka` may not be authorized to do.
 [[nodiscard]] Task<Outcome<std::vector<ListedGroup>>> list_groups(Kafka& kafka, Kafka& nodes);
 
 struct GroupMember {
@@ -41,26 +42,27 @@ struct DescribedGroup {
   std::string assignor;
   std::vector<GroupMember> members;
 
-  // Who has the partition; null: nobody.
+  // Returns the member to which the partition is assigned, or null if there is none.
   [[nodiscard]] const GroupMember* owner(std::string_view topic, std::int32_t partition) const;
 };
 [[nodiscard]] Task<Outcome<DescribedGroup>> describe_group(Kafka& kafka, const std::string& group);
-// The node that coordinates it, or would.
+// Returns the node id of the coordinator. The consumer group need not exist.
 [[nodiscard]] Task<Outcome<std::int32_t>> coordinator_of(Kafka& kafka, const std::string& group);
 
-// The lag on each partition that has a committed offset or is assigned to a member.
+// Returns the lag on each partition that has a committed offset or is assigned to a member.
 [[nodiscard]] Task<Outcome<client::Reply<wire::GroupLagResponse>>> lag_of(Kafka& kafka,
                                                                           const std::string& group);
 
 [[nodiscard]] Task<Outcome<Offsets>> committed_offsets(Kafka& kafka, const std::string& group);
-// As a member, or, without members, as who administers the group.
+// The member that commits offsets. The defaults make an administrative commit, which requires an empty
+// consumer group.
 struct Committer {
   std::string member{};
   std::int32_t epoch = -1;
 };
 [[nodiscard]] Task<Outcome<void>> commit_offsets(Kafka& kafka, const std::string& group,
                                                  const Offsets& offsets, const Committer& who);
-// Fails where the commit of an administrator for this topic would. Changes nothing.
+// Checks that an offset reset for this topic would succeed, without changing any offset.
 [[nodiscard]] Task<Outcome<void>> check_reset(Kafka& kafka, const std::string& group,
                                               const std::string& topic);
 

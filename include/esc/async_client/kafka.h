@@ -1,9 +1,8 @@
-// The cluster as HTTP requests see it: Kafka's protocol to the brokers of any node, so that rules, limits and
-// errors are those of every client.
+// The Kafka client through which HTTP handlers reach the brokers. Their requests therefore have the same
+// ACLs, limits and errors as those of any other client.
 //
-// Connections are lent, one request at a time each, and kept for the next one. What passes by itself while a
-// cluster elects or starts is waited for, and asked again: so a request does no harm when it comes twice.
-// Threading: the server's thread.
+// Each request borrows a connection from a pool. The client retries after transient errors, such as those
+// during an election, so requests must be safe to send twice. Threading: the HTTP server's thread.
 #pragma once
 
 #include <chrono>
@@ -27,17 +26,18 @@
 
 namespace esc::async_client {
 
-// Whom to ask.
+// The destination of a request: any node, a specific node, a partition leader or a group coordinator.
 struct Place {
   enum class Kind : std::uint8_t { any, node, leader, coordinator };
   Kind kind = Kind::any;
-  std::string name{};       // topic or consumer group, as clients are told it
-  std::int32_t number = 0;  // partition or node
-  std::string address{};    // of a node; empty: as the metadata say
-  bool changes = false;     // who asks has to know whether it may have been done
+  std::string name{};       // the topic or consumer group; also used in error messages
+  std::int32_t number = 0;  // the partition index or node id
+  std::string address{};    // the node's address; empty to look it up in the metadata
+  bool changes = false;     // report kUnknownOutcome if a failed request may have been applied
 
   [[nodiscard]] static Place any_node() { return {}; }
-  // For what is done once, and refused the second time.
+  // Selects any node, for a change that fails when it is repeated, such as creating a topic. `what` names the
+  // resource in error messages.
   [[nodiscard]] static Place to_change(std::string what) {
     return {.name = std::move(what), .changes = true};
   }
@@ -53,20 +53,20 @@ struct Place {
   }
 };
 
-// Of an answer about one thing, by the list that it stands in.
+// Returns the error code of a result list that should have exactly one entry.
 [[nodiscard]] wire::ErrorCode code_of_one(const auto& answered) {
   return answered.size() == 1 ? answered[0].error_code : wire::ErrorCode::unknown_server_error;
 }
-// Of one partition, by the list of topics.
+// Returns the error code of a topic list that should have exactly one partition.
 [[nodiscard]] wire::ErrorCode code_of_partition(const auto& topics) {
   return topics.size() == 1 ? code_of_one(topics[0].partitions) : wire::ErrorCode::unknown_server_error;
 }
 
 class Kafka {
  public:
-  static constexpr Nanos kTimeout = 10 * kSecond;  // with a cluster that elects or starts
+  static constexpr Nanos kTimeout = 10 * kSecond;  // how long ask() retries
 
-  // Given back with the end of its life.
+  // A borrowed connection. The destructor returns it to the pool.
   class Lease {
    public:
     Lease(Kafka& kafka, std::unique_ptr<KafkaLink> link);
@@ -88,7 +88,9 @@ class Kafka {
   Kafka(const Kafka&) = delete;
   Kafka& operator=(const Kafka&) = delete;
 
-  // Asks until the answer is one that stays, or the patience is over. `code_of` finds the error in it.
+  // Sends the request, and retries transient errors for up to kTimeout. `code_of` extracts the error code
+  // from a response, and the caller must still check that code in the result. `newest` limits the API
+  // version.
   template <class Response, class Request>
   [[nodiscard]] Task<Outcome<client::Reply<Response>>> ask(
       Place place, const Request& request, std::function<wire::ErrorCode(const Response&)> code_of,
@@ -98,21 +100,21 @@ class Kafka {
     if (!outcome) co_return std::unexpected(std::move(outcome.error()));
     co_return std::move(call.reply);
   }
-  // Of an answer that has no error of its own.
+  // Like the overload above, for a response without an error code.
   template <class Response, class Request>
   [[nodiscard]] Task<Outcome<client::Reply<Response>>> ask(Place place, const Request& request) {
     return ask<Response>(std::move(place), request, nullptr);
   }
 
-  // Nodes, and the topics that are named, with what the user may do there; all of them without `topics`.
-  // Those that are missing are created if the request and the configuration allow it.
+  // Returns the brokers and the given topics with their authorized operations, or all topics if `topics` is
+  // null. Missing topics are created if both `may_create` and the broker's configuration allow it.
   [[nodiscard]] Task<Outcome<client::Reply<wire::MetadataResponse>>> metadata(
       const std::vector<std::string>* topics, bool may_create = false);
-  // One that exists.
+  // Returns the metadata of one topic. Fails if the topic does not exist.
   [[nodiscard]] Task<Outcome<client::Reply<wire::MetadataResponse>>> metadata_of(const std::string& topic,
                                                                                  bool may_create = false);
 
-  // For those who know whom to ask. One try.
+  // Borrows a connection to the broker at `address`, without retries.
   [[nodiscard]] Task<Outcome<Lease>> connect(std::string address);
   [[nodiscard]] Task<void> pause(Nanos time);
   [[nodiscard]] boost::asio::io_context& context() { return connector_.context(); }
@@ -127,19 +129,19 @@ class Kafka {
                                             Nanos response_within);
   [[nodiscard]] Task<Outcome<Lease>> find(const Place& place);
   [[nodiscard]] Task<Outcome<Lease>> any();
-  // For one second, any() prefers the other nodes.
+  // Makes any() prefer other nodes for one second.
   void avoid(const std::string& address);
   [[nodiscard]] Task<Outcome<std::string>> address_of(const Place& place);
   [[nodiscard]] Task<Outcome<std::string>> leader_of(const Place& place);
   [[nodiscard]] Task<Outcome<std::string>> coordinator_of(const Place& place);
-  // Of a request that was sent.
+  // Converts an error of KafkaLink::perform().
   [[nodiscard]] static ApiError broken(const Error& error);
 
   Connector& connector_;
   const Caller caller_;
   const std::shared_ptr<LinkPool> pool_;
   client::Contacts contacts_;
-  std::string asked_;  // by any()
+  std::string asked_;  // the address that any() selected last
 };
 
 }  // namespace esc::async_client

@@ -1,5 +1,5 @@
-// One Kafka request and its response, behind an interface without their types. The coroutines that send and
-// retry requests use the interface, so they are compiled once and not once for each API.
+// A type-erased Kafka request and its response. The coroutines that send and retry requests use this
+// interface, so they are compiled once instead of once for each API.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ class KafkaCall {
                                         std::int16_t version) const = 0;
   // Returns false if the response is malformed.
   [[nodiscard]] virtual bool decode(ByteView body, std::int16_t version) = 0;
-  // The error code in the response that was decoded last.
+  // Returns the error code of the response that was decoded last.
   [[nodiscard]] virtual wire::ErrorCode error_code() const = 0;
 
  protected:

@@ -1,6 +1,7 @@
-// One connection to one broker, one request at a time: the `client` module's conversation over TCP.
+// A TCP connection to one broker that carries one Kafka request at a time. The `client` module encodes and
+// decodes the messages.
 //
-// After a failure it is of no use any more. Threading: the server's thread.
+// The connection cannot be used after a failure. Threading: the HTTP server's thread.
 #pragma once
 
 #include <cstdint>
@@ -21,11 +22,11 @@
 
 namespace esc::async_client {
 
-// As whom a connection logs in.
+// The SCRAM credentials of a connection.
 struct KafkaCredentials {
   std::string user;
   std::string password;
-  // Whose rights count; empty: the user's own. Only nodes may act for others.
+  // The user whose ACLs apply (the SASL authorization id), or empty for `user`. Only nodes may set it.
   std::string acts_for{};
   auth::Hash hash = auth::Hash::sha_256;
   auth::NodeExtensions extensions{};
@@ -47,10 +48,11 @@ class KafkaLink {
   [[nodiscard]] Task<Status> open(Nanos time_limit, std::optional<ops::NodeKey> key);
   // Authenticates by SCRAM. A later call replaces the principal.
   [[nodiscard]] Task<Status> log_in(Nanos time_limit, const KafkaCredentials& login);
-  // False: nobody has looked at the password, as the broker is of a release without logins.
+  // Returns true if the broker has verified the password. It stays false after a successful log_in() if the
+  // broker's release has no SASL support.
   [[nodiscard]] bool logged_in() const { return logged_in_; }
 
-  // At the highest version both sides speak, `newest` at most.
+  // Sends the request and decodes the response. Uses the highest common API version, up to `newest`.
   [[nodiscard]] Task<Status> perform(KafkaCall& call, Nanos time_limit, std::int16_t newest);
   // Does the same for a request of a known type.
   template <class Response, class Request>
@@ -63,9 +65,9 @@ class KafkaLink {
   }
 
   [[nodiscard]] const std::string& address() const { return address_; }
-  // Empty on a plaintext connection.
+  // Returns the TLS pre-shared key, or nullopt on a plaintext connection.
   [[nodiscard]] std::optional<ops::NodeKey> key() const { return key_; }
-  // Nothing has failed, and the other side has not ended it meanwhile.
+  // Returns true if no operation has failed and the broker has not closed the connection.
   [[nodiscard]] bool usable() const;
 
  private:
@@ -74,9 +76,9 @@ class KafkaLink {
   [[nodiscard]] Task<Status> connect(Nanos time_limit);
   [[nodiscard]] Task<Status> start_tls(ops::NodeKey key, Nanos time_limit);
   [[nodiscard]] Task<Status> learn_versions(Nanos time_limit);
-  // One word of a login, and the broker's.
+  // Sends one SASL message and returns the broker's reply.
   [[nodiscard]] Task<Result<std::string>> say(std::string word, Nanos time_limit);
-  // The body of the answer, valid until the next call.
+  // Sends a request and returns the response body, which is valid until the next call.
   [[nodiscard]] Task<Result<ByteView>> exchange(ByteView request, Nanos time_limit);
 
   std::string address_;
@@ -87,7 +89,7 @@ class KafkaLink {
   bool logged_in_ = false;
   client::RequestTracker dialogue_;
   client::Reply<wire::ApiVersionsResponse> versions_;
-  // A request while it is written and sent. Not cleared: most are short.
+  // The buffer for the outgoing request. It is left uninitialized, because most requests use little of it.
   std::unique_ptr<std::byte[]> request_ = std::make_unique_for_overwrite<std::byte[]>(kRequestBytesMax);
 };
 

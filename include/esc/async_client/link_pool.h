@@ -1,7 +1,7 @@
-// The connections to brokers that are idle, and the number that each user has in use. All users and client
-// addresses of a node share one pool, so the number of connections does not grow with the addresses.
+// A pool of idle broker connections, which also limits the connections that each user has in use. All users
+// and client addresses of a node share one pool, so its size does not grow with the number of addresses.
 //
-// Threading: the server's thread.
+// Threading: the HTTP server's thread.
 #pragma once
 
 #include <chrono>
@@ -19,16 +19,16 @@ namespace esc::async_client {
 
 // The identity under which brokers authorize and audit the requests of a connection.
 struct Caller {
-  std::string user{};                                      // empty: the node itself
-  std::string host{};                                      // the HTTP client's IP address; empty: the node's
-  std::optional<std::vector<std::string>> token_groups{};  // unset: a local user
+  std::string user{};                                      // empty for the node itself
+  std::string host{};                                      // the HTTP client's IP address; empty for the node
+  std::optional<std::vector<std::string>> token_groups{};  // unset for a local user
   auto operator<=>(const Caller&) const = default;
 };
 
 class LinkPool {
  public:
-  static constexpr std::size_t kLentMax = 512;          // for each user
-  static constexpr std::size_t kIdleMax = 512;          // the least recently used connection is closed
+  static constexpr std::size_t kLentMax = 512;          // connections in use by one user
+  static constexpr std::size_t kIdleMax = 512;          // above this, the least recently used one is closed
   static constexpr std::size_t kIdlePerCallerMax = 16;  // for each broker
 
   // Removes and returns an idle connection that was opened for this caller, or null.

@@ -1,5 +1,5 @@
-// Where the last events of a topic are. Compaction and aborted transactions leave gaps between their offsets,
-// so nobody can count back by these.
+// Finds the last N records of a partition by reading them. Subtracting N from the end offset is not enough,
+// because compaction and aborted transactions leave gaps in the offsets.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace esc::async_client {
 
-// Where the last `count` events of each partition begin.
+// Returns the offset at which the last `count` records before `ends` begin in each partition.
 [[nodiscard]] Task<Outcome<Offsets>> begin_of_last(Kafka& kafka, const std::string& topic,
                                                    const Offsets& ends, std::int64_t count,
                                                    Isolation isolation = Isolation::read_uncommitted);

@@ -1,4 +1,4 @@
-// A topic that somebody wants, as REST and the console make it.
+// Creates topics for the REST API and the console.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,13 @@ namespace esc::async_client {
 
 struct NewTopic {
   std::string name;
-  std::int32_t partitions = -1;  // -1: as the cluster is configured
-  std::int16_t replicas = -1;    // likewise
+  std::int32_t partitions = -1;  // -1 for the cluster's default
+  std::int16_t replicas = -1;    // -1 for the cluster's default
   std::vector<ConfigChange> settings{};
   bool validate_only = false;
 };
 
-// As it is made, or would be.
+// Creates the topic and returns its description. With `validate_only`, the request is a dry run.
 [[nodiscard]] Task<Outcome<TopicRow>> create_topic(Kafka& kafka, const NewTopic& wanted);
 
 }  // namespace esc::async_client

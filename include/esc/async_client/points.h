@@ -1,4 +1,5 @@
-// Places in a topic that a request names, and the offsets that they are.
+// Resolves a Point to an offset in each partition. A Point is a position in a topic that a user specifies,
+// such as the end, a time or the last N records.
 #pragma once
 
 #include <cstdint>
@@ -14,18 +15,18 @@
 
 namespace esc::async_client {
 
-// In each partition that has an end. `found` is what ListOffsets tells for this place, or of the first
-// events. Nothing: it tells nothing of one of them.
+// Resolves `point` for each partition in `ends`. `found` is the result of ListOffsets for the point's time,
+// or the log start offsets if the point is not a time. Returns nullopt if `found` lacks a partition.
 [[nodiscard]] std::optional<Offsets> offsets_within(Point point, const Offsets& found, const Offsets& ends);
 
-// Of these partitions, or of all when there are none. Leaders are waited for: a partition that came later
-// would begin anywhere.
+// Returns the end offsets of `partitions`, or of all partitions if the set is empty. It waits for missing
+// leaders, because a reader would have no defined start in an omitted partition.
 [[nodiscard]] Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic,
                                              const std::set<std::int32_t>& partitions,
                                              Isolation isolation = Isolation::read_uncommitted);
 
-// In each of these partitions: the first event that is there or behind it, and the end when there is none.
-// Leaders are waited for.
+// Returns the first offset at or after `point` for each partition in `ends`, or the end offset if there is no
+// such record. It waits for missing leaders.
 [[nodiscard]] Task<Outcome<Offsets>> offsets_of(Kafka& kafka, const std::string& topic, Point point,
                                                 const Offsets& ends);
 

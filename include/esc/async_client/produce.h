@@ -1,4 +1,4 @@
-// Events into a topic, each with an answer of its own.
+// Produces records to a topic, with a separate result for each record.
 #pragma once
 
 #include <cstdint>
@@ -16,11 +16,12 @@
 namespace esc::async_client {
 
 struct NewRecord {
-  std::optional<std::int32_t> partition;  // nothing: by the key, as Java's producer chooses; else any
+  // If unset, the key selects the partition as in the Java producer. Without a key, any partition is used.
+  std::optional<std::int32_t> partition;
   Bytes key;
   Bytes value;
   Headers headers;
-  std::int64_t timestamp = -1;  // -1: when it came
+  std::int64_t timestamp = -1;  // -1 for the time of arrival
 };
 
 struct Stored {
@@ -30,10 +31,12 @@ struct Stored {
   std::optional<ApiError> failure;
 };
 
-// In the order of the records, durable on a majority (acks=all). Trouble as a whole: no such topic.
+// Produces the records with acks=all and returns their results in the same order. An error that affects all
+// records, such as an unknown topic, fails the whole call. Records without a timestamp get `now`.
 //
-// Each is stored once, or its trouble says that nobody knows. A record with an event-id goes alone: only then
-// its answer is the offset of the first one with that id. Records without a timestamp get `now`.
+// Each record is stored at most once. If its outcome is uncertain, its error code is kUnknownOutcome. A
+// record with an event-id header (a deduplication key) gets its own batch, so that the result for a duplicate
+// is the offset of the original.
 [[nodiscard]] Task<Outcome<std::vector<Stored>>> produce(Kafka& kafka, Producers& producers, WallMs now,
                                                          const std::string& topic,
                                                          std::vector<NewRecord> records);

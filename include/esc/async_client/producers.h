@@ -1,7 +1,7 @@
-// Producer ids: with one, a batch that is sent again is stored once, whichever broker gets it.
+// A pool of idempotent producer ids. A producer id ensures that a retried batch is stored only once.
 //
-// The batches of a producer are numbered, in each partition of their own. So one request has a producer for
-// itself, and hands it to the next when the outcome of every batch is known. Threading: the server's thread.
+// Sequence numbers must be consecutive in each partition. An HTTP request therefore has exclusive use of a
+// producer, and returns it only if the outcome of every batch is known. Threading: the HTTP server's thread.
 #pragma once
 
 #include <cstdint>
@@ -19,13 +19,13 @@ namespace esc::async_client {
 struct Producer {
   std::int64_t id = -1;
   std::int16_t epoch = -1;
-  std::map<PartitionRef, std::int32_t> next;  // the number of the next record
+  std::map<PartitionRef, std::int32_t> next;  // the next sequence number
 };
 
 class Producers {
  public:
   static constexpr std::size_t kIdleMax = 64;
-  static constexpr std::size_t kPartitionsMax = 1'000;  // that one remembers
+  static constexpr std::size_t kPartitionsMax = 1'000;  // a producer that has used more is not reused
 
   Producers() = default;
   Producers(const Producers&) = delete;

@@ -1,4 +1,4 @@
-// Records of a partition, from an offset on.
+// Reads the records of one partition and looks up its offsets.
 #pragma once
 
 #include <compare>
@@ -18,12 +18,12 @@
 
 namespace esc::async_client {
 
-// Of Fetch: later versions know topics by their ids.
+// The highest Fetch version that identifies topics by name instead of by id.
 inline constexpr std::int16_t kFetchByName = 12;
 
 using client::Isolation;
 
-using Bytes = std::optional<std::string>;  // nothing: null
+using Bytes = std::optional<std::string>;  // nullopt for a null key or value
 using Headers = std::vector<std::pair<std::string, Bytes>>;
 
 struct ReadRecord {
@@ -36,10 +36,9 @@ struct ReadRecord {
   Headers headers;
   TransactionOutcome fate = TransactionOutcome::counts;
 
-  [[nodiscard]] std::size_t size() const;  // about what it takes in memory
+  [[nodiscard]] std::size_t size() const;  // approximate memory use in bytes
 };
 
-// A partition.
 struct PartitionRef {
   std::string topic;
   std::int32_t partition = 0;
@@ -47,42 +46,43 @@ struct PartitionRef {
 };
 using Offsets = std::map<PartitionRef, std::int64_t>;
 
-// Of a request for one partition.
+// Returns the error code of a Fetch response for a single partition.
 [[nodiscard]] wire::ErrorCode code_of_fetch(const wire::FetchResponse& response);
 
 struct ReadRequest {
   std::string topic;
   std::int32_t partition = 0;
   std::int64_t offset = 0;
-  std::int32_t bytes_max = 0;  // one batch comes whole, however long it is
-  std::int32_t wait_ms = 0;    // for the first record
+  std::int32_t bytes_max = 0;  // the first batch is returned even if it is larger
+  std::int32_t wait_ms = 0;    // how long to wait for the first record
   std::size_t records_max = SIZE_MAX;
   Isolation isolation = Isolation::read_committed;
 };
 
 struct ReadResult {
   std::vector<ReadRecord> records;
-  std::int64_t next = 0;   // where to read on
-  std::int64_t first = 0;  // of the log
-  std::int64_t end = 0;    // of what can be read
+  std::int64_t next = 0;   // the offset for the next read
+  std::int64_t first = 0;  // the log start offset
+  std::int64_t end = 0;    // the high watermark, or the last stable offset for read_committed
 };
 
-// Adds the records of a fetched partition that are not before `from`, at most up to so many in the answer,
-// and moves `next` behind them, and behind markers and aborted batches. `isolation` is that of the Fetch.
-// too_large: a batch is too long when it is unpacked; corruption.
+// Appends the fetched records at or after `from` to `answer`, until it has `records_max`. Advances
+// `answer.next` past them, and past transaction markers and aborted batches. `isolation` must match the Fetch
+// request. Returns too_large if a decompressed batch exceeds the limit, and corruption if one is malformed.
 [[nodiscard]] Errc take_records(const wire::FetchResponse::Partition& fetched, Isolation isolation,
                                 const PartitionRef& spot, std::int64_t from, std::size_t records_max,
                                 ReadResult& answer);
 
-// At the leader. Without a record only when there is none up to the end: what was aborted is passed over.
-// Trouble when the offset is outside the log: 400, code 40002.
+// Fetches records from the partition's leader. It reads on past aborted records, so the result is empty only
+// at the end of the partition. An offset out of range fails with status 400 and code 40002.
 [[nodiscard]] Task<Outcome<ReadResult>> read_records(Kafka& kafka, ReadRequest request);
 
 struct Bounds {
   std::int64_t first = 0;
   std::int64_t end = 0;
 };
-// One of ListOffsets' timestamps, or a time in milliseconds: the first record that is not older; -1: none.
+// Returns the offset of the first record at or after `timestamp`, or -1 if there is none. `timestamp` is in
+// milliseconds, or one of the special values of ListOffsets.
 [[nodiscard]] Task<Outcome<std::int64_t>> find_offset(Kafka& kafka, const std::string& topic,
                                                       std::int32_t partition, std::int64_t timestamp,
                                                       Isolation isolation = Isolation::read_uncommitted);

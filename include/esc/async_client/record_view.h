@@ -1,4 +1,4 @@
-// An event without a copy of its bytes, for those who look at many.
+// A non-owning view of a record, which lets a search inspect many records without copying them.
 #pragma once
 
 #include <cstddef>
@@ -10,14 +10,14 @@
 
 namespace esc::async_client {
 
-// What has become of the transaction that an event was written in.
+// The outcome of the transaction that wrote a record.
 enum class TransactionOutcome : std::uint8_t {
-  counts,  // it was committed, or there was none
+  counts,  // committed, or not transactional
   aborted,
-  undecided,  // it is open, or an older one in the partition is: brokers tell of no end before that one's
-  unknown,    // it was read without isolation, and then brokers tell of no aborts
+  undecided,  // at or after the last stable offset, so the broker reports no outcome yet
+  unknown,    // fetched with read_uncommitted, for which the broker does not report aborts
 };
-// Empty: the event counts.
+// Returns the outcome's name in the API, or an empty string for `counts`.
 [[nodiscard]] constexpr std::string_view word_of(TransactionOutcome fate) {
   switch (fate) {
     case TransactionOutcome::counts: break;
@@ -29,7 +29,7 @@ enum class TransactionOutcome : std::uint8_t {
 }
 
 struct RecordView {
-  using Bytes = std::optional<std::string_view>;  // nothing: null
+  using Bytes = std::optional<std::string_view>;  // nullopt for a null key or value
 
   std::int32_t partition = 0;
   std::int64_t offset = 0;
@@ -39,13 +39,13 @@ struct RecordView {
   std::vector<std::pair<std::string_view, Bytes>> headers{};
   TransactionOutcome fate = TransactionOutcome::counts;
 
-  // Of key, value and headers.
+  // Returns the total size of the key, the value and the headers in bytes.
   [[nodiscard]] std::size_t size() const {
     std::size_t bytes = key.value_or("").size() + value.value_or("").size();
     for (const auto& [name, content] : headers) bytes += name.size() + content.value_or("").size();
     return bytes;
   }
-  // In key, value or a header.
+  // Returns true if the key, the value or a header value contains `text`.
   [[nodiscard]] bool has(std::string_view text) const {
     const auto within = [text](const Bytes& bytes) { return bytes && bytes->contains(text); };
     if (within(key) || within(value)) return true;

@@ -1,4 +1,5 @@
-// How long partitions are. Not in bytes: a broker walks through all its partitions to tell these.
+// Queries the offset ranges and the growth of partitions. Sizes in bytes are not included, because a broker
+// must iterate over all its partitions to report them.
 #pragma once
 
 #include <cstdint>
@@ -14,25 +15,26 @@
 namespace esc::async_client {
 
 struct Size {
-  std::int64_t first = -1;  // offsets; -1: not known right now
+  std::int64_t first = -1;  // the log start offset; both offsets are -1 if unknown
   std::int64_t end = -1;
 };
 
-// Of all partitions of a topic, for one of ListOffsets' timestamps or a time: the first record that is not
-// older, -1 when there is none. Those that nobody leads right now are missing.
+// Returns each partition's first offset at or after `timestamp`, or -1 if there is none. `timestamp` may be a
+// special value of ListOffsets. Partitions without a leader are omitted.
 [[nodiscard]] Task<Outcome<std::map<PartitionRef, std::int64_t>>> offsets_at(
     Kafka& kafka, const std::string& topic, std::int64_t timestamp,
     Isolation isolation = Isolation::read_uncommitted);
 
-// Of the event with the newest time; -1: there is none, or nobody who leads.
+// Returns the largest record timestamp in the topic, or -1 if it is empty or no leader is available.
 [[nodiscard]] Task<Outcome<std::int64_t>> newest_time(Kafka& kafka, const std::string& topic);
 
-// Of all partitions of the topics; asks each node for what it leads. Who does not answer is left out.
+// Requests the offset range of every partition of the topics from its leader. Leaders that do not respond are
+// skipped.
 [[nodiscard]] Task<Outcome<std::map<PartitionRef, Size>>> sizes_of(Kafka& kafka,
                                                                    const std::vector<std::string>& topics);
 
-// The growth of each topic in `sizes`, which is a result of sizes_of(). A topic is missing if the leader of
-// one of its partitions does not respond.
+// Estimates the growth of each topic in `sizes`, which is a result of sizes_of(). A topic is omitted if the
+// leader of one of its partitions does not respond.
 [[nodiscard]] Task<Outcome<std::map<std::string, client::GrowthEstimate>>> growth_of(
     Kafka& kafka, const std::map<PartitionRef, Size>& sizes);
 

@@ -1,7 +1,7 @@
-// The topics of the cluster, in the order of their names.
+// Lists the cluster's topics, sorted by name.
 //
-// Brokers tell them in parts: all of 100,000 partitions at once would keep a data core from its events for
-// more than 20 milliseconds.
+// The list is fetched in pages, because describing 100,000 partitions in one response would block a broker's
+// event loop for more than 20 milliseconds.
 #pragma once
 
 #include <chrono>
@@ -22,38 +22,39 @@ struct TopicRow {
   std::int32_t partitions = 0;
   std::int32_t replicas = 0;
   std::int32_t without_leader = 0;
-  std::int32_t behind = 0;  // partitions that some replica has not all of
+  std::int32_t behind = 0;  // the number of under-replicated partitions
 };
 
-// One part after the other, as new as the broker that answers.
+// Iterates over the topics page by page, without caching.
 class TopicWalk {
  public:
-  // `from` need not exist.
+  // Starts at the topic name `from`, which need not exist.
   explicit TopicWalk(Kafka& kafka, std::string from = {}) : kafka_(kafka), next_(std::move(from)) {}
 
-  // Some topics more; none: that was all.
+  // Returns the next topics, or an empty vector at the end.
   [[nodiscard]] Task<Outcome<std::vector<TopicRow>>> next();
 
  private:
   Kafka& kafka_;
   std::string next_;
   std::int32_t next_partition_ = 0;
-  std::vector<TopicRow> begun_;  // at most one, whose other partitions are in the next part
+  std::vector<TopicRow> begun_;  // the topic whose partitions continue on the next page, if any
   bool over_ = false;
 };
 
 struct TopicRows {
-  std::vector<TopicRow> rows;  // by name
+  std::vector<TopicRow> rows;  // sorted by name
   std::int64_t partitions = 0;
-  std::chrono::steady_clock::time_point at;  // when they were asked for
+  std::chrono::steady_clock::time_point at;  // when the list was requested
 };
 
-// All of them, for lists that are looked at again and again: asked for once, then kept a while.
+// Caches the complete topic list for clients that poll it.
 class TopicDirectory {
  public:
   TopicDirectory(Kafka& kafka, const Changes& changes) : kafka_(kafka), changes_(changes) {}
 
-  // Not older than this, unless there are very many, or the cluster does not answer.
+  // Returns a list that is at most `age_max` old. It may be older if the cluster has very many partitions or
+  // does not respond.
   [[nodiscard]] Task<Outcome<std::shared_ptr<const TopicRows>>> topics(Nanos age_max);
 
  private:

@@ -1,4 +1,4 @@
-// Transactions that are open: as their coordinators tell, and as the partitions of a topic do.
+// Lists open transactions, either from the transaction coordinators or from a topic's partition leaders.
 #pragma once
 
 #include <cstdint>
@@ -11,14 +11,16 @@
 
 namespace esc::async_client {
 
-// So long a transaction may be open before it needs somebody. Kafka's clients give theirs a minute.
+// A transaction that stays open longer than this is reported to the operator. The default transaction timeout
+// of Kafka clients is one minute.
 inline constexpr std::int64_t kLongTransactionMs = 300'000;
 
 struct TransactionQuery {
   std::int64_t longer_than_ms = -1;
-  std::vector<std::int64_t> producers{};  // empty: of all
+  std::vector<std::int64_t> producers{};  // producer ids to filter by; empty for all
 };
-// Those whose ids the user may describe, the oldest first. A node that does not answer tells nothing.
+// Returns the open transactions whose transactional ids the user may describe, oldest first. Nodes that do
+// not respond are skipped.
 [[nodiscard]] Task<std::vector<client::Transaction>> open_transactions(Kafka& kafka,
                                                                        TransactionQuery requested);
 
@@ -31,9 +33,9 @@ struct OpenPart {
 };
 struct OpenParts {
   std::vector<OpenPart> parts{};
-  bool complete = false;  // the leaders of all partitions have answered
+  bool complete = false;  // true if the leaders of all partitions responded
 };
-// Needs the right to read the topic.
+// Returns the open transactions in each partition. Requires the Read permission on the topic.
 [[nodiscard]] Task<Outcome<OpenParts>> open_parts_of(Kafka& kafka, const std::string& topic);
 
 }  // namespace esc::async_client

@@ -1,7 +1,9 @@
-// Everything that a node offers over HTTP beside the pages of `ops`: the REST API, live streams, the console.
+// The HTTP application of a node: the REST API, live streams and the console. The `ops` module provides the
+// server and the health checks. docs/reference/http-api.md describes the routes.
 //
-// What it knows of the cluster it asks of the nodes' brokers, as any client does. docs/reference/http-api.md
-// describes it. Threading: that of ops::HttpSite; `kafka_address` is called on the server's thread.
+// The handlers reach the cluster through the Kafka protocol, like any other client.
+//
+// Threading: see ops::HttpSite. `kafka_address` is called on the HTTP server's thread.
 #pragma once
 
 #include <cstdint>
@@ -23,38 +25,40 @@ class Issuers;
 
 namespace esc::http {
 
-// Who may ask for what: everybody, or, where a login is needed, who has logged in. /livez and /readyz are
-// open in any case.
+// The kinds of requests that the HTTP port allows. If authentication is required, `read` and `changes` apply
+// only to authenticated users. /livez and /readyz are always open.
 struct Access {
   bool read = false;
   bool changes = false;
-  bool metrics = false;         // without a login, where one is needed
-  bool takes_passwords = true;  // nobody else can read what comes: TLS, or only this machine
-  std::vector<std::string>
-      host_names{};  // by which browsers may call the node, beside addresses and localhost
+  bool metrics = false;         // /metrics is open even if authentication is required
+  bool takes_passwords = true;  // true if the port uses TLS or is reachable only from this machine
+  // Host names that browsers may use for this node. IP addresses and localhost are always accepted.
+  std::vector<std::string> host_names{};
 };
 
 struct SiteOptions {
   Access access;
-  // Whoever has not logged in gets only the page where one does; any time, on the server's thread.
+  // Returns true if unauthenticated clients get only the login page. It is called on the HTTP server's
+  // thread, and its result may change at any time.
   std::function<bool()> requires_authentication = [] { return false; };
-  std::function<ops::HttpResponse()> metrics_page{};  // of `ops`
-  std::int32_t node = 0;                              // the number of this one
-  std::string cluster_id{};                           // as clients are told it
-  std::function<std::string()> kafka_address;         // where this node takes Kafka's clients; empty: not yet
-  bool kafka_tls = false;                             // that port has TLS
-  // For auth::node_access: as whom this node's services log in at brokers. The second is of before, while the
-  // secret changes: a node that does not know the new one yet knows that. Empty: there is none.
+  std::function<ops::HttpResponse()> metrics_page{};  // renders /metrics
+  std::int32_t node = 0;                              // this node's id
+  std::string cluster_id{};                           // the id that Kafka clients see
+  // Returns the address of this node's Kafka listener, or an empty string while the node starts.
+  std::function<std::string()> kafka_address;
+  bool kafka_tls = false;  // true if the Kafka listener uses TLS
+  // The cluster secret, from which auth::node_access derives the credentials for connections to brokers.
+  // `previous_secret` is set only during a rotation, to reach nodes that do not have the new secret yet.
   std::string secret{};
   std::string previous_secret{};
-  // By which events get their time that come without one; any thread. Unless given: this machine's clock.
+  // The clock for session expiry and for records that have no timestamp. Any thread may call it.
   std::function<WallMs()> time = wall_ms;
   const obs::Registry* metrics = nullptr;  // outlives the site
   std::shared_ptr<obs::HttpUsage> usage = std::make_shared<obs::HttpUsage>();
-  // What the site measures all the time goes there; null: it measures nothing.
+  // Stores the periodic measurements of the cluster. If it is null, no measurements are taken.
   std::shared_ptr<ops::History> history{};
-  Nanos consumer_idle = 300 * kSecond;  // then it is given up
-  bool tls = false;                     // clients come by https
+  Nanos consumer_idle = 300 * kSecond;  // a REST consumer expires after this idle time
+  bool tls = false;                     // true if the HTTP port uses TLS
   oauth::Issuers* issuers = nullptr;    // outlives the site; null if the node accepts no tokens
   WallMs sso_session_ms = 0;            // the lifetime of a session after single sign-on
   std::vector<std::string> administrator_groups{};

@@ -1,6 +1,6 @@
-// JSON that is written. Members keep the order in which they were added.
+// The JSON type for building output. Objects keep their members in insertion order.
 //
-// Text of users goes in as clients are told it (esc::utf8), so it is always valid.
+// Callers sanitize user-supplied text with esc::utf8, so that the output is always valid UTF-8.
 #pragma once
 
 #include <cstdint>
@@ -11,12 +11,12 @@ namespace esc::json {
 
 using Json = nlohmann::ordered_json;
 
-// In one line. Bytes that are no UTF-8 are replaced.
+// Serializes the value on one line. Invalid UTF-8 is replaced with U+FFFD.
 [[nodiscard]] inline std::string text_of(const Json& json) {
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-// Of a number that is negative when there is none.
+// Returns the number, or JSON null if it is negative.
 [[nodiscard]] inline Json or_null(std::int64_t value) {
   return value < 0 ? Json(nullptr) : Json(value);
 }

@@ -1,5 +1,5 @@
-// Goes through a text that may be JSON, value by value, by its brackets and quotation marks alone: others
-// judge what is within a value. Pure.
+// A scanner that splits JSON text into values by matching brackets and quotes. It does not validate the
+// content of the values.
 #pragma once
 
 #include <climits>
@@ -10,7 +10,7 @@
 
 namespace esc::json {
 
-// As they are written.
+// The source text of an object member.
 struct JsonMember {
   std::string_view name;  // with its quotes
   std::string_view value;
@@ -18,26 +18,26 @@ struct JsonMember {
 
 class JsonCursor {
  public:
-  // What is nested deeper than `depth_max` is no value.
+  // A value that is nested deeper than `depth_max` is treated as malformed.
   explicit JsonCursor(std::string_view text, int depth_max = INT_MAX)
       : text_(text), depth_max_(depth_max), too_deep_at_(text.size()) {}
-  // For the members of an object, or the items of a list.
+  // Returns a cursor over the members of an object or the items of an array.
   [[nodiscard]] static JsonCursor within(std::string_view nested) { return JsonCursor(nested.substr(1)); }
 
-  // Nothing is left but blanks.
+  // Returns true if only whitespace remains.
   [[nodiscard]] bool ended();
-  // A whole value as it is written; empty: there is none.
+  // Consumes the next value and returns its source text, or an empty view if there is no complete value.
   [[nodiscard]] std::string_view take_value();
-  // The next one behind a comma. Nothing: that was all, or here it is no JSON.
+  // These functions consume the next member or item. They return nullopt at the end or at malformed text.
   [[nodiscard]] std::optional<JsonMember> take_member();
   [[nodiscard]] std::optional<std::string_view> take_item();
 
-  // The bracket that opened one level too many; the end of the text while none has.
+  // Returns the offset of the bracket that exceeded `depth_max`, or the text's length if none has.
   [[nodiscard]] std::size_t too_deep_at() const { return too_deep_at_; }
 
  private:
   bool take(char wanted);
-  bool take_comma();  // but before the first one
+  bool take_comma();  // expects no comma before the first element
   bool pass_string();
   bool pass_nested();
   bool pass_word();
@@ -50,7 +50,7 @@ class JsonCursor {
   bool first_ = true;
 };
 
-// Text without its quotes, and anything else as it is written.
+// Returns the content of a JSON string without its quotes. Any other value is returned unchanged.
 [[nodiscard]] std::string plain_value(std::string_view value);
 
 }  // namespace esc::json

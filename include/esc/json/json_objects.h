@@ -1,4 +1,4 @@
-// JSON objects out of a text that comes in parts, one after the other.
+// Extracts complete JSON objects from a stream that arrives in arbitrary chunks.
 #pragma once
 
 #include <cstddef>
@@ -10,10 +10,10 @@ namespace esc::json {
 class JsonObjects {
  public:
   void add(std::string_view part);
-  // All that are whole, as they were written; empty when there is none. What can be no object is given as it
-  // is, and broken() is true from then on.
+  // Removes and returns the text of all complete objects, which may be empty. If the stream has anything but
+  // whitespace between objects, broken() becomes true and this function returns all buffered text.
   [[nodiscard]] std::string take();
-  // What is left of one that is not whole.
+  // Removes and returns all buffered text, including an incomplete object.
   [[nodiscard]] std::string take_rest();
   [[nodiscard]] bool any() const { return whole_ > 0; }
   [[nodiscard]] bool broken() const { return broken_; }
@@ -22,7 +22,7 @@ class JsonObjects {
  private:
   std::string text_;
   std::size_t seen_ = 0;
-  std::size_t whole_ = 0;  // up to the end of the last whole object
+  std::size_t whole_ = 0;  // the offset after the last complete object
   int depth_ = 0;
   bool quoted_ = false;
   bool escaped_ = false;

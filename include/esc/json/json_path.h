@@ -1,7 +1,7 @@
-// Fields of JSON that nobody has looked at: found in the bytes of an event without taking it apart, so that
-// many events are searched as fast as they are read. Pure.
+// Finds a field by its path in unvalidated JSON, such as a record's value. It builds no parse tree, so a
+// search can filter records as fast as it reads them.
 //
-// What is no JSON has no fields, or some of those before the place where it goes wrong.
+// In malformed JSON, only fields before the error may be found.
 #pragma once
 
 #include <cstddef>
@@ -13,18 +13,18 @@
 
 namespace esc::json {
 
-// customer.city is {"customer", "city"}; without names it is the whole.
+// The path customer.city is {"customer", "city"}. An empty path selects the whole value.
 using JsonPath = std::vector<std::string>;
 
-// Names may stand in quotes: a."b.c". Nothing: one of them is empty, or a quotation mark has no end.
+// Parses a path. Names may be quoted, as in a."b.c". Returns nullopt for an empty name or an unclosed quote.
 [[nodiscard]] std::optional<JsonPath> json_path(std::string_view text);
 
-// Calls `take` for each value there, as it is written, until it returns true; any element of a list may lead
-// there. Nulls are passed over like what is missing. Returns whether `take` has returned true.
+// Calls `take` with the source text of each value at `path`, until `take` returns true. Returns whether it
+// did. Every element of an array on the path is searched, and null values are treated as missing.
 bool any_value_at(std::string_view json, const JsonPath& path,
                   const std::function<bool(std::string_view)>& take);
 
-// The first of them; nothing: there is none.
+// Returns the first value at `path`, or nullopt if there is none.
 [[nodiscard]] std::optional<std::string_view> value_at(std::string_view json, const JsonPath& path);
 
 }  // namespace esc::json

@@ -1,5 +1,5 @@
-// JSON that is read: views into a text that was found to be valid. Values of users keep every digit, blank
-// and the order of their members, as nothing is taken apart that nobody asks for.
+// A read-only view of a value in validated JSON text. Values are decoded only on request, so user data keeps
+// its exact digits, whitespace and member order.
 #pragma once
 
 #include <cstddef>
@@ -14,57 +14,59 @@ namespace esc::json {
 
 inline constexpr int kJsonDepthMax = 64;
 
-// Why a text is no JSON that is read here, and how many bytes of it were.
+// A syntax error and its byte offset.
 struct JsonFault {
   std::size_t at = 0;
   std::string why;
 };
-// Of a text that JsonView has refused: it is read once more.
+// Finds the error in a text that JsonView::parse() has rejected, by parsing it again.
 [[nodiscard]] JsonFault fault_in(std::string_view text);
 
 class JsonCursor;
 
 class JsonView {
  public:
-  // Nothing: it is no JSON, or nested deeper than kJsonDepthMax. The text outlives the view.
+  // Returns nullopt if the text is invalid or nested deeper than kJsonDepthMax. The text must outlive the
+  // view.
   [[nodiscard]] static std::optional<JsonView> parse(std::string_view text);
-  // One value after the other, as they come in one body, up to what is no JSON.
+  // Parses a sequence of values. At the first invalid one, it stops and sets `all_is_json` to false.
   [[nodiscard]] static std::vector<JsonView> parse_many(std::string_view text, bool& all_is_json);
 
-  // As it was written, without the blanks around it.
+  // Returns the value's source text without surrounding whitespace.
   [[nodiscard]] std::string_view text() const { return text_; }
-  // What stands before it in the text that was parsed.
+  // Returns the part of the parsed text that precedes this value.
   [[nodiscard]] std::string_view before() const {
     return {whole_, static_cast<std::size_t>(text_.data() - whole_)};
   }
-  // As if nothing stood before it.
+  // Returns a view of the same value whose before() is empty.
   [[nodiscard]] JsonView alone() const { return {text_, text_.data()}; }
   [[nodiscard]] bool is_object() const { return text_.front() == '{'; }
   [[nodiscard]] bool is_array() const { return text_.front() == '['; }
 
-  // Of an object; nothing when there is none of that name, or it is null. The last one of a name counts.
+  // Returns an object's member, or nullopt if it is missing or null. If a name is repeated, the last one
+  // wins.
   [[nodiscard]] std::optional<JsonView> member(std::string_view name) const;
-  // Of an object, in their order; none of anything else.
+  // Returns an object's members in source order, or an empty vector for other types.
   [[nodiscard]] std::vector<std::pair<std::string, JsonView>> members() const;
-  // The names of the members, with their quotes.
+  // Returns the members' names as views of JSON strings.
   [[nodiscard]] std::vector<JsonView> names() const;
-  // Of an array; none of anything else.
+  // Returns an array's items, or an empty vector for other types.
   [[nodiscard]] std::vector<JsonView> items() const;
-  // Nothing when it is of another kind.
+  // These functions decode the value, or return nullopt if it has another type.
   [[nodiscard]] std::optional<std::string> string() const;
-  [[nodiscard]] std::optional<std::int64_t> integer() const;  // 7, not 7.0
+  [[nodiscard]] std::optional<std::int64_t> integer() const;  // accepts 7, but not 7.0
 
-  // Of a member.
+  // These overloads decode the member `name` of an object.
   [[nodiscard]] std::optional<std::int64_t> integer(std::string_view name) const;
   [[nodiscard]] std::optional<std::string> string(std::string_view name) const;
 
  private:
   JsonView(std::string_view text, const char* whole) : text_(text), whole_(whole) {}
-  // Nothing: here it is no JSON.
+  // Consumes the cursor's next value. Returns nullopt if it is invalid.
   [[nodiscard]] static std::optional<JsonView> next(JsonCursor& cursor, std::string_view whole);
 
-  std::string_view text_;  // a whole value, valid, not empty
-  const char* whole_;      // the text that it stands in
+  std::string_view text_;  // one complete, valid value; never empty
+  const char* whole_;      // the start of the parsed text
 };
 
 }  // namespace esc::json

@@ -1,4 +1,5 @@
-// Where something stands in a text, as editors count: lines and characters, from 1 on.
+// A position in a text, for error messages. Lines and columns start at 1, and columns count characters, not
+// bytes.
 #pragma once
 
 #include <cstddef>
@@ -11,9 +12,9 @@ struct LinePlace {
   std::size_t line = 1;
   std::size_t column = 1;
 
-  // Where a text ends that begins here.
+  // Returns the position after `text`, if `text` starts at this position.
   [[nodiscard]] LinePlace behind(std::string_view text) const;
-  // "line 3, column 12"
+  // Returns text such as "line 3, column 12".
   [[nodiscard]] std::string in_words() const;
 };
 

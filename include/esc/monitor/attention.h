@@ -1,4 +1,5 @@
-// What needs somebody, worst first, each with its next step. Pure.
+// Evaluates measurements to find problems that need an operator. Each AttentionItem has a severity, a
+// description and a suggested action. The functions perform no I/O.
 #pragma once
 
 #include <cstdint>
@@ -19,37 +20,40 @@ struct AttentionItem {
   Severity level = Severity::warn;
   std::string_view kind{};
   std::string sentence{};
-  std::string group{};  // or a node, or neither
+  std::string group{};  // the affected consumer group, if any
   std::optional<std::int32_t> node{};
   std::string transactional_id{};
-  std::string topic{};  // the first one that its transaction has written to
-  // On which the group is behind: those with partitions that nobody reads first, then the largest lag.
+  std::string topic{};  // the first topic that the affected transaction has written to
+  // The topics on which the consumer group lags. Topics with unassigned partitions come first, and then those
+  // with the largest lag.
   std::vector<std::pair<std::string, TopicLag>> topics{};
-  std::string next{};                                // what to do
-  std::vector<std::vector<std::string>> commands{};  // words for esctl
+  std::string next{};                                // the suggested action
+  std::vector<std::vector<std::string>> commands{};  // the arguments of suggested esctl commands
 };
 
-// Nothing: the group is well.
+// Reports a consumer group that lags and has no members, has unassigned partitions, or keeps falling further
+// behind. Returns nullopt if there is no problem.
 [[nodiscard]] std::optional<AttentionItem> evaluate_group(const std::string& name,
                                                           const ConsumerGroupFacts& group, WallMs now);
 
-// The free space of a disk, one value a minute, the newest last; NaN where nobody knows.
+// The free space of a disk, with one value per minute, oldest first. Missing values are NaN.
 struct DiskCurve {
   std::int32_t node = 0;
   double total_bytes = 0;
   std::vector<double> free_bytes{};
 };
+// Reports a disk that is nearly full, or that will be full within a week at its current growth.
 [[nodiscard]] std::optional<AttentionItem> evaluate_disk(const DiskCurve& disk);
 
-// How far a node was behind the leaders, one value a minute.
+// Reports a node whose replicas lag repeatedly. `behind_ms` has its replication lag for each minute.
 [[nodiscard]] std::optional<AttentionItem> evaluate_follower(std::int32_t node,
                                                              const std::vector<double>& behind_ms);
 
-// Nothing: it is not open, or not for long.
+// Reports a transaction that has been open for too long. Returns nullopt for any other.
 [[nodiscard]] std::optional<AttentionItem> evaluate_transaction(const client::Transaction& transaction,
                                                                 WallMs now);
 
-// A sentence of client::Health, as it stands there.
+// Wraps a message of client::Health in an item, without changing the text.
 [[nodiscard]] AttentionItem from_health(const std::string& sentence, Severity level);
 
 }  // namespace esc::monitor

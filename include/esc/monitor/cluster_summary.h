@@ -1,5 +1,5 @@
-// The state of the cluster in one sentence, for the console. What is wrong with nodes that answer is judged
-// in esc/client/health.h. Pure.
+// Summarizes the cluster's availability in one line for the console. esc/client/health.h evaluates the
+// problems of nodes that are reachable.
 #pragma once
 
 #include <cstdint>
@@ -17,19 +17,20 @@ struct NodeStatus {
 };
 
 struct RaftGroupStatus {
-  std::int32_t leader = -1;  // -1: nobody
+  std::int32_t leader = -1;  // the node id; -1 if there is no leader
   std::vector<std::int32_t> voters;
 };
 
 enum class Severity : std::uint8_t { ok, warn, bad };
-[[nodiscard]] std::string_view word_of(Severity level);  // "warn"
+[[nodiscard]] std::string_view word_of(Severity level);  // returns "ok", "warn" or "bad"
 
 struct ClusterSummary {
   Severity level = Severity::ok;
   std::string sentence;
 };
 
-// What is so now, what goes on, and what the next loss would do. `health` is of the same nodes.
+// Describes which nodes are down, whether writes continue, and how many more failures the cluster tolerates.
+// `health` must describe the same nodes.
 [[nodiscard]] ClusterSummary summarize_cluster(const std::vector<NodeStatus>& nodes,
                                                const std::vector<RaftGroupStatus>& groups,
                                                const client::Health& health = {});

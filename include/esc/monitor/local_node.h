@@ -1,4 +1,4 @@
-// What the monitor needs to know about the node on which it runs.
+// The properties and services of the local node that the monitor module depends on.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ struct LocalNode {
   std::function<bool()> requires_authentication{};
   std::function<std::string()> kafka_address{};
   const obs::Registry* metrics = nullptr;
-  std::shared_ptr<ops::History> history{};  // null: the survey does not run
+  std::shared_ptr<ops::History> history{};  // null disables the periodic measurements (survey.h)
 };
 
 }  // namespace esc::monitor

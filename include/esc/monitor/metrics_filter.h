@@ -1,4 +1,5 @@
-// Removes the samples from /metrics that name or count resources which the caller may not describe. Pure.
+// Filters /metrics by the caller's ACLs. A sample is removed if it names or counts resources that the caller
+// may not describe.
 #pragma once
 
 #include <string>

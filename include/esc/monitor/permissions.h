@@ -1,6 +1,6 @@
-// A caller's ACLs, for filtering data that the node has collected under its own identity: the survey, the
-// history and the metrics. The brokers' evaluator, auth::Authorizer, makes the decisions. Probing with Kafka
-// requests would write a denial to the audit log for each hidden resource.
+// A snapshot of a caller's ACLs. It filters the measurements and metrics that the node has collected under
+// its own identity. The ACLs are evaluated locally with the brokers' auth::Authorizer, because probing with
+// Kafka requests would write a denial to the audit log for each hidden resource.
 #pragma once
 
 #include <set>
@@ -13,27 +13,27 @@
 
 namespace esc::monitor {
 
-// The principal that ACLs name for this caller.
+// Returns the principal by which ACLs refer to this caller.
 [[nodiscard]] std::string principal_of(const async_client::Caller& caller);
 
 class Permissions {
  public:
   // Denies everything.
   Permissions() = default;
-  // `groups` has the principals of the caller's groups. ACLs of other principals are ignored.
+  // `groups` has the principals of the caller's user groups. ACLs of other principals are ignored.
   Permissions(const async_client::Caller& caller, std::vector<std::string> groups,
               const std::set<auth::Acl>& acls);
-  // For administrators, and for all users while ACLs are not enforced.
+  // Allows everything. This applies to administrators, and to all users while ACLs are not enforced.
   [[nodiscard]] static Permissions unrestricted();
 
   [[nodiscard]] bool allows(auth::Operation operation, auth::ResourceType type, std::string_view name) const;
   [[nodiscard]] bool describes(auth::ResourceType type, std::string_view name) const {
     return allows(auth::Operation::describe, type, name);
   }
-  // True if the caller may describe every possible name. A total over all resources of a type needs this.
+  // Returns true if the caller may describe every possible resource of this type, as a total requires.
   [[nodiscard]] bool describes_all(auth::ResourceType type) const;
   [[nodiscard]] bool sees_total_lag() const;
-  // A Kafka client learns the size of a topic from DescribeLogDirs, or by fetching the records.
+  // Returns true if the caller could also get the topic's size from DescribeLogDirs or by fetching it.
   [[nodiscard]] bool sees_size_of(std::string_view topic) const;
 
  private:

@@ -1,5 +1,5 @@
-// The cluster as it is now: what the nodes say of themselves, at most once a second, and only while somebody
-// looks. What has changed since somebody began to look is remembered.
+// Collects the current status of all nodes for the console. It polls the nodes on demand, at most once a
+// second, and keeps a list of recent changes such as elections.
 #pragma once
 
 #include <chrono>
@@ -28,13 +28,12 @@ class State {
   State(const State&) = delete;
   State& operator=(const State&) = delete;
 
-  // As JSON; docs/reference/http-api.md says what it has. One that was made for somebody else is as good for
-  // a second.
+  // Returns the state as JSON (docs/reference/http-api.md). The result is cached for one second.
   [[nodiscard]] Task<Json> newest();
 
-  // What the nodes have said then, valid until the next newest().
+  // Returns the node reports that the last newest() used. They are valid until the next newest().
   [[nodiscard]] std::vector<client::NodeReport> words() const;
-  // A Raft group, as its leader knows it.
+  // The state of a Raft group, as its leader reports it.
   struct RaftGroup {
     std::int32_t leader = -1;
     std::int64_t term = 0;
@@ -42,8 +41,8 @@ class State {
     std::int64_t records = 0;
     std::int64_t partitions = 0;
     std::vector<std::int32_t> voters;
-    std::map<std::int32_t, std::int64_t> behind;     // entries, by follower; -1: unknown
-    std::map<std::int32_t, std::int64_t> behind_ms;  // -1: not said
+    std::map<std::int32_t, std::int64_t> behind;     // each follower's lag in entries; -1 if unknown
+    std::map<std::int32_t, std::int64_t> behind_ms;  // each follower's lag in time; -1 if unknown
   };
   [[nodiscard]] std::vector<RaftGroup> groups() const;
 
@@ -51,10 +50,10 @@ class State {
   using Clock = std::chrono::steady_clock;
   struct Node {
     std::int32_t id = 0;
-    std::string address;  // for clients
+    std::string address;  // the node's Kafka address
     bool leaving = false;
-    client::Reply<wire::NodeStatusResponse> status;  // empty: it does not answer
-    std::int64_t heard_ms = 0;                       // when it answered
+    client::Reply<wire::NodeStatusResponse> status;  // empty if the node did not respond
+    std::int64_t heard_ms = 0;                       // when the node responded
     [[nodiscard]] bool answers() const { return status.memory != nullptr; }
   };
   struct Event {
@@ -77,17 +76,17 @@ class State {
   Json last_;
   Clock::time_point at_{};
   bool refreshing_ = false;
-  bool hidden_ = false;  // the user has no right to see it
+  bool hidden_ = false;  // true if the user lacks Describe on the cluster
   std::vector<Node> nodes_;
-  Tasks asking_;  // before the nodes
+  Tasks asking_;  // must be destroyed before nodes_
 
-  std::map<std::int32_t, bool> responded_;                  // by node, last time
-  std::vector<std::pair<std::int32_t, std::int64_t>> led_;  // leader and term by group, last time
+  std::map<std::int32_t, bool> responded_;                  // whether each node responded last time
+  std::vector<std::pair<std::int32_t, std::int64_t>> led_;  // each Raft group's last leader and term
   std::deque<Event> events_;
 
   std::int64_t records_ = -1;
   double records_per_second_ = 0;
-  std::deque<std::vector<std::uint64_t>> latencies_;  // buckets, second by second
+  std::deque<std::vector<std::uint64_t>> latencies_;  // a snapshot of the histogram for each second
   double p99_ms_ = -1;
 };
 

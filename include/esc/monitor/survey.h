@@ -1,9 +1,8 @@
-// What this node measures of the whole cluster, whether anybody looks or not: for a day of history, for what
-// needs somebody, and for long lists in the order of their numbers.
+// Periodically measures the cluster's nodes, topics and consumer groups in the background. The console uses
+// the results for its 24-hour history, its list of problems, and sorting by size or lag.
 //
-// It asks as the node itself. Its accessors for topics and consumer groups therefore filter by the caller's
-// permissions.
-// Threading: the server's thread.
+// The survey sends requests with the node's own identity, so its accessors for topics and consumer groups
+// filter by the caller's permissions. Threading: the HTTP server's thread.
 #pragma once
 
 #include <chrono>
@@ -31,16 +30,16 @@
 namespace esc::monitor {
 
 struct TopicFacts {
-  std::chrono::steady_clock::time_point at{};  // when its ends were asked for
-  std::int64_t events = 0;                     // offsets that are there
-  std::int64_t end = 0;                        // sum of the ends: grows with every event
-  std::int64_t bytes = -1;                     // on one node; -1: not known
+  std::chrono::steady_clock::time_point at{};  // when the end offsets were requested
+  std::int64_t events = 0;                     // the number of retained offsets
+  std::int64_t end = 0;                        // the sum of the partitions' end offsets
+  std::int64_t bytes = -1;                     // the size on one node; -1 if unknown
   double events_per_second = -1;
   std::optional<client::GrowthEstimate> growth{};
-  std::chrono::steady_clock::time_point growth_at{};  // when it was estimated
+  std::chrono::steady_clock::time_point growth_at{};  // when `growth` was estimated
   std::map<std::int32_t, std::int64_t> partition_bytes{};
 
-  // -1: not known.
+  // Returns the estimated growth, or -1 if it is unknown.
   [[nodiscard]] double bytes_per_day() const;
 };
 
@@ -53,12 +52,12 @@ struct TopicFigures {
   const std::map<std::int32_t, std::int64_t>* partition_bytes = nullptr;  // valid until the next co_await
 };
 
-// How far a group is behind on a topic.
+// The lag of a consumer group on one topic.
 struct TopicLag {
   std::int64_t lag_events = 0;
-  std::int64_t lag_ms = -1;            // of the latest; -1: not known
-  std::vector<std::int32_t> unread{};  // partitions with events that no member has, while others are read
-  std::int64_t unread_ms = -1;         // as lag_ms, of these
+  std::int64_t lag_ms = -1;            // the maximum over the partitions; -1 if unknown
+  std::vector<std::int32_t> unread{};  // lagging partitions that an active consumer group has not assigned
+  std::int64_t unread_ms = -1;         // the maximum lag over the `unread` partitions
 };
 
 struct ConsumerGroupFacts {
@@ -68,17 +67,18 @@ struct ConsumerGroupFacts {
   };
   std::string state{};
   std::int64_t lag_events = 0;
-  std::int64_t lag_ms = -1;  // of the latest; -1: not known
-  int members = -1;          // not known
+  std::int64_t lag_ms = -1;  // the maximum over the partitions; -1 if unknown
+  int members = -1;          // -1 if unknown
   std::map<std::string, TopicLag> topics{};
-  std::deque<Look> looks{};  // of the last ten minutes, the oldest first
-  // The recorded lag has included no topics but the current ones since this time. Empty: it includes others.
+  std::deque<Look> looks{};  // lag samples of the last ten minutes, oldest first
+  // The time since which the recorded lag covers only topics in `topics`. Unset if it still covers others.
   std::optional<WallMs> same_topics_since{};
 
   [[nodiscard]] bool has_members() const { return state != "Empty" && state != "Dead"; }
-  // How far it is behind, by the topics in the answer. Without its members those that they lacked last count.
+  // Replaces the lag with that in the response. If `group` is null, the assignment is assumed to be
+  // unchanged.
   void take_lag(const wire::GroupLagResponse& lag, const async_client::DescribedGroup* group);
-  // For a user who may see these topics only: nothing tells how far it is behind on others.
+  // Removes all topics that are not in `visible`, and all values that would reveal the lag on them.
   void leave_topics(const std::set<std::string>& visible);
 };
 
@@ -86,7 +86,7 @@ class Survey {
  public:
   static constexpr std::int64_t kLooksMs = 600'000;
 
-  // Both outlive it. Without a history in the options it measures nothing.
+  // Both arguments must outlive the survey. It measures nothing if `options.history` is null.
   Survey(Kafka& nodes, const LocalNode& options);
   Survey(const Survey&) = delete;
   Survey& operator=(const Survey&) = delete;
@@ -96,25 +96,25 @@ class Survey {
   [[nodiscard]] std::optional<ConsumerGroupFacts> group(const std::string& name,
                                                         const Permissions& permissions) const;
   [[nodiscard]] std::map<std::string, ConsumerGroupFacts> groups(const Permissions& permissions) const;
-  // One was open for longer than kLongTransactionMs when it looked last.
+  // Returns true if the last check found a transaction that was open for longer than kLongTransactionMs.
   [[nodiscard]] bool has_long_transactions() const { return has_long_transactions_; }
-  // Of the cluster, also those that do not answer.
+  // Returns the ids of all nodes, including those that do not respond.
   [[nodiscard]] std::vector<std::int32_t> nodes() const;
-  // Null: there is none.
+  // Returns null if this node keeps no history.
   [[nodiscard]] const ops::History* history() const { return history_.get(); }
 
-  // Whether another node may have what this one has missed while it was down. True once in a minute, until
-  // take_over() was content.
+  // Returns true if the caller should fetch another node's history, to cover this node's downtime. It returns
+  // true at most once a minute, and never after take_over() has succeeded.
   [[nodiscard]] bool has_gaps();
-  // The minutes that are missing here, out of what another node answers to kOfAllMinutes.
+  // take_over() fills the missing minutes of the history from another node's response to this request.
   static constexpr std::string_view kOfAllMinutes = "/api/history?points=1440";
   void take_over(std::string_view history);
 
-  // Kinds of marks in the history.
+  // The kinds of History::Mark: a leader was elected, a node stopped responding, or a node returned.
   static constexpr std::int32_t kElection = 1;
   static constexpr std::int32_t kLost = 2;
   static constexpr std::int32_t kBack = 3;
-  // Names of its series.
+  // These functions return the name under which the history stores the measurement `what`.
   [[nodiscard]] static std::string of_node(std::int32_t node, std::string_view what);
   [[nodiscard]] static std::string of_group(std::string_view group, std::string_view what);
   [[nodiscard]] static std::string of_topic(std::string_view topic, std::string_view what);
@@ -122,17 +122,17 @@ class Survey {
  private:
   using Clock = std::chrono::steady_clock;
   using Numbers = std::vector<ops::History::Number>;
-  // Counters when a minute began.
+  // The values of the counters at the start of a minute.
   struct Begin {
     std::int64_t minute = -1;
     Clock::time_point at{};
     std::int64_t records = -1;
-    std::map<std::int32_t, std::vector<std::int64_t>> waits{};  // by node
+    std::map<std::int32_t, std::vector<std::int64_t>> waits{};  // latency buckets by node
   };
 
   Task<void> watch_nodes();
   void note_marks(const std::vector<State::RaftGroup>& groups);
-  // Unless it is there already: two nodes see the same a little apart.
+  // Adds the mark unless it is a duplicate. Two nodes observe the same change at slightly different times.
   void note(const ops::History::Mark& mark);
   void record(const std::vector<State::RaftGroup>& groups);
   void add_nodes(const std::vector<State::RaftGroup>& groups, Numbers& numbers) const;
@@ -143,7 +143,7 @@ class Survey {
   [[nodiscard]] Task<Outcome<void>> measure_groups();
   Task<void> watch_transactions();
   Task<void> watch_topics();
-  // Returns how many partitions there are.
+  // Returns the total number of partitions.
   [[nodiscard]] Task<Outcome<std::int64_t>> measure_topics();
   Task<void> measure_growth(std::map<async_client::PartitionRef, async_client::Size> sizes);
   [[nodiscard]] Task<Outcome<void>> measure_bytes();
@@ -155,11 +155,11 @@ class Survey {
   bool caught_up_ = false;
   bool has_long_transactions_ = false;
   Clock::time_point asked_others_{};
-  std::map<std::int32_t, bool> responded_;                  // by node, last time
-  std::vector<std::pair<std::int32_t, std::int64_t>> led_;  // leader and term by Raft group, last time
+  std::map<std::int32_t, bool> responded_;                  // whether each node responded last time
+  std::vector<std::pair<std::int32_t, std::int64_t>> led_;  // each Raft group's last leader and term
   std::map<std::string, ConsumerGroupFacts> groups_;
   std::map<std::string, TopicFacts> topics_;
-  Tasks running_;  // end first
+  Tasks running_;  // declared last, so that the coroutines are destroyed first
 };
 
 }  // namespace esc::monitor

@@ -1,4 +1,4 @@
-// The document in which an issuer publishes its endpoints (OpenID Connect Discovery 1.0). Pure.
+// Parses the document in which a token issuer publishes its endpoints (OpenID Connect Discovery 1.0).
 #pragma once
 
 #include <string>

@@ -1,7 +1,8 @@
-// One token issuer. The node reads its keys and endpoints at the start, every hour, and when a token has an
-// unknown key. The data directory caches downloaded keys, so that a node can start during an issuer's outage.
+// Keeps the signing keys and endpoints of one OAuth token issuer up to date. The node reads them at startup,
+// every hour, and when a token has an unknown key. Downloaded keys are cached in the data directory, so that
+// a node can start during an issuer's outage.
 //
-// Threading: after start(), any thread. Only the object's own thread waits for the network.
+// Threading: any thread may use the object after start(). Only its own thread waits for the network.
 #pragma once
 
 #include <condition_variable>
@@ -22,7 +23,7 @@
 
 namespace esc::oauth {
 
-// What a request to the issuer needs.
+// The connection settings, credentials and endpoints for requests to the issuer.
 struct Provider {
   ops::HttpsRoute route{};
   std::string client_secret{};  // empty for a public client
@@ -52,7 +53,8 @@ class Issuer {
   // These two functions schedule another read, at a limited rate.
   void refresh();
   void report_unknown_key(std::string_view token);
-  // True if the keys were read after the first report_unknown_key() for this token's key.
+  // Returns true if the keys have been read again since this token's key was first reported as unknown. If
+  // the key is still unknown then, the issuer does not have it.
   [[nodiscard]] bool lacks_key(std::string_view token);
 
  private:
@@ -76,16 +78,16 @@ class Issuer {
   obs::Gauge& read_at_;
   std::string used_;                       // the text of the current keys
   std::string problem_;                    // why the last read failed; empty if it succeeded
-  std::vector<auth::SkippedKey> skipped_;  // already logged
+  std::vector<auth::SkippedKey> skipped_;  // unusable keys that have already been logged
 
   std::mutex mutex_;  // guards the members below
   std::condition_variable wake_;
   std::shared_ptr<const auth::TokenKeys> keys_ = std::make_shared<auth::TokenKeys>();
   std::shared_ptr<const Provider> provider_;
   bool wanted_ = false;  // a client needs another read
-  bool urgent_ = false;  // that read may follow after the short pause
+  bool urgent_ = false;  // that read is for a new key, so a shorter rate limit applies
   std::uint64_t reads_begun_ = 0;
-  std::uint64_t last_good_read_ = 0;  // its number, counted from 1
+  std::uint64_t last_good_read_ = 0;  // the value of reads_begun_ for the last successful read
   // Maps the hash of a token's header to the value of reads_begun_ at its first report.
   std::map<std::size_t, std::uint64_t> missed_;
   bool ends_ = false;

@@ -20,13 +20,13 @@ struct IssuerConfig {
   std::string client_id{};
   std::string client_secret_file{};
   std::string scopes = "openid profile email";
-  bool is_listed = false;  // an entry of oauth.issuers
+  bool is_listed = false;  // true if the settings come from the list oauth.issuers
 
   [[nodiscard]] bool offers_login() const { return !client_id.empty(); }
   [[nodiscard]] bool needs_discovery() const {
     return offers_login() || (jwks_file.empty() && jwks_url.empty());
   }
-  // How messages name one of these settings.
+  // Returns the full configuration key of a setting, for error messages.
   [[nodiscard]] std::string key(const std::string& setting) const {
     return is_listed ? "oauth.issuers[" + name + "]." + setting : "oauth." + setting;
   }

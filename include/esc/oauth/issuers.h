@@ -1,6 +1,6 @@
-// All token issuers of a node. The iss claim of a token selects one of them.
+// Validates OAuth tokens against the issuers that a node trusts. A token's iss claim selects the issuer.
 //
-// Threading: after start(), any thread.
+// Threading: any thread may use the object after start().
 #pragma once
 
 #include <deque>
@@ -33,7 +33,7 @@ class Issuers final : public broker::TokenValidator {
                                                       WallMs time);
 
  private:
-  // Reports an unknown key to the issuer, and rejects names that belong to another issuer.
+  // Calls Issuer::report_unknown_key() if necessary, and rejects names that belong to another issuer.
   [[nodiscard]] Result<auth::Token> complete(Issuer& issuer, std::string_view text,
                                              Result<auth::Token> token);
 

@@ -1,5 +1,5 @@
-// Which events somebody wants to see, in words: status = PAID and total > 100. docs/reference/http-api.md
-// describes them. Pure.
+// Parses and evaluates a filter expression on records, such as `status = PAID and total > 100`.
+// docs/reference/http-api.md describes the syntax.
 #pragma once
 
 #include <cstddef>
@@ -18,11 +18,13 @@ namespace esc::search {
 class Condition {
  public:
   static constexpr std::size_t kLettersMax = 4096;
-  static constexpr int kDepthMax = 32;  // of parentheses
+  static constexpr int kDepthMax = 32;  // the maximum nesting of parentheses
 
-  // The error says what cannot be read, and where. `now` is for times like 2h, which are ago.
+  // Returns the parsed expression, or a message with the syntax error and its position. Relative times such
+  // as 2h count back from `now`.
   [[nodiscard]] static std::expected<Condition, std::string> parse(std::string_view text, WallMs now);
 
+  // Returns true if the record matches the expression.
   [[nodiscard]] bool holds(const async_client::RecordView& event) const {
     return holds(parts_.size() - 1, event);
   }
@@ -34,23 +36,23 @@ class Condition {
   enum class About : std::uint8_t { value, key, header, partition, offset, time, size, transaction };
   enum class Sign : std::uint8_t { equal, less, at_most, more, at_least, contains };
 
-  // What a value is compared with.
+  // The right-hand side of a comparison.
   struct Literal {
     std::string text{};
     bool is_null = false;
-    bool is_number = false;  // then numbers count, also those that an event has as text
+    bool is_number = false;  // compare numerically, even if the record has the number as a string
     std::int64_t whole = 0;
     double number = 0;
     bool is_whole = false;
   };
   struct Part {
     Kind kind = Kind::has_text;
-    std::size_t left = 0;  // parts before this one
+    std::size_t left = 0;  // the operands, as indexes of earlier entries in parts_
     std::size_t right = 0;
     About about = About::value;
     Sign sign = Sign::equal;
     json::JsonPath path{};  // within the value or the key
-    std::string header{};   // its name
+    std::string header{};   // the header's name
     Literal literal{};
   };
 
@@ -60,7 +62,7 @@ class Condition {
   [[nodiscard]] static bool compare_value(const Part& part, std::string_view value);
   [[nodiscard]] static bool compare_json(const Part& part, const async_client::RecordView::Bytes& json);
 
-  std::vector<Part> parts_;  // the last one is the whole
+  std::vector<Part> parts_;  // the nodes of the expression tree; the last one is the root
 };
 
 }  // namespace esc::search

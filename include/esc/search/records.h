@@ -1,5 +1,5 @@
-// Events as the console and the streams have them: which ones are wanted, what is shown of them, and
-// positions in all partitions of a topic.
+// Filters records and formats them as JSON for the console and the HTTP streams. Also encodes a reader's
+// offsets in all partitions of a topic as one string.
 #pragma once
 
 #include <cstddef>
@@ -21,33 +21,34 @@ namespace esc::search {
 struct RecordFilter {
   std::optional<std::int32_t> partition{};
   std::optional<std::string> key{};
-  std::string text{};  // in key, value or a header
+  std::string text{};  // a substring of the key, the value or a header value
   std::optional<Condition> where{};
 
   [[nodiscard]] bool takes(const async_client::RecordView& event) const;
-  // Else it takes every event of its partitions.
+  // Returns true if the filter depends on the content of records, and not only on their partition.
   [[nodiscard]] bool searches() const { return key || where || !text.empty(); }
 };
 
-// What is shown of an event.
+// Options for formatting a record.
 struct RecordDisplay {
-  std::size_t cut = SIZE_MAX;            // so many bytes of a key or a value
-  std::vector<json::JsonPath> fields{};  // of its value, apart
+  std::size_t cut = SIZE_MAX;            // keys and values are truncated to this many bytes
+  std::vector<json::JsonPath> fields{};  // fields of the value to return separately
 };
 [[nodiscard]] Json event_json(const async_client::RecordView& event, const RecordDisplay& look);
 
 [[nodiscard]] async_client::RecordView view_of(const async_client::ReadRecord& record);
 
-// "0:12,3:7": partitions and offsets.
+// Encodes the positions as PARTITION:OFFSET pairs, for example "0:12,3:7".
 [[nodiscard]] std::string id_of(const async_client::Offsets& positions);
-// Moves the positions that the id names. False: it is no id.
+// Updates `positions` from a result of id_of(). Returns false if `id` is malformed.
 [[nodiscard]] bool go_to(std::string_view id, const std::string& topic, async_client::Offsets& positions);
 
-// Covers each partition that the filter selects.
+// Returns the end offset of each partition that the filter selects.
 [[nodiscard]] Task<Outcome<async_client::Offsets>> ends_of(
     Kafka& kafka, const std::string& topic, const RecordFilter& filter,
     client::Isolation isolation = client::Isolation::read_uncommitted);
-// Where a reader begins at this place. As offsets_of(), but the last few events are looked for.
+// Returns the offsets at which a reader starts for `point`, like async_client::offsets_of(). If the point is
+// the last N records and N is small, it reads the records to get an exact count.
 [[nodiscard]] Task<Outcome<async_client::Offsets>> begins_of(
     Kafka& kafka, const std::string& topic, Point point, const async_client::Offsets& ends,
     client::Isolation isolation = client::Isolation::read_uncommitted);

@@ -1,6 +1,6 @@
-// Whoever reads very much gives way to producers: they share disks and processors.
+// Throttles large scans while producers are active, because both use the same disks and CPUs.
 //
-// Threading: the server's thread.
+// Threading: the HTTP server's thread.
 #pragma once
 
 #include <cstddef>
@@ -14,10 +14,10 @@ namespace esc::search {
 
 class ScanThrottle {
  public:
-  // The metrics outlive it; null: there are no producers.
+  // `metrics` is used to detect writes and must outlive this object. If it is null, scans are not throttled.
   explicit ScanThrottle(const obs::Registry* metrics) : metrics_(metrics) {}
 
-  // One of those who read very much, as long as it lives.
+  // Registers one scan for the lifetime of this object.
   class Reader {
    public:
     explicit Reader(ScanThrottle& scan_throttle) : scan_throttle_(scan_throttle) {
@@ -27,10 +27,11 @@ class ScanThrottle {
     Reader(const Reader&) = delete;
     Reader& operator=(const Reader&) = delete;
 
-    // How long to rest after so much work, of which this reader does so many side by side: all readers
-    // together take half of the time at most while anybody produces, and all of it otherwise.
+    // Returns how long to pause after a read that took `work`. `side_by_side` is the number of concurrent
+    // reads of this scan. While producers are active, all scans together run at most half of the time.
+    // Otherwise the pause is 0.
     [[nodiscard]] Nanos rest_after(Nanos work, std::size_t side_by_side);
-    // Of readers, this one too.
+    // Returns the number of active scans, including this one.
     [[nodiscard]] std::size_t count() const { return scan_throttle_.readers_; }
 
    private:
@@ -42,7 +43,7 @@ class ScanThrottle {
 
   const obs::Registry* metrics_;
   std::unique_ptr<obs::Histogram> writes_ = std::make_unique<obs::Histogram>();
-  std::uint64_t written_ = 0;  // durable writes of the logs, when somebody looked
+  std::uint64_t written_ = 0;  // the number of durable WAL writes at the last check
   Nanos looked_at_ = 0;
   bool produces_ = false;
   std::size_t readers_ = 0;

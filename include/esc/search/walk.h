@@ -1,10 +1,10 @@
-// Events of a topic in the order of their times, from a place on into the past or towards the end: one
-// partition after the other is read where the next event may be, and what the filter takes is kept as it will
-// be shown. So a walk over 100 GB holds little. A partition that is read alone is read ahead: the disk works
-// while the last read is looked at.
+// Iterates forward or backward over a topic's records, merging the partitions by timestamp. Within a
+// partition, records are returned by offset. Records of open and aborted transactions are included and
+// marked.
 //
-// Within a partition the order of the log counts. Events of transactions are given whatever has become of
-// them, and say so. Threading: the server's thread.
+// The walk reads only the partitions that may contain the next record, and buffers only formatted matches. It
+// therefore needs little memory even for 100 GB of data. When a search reads only one partition, it
+// prefetches, so that disk reads overlap with filtering. Threading: the HTTP server's thread.
 #pragma once
 
 #include <chrono>
@@ -31,69 +31,72 @@ namespace esc::search {
 
 struct WalkOptions {
   bool newest_first = true;
-  std::size_t wanted = 50;                 // events: the walk gives no more
-  RecordDisplay look{};                    // how they are shown
-  ScanThrottle::Reader* reader = nullptr;  // outlives the walk; null: it is a short one
-  std::size_t held_max = 32 * kMiB;        // bytes of events in memory; searches share them
+  std::size_t wanted = 50;                 // the maximum number of records to return
+  RecordDisplay look{};                    // how records are formatted
+  ScanThrottle::Reader* reader = nullptr;  // must outlive the walk; null for a short, unthrottled walk
+  std::size_t held_max = 32 * kMiB;        // the buffer size in bytes, divided among concurrent searches
 };
 
 class Walk {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // Over events at `from` or behind it, and before `to`. The filter outlives the walk.
+  // Covers the offsets [from, to) of each partition. The filter must outlive the walk.
   Walk(Kafka& kafka, const std::string& topic, const async_client::Offsets& from,
        const async_client::Offsets& to, const RecordFilter& filter, WalkOptions options);
   Walk(const Walk&) = delete;
   Walk& operator=(const Walk&) = delete;
 
+  // A matching record, formatted as JSON.
   struct Sight {
     std::int64_t offset = 0;
     std::int64_t timestamp = -1;
-    std::size_t bytes = 0;  // about what it takes in memory
+    std::size_t bytes = 0;  // approximate memory use
     Json json;
   };
-  // The next event, as soon as it is certain that none comes before it. Nothing: the time is up, or over().
+  // Returns the next matching record, as soon as no partition can have one that precedes it. Returns nullopt
+  // if the deadline passes or over() is true.
   [[nodiscard]] Task<Outcome<std::optional<Sight>>> next(Clock::time_point until);
-  // Everything was looked at and given.
+  // Returns true if the whole range has been read and all matches have been returned.
   [[nodiscard]] bool over() const;
-  // Where another walk of this direction goes on: with events before it, or from it on.
+  // Returns the offsets at which a later walk can resume. Pass them as `to` if the walk goes backward, and as
+  // `from` if it goes forward.
   [[nodiscard]] async_client::Offsets position() const;
 
   struct Progress {
-    std::int64_t searched = 0;  // events
-    std::int64_t bytes = 0;     // that were read
-    double share = 1;           // of the way
-    std::int64_t reached = -1;  // the time of the events that are looked at; -1: not known
+    std::int64_t searched = 0;  // records examined
+    std::int64_t bytes = 0;     // bytes read
+    double share = 1;           // the completed fraction, from 0 to 1
+    std::int64_t reached = -1;  // the timestamp that the walk has reached; -1 if unknown
   };
   [[nodiscard]] Progress progress() const;
 
  private:
-  // A partition. What is left of it lies from `first` on and before `last`.
+  // The state of one partition. The offsets [first, last) are still unread.
   struct Cursor {
     std::int32_t partition = 0;
     std::int64_t first = 0;
     std::int64_t last = 0;
-    std::deque<Sight> found{};           // the next one first
-    std::optional<std::int64_t> edge{};  // the time next to what is left; nothing: not known yet
-    std::int64_t part_events = 0;        // of the next part
-    std::int64_t event_bytes = 0;        // of late
-    std::int64_t part_bytes = 0;         // of the part that is read
+    std::deque<Sight> found{};           // buffered matches, in the order of delivery
+    std::optional<std::int64_t> edge{};  // the timestamp of the record next to the unread range, if known
+    std::int64_t part_events = 0;        // the number of offsets in the next Part
+    std::int64_t event_bytes = 0;        // the recent average record size
+    std::int64_t part_bytes = 0;         // bytes fetched for the current Part
     bool part_begins = false;
-    bool let_go = false;   // some of the part, for want of room
-    std::size_t held = 0;  // bytes of `found`
+    bool let_go = false;   // matches of the current Part were dropped because the buffer was full
+    std::size_t held = 0;  // the size of `found` in bytes
 
     [[nodiscard]] bool is_read() const { return first >= last; }
   };
 
-  // Offsets that are read one after the other.
+  // An offset range [from, to). It is read in ascending order, even if the walk goes backward.
   struct Part {
     std::int64_t from = 0;
     std::int64_t to = 0;
   };
   struct Read {
     client::Reply<wire::FetchResponse> reply;
-    bool is_stable = true;  // no open transaction begins before its batches: aborts are listed
+    bool is_stable = true;  // the batches precede the last stable offset, so aborts are listed
     // If set, the batches before this offset are those that a read_committed fetch has skipped, and the other
     // batches are ignored.
     std::optional<std::int64_t> aborted_until{};
@@ -107,30 +110,30 @@ class Walk {
 
   [[nodiscard]] bool comes_first(std::int64_t time, std::int64_t other) const;
   [[nodiscard]] Cursor* cursor_of_next();
-  // Which have to be read before the next event is certain; those that come first are first.
+  // Returns the partitions that must be read before the next record is certain, in the walk's time order.
   [[nodiscard]] std::vector<Cursor*> unsure(const Cursor* next);
   [[nodiscard]] Task<Outcome<void>> read_some(std::vector<Cursor*> cursors);
   Task<void> read_part(Cursor& cursor);
   [[nodiscard]] Task<Outcome<void>> read_between(Cursor& cursor, Part part);
-  // The part that is next to this offset.
+  // Returns the Part that adjoins the offset `edge` in the walk's direction.
   [[nodiscard]] Part part_at(const Cursor& cursor, std::int64_t edge) const;
   static void size_next_part(Cursor& cursor, std::int64_t events);
   [[nodiscard]] Task<Fetched> next_reply(const Cursor& cursor, Part part);
   void read_ahead(const Cursor& cursor, Part part);
-  // Fetches with read_committed, and with read_uncommitted the records which that withholds or skips.
+  // Fetches with read_committed. Records that this withholds or skips are fetched with read_uncommitted.
   [[nodiscard]] Task<Fetched> fetch(std::int32_t partition, std::int64_t offset, std::int32_t bytes_max);
-  // From whoever leads the partition, which is waited for.
+  // Fetches from the partition's leader, and waits for one if necessary.
   [[nodiscard]] Task<Fetched> fetch_as(client::Isolation isolation, std::int32_t partition,
                                        std::int64_t offset, std::int32_t bytes_max);
   [[nodiscard]] Task<Outcome<void>> find_leaders();
-  // Counts what has come, and returns where to read on.
+  // Adds the batches to the byte counters, and returns the next offset to fetch.
   std::int64_t measure(Cursor& cursor, ByteView batches, Part part);
-  // Returns where to go on; the end of the part: all of it was looked at.
+  // Filters the fetched records. Returns the next offset to examine, which is `part.to` if none is left.
   std::int64_t look_at(Cursor& cursor, const Read& read, Part part);
-  // To others who want the server's thread, and for a while to producers, after work since then.
+  // Yields to other coroutines, and pauses as the throttle requires for the work done since `began`.
   Task<void> give_way(const Cursor& cursor, Clock::time_point began);
   void keep(Cursor& cursor, const async_client::RecordView& event);
-  // As much as the walk gives in all, or as there is room for.
+  // Returns true if the partition's buffer is full or has as many matches as the whole walk needs.
   [[nodiscard]] bool has_enough(const Cursor& cursor) const {
     return cursor.found.size() >= options_.wanted || cursor.held >= held_max_;
   }
@@ -140,23 +143,23 @@ class Walk {
   const RecordFilter& filter_;
   const WalkOptions options_;
   std::vector<Cursor> cursors_;
-  std::size_t held_max_ = 0;  // bytes of each lane, but one event in any case
-  std::int64_t way_ = 0;      // offsets in all
+  std::size_t held_max_ = 0;  // the buffer size of each cursor in bytes; one record always fits
+  std::int64_t way_ = 0;      // the total number of offsets to read
   std::int64_t searched_ = 0;
   std::int64_t bytes_ = 0;
   std::map<std::int32_t, std::string> leaders_;  // addresses by partition
   std::map<std::int32_t, Part> skipped_;  // by partition: the last range that a read_committed fetch skipped
   wire::PlainRecords plain_;
-  async_client::RecordView event_;  // that is looked at
+  async_client::RecordView event_;  // the record that is being examined
 
-  const Cursor* ahead_of_ = nullptr;  // the lane that is read ahead
+  const Cursor* ahead_of_ = nullptr;  // the cursor that `ahead_` prefetches for
   std::int64_t ahead_from_ = 0;
-  async::PendingResult<Fetched> ahead_;  // ends before what it uses
+  async::PendingResult<Fetched> ahead_;  // must be destroyed before the members above
 
-  std::size_t reading_ = 0;  // lanes
+  std::size_t reading_ = 0;  // the number of cursors with a read in progress
   std::optional<ApiError> failure_;
   async::Alarm read_;
-  Tasks readers_;  // end first
+  Tasks readers_;  // declared last, so that the coroutines are destroyed first
 };
 
 }  // namespace esc::search

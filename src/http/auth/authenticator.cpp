@@ -22,7 +22,7 @@ constexpr std::size_t kEndedHereMax = 10'000;
 constexpr Nanos kUserWithin = 2 * kSecond;
 constexpr Nanos kLoginWithin = 5 * kSecond;
 constexpr Nanos kTurnWithin = 10 * kSecond;
-constexpr Nanos kRejectionAfter = 100 * kMillisecond;  // whoever guesses has to wait
+constexpr Nanos kRejectionAfter = 100 * kMillisecond;  // slows down password guessing
 constexpr WallMs kPassMs = 60'000;
 constexpr std::size_t kKeyBytes = 32;
 constexpr std::size_t kCauseBytesMax = 500;
@@ -140,7 +140,7 @@ Task<Outcome<AuthenticatedUser>> HttpAuthenticator::open_session(std::string ses
   co_return std::move(*visitor);
 }
 
-// Whom nobody can ask for now stays: brokers judge whatever he does.
+// If the lookup fails, the user stays authenticated, because the brokers still authorize each request.
 Task<bool> HttpAuthenticator::knows(const AuthenticatedUser& visitor) {
   if (visitor.user.empty()) co_return !options_.requires_authentication();
   if (visitor.until <= options_.time() || ended_here_.contains(std::pair(visitor.until, visitor.user)))
@@ -149,8 +149,8 @@ Task<bool> HttpAuthenticator::knows(const AuthenticatedUser& visitor) {
   co_return !known || (known->mark == visitor.mark && !known->has_ended(visitor));
 }
 
-// One try, at this node: others would be no quicker. While it does not answer, what was known last counts, so
-// that operators still see what is wrong.
+// Sends one request to this node's broker; another node would not be faster. While the broker does not
+// respond, the cached result applies, so that operators can still diagnose the node.
 Task<Outcome<HttpAuthenticator::Known>> HttpAuthenticator::look_up(std::string user, bool is_local) {
   auto& cache = is_local ? known_ : known_by_token_;
   if (user.size() > auth::kNameBytesMax) co_return log_in_again();
@@ -176,7 +176,7 @@ Task<Outcome<HttpAuthenticator::Known>> HttpAuthenticator::look_up(std::string u
       }
       const bool may_log_in = is_local ? !told.locked && !told.credentials.empty() : is_free_name;
       if (may_log_in) found.mark = as_text(told.mark);
-      // Strangers ask for any name.
+      // Unknown names are not cached, because an unauthenticated client can send any name.
       if (!may_log_in) cache.erase(user);
       if (!may_log_in) co_return std::move(found);
       if (cache.size() >= kKnownMax) cache.clear();
@@ -200,7 +200,7 @@ Task<Outcome<std::string>> HttpAuthenticator::check(const BasicCredentials& logi
   if (!known) co_return std::unexpected(known.error());
   const std::string hash = auth::keyed_hash(password_key_, login.password);
   if (!known->mark.empty() && hash == known->password) co_return known->mark;
-  // Whoever guesses takes turns with the others, and keeps nobody out.
+  // The queue is first in, first out, so a client that guesses passwords cannot lock others out.
   async::Semaphore::Place place(checks_);
   const bool has_come = co_await place.comes(kTurnWithin);
   if (!has_come) co_return reject(503, 50302, "too many logins are in progress. Try again");

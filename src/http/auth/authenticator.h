@@ -1,7 +1,7 @@
-// Authenticates a request by its session cookie, its password or its bearer token.
+// Authenticates an HTTP request by its session cookie, its password or its bearer token.
 //
-// Brokers judge passwords, so failures count as those of Kafka's clients do, and the log has their causes.
-// What was right once is remembered until the user changes. Threading: the server's thread.
+// The broker verifies passwords, so it counts and logs failures as it does for Kafka clients. A verified
+// password is cached until the user is modified. Threading: the HTTP server's thread.
 #pragma once
 
 #include <chrono>
@@ -26,18 +26,18 @@ namespace esc::http {
 
 class HttpAuthenticator {
  public:
-  static constexpr std::size_t kChecksMax = 16;  // of passwords, at a time; others wait for their turns
+  static constexpr std::size_t kChecksMax = 16;  // concurrent password checks; further ones wait in a queue
 
-  // `nodes` asks as this node itself. Both outlive this.
+  // `nodes` is a Kafka client with the node's own identity. It and `options` must outlive this object.
   HttpAuthenticator(const SiteOptions& options, Kafka& nodes, std::string key);
   HttpAuthenticator(const HttpAuthenticator&) = delete;
   HttpAuthenticator& operator=(const HttpAuthenticator&) = delete;
 
-  // Trouble when the request needs a login, and brings none that could count.
+  // Returns an error if the request requires authentication but has no acceptable kind of credentials.
   [[nodiscard]] std::optional<ApiError> objection(const ops::HttpRequest& request, Effect effect) const;
-  // Who it is from. Trouble: nobody knows.
+  // Verifies the request's credentials and returns its user.
   [[nodiscard]] Task<Outcome<AuthenticatedUser>> enter(const ops::HttpRequest& request);
-  // The login of an earlier moment still counts.
+  // Returns true if an earlier authentication is still valid. Long-running requests call this repeatedly.
   [[nodiscard]] Task<bool> knows(const AuthenticatedUser& visitor);
 
   // The next two functions return the headers that give the browser a session.
@@ -47,20 +47,21 @@ class HttpAuthenticator {
   // `token` is the result of single sign-on. The broker records a failure.
   [[nodiscard]] Task<Outcome<Cookies>> log_in(const ops::HttpRequest& request,
                                               const Outcome<auth::Token>& token);
-  // Ends the session of the request's cookie, if there is one: on this node at once, and on the others
-  // through the catalog.
+  // Ends the session of the request's cookie, if there is one. The session ends on this node at once, and on
+  // the others through the catalog (the replicated cluster metadata).
   [[nodiscard]] Task<Outcome<void>> log_out(const ops::HttpRequest& request);
   [[nodiscard]] const Sessions& sessions() const { return sessions_; }
-  // By which another node knows the visitor, for a minute; empty: there is nobody to know.
+  // Returns a session that identifies the user to another node for one minute, or an empty string if the user
+  // is anonymous.
   [[nodiscard]] std::string pass_for(const AuthenticatedUser& visitor) const;
 
  private:
   using Clock = std::chrono::steady_clock;
-  // A user as the cluster knows him.
+  // The cached state of one user.
   struct Known {
-    std::string mark{};  // empty: he may not log in
+    std::string mark{};  // see AuthenticatedUser::mark; empty if the user may not log in
     auth::Hash hash = auth::Hash::sha_256;
-    std::string password{};  // a keyed hash of the one that was right
+    std::string password{};  // a keyed hash of the last verified password
     Clock::time_point asked{};
     std::vector<WallMs> ended_sessions{};
     [[nodiscard]] bool has_ended(const AuthenticatedUser& visitor) const;
@@ -74,18 +75,19 @@ class HttpAuthenticator {
                                                        const Outcome<auth::Token>& token);
   [[nodiscard]] Cookies start_session(const ops::HttpRequest& request, AuthenticatedUser visitor,
                                       WallMs life_ms);
-  // The mark.
+  // Verifies the password and returns the user's AuthenticatedUser::mark.
   [[nodiscard]] Task<Outcome<std::string>> check(const BasicCredentials& login,
                                                  const ops::HttpRequest& request);
   [[nodiscard]] Task<Outcome<AuthenticatedUser>> enter_by_session(std::string session);
-  // Checks the seal and the expiry time, but not whether the session has ended on this node only.
+  // Checks the session's signature and expiry time, but does not consult ended_here_.
   [[nodiscard]] Task<Outcome<AuthenticatedUser>> open_session(std::string session);
 
   const SiteOptions& options_;
   Kafka& nodes_;
   const Sessions sessions_;
-  const std::string password_key_;  // of this process
-  // Maps each iss to a hash of the settings that define its users. Sessions end when that hash changes.
+  const std::string password_key_;  // the key for Known::password; differs in each process
+  // Maps each issuer (the iss claim) to a hash of the settings that define its users. Sessions end when that
+  // hash changes.
   std::map<std::string, std::string> issuer_ids_;
   std::map<std::string, Known> known_;
   std::map<std::string, Known> known_by_token_;  // separate, because a client can fill it with any names

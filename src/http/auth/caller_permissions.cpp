@@ -36,7 +36,7 @@ Task<std::optional<bool>> read_enforcement(const Kafka::Lease& broker, std::int3
 
 struct UserGroups {
   bool administrator = false;
-  std::vector<std::string> groups;  // their principals
+  std::vector<std::string> groups;  // the principals of the user groups
 };
 
 Task<std::optional<UserGroups>> read_membership(const Kafka::Lease& broker,

@@ -1,4 +1,4 @@
-// The ACLs of the user and address that a request comes from.
+// Loads the ACLs that apply to the user and the client address of an HTTP request.
 #pragma once
 
 #include <memory>

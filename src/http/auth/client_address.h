@@ -1,6 +1,6 @@
-// The IP address for which a request is authorized. It is the TCP peer's address, unless another node has
-// relayed the request: that node sends its own peer's address, signed with a key from the cluster's secret.
-// X-Forwarded-For and Forwarded are ignored, because any client can send them. Pure.
+// Determines the client IP address that ACLs see for an HTTP request. This is normally the TCP peer's
+// address. A node that relays a request adds the original address, signed with a key derived from the cluster
+// secret. X-Forwarded-For and Forwarded are ignored, because any client can send them.
 #pragma once
 
 #include <string>
@@ -22,7 +22,7 @@ class ClientAddresses {
   // With an empty key, no signature is valid.
   explicit ClientAddresses(std::string key) : key_(std::move(key)) {}
 
-  // The value of kClientField for a relayed request. `user` is empty if the client is anonymous.
+  // Returns the value of kClientField for a relayed request. `user` is empty if the client is anonymous.
   [[nodiscard]] std::string sign(std::string_view user, std::string_view host, WallMs now) const;
   // Returns the address in the form that ACLs use.
   [[nodiscard]] Outcome<std::string> of(const ops::HttpRequest& request, std::string_view user,
@@ -32,7 +32,7 @@ class ClientAddresses {
   const std::string key_;
 };
 
-// The TCP peer's address in the form that ACLs use.
+// Returns the TCP peer's address in the form that ACLs use.
 [[nodiscard]] std::string peer_host(const ops::HttpRequest& request);
 
 }  // namespace esc::http

@@ -19,11 +19,11 @@ bool is_address(std::string_view host) {
   return ::inet_pton(AF_INET, text.c_str(), bytes) == 1 || ::inet_pton(AF_INET6, text.c_str(), bytes) == 1;
 }
 
-// Of the page that makes the browser ask. Programs send none.
+// Returns false if a page of another origin caused the request. Clients other than browsers send no Origin.
 //
-// A proxy may give the node another name than the browser knows. Then the browser's own word counts, which no
-// page can forge; without TLS it has none, and the proxy's counts: a page that wrote it would first have to
-// ask with OPTIONS, which is refused.
+// A proxy may rewrite the Host header. The check then relies on Sec-Fetch-Site, which a page cannot forge.
+// Browsers omit that header without TLS, so X-Forwarded-Host is the fallback. A page that set
+// X-Forwarded-Host would trigger a CORS preflight (OPTIONS), which the node rejects.
 bool own_origin(const Access& access, const ops::HttpRequest& request, bool tls) {
   std::string_view origin = request.field("Origin");
   const std::string_view site = request.field("Sec-Fetch-Site");
@@ -61,8 +61,8 @@ std::string_view host_in(std::string_view authority) {
   return authority.substr(0, authority.find(':'));
 }
 
-// A page of somebody else's can have its own name point here (DNS rebinding), but not an address, and no name
-// that the node goes by.
+// An attacker can point a domain at this node (DNS rebinding), but the Host header then contains that domain
+// and not an IP address or one of the node's names.
 bool goes_by(const Access& access, std::string_view host) {
   const auto is_host = [host](const std::string& name) { return is_same_word(name, host); };
   return is_address(host) || is_same_word(host, "localhost") ||

@@ -1,4 +1,5 @@
-// Who may ask for what: which pages an address opens, and that a browser asks for the node's own pages only.
+// The checks that run before a handler. They enforce the port's Access settings, and protect against
+// cross-site request forgery and DNS rebinding.
 #pragma once
 
 #include <optional>
@@ -10,23 +11,24 @@
 
 namespace esc::http {
 
-// Trouble when the request shall not be answered. `tls` is true if the port uses TLS.
+// Returns an error if the request must be rejected. `tls` is true if the port uses TLS.
 [[nodiscard]] std::optional<ApiError> objection(const Access& access, const ops::HttpRequest& request,
                                                 Effect effect, bool tls = false);
 
-// "node" of "node:9644", "::1" of "[::1]:9644".
+// Returns the host without the port: "node" for "node:9644", and "::1" for "[::1]:9644".
 [[nodiscard]] std::string_view host_in(std::string_view authority);
-[[nodiscard]] bool is_same_word(std::string_view a, std::string_view b);  // in capitals or not
-// Addresses, and the names of this node.
+[[nodiscard]] bool is_same_word(std::string_view a, std::string_view b);  // ignores case
+// Returns true if `host` is an IP address, localhost or one of this node's host names.
 [[nodiscard]] bool goes_by(const Access& access, std::string_view host);
 
-// The console sends this field. Pages of others cannot: a browser would first ask with OPTIONS, which is
-// refused.
+// The header that marks a request from the console. A page of another origin cannot send it, because the node
+// rejects the browser's CORS preflight (OPTIONS).
 inline constexpr std::string_view kConsoleField = "X-EventStreamCore-Console";
 
-// What shows from whom a request is. Browsers send a cookie by themselves, whichever page makes them ask.
+// The kind of credentials in a request. `field` is a password or session in the Authorization header. A
+// cookie needs extra checks, because a browser attaches it regardless of which page causes the request.
 enum class Proof : std::uint8_t { none, cookie, field, token };
-// Trouble when the request needs a login, and brings none that can count.
+// Returns an error if the request requires authentication but has no acceptable kind of credentials.
 [[nodiscard]] std::optional<ApiError> login_objection(const Access& access, const ops::HttpRequest& request,
                                                       Effect effect, Proof proof);
 

@@ -1,4 +1,4 @@
-// Whether a user may see what this node has measured of the whole cluster.
+// Authorizes access to the cluster-wide measurements of this node.
 #pragma once
 
 #include "../call.h"
@@ -6,12 +6,12 @@
 
 namespace esc::http {
 
-// The right to describe the cluster. While no broker can tell, what one has said last counts: a cluster in
-// trouble has to be watched, too.
+// Returns true if the caller has the Describe permission on the cluster. While no broker responds, the
+// previous result applies, so that operators can still monitor a failing cluster.
 [[nodiscard]] Task<bool> may_watch(Call& call);
-// The same for who has asked for nothing else: the broker notes a refusal.
+// Like may_watch(), for a request that cannot be served without the permission. The broker records a denial.
 [[nodiscard]] Task<Outcome<void>> need_to_watch(Call& call);
-// With the line that gives the right.
+// Returns the error for a denied request. Its message explains how to grant the permission.
 [[nodiscard]] std::unexpected<ApiError> monitoring_denied();
 
 }  // namespace esc::http

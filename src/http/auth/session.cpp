@@ -22,7 +22,7 @@ constexpr std::string_view kBasic = "Basic ";
 constexpr std::size_t kCookieBytes = 3'800;  // browsers store 4,096 bytes for a name and its value
 constexpr std::size_t kCookiesMax = 6;       // enough for the longest user name, issuer and list of groups
 
-// What stands behind the scheme; empty: it is another one.
+// Returns the text after `scheme`, or an empty view if the header uses another scheme.
 std::string_view behind_scheme(std::string_view field, std::string_view scheme) {
   const bool is_there =
       field.size() > scheme.size() && ::strncasecmp(field.data(), scheme.data(), scheme.size()) == 0;
@@ -62,7 +62,7 @@ std::string_view bearer_token(const ops::HttpRequest& request) {
 Sessions::Sessions(std::string key, std::string_view cluster_id, bool tls)
     : key_(std::move(key)), tls_(tls), cookie_(fmt::format("escd-{}", percent_encoded(cluster_id))) {}
 
-// Browsers take a cookie with such a prefix only over TLS, and with the first one for the whole host only.
+// Browsers accept a cookie with either prefix only over TLS, and a __Host- cookie only for the path /.
 std::string Sessions::cookie_name(const BrowserRoute& way) const {
   const std::string_view prefix = !way.is_encrypted ? "" : way.path.empty() ? "__Host-" : "__Secure-";
   return fmt::format("{}{}", prefix, cookie_);

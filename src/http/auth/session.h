@@ -1,7 +1,7 @@
-// From whom a request says that it is: a name and a password, or the session of a browser that has logged in.
+// Reads the credentials of an HTTP request, and signs and verifies the console's sessions.
 //
-// A session is text that the nodes of a cluster can seal and check, and nobody else. So any node takes it,
-// and none has to remember it. Pure. Threading: none of its own.
+// A session is a string signed with a key that only the cluster's nodes have. Any node can therefore verify
+// it without storing it. This code performs no I/O.
 #pragma once
 
 #include <optional>
@@ -15,43 +15,47 @@
 
 namespace esc::http {
 
-// Who has shown that the request is his.
+// The verified identity of an HTTP client.
 struct AuthenticatedUser {
-  std::string user{};                 // empty: nobody has to log in
-  std::string mark{};                 // of his passwords, as the cluster has told it (DescribeUsers)
-  WallMs until = 0;                   // then the login is over
-  std::string issuer{};               // an id from Gate; empty for a local user
-  std::vector<std::string> groups{};  // from the issuer
+  std::string user{};  // empty if the client is anonymous
+  // A fingerprint of the user's credentials, from DescribeUsers. Sessions end when it changes.
+  std::string mark{};
+  WallMs until = 0;                   // the time at which the authentication expires
+  std::string issuer{};               // the issuer's id from HttpAuthenticator; empty for a local user
+  std::vector<std::string> groups{};  // the user groups in the token
 
   [[nodiscard]] bool is_local() const { return issuer.empty(); }
 };
 
-// HTTP Basic (RFC 7617).
+// The credentials of HTTP Basic authentication (RFC 7617).
 struct BasicCredentials {
   std::string user;
   std::string password;
 };
 [[nodiscard]] std::optional<BasicCredentials> basic_credentials(const ops::HttpRequest& request);
-// RFC 6750. Returns an empty string if the request has no token.
+// Returns the request's bearer token (RFC 6750), or an empty string if there is none.
 [[nodiscard]] std::string_view bearer_token(const ops::HttpRequest& request);
 
 class Sessions {
  public:
   static constexpr WallMs kLifeMs = WallMs{12} * 3'600'000;
 
-  // All nodes have the same key, and nobody else. Without one no session is genuine.
+  // `key` is the signing key that all nodes share. With an empty key, no session is valid.
   Sessions(std::string key, std::string_view cluster_id, bool tls);
 
+  // Returns a signed session for the user.
   [[nodiscard]] std::string seal(const AuthenticatedUser& visitor) const;
-  // Without a mark: is_genuine() needs it. Nothing: there is no session in the text.
+  // Parses a session without verifying it, and returns nullopt if it is malformed. The caller must set the
+  // result's `mark` before it calls is_genuine().
   [[nodiscard]] static std::optional<AuthenticatedUser> read(std::string_view session);
-  // It was sealed for this visitor, with this mark.
+  // Returns true if the session was signed for this user and the user's current `mark`.
   [[nodiscard]] bool is_genuine(std::string_view session, const AuthenticatedUser& visitor) const;
 
-  // That of the cookie, or, from another node, of the field Authorization; empty: there is none.
+  // These two functions return the session in the cookie and in the Authorization header, respectively, or an
+  // empty string if there is none. A node uses the header when it relays a request.
   [[nodiscard]] std::string in_cookie(const ops::HttpRequest& request) const;
   [[nodiscard]] static std::string_view in_field(const ops::HttpRequest& request);
-  static constexpr std::string_view kScheme = "Session ";  // in that field
+  static constexpr std::string_view kScheme = "Session ";  // in the Authorization header
 
   // Returns the Set-Cookie headers that replace the request's session, or remove it if `session` is empty.
   // A session with many groups needs several cookies.
@@ -70,7 +74,8 @@ class Sessions {
 
   const std::string key_;
   const bool tls_;
-  // The name ends so. Each cluster has another one, because browsers mix the ports of a host.
+  // The cookie's name without a prefix. It includes the cluster id, because browsers share cookies between
+  // all ports of a host.
   const std::string cookie_;
 };
 

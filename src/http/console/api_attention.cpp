@@ -1,4 +1,4 @@
-// What needs somebody, for the first screen.
+// Serves the problems that need an operator's attention, for the console's first screen.
 #include <algorithm>
 #include <utility>
 
@@ -16,8 +16,8 @@ namespace esc::http {
 namespace {
 
 constexpr std::size_t kNeedsMax = 100;
-constexpr std::size_t kLateTopicsReported = 10;  // of a group
-constexpr std::size_t kUnreadReported = 20;      // partitions of a topic
+constexpr std::size_t kLateTopicsReported = 10;  // for each consumer group
+constexpr std::size_t kUnreadReported = 20;      // unassigned partitions for each topic
 constexpr std::int64_t kCurveMinutes = 360;
 constexpr std::int64_t kFollowerMinutes = 10;
 
@@ -73,7 +73,7 @@ Task<void> add_cluster(Call& call, std::vector<monitor::AttentionItem>& needs) {
     monitor::DiskCurve disk{.node = node};
     disk.free_bytes = of_late(*survey.history(), node, "disk_free_bytes", kCurveMinutes);
     for (const double total : of_late(*survey.history(), node, "disk_bytes", kCurveMinutes))
-      disk.total_bytes = std::max(disk.total_bytes, total);  // NaN is passed over
+      disk.total_bytes = std::max(disk.total_bytes, total);  // ignores NaN
     add_need(needs, monitor::evaluate_disk(disk));
     add_need(needs, monitor::evaluate_follower(
                         node, of_late(*survey.history(), node, "behind_ms", kFollowerMinutes)));
@@ -86,7 +86,7 @@ Task<void> add_groups(Call& call, std::vector<monitor::AttentionItem>& needs) {
   for (const auto& [name, group] : groups) add_need(needs, monitor::evaluate_group(name, group, wall_ms()));
 }
 
-// Asked anew, with the rights of the user.
+// Lists the transactions again as the caller, so that the caller's ACLs apply.
 Task<void> add_transactions(Call& call, std::vector<monitor::AttentionItem>& needs) {
   if (!call.services.shared_services.survey.has_long_transactions()) co_return;
   const async_client::TransactionQuery requested{.longer_than_ms = async_client::kLongTransactionMs};

@@ -1,4 +1,4 @@
-// Who lacked which right lately: what all nodes have seen, put together.
+// Serves the recent authorization denials of all nodes as one list.
 #include <algorithm>
 #include <functional>
 #include <map>
@@ -22,7 +22,7 @@ using NodeDenials = wire::DescribeRefusalsResponse;
 constexpr Nanos kDenialsTimeout = 2 * kSecond;
 constexpr std::size_t kDenialsShown = 2000;
 
-// The same, asked of several cores and nodes, is one.
+// Merges identical denials that several cores and nodes report.
 class DenialList {
  public:
   void add(const NodeDenials::Denial& told) {
@@ -72,7 +72,7 @@ class DenialList {
   Seen seen_;
 };
 
-// One try at each node: one that does not answer is named.
+// Sends one request to each node. The response lists the nodes that did not respond.
 Task<HandlerResult> denials_page(Call& call) {
   const std::vector<std::string> none;
   const auto metadata = co_await call.kafka.metadata(&none);

@@ -1,4 +1,4 @@
-// The events of a topic, page by page in both directions.
+// Serves the records of a topic in pages, forward or backward.
 #include <algorithm>
 
 #include "../handlers.h"
@@ -17,9 +17,9 @@ namespace {
 constexpr std::int64_t kEventPage = 50;
 constexpr std::int64_t kEventPageMax = 200;
 constexpr std::chrono::seconds kPageWithin{2};
-constexpr std::size_t kPageBytesMax = 32 * kMiB;  // of one that is alone
+constexpr std::size_t kPageBytesMax = 32 * kMiB;  // the limit while no other page is being served
 
-// Where a page is: before a position, behind one, or at a point.
+// The parameters of a page, which lies before a position, after a position, or at a Point.
 struct PageQuery {
   std::string before{};
   std::string after{};
@@ -47,7 +47,7 @@ struct PageQuery {
   }
 };
 
-// Offsets between two positions.
+// Returns the number of offsets between two positions, summed over all partitions.
 std::int64_t between(const async_client::Offsets& from, const async_client::Offsets& to) {
   std::int64_t count = 0;
   for (const auto& [spot, end] : to) {
@@ -57,7 +57,7 @@ std::int64_t between(const async_client::Offsets& from, const async_client::Offs
   return count;
 }
 
-// Where the page begins, within what there is.
+// Returns the offsets at which the page begins, clamped to the range of each partition.
 Task<Outcome<async_client::Offsets>> edge_of(Kafka& kafka, const std::string& topic,
                                              const PageQuery& requested, const async_client::Offsets& firsts,
                                              const async_client::Offsets& ends) {
@@ -83,7 +83,7 @@ Task<HandlerResult> api_topic_events(Call& call) {
   if (!ends) co_return std::unexpected(ends.error());
   const auto known = co_await async_client::offsets_at(call.kafka, topic, wire::kEarliestTimestamp);
   if (!known) co_return std::unexpected(known.error());
-  async_client::Offsets firsts = *ends;  // of partitions whose leader has gone meanwhile nothing is shown
+  async_client::Offsets firsts = *ends;  // a partition that has just lost its leader appears empty
   for (auto& [spot, first] : firsts) {
     if (const auto found = known->find(spot); found != known->end()) first = found->second;
   }

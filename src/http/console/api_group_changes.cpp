@@ -1,4 +1,4 @@
-// What people do with consumer groups: set where they go on, forget them, or their offsets of a topic.
+// Handlers that reset a consumer group's offsets, delete its offsets for a topic, or delete it.
 #include <fmt/format.h>
 
 #include <functional>
@@ -20,7 +20,7 @@ namespace {
 
 using wire::ErrorCode;
 
-// Asks the coordinator for what cannot be taken back, and answers the request.
+// Sends a deletion request to the group coordinator and converts the result to an HTTP response.
 template <class Response, class Request>
 Task<HandlerResult> take_away(Call& call, const Request& request,
                               std::function<ErrorCode(const Response&)> code_of) {
@@ -44,7 +44,7 @@ ErrorCode code_of_deletion(const wire::DeleteGroupsResponse& response) {
   return async_client::code_of_one(response.results);
 }
 
-// The first that is wrong.
+// Returns the first error in the response.
 ErrorCode code_of_offsets_deletion(const wire::OffsetDeleteResponse& response) {
   if (response.error_code != ErrorCode::none) return response.error_code;
   for (const auto& answered : response.topics) {
@@ -57,7 +57,7 @@ ErrorCode code_of_offsets_deletion(const wire::OffsetDeleteResponse& response) {
 
 }  // namespace
 
-// {"topic", "to", "partitions", "execute"}: without `execute` it says what would be done.
+// The body has "topic", "to", "partitions" and "execute". Without "execute", the request is a dry run.
 Task<HandlerResult> api_reset_group(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
@@ -102,7 +102,7 @@ Task<HandlerResult> api_delete_group(Call& call) {
   co_return co_await take_away<wire::DeleteGroupsResponse>(call, request, code_of_deletion);
 }
 
-// Of one partition, or of all of which there are some.
+// Deletes the committed offset of one partition, or all committed offsets of the topic.
 Task<HandlerResult> api_delete_offsets(Call& call) {
   const std::string& group = call.parts[0];
   const std::string& topic = call.parts[1];

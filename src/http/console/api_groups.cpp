@@ -1,4 +1,4 @@
-// Consumer groups as the console shows them.
+// Serves the console's list of consumer groups and the details of each.
 #include <algorithm>
 #include <set>
 #include <string_view>
@@ -19,14 +19,14 @@ using Lag = wire::GroupLagResponse::Partition;
 
 constexpr std::size_t kTopicsNamed = 10;
 
-// Of one topic, or of all without a name. Returns what is to be said of the group.
+// Adds the lag on `topic`, or on all topics if it is empty. Returns the consumer group's problem, if any.
 std::optional<monitor::AttentionItem> add_lag(Json& json,
                                               const std::optional<monitor::ConsumerGroupFacts>& known,
                                               const wire::GroupLagResponse& lag, const std::string& group,
                                               const async_client::DescribedGroup* described,
                                               const std::string& topic = {}) {
   monitor::ConsumerGroupFacts now =
-      known.value_or(monitor::ConsumerGroupFacts());  // its looks tell whether the lag grows
+      known.value_or(monitor::ConsumerGroupFacts());  // Earlier samples show whether the lag is growing.
   now.state = lag.group_state;
   now.take_lag(lag, described);
   const bool is_one = now.topics.contains(topic);
@@ -47,7 +47,7 @@ Json topics_of(const wire::GroupLagResponse& lag) {
   return list;
 }
 
-// Those on the page, and what is to be said of all of them.
+// Adds the partitions of the requested page, and the totals over all partitions.
 void add_partitions(Json& json, const wire::GroupLagResponse& lag, const async_client::DescribedGroup& group,
                     const Page& page) {
   std::set<std::string_view> topics;
@@ -68,7 +68,7 @@ void add_partitions(Json& json, const wire::GroupLagResponse& lag, const async_c
                     {"member", owner == nullptr ? Json(nullptr) : Json(owner->id)}});
   }
   json["topics"] = topics;
-  json["committed"] = committed;  // stays while nobody reads
+  json["committed"] = committed;  // unchanged while the consumers make no progress
   json["total"] = row;
   json["partitions"] = std::move(list);
 }
@@ -95,7 +95,7 @@ Task<HandlerResult> groups_page(Call& call) {
   };
   const monitor::Survey& survey = call.services.shared_services.survey;
   std::vector<async_client::ListedGroup> all = *groups;
-  // A group that nobody has measured yet may read the topic, too.
+  // A consumer group that has not been measured yet might read the topic, so it stays in the list.
   if (!topic.empty()) {
     std::erase_if(all, [&](const async_client::ListedGroup& group) {
       const auto known = survey.group(group.id, *permissions);

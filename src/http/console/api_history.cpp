@@ -1,4 +1,4 @@
-// A day of history, as this node has written it down of all nodes.
+// Serves the last 24 hours of cluster measurements that this node has recorded.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -22,7 +22,7 @@ using ops::History;
 constexpr std::int64_t kHoursMax = 24;
 constexpr std::int64_t kPoints = 288;
 
-// How the minutes of a point become one value.
+// The aggregation that combines per-minute values into one data point.
 enum class Joined : std::uint8_t { mean, largest, smallest };
 
 struct HistorySeries {
@@ -40,10 +40,10 @@ constexpr HistorySeries kOfNode[] = {{"p99_ms", Joined::largest},
 constexpr HistorySeries kOfGroup[] = {{"lag_events", Joined::largest}, {"lag_ms", Joined::largest}};
 constexpr HistorySeries kOfTopic[] = {{"events_per_second", Joined::mean}, {"bytes", Joined::largest}};
 
-// Points of some minutes each. They stay where they are while time goes on.
+// The time axis of a chart. Its data points are aligned, so their boundaries do not move between requests.
 struct HistoryRange {
-  std::int64_t begin = 0;  // minute
-  std::int64_t step = 1;   // minutes
+  std::int64_t begin = 0;  // minutes since the Unix epoch
+  std::int64_t step = 1;   // minutes per data point
   std::int64_t points = 0;
 
   static HistoryRange of(std::int64_t hours, std::int64_t points_max) {
@@ -76,7 +76,7 @@ Json point_json(std::span<const double> minutes, Joined joined) {
   return std::round(value * 100) / 100;
 }
 
-// `full` is the name under which the survey has written a series.
+// `full` maps the short name of a series to its name in the history.
 template <class FullName>
 Json series_json(const History& history, const HistoryRange& range, std::span<const HistorySeries> all,
                  FullName full) {
@@ -93,7 +93,7 @@ Json series_json(const History& history, const HistoryRange& range, std::span<co
   return json;
 }
 
-// Sets the points of a series to null that begin at or before `until`.
+// Replaces each data point that begins at or before `until` with null.
 void hide_points(Json& points, const HistoryRange& range, WallMs until = INT64_MAX) {
   std::int64_t minute = range.begin;
   for (Json& point : points) {
@@ -131,7 +131,7 @@ Json mark_json(const History::Mark& mark) {
   return json;
 }
 
-// The oldest first: an election is noted when it is seen, which may be later than a loss.
+// Sorts the marks by time, because an election may be recorded after a node failure that happened later.
 Json marks_json(const History& history, const HistoryRange& range) {
   std::vector<History::Mark> marks = history.marks();
   sort_by(marks, std::less(), &History::Mark::at);
@@ -153,8 +153,8 @@ Json nodes_json(const History& history, const HistoryRange& range, const std::ve
   return list;
 }
 
-// Brokers say whether the user may see the group or the topic, without which it is the whole cluster. Returns
-// whether the user may see that, too.
+// Fails unless the user may describe the consumer group or topic, or the cluster if both are empty. Returns
+// whether the user may describe the cluster.
 Task<Outcome<bool>> need_to_see(Call& call, const std::string& group, const std::string& topic) {
   if (!group.empty()) {
     const auto lag = co_await async_client::lag_of(call.kafka, group);
@@ -168,7 +168,7 @@ Task<Outcome<bool>> need_to_see(Call& call, const std::string& group, const std:
   co_return watches;
 }
 
-// What this node has missed another one may have.
+// Fills gaps in this node's history from another node.
 Task<void> catch_up(Call& call) {
   monitor::Survey& survey = call.services.shared_services.survey;
   if (!call.request.field(kRelayedField).empty() || !survey.has_gaps()) co_return;

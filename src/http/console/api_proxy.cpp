@@ -1,4 +1,4 @@
-// What a proxy has left out on the way of the console's page to this node.
+// Reports configuration mistakes of a reverse proxy between the console and this node.
 #include "../handlers.h"
 #include "../proxy.h"
 #include "../services.h"

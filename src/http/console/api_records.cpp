@@ -1,4 +1,4 @@
-// Records of a topic as they come, or as they are there already.
+// Streams the existing and new records of a topic to an HTTP client.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -21,15 +21,15 @@ constexpr std::size_t kChunkBytes = 64 * 1024;
 constexpr std::int32_t kSampleBytes = 32 * 1024;
 constexpr Nanos kSilenceMax = 10 * kSecond;
 constexpr std::int64_t kNewestMax = 50;
-constexpr std::string_view kOver = "end";  // behind an id: nothing follows it
+constexpr std::string_view kOver = "end";  // suffix of the id of a stream's last message
 
 struct RecordsQuery {
   std::string topic;
   Point from;
-  std::string after;  // the id of an event
+  std::string after;  // the id of the stream message after which to resume
   search::RecordFilter filter;
-  std::int64_t limit = 0;       // 0: none
-  std::int64_t per_second = 0;  // 0: all; else what is more is passed over
+  std::int64_t limit = 0;       // 0 for no limit
+  std::int64_t per_second = 0;  // records above this rate are skipped; 0 for no limit
   search::RecordDisplay look;
   client::Isolation isolation = client::Isolation::read_committed;
   bool until_end = false;
@@ -52,7 +52,7 @@ struct RecordsQuery {
   }
 };
 
-// The records of a topic on their way to one client.
+// Streams the records of one topic to one client.
 class LiveTail {
  public:
   LiveTail(Call& call, RecordsQuery requested, async_client::Offsets begins, async_client::Offsets ends,
@@ -92,7 +92,7 @@ class LiveTail {
     Message message;
   };
 
-  // Who wants any of many gets them from short answers, and nothing is fetched ahead.
+  // A rate-limited stream without a filter needs only a sample, so it uses small fetches and no prefetching.
   static async_client::Feed::Options options_of(const RecordsQuery& requested) {
     async_client::Feed::Options options{.growing_topic = requested.filter.partition ? "" : requested.topic,
                                         .isolation = requested.isolation};
@@ -131,8 +131,8 @@ class LiveTail {
     (void)co_await stream_.send(last);
   }
 
-  // One that is too much for this second. The newest of them follow in the next one: when no more come, the
-  // newest event of all has been sent.
+  // Holds back a record that exceeds this second's limit. The newest held records are sent in the next
+  // second, so the client always gets the last record when the topic becomes idle.
   void keep(std::int64_t timestamp, Message message) {
     kept_.push_back({timestamp, std::move(message)});
     if (std::ssize(kept_) <= std::min(requested_.per_second, kNewestMax)) return;
@@ -140,7 +140,7 @@ class LiveTail {
     ++passed_over_;
   }
 
-  // Who has enough for this second is spared the others, and so are the brokers.
+  // Waits for the next second once the rate limit is reached, which also saves work on the brokers.
   Task<bool> hold_back() {
     const std::chrono::nanoseconds left = second_ends_ - std::chrono::steady_clock::now();
     if (this_second_ < requested_.per_second) {
@@ -171,7 +171,7 @@ class LiveTail {
   Call& call_;
   const RecordsQuery requested_;
   async_client::Offsets positions_;
-  const async_client::Offsets ends_;  // when it began
+  const async_client::Offsets ends_;  // the end offsets when the stream began
   Stream& stream_;
   async_client::Feed feed_;
   std::int64_t sent_ = 0;
@@ -185,7 +185,7 @@ class LiveTail {
 
 Task<Outcome<void>> stream_records(Call& call, ops::HttpExchange& exchange) {
   const std::string_view last = call.request.field("Last-Event-ID");
-  if (last.ends_with(kOver)) {  // else a browser would begin again and again
+  if (last.ends_with(kOver)) {  // status 204 stops the browser from reconnecting
     exchange.respond(no_content());
     co_return Outcome<void>();
   }

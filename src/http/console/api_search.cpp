@@ -1,4 +1,4 @@
-// Searches on the node: hits come as they are found, and how far it is.
+// Searches a topic on the server, and streams the matches and the progress to the client.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -20,8 +20,8 @@ namespace {
 constexpr std::int64_t kHits = 200;
 constexpr std::int64_t kHitsMax = 1'000;
 constexpr std::chrono::milliseconds kProgressEvery{500};
-constexpr std::string_view kSearched = "end";  // behind an id: a browser shall not begin again
-constexpr double kShareReported = 0.01;        // then the time that is left can be guessed
+constexpr std::string_view kSearched = "end";  // suffix of the last id; prevents a restart of the search
+constexpr double kShareReported = 0.01;        // progress needed to estimate the remaining time
 
 struct SearchQuery {
   std::string topic;
@@ -55,7 +55,7 @@ struct SearchRange {
   async_client::Offsets to;
 };
 
-// What an earlier search has given is behind its position.
+// Returns the offsets to search. A resumed search excludes the range that it has already covered.
 Task<Outcome<SearchRange>> range_of(Call& call, const SearchQuery& requested) {
   const auto ends = co_await ends_of(call.kafka, requested.topic, requested.filter);
   if (!ends) co_return std::unexpected(ends.error());
@@ -119,7 +119,7 @@ class Search {
     json["left_ms"] = nullptr;
     if (now.share > kShareReported)
       json["left_ms"] = static_cast<std::int64_t>(elapsed_ms * (1 - now.share) / now.share);
-    // Whoever loses the connection goes on there.
+    // A client that reconnects resumes from this id.
     return {.event = "progress", .id = search::id_of(walk_.position()), .data = json::text_of(json)};
   }
 

@@ -45,10 +45,10 @@ Outcome<SsoAttempt> sso_attempt(const Call& call, Fields& fields) {
 
 }  // namespace
 
-// Open to everybody: the console asks it first.
+// Requires no authentication, because it is the console's first request.
 Task<HandlerResult> api_session(Call& call) {
   const SiteOptions& options = call.services.options;
-  Outcome<AuthenticatedUser> visitor{};  // where others can read passwords, nobody looks at them
+  Outcome<AuthenticatedUser> visitor{};  // credentials are ignored on an insecure port
   if (options.access.takes_passwords)
     visitor = co_await call.services.shared_services.gate.enter(call.request);
   if (!visitor && visitor.error().status != kLogInFirst) co_return std::unexpected(visitor.error());

@@ -1,4 +1,4 @@
-// The cluster as it is now, once or every second; and /metrics, where that needs authentication.
+// Serves the cluster's current state, once or every second. Also serves /metrics if it needs authentication.
 #include "../auth/monitoring_access.h"
 #include "../handlers.h"
 #include "../services.h"

@@ -1,4 +1,4 @@
-// What people do with topics, beside what REST v3 has: empty one, and make another one like it.
+// Topic operations that REST v3 lacks: deleting records, and creating a topic with the settings of another.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -20,9 +20,9 @@ namespace {
 using wire::ErrorCode;
 
 constexpr std::int32_t kDeleteWithinMs = 8'000;
-constexpr std::int8_t kSetForTopic = 1;  // of DescribeConfigs' config_source
+constexpr std::int8_t kSetForTopic = 1;  // DYNAMIC_TOPIC_CONFIG in DescribeConfigs
 
-// Events before this offset go, on all nodes.
+// Deletes the partition's records before `offset` on all nodes.
 Task<Outcome<void>> delete_before(Kafka& kafka, const async_client::PartitionRef& spot, std::int64_t offset) {
   const wire::DeleteRecordsRequest::Partition partition{.partition_index = spot.partition, .offset = offset};
   const wire::DeleteRecordsRequest::Topic topic{.name = spot.topic, .partitions = {&partition, 1}};
@@ -31,7 +31,7 @@ Task<Outcome<void>> delete_before(Kafka& kafka, const async_client::PartitionRef
     return async_client::code_of_partition(response.topics);
   };
   const async_client::Place leader =
-      async_client::Place::leader(spot.topic, spot.partition);  // asked twice it does no harm
+      async_client::Place::leader(spot.topic, spot.partition);  // idempotent, so retries are safe
   const auto reply = co_await kafka.ask<wire::DeleteRecordsResponse>(leader, request, code_of);
   if (!reply) co_return std::unexpected(reply.error());
   const ErrorCode code = code_of(reply->message);
@@ -57,7 +57,7 @@ Task<Outcome<std::vector<async_client::ConfigChange>>> settings_of(Kafka& kafka,
 
 }  // namespace
 
-// {"before", "partitions", "execute"}: without `execute` it says what would go.
+// The body has "before", "partitions" and "execute". Without "execute", the request is a dry run.
 Task<HandlerResult> api_empty_topic(Call& call) {
   const std::string& topic = call.parts[0];
   const auto body = call.object();
@@ -92,7 +92,7 @@ Task<HandlerResult> api_empty_topic(Call& call) {
   co_return json_response(json);
 }
 
-// {"name", "partitions", "settings"}: all that is not said is as it is of the other topic.
+// The body has "name", "partitions" and "settings". Omitted values are copied from the source topic.
 Task<HandlerResult> api_copy_topic(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());

@@ -1,4 +1,4 @@
-// Topics as the console lists them: page by page, with sizes.
+// Serves the console's paginated list of topics and the details of each topic.
 #include <algorithm>
 #include <cmath>
 
@@ -21,7 +21,7 @@ constexpr Nanos kListAgeMax = 2 * kSecond;
 struct Total {
   std::int64_t events = 0;
   std::int64_t end = 0;
-  std::size_t partitions = 0;  // that have told it
+  std::size_t partitions = 0;  // partitions whose offsets are known
 };
 
 Total total_of(const std::map<async_client::PartitionRef, async_client::Size>& sizes,
@@ -43,7 +43,7 @@ Json numbers(wire::Array<std::int32_t> nodes) {
   return list;
 }
 
-// What the survey knows of a topic; null where it does not know.
+// Adds the survey's measurements of a topic. Unknown values are null.
 void add_facts(Json& json, const monitor::TopicFigures& topic) {
   const auto known = [](double value) {
     return value < 0 ? Json(nullptr) : Json(std::round(value * 10) / 10);
@@ -66,7 +66,7 @@ double sort_key(const monitor::TopicFigures& topic, const async_client::TopicRow
   return by == "events_per_second" ? topic.events_per_second : topic.bytes_per_day;
 }
 
-// `end` grows with every event: the difference of two looks is the rate.
+// `end` grows with every record, so a client can compute the rate from two responses.
 Task<HandlerResult> topics_page(Call& call) {
   Fields query(call.query);
   Page page = Page::in(query);
@@ -118,7 +118,7 @@ Task<HandlerResult> topics_page(Call& call) {
   co_return json_response(json);
 }
 
-// How long events stay, for programs and in words.
+// Returns the topic's retention settings, both as values and as text.
 Task<Json> retention_of(Kafka& kafka, const std::string& topic) {
   const async_client::ConfigOwner owner = async_client::ConfigOwner::topic(topic);
   const auto reply = co_await async_client::describe_configs(kafka, owner);
@@ -176,7 +176,7 @@ Task<HandlerResult> topic_page(Call& call) {
   json["known"] = total.partitions == partitions.size();
   add_facts(json, facts);
   json["retention"] = nullptr;
-  // Who only looks at the topic is not to be counted as refused.
+  // Check the permission first, so that viewing a topic does not record a denial.
   const auto operations = static_cast<std::uint32_t>(metadata->message.topics[0].topic_authorized_operations);
   if ((operations & auth::bit(auth::Operation::describe_configs)) != 0) {
     Json retention = co_await retention_of(call.kafka, call.parts[0]);
@@ -185,7 +185,7 @@ Task<HandlerResult> topic_page(Call& call) {
   const auto newest = co_await async_client::newest_time(call.kafka, call.parts[0]);
   json["newest_ms"] = json::or_null(newest.value_or(-1));
   const bool known = json["retention"].is_object();
-  json["compacted"] = known && json["retention"]["compacted"] == true;  // `events` is then a limit
+  json["compacted"] = known && json["retention"]["compacted"] == true;  // if so, `events` is an upper bound
   json["partitions"] = std::move(list);
   co_return json_response(json);
 }

@@ -1,4 +1,4 @@
-// The transactions that are open in a topic.
+// Serves the open transactions of a topic.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -15,10 +15,10 @@ namespace esc::http {
 
 namespace {
 
-// By producer. One is missing when the user may not describe its id, or it has ended meanwhile.
+// Transactions by producer id. A transaction is missing if it has ended or the user may not describe it.
 using Coordinated = std::map<std::int64_t, client::Transaction>;
 
-constexpr std::size_t kProducersNamedMax = 1'000;  // in a request; for more, all are listed
+constexpr std::size_t kProducersNamedMax = 1'000;  // above this, the request has no producer filter
 
 Task<Coordinated> coordinated(Kafka& kafka, const std::vector<async_client::OpenPart>& parts) {
   Coordinated by_producer;

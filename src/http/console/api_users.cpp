@@ -1,5 +1,5 @@
-// The users of the cluster, for the console. New passwords come by esctl only: what a page sends may be seen
-// on its way to the broker.
+// Lists, locks and deletes users for the console. Only esctl sets passwords, because a password from the
+// console could be exposed on its way to the broker.
 #include "../handlers.h"
 #include "../services.h"
 #include "esc/async_client/configs.h"
@@ -22,7 +22,7 @@ struct UserRow {
   Json groups = Json::array();
 };
 
-// Null: the user may not know.
+// Returns the value of kafka.authorization, or null if the user cannot read it.
 Task<Json> authorization_mode(Kafka& kafka) {
   const async_client::ConfigOwner everywhere = async_client::ConfigOwner::all_brokers();
   const auto configs = co_await async_client::describe_configs(kafka, everywhere);
@@ -79,7 +79,7 @@ Task<HandlerResult> api_users(Call& call) {
   co_return json_response(json);
 }
 
-// {"locked": true}
+// Locks or unlocks a user. The body is {"locked": true} or {"locked": false}.
 Task<HandlerResult> api_change_user(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());

@@ -10,7 +10,7 @@ namespace esc::http {
 
 namespace {
 
-// Nothing from elsewhere, nothing inline, in nobody's frame.
+// The Content-Security-Policy forbids external resources, inline code and embedding in a frame.
 constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -34,7 +34,7 @@ Task<HandlerResult> console_file(Call& call) {
                    {"Cross-Origin-Opener-Policy", "same-origin"},
                    {"Cross-Origin-Resource-Policy", "same-origin"},
                    {"Vary", "Accept-Encoding"}};
-  // The names of the other files change with their content.
+  // Assets can be cached indefinitely, because their names change with their content.
   if (!call.parts.empty()) answer.fields.push_back({"Cache-Control", "private, max-age=31536000, immutable"});
   if (call.request.field("Accept-Encoding").contains("gzip")) {
     answer.body = std::string(file->gzip.begin(), file->gzip.end());

@@ -1,4 +1,5 @@
-// A page of a long list: what `filter` finds, in capitals or not, from `offset` on, at most `limit`.
+// Sorting and pagination for the console's lists. A page has at most `limit` rows whose names contain
+// `filter` (ignoring case), starting at row `offset`.
 #pragma once
 
 #include <algorithm>
@@ -14,12 +15,12 @@
 
 namespace esc::http {
 
-// The order of a list: sort=bytes, or sort=-bytes for the largest first.
+// The sort order of a list. For example, sort=bytes is ascending and sort=-bytes is descending.
 struct RowOrder {
   std::string by{};
   bool falls = false;
 
-  // The first of the names is the order that a list has without being asked.
+  // Reads the parameter `sort`. `names` lists the valid columns, and the first one is the default.
   [[nodiscard]] static RowOrder in(Fields& query, const std::vector<std::string_view>& names) {
     const std::string wanted = query.text("sort").value_or(std::string(names.front()));
     RowOrder order{.by = wanted, .falls = wanted.starts_with('-')};
@@ -31,7 +32,7 @@ struct RowOrder {
     }
     return order;
   }
-  // `key` is what a row is sorted by. Rows with the same one stay as they are.
+  // Sorts the rows by `key`. The sort is stable.
   template <class Row, class Key>
   void sort(std::vector<Row>& rows, Key key) const {
     if (falls) sort_by(rows, std::greater(), key);
@@ -43,13 +44,13 @@ struct Page {
   static constexpr std::int64_t kLimit = 50;
   static constexpr std::int64_t kLimitMax = 200;
 
-  // As the address of a request says.
+  // Reads the parameters `filter`, `offset` and `limit`.
   [[nodiscard]] static Page in(Fields& query) {
     return {.filter = query.text("filter").value_or(""),
             .offset = query.number("offset").value_or(0),
             .limit = std::min(query.number("limit", 1).value_or(kLimit), kLimitMax)};
   }
-  // Of one that says nothing else.
+  // Reads and validates the parameters of a request that has only these three.
   [[nodiscard]] static Outcome<Page> wanted(const Call& call) {
     Fields query(call.query);
     Page page = in(query);
@@ -57,7 +58,7 @@ struct Page {
     return page;
   }
 
-  // The rows of the page; `found` counts all that the filter lets through.
+  // Returns the rows of this page, and sets `found` to the number of all rows that match the filter.
   template <class Row>
   [[nodiscard]] std::vector<const Row*> of(const std::vector<Row>& rows, std::string Row::* name) {
     std::vector<const Row*> page;
@@ -69,7 +70,7 @@ struct Page {
     }
     return page;
   }
-  // The row with this number, from 0 on.
+  // Returns true if the row with this zero-based index is on the page.
   [[nodiscard]] bool has(std::int64_t row) const { return row >= offset && row - offset < limit; }
   [[nodiscard]] bool fits(std::string_view name) const {
     const auto small = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };

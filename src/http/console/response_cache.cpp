@@ -12,7 +12,7 @@ using std::chrono::seconds;
 
 constexpr seconds kAgeMin{1};
 constexpr seconds kAgeMax{10};
-constexpr int kRests = 20;  // for each second of work so many without
+constexpr int kRests = 20;  // a response is cached this many times as long as it took to build
 constexpr std::size_t kKeptMax = 256;
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Answers for many who look at the same: consoles ask again and again. One is made for all of them, and kept
-// the longer, the more work it was.
+// Caches the responses that open consoles poll for. Identical requests share one response. A response is
+// cached for 1 to 10 seconds, depending on how long it took to build.
 #pragma once
 
 #include <chrono>
@@ -18,7 +18,7 @@ class ResponseCache {
  public:
   ResponseCache(Kafka& kafka, const async_client::Changes& changes) : kafka_(kafka), changes_(changes) {}
 
-  // To this path with these parameters. `make` answers when there is none, or it is old.
+  // Returns the cached response for the request's path and query. Calls `make` if it is missing or stale.
   [[nodiscard]] Task<HandlerResult> respond(Call& call, Task<HandlerResult> (*make)(Call&));
 
  private:
@@ -34,7 +34,7 @@ class ResponseCache {
 
   Kafka& kafka_;
   const async_client::Changes& changes_;
-  std::map<std::string, std::shared_ptr<Kept>> kept_;  // by target
+  std::map<std::string, std::shared_ptr<Kept>> kept_;  // by path and query
 };
 
 }  // namespace esc::http

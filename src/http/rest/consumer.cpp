@@ -68,7 +68,8 @@ Task<void> Consumer::seek(const async_client::Offsets& offsets) {
   feed_.reset();
 }
 
-// Where each partition goes on: where this one was, else where the group was, else as the options say.
+// Returns the start offset of each partition. It is this instance's position if there is one, then the
+// committed offset, and otherwise the result of auto.offset.reset.
 Task<Outcome<async_client::Offsets>> Consumer::places(
     const std::set<async_client::PartitionRef>& partitions) {
   const auto committed = co_await async_client::committed_offsets(*kafka_, options_.group);
@@ -90,7 +91,7 @@ Task<Outcome<async_client::Offsets>> Consumer::places(
   co_return std::move(places);
 }
 
-// A feed of the partitions that it has now.
+// Ensures that feed_ fetches the currently assigned partitions.
 Task<Outcome<void>> Consumer::prepare(Nanos at_most) {
   if (membership_ != nullptr) {
     if (membership_->partitions().empty())
@@ -145,7 +146,7 @@ void Consumer::give(std::span<const async_client::ReadRecord> records, std::shar
   not_delivered_ -= records.size();
 }
 
-// What became of the last records.
+// Advances the positions if the client received the last response. Undelivered records are fetched again.
 Task<void> Consumer::settle() {
   const std::shared_ptr<Delivery> delivery = std::exchange(delivery_, nullptr);
   const async_client::Offsets behind = std::exchange(behind_delivery_, {});
@@ -154,14 +155,14 @@ Task<void> Consumer::settle() {
     for (const auto& [spot, offset] : behind) positions_[spot] = offset;
   }
   if (std::exchange(not_delivered_, 0) > 0 || !taken) feed_.reset();
-  // Else the group would stay behind by what was aborted at the end of a partition.
+  // Skip aborted records at the end of a partition, which would otherwise count as lag.
   if (feed_ != nullptr) positions_ = feed_->positions();
 }
 
 Task<Outcome<async_client::Offsets>> Consumer::commit(const async_client::Offsets* offsets) {
   co_await settle();
   async_client::Offsets all = offsets == nullptr ? positions_ : *offsets;
-  // A partition that has gone to another member is its affair.
+  // Do not commit partitions that have been reassigned to another member.
   if (offsets == nullptr)
     std::erase_if(all, [this](const auto& entry) { return !partitions().contains(entry.first); });
   if (all.empty()) co_return std::move(all);

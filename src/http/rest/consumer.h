@@ -1,4 +1,5 @@
-// A consumer instance of REST v2: a member of a group, or partitions of its own, kept between requests.
+// The consumer instances of REST v2. An instance keeps its state on this node between HTTP requests. It
+// either joins a consumer group or reads manually assigned partitions.
 #pragma once
 
 #include <chrono>
@@ -27,9 +28,9 @@ class Consumer {
   struct Options {
     std::string group;
     v2::Format format = v2::Format::binary;
-    bool from_first = false;  // where nothing is committed; else from the end
-    bool auto_commit = true;  // what the client has, when it asks for more
-    Nanos wait = kSecond;     // for records, unless a request says how long
+    bool from_first = false;  // true for auto.offset.reset=earliest, false for latest
+    bool auto_commit = true;  // commit the delivered records when the client requests more
+    Nanos wait = kSecond;     // the default time for which a request waits for records
     client::Isolation isolation = client::Isolation::read_committed;
   };
   Consumer(std::shared_ptr<Kafka> kafka, Options options)
@@ -49,27 +50,29 @@ class Consumer {
   // may be in progress.
   void use(const std::shared_ptr<Kafka>& kafka);
 
-  // Either one, not both. Trouble: the group does not take it.
+  // subscribe() and assign() are mutually exclusive. subscribe() fails if the coordinator rejects the member.
   [[nodiscard]] Task<Outcome<void>> subscribe(async_client::Subscription subscription);
   [[nodiscard]] Task<void> assign(std::set<async_client::PartitionRef> partitions);
   [[nodiscard]] Task<void> unsubscribe();
 
-  // The next records come from there.
+  // Sets the offsets from which next() reads.
   [[nodiscard]] Task<void> seek(const async_client::Offsets& offsets);
   // Drops the prefetched records unless the ACLs still allow reading them. next() then fetches them again.
   [[nodiscard]] Task<void> authorize_prefetched();
-  // Who asks for more has done what it got before.
+  // Returns the next records. The call implies that the client has processed the records delivered before.
   [[nodiscard]] Task<Outcome<std::vector<async_client::ReadRecord>>> next(Nanos at_most,
                                                                           std::size_t bytes_max);
-  // The client is being sent these, the first ones that next() has given. What does not reach it comes again.
+  // Registers `records`, a prefix of the last result of next(), as being sent to the client. next() returns
+  // the undelivered records again.
   void give(std::span<const async_client::ReadRecord> records, std::shared_ptr<Delivery> delivery);
-  // What the client has, or `offsets`. Returns where the group goes on.
+  // Commits `offsets`, or the current positions if it is null. Returns the committed offsets.
   [[nodiscard]] Task<Outcome<async_client::Offsets>> commit(const async_client::Offsets* offsets = nullptr);
-  // Who waits for records gets none, and soon.
+  // Makes a waiting next() return early without records.
   void interrupt();
-  // The client has done what it has, and leaves.
+  // Leaves the consumer group, and treats the delivered records as processed.
   [[nodiscard]] Task<void> close() { return unsubscribe(); }
-  // Nobody knows whether the client has done what it got last: the group's next member gets it again.
+  // Leaves the consumer group without a commit. The client may not have processed its last records, so the
+  // next member receives them again.
   [[nodiscard]] Task<void> give_up();
 
  private:
@@ -82,20 +85,20 @@ class Consumer {
   const Options options_;
   std::unique_ptr<async_client::ConsumerMembership> membership_;
   std::set<async_client::PartitionRef> assigned_;
-  async_client::Offsets positions_;     // behind what the client has, and where seek() went
-  std::shared_ptr<Delivery> delivery_;  // of the last records
+  async_client::Offsets positions_;     // the next offset to deliver in each partition
+  std::shared_ptr<Delivery> delivery_;  // tracks the last response with records
   async_client::Offsets behind_delivery_;
-  std::size_t not_delivered_ = 0;  // of what next() has given
+  std::size_t not_delivered_ = 0;  // records that next() returned but give() did not receive
   bool interrupted_ = false;
   std::unique_ptr<async_client::Feed> feed_;
-  std::uint64_t feed_version_ = 0;  // of the membership's partitions
+  std::uint64_t feed_version_ = 0;  // the assignment version for which feed_ was created
 };
 
-// All of a node. Those that nobody asks for a while end.
+// The consumer instances of one user on this node. An instance expires after `idle_max` without a request.
 class Consumers {
  public:
   static constexpr std::size_t kCountMax = 1'000;
-  // With these words find() refuses, in every release.
+  // The start of the error message of find(). Other nodes match it, so it must not change between releases.
   static constexpr std::string_view kNotHere = "this node has no consumer ";
 
   Consumers(Kafka& kafka, Nanos idle_max) : kafka_(kafka), idle_max_(idle_max) { sweeping_.run(sweep()); }
@@ -105,7 +108,7 @@ class Consumers {
   struct Place {
     Consumer consumer;
     std::chrono::steady_clock::time_point asked;
-    bool busy = false;  // one request at a time
+    bool busy = false;  // true while a request uses the instance
   };
   [[nodiscard]] Outcome<std::shared_ptr<Place>> add(const std::string& name, std::shared_ptr<Kafka> kafka,
                                                     Consumer::Options options);

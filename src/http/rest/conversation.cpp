@@ -12,7 +12,7 @@ namespace esc::http {
 
 namespace {
 
-constexpr Nanos kEndComesWithin = 50 * kMillisecond;  // of a body with one object, behind it
+constexpr Nanos kEndComesWithin = 50 * kMillisecond;  // wait for the body's end after its first object
 constexpr Nanos kWordsTakenWithin = 30 * kSecond;
 constexpr Nanos kLastWordTakenWithin = 1 * kSecond;
 
@@ -82,7 +82,7 @@ Task<void> Conversation::discard() {
   said_.ring();
 }
 
-// Unread bytes would make the kernel throw away what was said last.
+// Drains the input, because closing a socket with unread data makes the kernel discard the last response.
 Task<void> Conversation::end() {
   while (writing_ && !gone_) co_await said_.wait(kWordsTakenWithin);
   if (heard_all_ && !rejects_) co_return;

@@ -1,7 +1,8 @@
-// A request that goes on while it is answered: JSON objects come in, and answers go out.
+// A full-duplex HTTP exchange for streaming produce requests. It reads JSON objects from the request body
+// while it writes results to the response body.
 //
-// Neither waits for the other: some clients read no answer before they have sent all. Threading: the server's
-// thread.
+// Reading and writing are independent, because some clients read nothing until they have sent the whole body.
+// Threading: the HTTP server's thread.
 #pragma once
 
 #include <cstddef>
@@ -18,22 +19,22 @@ namespace esc::http {
 class Conversation {
  public:
   static constexpr std::size_t kObjectBytesMax = 2 * kMiB;
-  static constexpr std::size_t kResponseBytesMax = 4 * kMiB;  // held for a client that reads later
+  static constexpr std::size_t kResponseBytesMax = 4 * kMiB;  // buffered for a client that is not reading yet
 
   Conversation(Kafka& kafka, ops::HttpExchange& exchange);
   Conversation(const Conversation&) = delete;
   Conversation& operator=(const Conversation&) = delete;
 
-  // The objects that have come since, at least one. Empty: that was all. Trouble: one is too long, and ends
-  // it.
+  // Waits for at least one object and returns the text of all that have arrived, or an empty string at the
+  // end of the body. An object that is too long causes an error and ends the input.
   [[nodiscard]] Task<Outcome<std::string>> hear();
-  // Nothing more comes, as can be seen at once: an ordinary answer will do.
+  // Returns true if the request body ends within a short wait, so that the response need not be streamed.
   [[nodiscard]] Task<bool> is_over();
-  // Before anything is said.
+  // Sends the response headers. Call it before say().
   [[nodiscard]] Task<void> begin();
-  // False: the client has gone.
+  // Appends text to the response. Returns false if the client has disconnected.
   [[nodiscard]] Task<bool> say(std::string answers);
-  // Until the client has had time to take all.
+  // Waits until the client has had time to read the whole response.
   [[nodiscard]] Task<void> end();
 
  private:
@@ -46,7 +47,7 @@ class Conversation {
   json::JsonObjects objects_;
   std::string responses_;
   bool heard_all_ = false;
-  bool rejects_ = false;  // what still comes
+  bool rejects_ = false;  // true if further input is rejected
   bool gone_ = false;
   bool writing_ = false;
   async::Alarm heard_;

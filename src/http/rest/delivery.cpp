@@ -7,7 +7,7 @@ namespace esc::http {
 namespace {
 
 constexpr Nanos kReadWithin = 30 * kSecond;
-constexpr Nanos kEndWithin = 1 * kSecond;  // of who asks for more already
+constexpr Nanos kEndWithin = 1 * kSecond;  // wait for the close after the client's next request has arrived
 
 }  // namespace
 
@@ -19,7 +19,7 @@ void Delivery::decide(bool taken) {
 }
 
 Task<void> Delivery::send(ops::HttpResponse answer) {
-  // A proxy that keeps the answer for a client that has left would count as one who has it.
+  // A buffering proxy would accept the whole response even if its client had disconnected.
   answer.fields.push_back({"X-Accel-Buffering", "no"});
   const bool written =
       co_await async::ended<bool>([&](auto done) { exchange_.deliver(std::move(answer), done); });

@@ -1,7 +1,8 @@
-// An answer of which has to be known whether its client has all of it.
+// Sends an HTTP response and determines whether the client has received all of it. REST consumers use this to
+// commit only delivered records.
 //
-// Who closes a connection has read everything, or its kernel says otherwise: so each delivery ends its
-// connection. Threading: the server's thread.
+// Each delivery ends its connection. An orderly close by the client confirms the delivery, because its kernel
+// resets a connection that is closed with unread data. Threading: the HTTP server's thread.
 #pragma once
 
 #include <optional>
@@ -15,18 +16,18 @@ namespace esc::http {
 
 class Delivery {
  public:
-  // The exchange lives until watch() has ended.
+  // `exchange` must stay alive until watch() has returned.
   Delivery(Kafka& kafka, ops::HttpExchange& exchange)
       : exchange_(exchange), known_(kafka.context()), over_(kafka.context()) {}
   Delivery(const Delivery&) = delete;
   Delivery& operator=(const Delivery&) = delete;
 
-  // Until the answer is on its way.
+  // Writes the response to the socket.
   [[nodiscard]] Task<void> send(ops::HttpResponse answer);
-  // Until it is known whether the client has it, or the client has had time enough.
+  // Waits until the outcome of the delivery is known or a timeout expires.
   [[nodiscard]] Task<void> watch();
-  // Asked by one at a time, after send(). A client that goes on without ending its connection has what has
-  // arrived.
+  // Returns true if the client has received the response. If the client keeps the connection open, data that
+  // has reached its machine counts as received. Call this after send(), from one coroutine at a time.
   [[nodiscard]] Task<bool> taken();
 
  private:

@@ -15,7 +15,7 @@ namespace esc::http {
 namespace {
 
 constexpr Nanos kRelayConnectWithin = 2 * kSecond;
-constexpr Nanos kRelayResponseWithin = 90 * kSecond;  // longer than any request may wait for events
+constexpr Nanos kRelayResponseWithin = 90 * kSecond;  // longer than any request waits for records
 constexpr std::size_t kRelayedBytesMax = 32 * kMiB;
 constexpr std::chrono::seconds kNodesKnownFor{30};
 constexpr Nanos kSettingsWithin = 2 * kSecond;
@@ -29,7 +29,8 @@ bool is_own_machine(std::string_view host) {
   return host.starts_with("127.") || host == "localhost" || host == "[::1]";
 }
 
-// Where others reach what listens at `listen`, on a node that they call by `kafka`.
+// Returns the address at which another node's HTTP listener can be reached, or an empty string if there is
+// none. `listen` is its bind address, and `kafka` is that node's advertised Kafka address.
 std::string reachable(const std::string& listen, const std::string& kafka) {
   if (!listen.contains(':')) return {};
   const std::string host = host_of(listen);
@@ -73,7 +74,7 @@ ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::strin
   return request;
 }
 
-// One try: a node that is away has no consumers. A release that does not know admin.tls says nothing of it.
+// Does not retry, because a node that is down has no consumers. Older releases do not report admin.tls.
 Task<OtherNodes::Node> OtherNodes::look_up(std::string kafka, std::int32_t id) {
   Node found{.id = id};
   auto lease = co_await kafka_.connect(kafka);
@@ -152,7 +153,7 @@ Task<Outcome<RelayedResponse>> OtherNodes::ask(const ops::HttpRequest& request, 
 }
 
 bool lives_elsewhere(const Call& call, const Route& route) {
-  // What a group has committed every node knows.
+  // Any node can fetch the committed offsets of a consumer group.
   if (route.method == "GET" && route.path.ends_with("/offsets")) return false;
   return route.path.starts_with("/consumers/*/instances/*") && call.request.field(kRelayedField).empty() &&
          !call.services.consumers.has(call.parts[0], call.parts[1]);

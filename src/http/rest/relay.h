@@ -1,7 +1,7 @@
-// Requests that another node has to answer: each consumer of REST v2 lives on one of them, and behind a
-// balancer its client does not choose whom it asks.
+// Forwards HTTP requests to other nodes. A REST v2 consumer instance exists on only one node, but a load
+// balancer may send its client's requests to any node.
 //
-// Threading: the server's thread.
+// Threading: the HTTP server's thread.
 #pragma once
 
 #include <chrono>
@@ -20,44 +20,44 @@
 
 namespace esc::http {
 
-// A request carries this field on its way from node to node: it is relayed once.
+// The header that marks a relayed request, so that it is not relayed a second time.
 inline constexpr std::string_view kRelayedField = "X-EventStreamCore-Relayed";
 
-// The request that another node gets in place of `given`. A non-empty `pass` replaces the client's
-// credentials. `client` is the signed client address.
+// Returns the request to send to another node in place of `given`. If `pass` (a short-lived session) is not
+// empty, it replaces the client's credentials. `client` is the signed client address.
 [[nodiscard]] ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::string& pass,
                                                const std::string& client);
 
-// An answer of another node, which counts as taken when the client here has it.
+// A response from another node. The connection stays open until the original client has received it.
 class RelayedResponse {
  public:
   RelayedResponse(ops::HttpResponse given, std::unique_ptr<ops::HttpClient> client)
       : answer(std::move(given)), client_(std::move(client)) {}
 
   ops::HttpResponse answer;
-  // Ends the connection in order. Otherwise the destructor resets it, which tells the other node that the
-  // client has not received the answer.
+  // Confirms the delivery by closing the connection normally. Otherwise the destructor resets the connection,
+  // and the other node treats the response as undelivered.
   void take() { client_->close(); }
 
  private:
   std::unique_ptr<ops::HttpClient> client_;
 };
 
-// Where the other nodes serve HTTP, as their settings say.
+// Finds the HTTP addresses of the other nodes in their configurations, and sends requests to them.
 class OtherNodes {
  public:
   OtherNodes(Kafka& kafka, std::int32_t own) : kafka_(kafka), own_(own) {}
   OtherNodes(const OtherNodes&) = delete;
   OtherNodes& operator=(const OtherNodes&) = delete;
 
-  // The answer of the first one that has what is asked for. Trouble: none has it. The request is
-  // sent for the user and the client address of `call`.
+  // Returns the response of the first node that has the requested resource, or an error if none has it. The
+  // request is sent for the user and the client address of `call`.
   [[nodiscard]] Task<Outcome<RelayedResponse>> ask(const ops::HttpRequest& request, const Call& call);
 
  private:
   struct Node {
     std::int32_t id = 0;
-    std::string address{};  // empty: only its own machine can ask it
+    std::string address{};  // empty if this node cannot reach its HTTP port
     bool tls = false;
     std::optional<ops::NodeKey> key{};  // set if its kafka.listen has TLS
   };
@@ -70,9 +70,9 @@ class OtherNodes {
   std::chrono::steady_clock::time_point learnt_{};
 };
 
-// The request is about a consumer that this node does not have.
+// Returns true if the request must be relayed, because this node does not have its consumer instance.
 [[nodiscard]] bool lives_elsewhere(const Call& call, const Route& route);
-// Trouble: no node has it. Else it is answered.
+// Relays the request and sends the response to the client. Fails if no node has the consumer instance.
 [[nodiscard]] Task<Outcome<void>> response_from_other_node(Call& call, ops::HttpExchange& exchange);
 
 }  // namespace esc::http

@@ -12,7 +12,7 @@ namespace esc::http {
 
 namespace {
 
-// How many minutes a clock is ahead of that of Greenwich: of "Z" or "+01:00".
+// Parses a UTC offset such as "Z" or "+01:00", and returns it in minutes.
 std::optional<int> zone_in(const std::string& text) {
   if (text == "Z" || text == "z") return 0;
   char sign = 0;

@@ -1,4 +1,5 @@
-// Times as JSON has them: "2021-02-05T19:14:42.123Z", "2021-02-05T20:14:42+01:00", or milliseconds.
+// Parses and formats the timestamps of the REST API. The accepted forms are "2021-02-05T19:14:42.123Z",
+// "2021-02-05T20:14:42+01:00" and a number of milliseconds.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +11,10 @@
 
 namespace esc::http {
 
-// Since 1970, in milliseconds. Nothing: it is no time.
+// Returns milliseconds since the Unix epoch, or nullopt if the text is not a timestamp.
 [[nodiscard]] std::optional<std::int64_t> time_in(std::string_view text);
 [[nodiscard]] std::string time_text(std::int64_t milliseconds);
-// Refused when it is missing, or no time.
+// Reads a required timestamp, and records an error in `fields` if it is missing or invalid.
 [[nodiscard]] std::int64_t needed_time(Fields& fields, std::string_view name);
 
 }  // namespace esc::http

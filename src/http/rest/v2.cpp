@@ -17,7 +17,7 @@ std::string media_type(Format format) {
   return fmt::format("application/vnd.kafka.{}.v2+json", name_of(format));
 }
 
-// JSON goes in as it was stored. Nothing: it does not fit.
+// Encodes a key or value. Stored JSON is copied unchanged. Returns nullopt if it is not valid in the format.
 std::optional<std::string> embedded(const async_client::Bytes& bytes, Format format) {
   if (!bytes) return "null";
   if (format == Format::binary) return json::text_of(Json(to_base64(*bytes)));

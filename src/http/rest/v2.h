@@ -1,4 +1,4 @@
-// What the resources of REST v2 have in common: their media types, and how records are embedded.
+// The media types and record encodings that all REST v2 handlers share.
 #pragma once
 
 #include <cstdint>
@@ -11,16 +11,18 @@
 
 namespace esc::http::v2 {
 
-// How keys and values stand in JSON: base64, as JSON of their own, or as text.
+// The encoding of keys and values in a body: base64, embedded JSON or a plain string.
 enum class Format : std::uint8_t { binary, json, text };
 [[nodiscard]] std::string_view name_of(Format format);
 [[nodiscard]] std::optional<Format> format_named(std::string_view name);
-// Of "application/vnd.kafka.json.v2+json". Nothing: it names none.
+// Returns the format in a media type such as "application/vnd.kafka.json.v2+json", or nullopt if it has none.
 [[nodiscard]] std::optional<Format> format_in(std::string_view media_type);
 
-// Without records: application/vnd.kafka.v2+json, or what the client would rather have.
+// Builds a response without records. Its type is application/vnd.kafka.v2+json unless the client prefers
+// another.
 [[nodiscard]] ops::HttpResponse respond(const Call& call, const Json& json, unsigned status = 200);
-// Records as a JSON array has them, up to the first that does not fit the format: `failure` says why.
+// Records encoded for a JSON array. Encoding stops at the first record that is not valid in the format, and
+// `failure` then holds the reason.
 struct Embedded {
   std::string list;
   std::size_t count = 0;

@@ -1,4 +1,5 @@
-// Consumer instances: they live on the node that has made them, and their address says so.
+// The REST v2 handlers for consumer instances. An instance exists only on the node that created it, and its
+// base_uri points to that node.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -23,9 +24,9 @@ constexpr std::int64_t kWaitMsMax = 60'000;
 constexpr std::int64_t kBytesMax = 16 * kMiB;
 constexpr unsigned kFound = 200;
 constexpr unsigned kBusy = 409;
-constexpr int kWrongOption = 42203;  // of a new consumer
+constexpr int kWrongOption = 42203;  // the error code for an invalid consumer setting
 
-// The instance of a request, which has it for itself.
+// Gives one request exclusive use of a consumer instance.
 class Claim {
  public:
   explicit Claim(std::shared_ptr<Consumers::Place> place) : place_(std::move(place)) { place_->busy = true; }
@@ -65,7 +66,8 @@ std::string new_name() {
   return "rest-consumer-" + in_hex(random_bytes(8));
 }
 
-// A list of {"topic", "partition"}; in "offsets" and "timestamps" each has an offset or a time as well.
+// Reads a list of {"topic", "partition"}. Entries of "offsets" and "timestamps" also have an offset or a
+// time.
 async_client::Offsets spots_in(Fields& fields, std::string_view list) {
   async_client::Offsets spots;
   int index = 0;
@@ -83,7 +85,7 @@ async_client::Offsets spots_in(Fields& fields, std::string_view list) {
   return spots;
 }
 
-// The one list that a body has.
+// Reads a body whose only field is the required list of partitions named `list`.
 Outcome<async_client::Offsets> spots_of(const Call& call, std::string_view list) {
   const auto body = call.object();
   if (!body) return std::unexpected(body.error());
@@ -103,7 +105,7 @@ Json spots_json(const std::set<async_client::PartitionRef>& partitions) {
   return json;
 }
 
-// To the first record, or behind the last one.
+// Seeks to the beginning or the end of the partitions in the body.
 Task<HandlerResult> seek_to(Call& call, std::int64_t timestamp) {
   auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
@@ -119,7 +121,7 @@ Task<HandlerResult> seek_to(Call& call, std::int64_t timestamp) {
   co_return no_content();
 }
 
-// Nothing: there are no events, and that was said.
+// Responds with the next records. Returns null if the response was empty and needs no confirmation.
 Task<Outcome<std::shared_ptr<Delivery>>> give_records(Call& call, ops::HttpExchange& exchange) {
   auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
@@ -148,7 +150,7 @@ Task<Outcome<std::shared_ptr<Delivery>>> give_records(Call& call, ops::HttpExcha
   co_return std::move(delivery);
 }
 
-// Behind a balancer nobody chooses the node.
+// Returns true if another node has an instance with this name, which can happen behind a load balancer.
 Task<bool> is_elsewhere(Call& call, const std::string& name) {
   ops::HttpRequest question{.method = "GET", .target = {}, .fields = {}, .body = {}};
   question.target =
@@ -165,13 +167,13 @@ Task<HandlerResult> v2_create_consumer(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 422);
-  // Events are never held back here.
+  // These settings are ignored, because the node never waits for a minimum amount of data.
   fields.pass_over({"fetch.min.bytes", "responseMinBytes"});
   const client::Isolation isolation = wanted_isolation(fields, "isolation.level", kWrongOption);
   const std::string format = fields.text("format").value_or("binary");
   const std::string reset = fields.text("auto.offset.reset").value_or("latest");
   const auto commits = fields.truth("auto.commit.enable");
-  const auto also_commits = fields.truth("enable.auto.commit");  // in Strimzi's bridge
+  const auto also_commits = fields.truth("enable.auto.commit");  // the name in Strimzi's bridge
   const auto wait_ms = fields.number("consumer.request.timeout.ms");
   const auto old_wait_ms = fields.number("requestWaitMs");  // its older name
   const auto given_name = fields.text("name");
@@ -203,7 +205,7 @@ Task<HandlerResult> v2_create_consumer(Call& call) {
 }
 
 Task<HandlerResult> v2_delete_consumer(Call& call) {
-  // Clients end with a thread that waits for events.
+  // Clients often delete an instance while another of their threads still polls it.
   const auto place = co_await find_instance(call);
   if (!place) co_return std::unexpected(place.error());
   call.services.consumers.remove(call.parts[0], call.parts[1]);
@@ -288,7 +290,7 @@ Task<HandlerResult> v2_seek(Call& call) {
   const client::Isolation isolation = (*consumer)->options().isolation;
   for (const auto& [spot, time] : times) {
     auto found = co_await async_client::find_offset(call.kafka, spot.topic, spot.partition, time, isolation);
-    if (found && *found < 0)  // nothing is as young
+    if (found && *found < 0)  // all records are older
       found = co_await async_client::find_offset(call.kafka, spot.topic, spot.partition,
                                                  wire::kLatestTimestamp, isolation);
     if (!found) co_return std::unexpected(found.error());
@@ -306,7 +308,7 @@ Task<HandlerResult> v2_seek_end(Call& call) {
   co_return co_await seek_to(call, wire::kLatestTimestamp);
 }
 
-// The consumer is free for the next request while the client reads.
+// The instance is released for the next request while the client is still reading the response.
 Task<Outcome<void>> v2_consume(Call& call, ops::HttpExchange& exchange) {
   const auto delivery = co_await give_records(call, exchange);
   if (!delivery) co_return std::unexpected(delivery.error());
@@ -314,7 +316,7 @@ Task<Outcome<void>> v2_consume(Call& call, ops::HttpExchange& exchange) {
   co_return Outcome<void>();
 }
 
-// An offset that a client names is that of the last record it has done, so the group goes on behind it.
+// The client sends the offset of the last record that it processed, so the next offset is committed.
 Task<HandlerResult> v2_commit(Call& call) {
   auto consumer = co_await claim(call);
   if (!consumer) co_return std::unexpected(std::move(consumer.error()));
@@ -332,7 +334,7 @@ Task<HandlerResult> v2_commit(Call& call) {
   if (!committed) co_return std::unexpected(committed.error());
   Json list = Json::array();
   for (const auto& [spot, offset] : *committed) {
-    if (offset == 0) continue;  // nothing is done yet
+    if (offset == 0) continue;  // no record has been consumed yet
     const std::int64_t done = offset - 1;
     list.push_back(
         {{"topic", spot.topic}, {"partition", spot.partition}, {"consumed", done}, {"committed", done}});

@@ -1,4 +1,4 @@
-// Events through REST v2: into a topic or a partition, and out of a partition, without a consumer.
+// The REST v2 handlers that produce records, and that read a partition without a consumer instance.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -35,7 +35,7 @@ async_client::Bytes bytes_of(Fields& record, std::string_view name, v2::Format f
   return bytes;
 }
 
-// A path that names the partition leaves the record no choice.
+// `partition` is set if the path names one. The record cannot select a different partition then.
 Outcome<async_client::NewRecord> record_of(Fields record, v2::Format format,
                                            std::optional<std::int32_t> partition) {
   async_client::NewRecord wanted{.partition = partition,
@@ -53,7 +53,7 @@ Outcome<async_client::NewRecord> record_of(Fields record, v2::Format format,
 
 Json offset_json(const async_client::Stored& stored) {
   if (stored.failure) {
-    // 1: asking again makes no sense, 2: it does.
+    // Error code 2 is retriable, and 1 is not.
     return {{"partition", stored.partition},
             {"offset", nullptr},
             {"error_code",
@@ -105,7 +105,7 @@ Task<HandlerResult> v2_produce(Call& call) {
   co_return v2::respond(call, json);
 }
 
-// From an offset, or from a time (timestamp=milliseconds); from the first record without either.
+// Reads from the parameter `offset` or `timestamp` (in milliseconds), or else from the first record.
 Task<HandlerResult> v2_read(Call& call) {
   const auto partition = index_of(call.parts[1], "partition");
   if (!partition) co_return std::unexpected(partition.error());

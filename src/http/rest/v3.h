@@ -1,4 +1,4 @@
-// What all resources of REST v3 have in common: kinds, names, links to each other.
+// Builds the parts that all REST v3 responses share: the kind, the resource name and links.
 #pragma once
 
 #include <fmt/format.h>
@@ -11,7 +11,7 @@
 
 namespace esc::http::v3 {
 
-// A place in the tree of resources: its address, and its name in Confluent's form.
+// Identifies a resource by its URL and its Confluent Resource Name (CRN).
 struct Resource {
   std::string url;
   std::string name;
@@ -19,7 +19,7 @@ struct Resource {
   [[nodiscard]] static Resource cluster(const Call& call, std::string_view id) {
     return {call.base + "/v3/clusters/" + percent_encoded(id), "crn:///kafka=" + std::string(id)};
   }
-  // The cluster that the path names, and things in it.
+  // Returns the cluster in the request's path. The following functions return resources of that cluster.
   [[nodiscard]] static Resource here(const Call& call) { return cluster(call, call.parts[0]); }
   [[nodiscard]] static Resource topic(const Call& call, std::string_view name) {
     return here(call).child("topics", "topic", name);
@@ -31,13 +31,14 @@ struct Resource {
   [[nodiscard]] static Resource broker(const Call& call, std::int32_t id) {
     return here(call).child("brokers", "broker", std::to_string(id));
   }
-  // "topics" and "topic" with "orders" is .../topics/orders and .../topic=orders.
+  // Returns a nested resource. For example, child("topics", "topic", "orders") has the URL .../topics/orders
+  // and the name .../topic=orders.
   [[nodiscard]] Resource child(std::string_view list, std::string_view kind, std::string_view id) const {
     return {url + "/" + std::string(list) + "/" + percent_encoded(id),
             name + "/" + std::string(kind) + "=" + std::string(id)};
   }
-  // Of a partition of a topic, in a list about it: .../lags/orders/partitions/3 and
-  // .../lag=orders/partition=3.
+  // Returns a nested resource for one partition, for example with the URL .../lags/orders/partitions/3 and
+  // the name .../lag=orders/partition=3.
   [[nodiscard]] Resource child(std::string_view list, std::string_view kind, std::string_view topic_name,
                                std::int32_t number) const {
     return child(list, kind, topic_name).child("partitions", "partition", std::to_string(number));
@@ -60,8 +61,8 @@ struct Resource {
   return json_response(json);
 }
 
-// Of a list that may be long: `data` is the inside of its array as text, `next` the address of the next page,
-// or empty.
+// Builds one page of a long list. `data` is the serialized array without its brackets. `next` is the URL of
+// the next page, or empty on the last page.
 [[nodiscard]] inline ops::HttpResponse page(const Call& call, std::string_view kind, std::string_view data,
                                             const std::string& next = {}) {
   return {.content_type = "application/json",

@@ -1,4 +1,4 @@
-// Rules through REST v3: who may do what.
+// The REST v3 handlers for ACLs.
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -30,7 +30,7 @@ constexpr std::int8_t kAny = 1;
 constexpr std::array<std::string_view, 7> kAclParameters = {
     "resource_type", "resource_name", "pattern_type", "principal", "host", "operation", "permission"};
 
-// Numbers and names as rules and filters have them.
+// The fields of an ACL or an ACL filter, with Kafka's numeric codes.
 struct AclWords {
   std::int8_t type = kAny;
   std::int8_t pattern = kAny;
@@ -39,9 +39,9 @@ struct AclWords {
   std::optional<std::string> resource{};
   std::optional<std::string> principal{};
   std::optional<std::string> host{};
-  bool all = true;  // nothing is said
+  bool all = true;  // true if the request sets no field
 
-  // Trouble is kept by the fields.
+  // Records any error in `fields`.
   static AclWords in(Fields& fields) {
     AclWords said;
     const auto number = [&](std::string_view name, std::span<const std::string_view> words) {
@@ -84,7 +84,7 @@ ApiError acl_error(ErrorCode code, const wire::NullableString& message) {
   return async_client::error_of(code, "ACLs", message.value_or(""));
 }
 
-// Both answers tell rules so; in one a rule is its own resource.
+// Formats an ACL from DescribeAcls or DeleteAcls. For DeleteAcls, `resource` and `acl` are the same object.
 Json acl_json(const Call& call, const auto& resource, const auto& acl) {
   Json json = {{"kind", "KafkaAcl"}, {"metadata", {{"self", v3::Resource::here(call).url + "/acls"}}}};
   json["cluster_id"] = call.parts[0];
@@ -128,7 +128,7 @@ Task<HandlerResult> add_acls(Call& call, const std::vector<AclWords>& rules) {
   co_return std::move(answer);
 }
 
-// A rule says everything; where it holds and from where may be left out.
+// Reads a complete ACL. The pattern type and the host are optional.
 AclWords whole_acl(Fields& fields) {
   AclWords acl = AclWords::in(fields);
   for (const std::string_view name : {"resource_type", "operation", "permission", "principal"})
@@ -187,7 +187,7 @@ Task<HandlerResult> v3_create_acls(Call& call) {
   co_return co_await add_acls(call, rules);
 }
 
-// A parameter that is passed over would let more rules go than are meant.
+// Rejects every unknown parameter, because ignoring a filter would delete more ACLs than intended.
 Task<HandlerResult> v3_delete_acls(Call& call) {
   for (const auto& [name, value] : call.query) {
     if (std::ranges::find(kAclParameters, std::string_view(name)) == kAclParameters.end())

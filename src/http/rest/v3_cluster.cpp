@@ -1,4 +1,4 @@
-// The cluster and its brokers through REST v3.
+// The REST v3 handlers for the cluster and its brokers.
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -41,7 +41,7 @@ Json broker_json(const Call& call, const wire::MetadataResponse::Broker& broker)
   return json;
 }
 
-// Nodes, and no topics.
+// Requests metadata without any topics.
 Task<Outcome<Metadata>> nodes_of(Call& call) {
   const std::vector<std::string> none;
   co_return co_await call.kafka.metadata(&none);

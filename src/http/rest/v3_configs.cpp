@@ -1,5 +1,5 @@
-// Settings through REST v3. The path says whose they are: .../topics/NAME/configs, .../brokers/ID/configs, or
-// .../broker-configs for all brokers; the last part is the name of one.
+// The REST v3 handlers for settings. The path selects a topic (.../topics/NAME/configs), a broker
+// (.../brokers/ID/configs) or all brokers (.../broker-configs). A further segment names one setting.
 #include <algorithm>
 #include <utility>
 
@@ -14,10 +14,10 @@ namespace {
 
 using Config = wire::DescribeConfigsResponse::Config;
 
-constexpr std::int64_t kTopicsMax = 1'000;  // on a page with the settings of all
+constexpr std::int64_t kTopicsMax = 1'000;  // topics on one page of v3_all_topic_configs()
 constexpr std::size_t kTopicsAtOnce = 100;
 
-// Of DescribeConfigs' config_source.
+// Returns the name of a config_source value of DescribeConfigs.
 std::string_view source_name(std::int8_t source) {
   switch (source) {
     case 1: return "DYNAMIC_TOPIC_CONFIG";
@@ -36,7 +36,7 @@ Json value_json(const wire::NullableString& value) {
 struct Owned {
   async_client::ConfigOwner owner;
   std::string kind;
-  Json known;  // members that every setting has: who owns it
+  Json known;  // the JSON members that identify the owner in each setting
 };
 
 Owned topic_owned(const Call& call, std::string topic) {
@@ -114,7 +114,7 @@ Task<HandlerResult> v3_configs(Call& call) {
   co_return v3::list(call, owned->kind + "List", std::move(data));
 }
 
-// Topic by topic; page_size is a number of topics, and page_token the first of the page.
+// page_size counts topics, not settings. page_token is the first topic of the page.
 Task<HandlerResult> v3_all_topic_configs(Call& call) {
   Fields query(call.query);
   const std::int64_t size = std::min(query.number("page_size", 1).value_or(kTopicsMax), kTopicsMax);
@@ -141,7 +141,7 @@ Task<HandlerResult> v3_all_topic_configs(Call& call) {
     const auto reply = co_await async_client::describe_topic_configs(call.kafka, some);
     if (!reply) co_return std::unexpected(reply.error());
     for (const auto& topic : reply->message.results) {
-      if (topic.error_code != wire::ErrorCode::none) continue;  // gone meanwhile
+      if (topic.error_code != wire::ErrorCode::none) continue;  // deleted since it was listed
       const Owned owned = topic_owned(call, std::string(topic.resource_name));
       for (const Config& config : topic.configs) {
         if (!data.empty()) data += ',';
@@ -187,7 +187,7 @@ Task<HandlerResult> v3_set_config(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
   Fields fields(*body, 400);
-  std::string value = fields.needed_text("value");  // DELETE is the way back to the default
+  std::string value = fields.needed_text("value");  // clients use DELETE to restore the default
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   const std::vector<async_client::ConfigChange> changes{{call.parts.back(), std::move(value)}};
   co_return co_await change(call, changes);

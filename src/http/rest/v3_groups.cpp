@@ -1,4 +1,4 @@
-// Consumer groups through REST v3.
+// The REST v3 handlers for consumer groups.
 #include <algorithm>
 
 #include "../handlers.h"
@@ -17,7 +17,7 @@ v3::Resource group_place(const Call& call, std::string_view group) {
   return v3::Resource::here(call).child("consumer-groups", "consumer-group", group);
 }
 
-// "PreparingRebalance" is PREPARING_REBALANCE here, and "classic" is CLASSIC.
+// Converts to upper snake case, for example "PreparingRebalance" to "PREPARING_REBALANCE".
 std::string shouted(std::string_view word) {
   std::string name;
   for (const char c : word) {
@@ -187,7 +187,7 @@ Task<HandlerResult> v3_lag_summary(Call& call) {
   json["max_lag_partition_id"] = partition;
   json["max_lag"] = any ? std::max<std::int64_t>(most->lag_events, 0) : 0;
   json["total_lag"] = total;
-  // Clients that are generated from Confluent's file need links here: without such a one they lead to the
+  // Clients generated from Confluent's specification require both links, so the fallback is a link to the
   // list.
   json["max_lag_consumer"] =
       place.related(owner == nullptr ? "consumers" : "consumers/" + percent_encoded(owner->id));

@@ -1,4 +1,4 @@
-// Partitions through REST v3, and their replicas.
+// The REST v3 handlers for partitions and their replicas.
 #include <algorithm>
 #include <string>
 
@@ -30,7 +30,7 @@ Json partition_json(const Call& call, const Partition& partition) {
   return json;
 }
 
-// `partition` is one of either response that tells of partitions.
+// `partition` comes from a Metadata or DescribeTopicPartitions response.
 Json replica_json(const Call& call, std::string_view topic, const auto& partition, std::int32_t node) {
   const auto place = v3::Resource::partition(call, topic, partition.partition_index)
                          .child("replicas", "replica", std::to_string(node));
@@ -46,11 +46,11 @@ Json replica_json(const Call& call, std::string_view topic, const auto& partitio
 }
 
 struct FoundPartition {
-  Metadata metadata;  // what the partition lies in
+  Metadata metadata;  // owns the memory that `partition` points to
   const Partition* partition;
 };
 
-// The one that the path names.
+// Looks up the partition in the request's path.
 Task<Outcome<FoundPartition>> find_partition(Call& call) {
   auto metadata = co_await call.kafka.metadata_of(call.parts[1]);
   if (!metadata) co_return std::unexpected(std::move(metadata.error()));
@@ -121,8 +121,8 @@ Task<HandlerResult> v3_replica(Call& call) {
   co_return reject(404, 40403, "broker " + call.parts[3] + " has no replica of this partition");
 }
 
-// Page by page: a cluster may have 100,000 partitions, each of them on every broker. page_token names the
-// partition that the next page begins with.
+// The list is paginated, because a cluster may have 100,000 partitions and every broker replicates all of
+// them. page_token names the first partition of the page.
 Task<HandlerResult> v3_broker_replicas(Call& call) {
   const auto node = index_of(call.parts[1], "broker");
   if (!node) co_return std::unexpected(node.error());
@@ -164,7 +164,7 @@ Task<HandlerResult> v3_broker_replicas(Call& call) {
   }
 }
 
-// Every partition is on every node: none is ever on its way to another one.
+// The list is always empty, because every node has a replica of every partition.
 Task<HandlerResult> v3_reassignments(Call& call) {
   co_return v3::list(call, "KafkaReassignmentList", Json::array());
 }

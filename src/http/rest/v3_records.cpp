@@ -1,4 +1,4 @@
-// Events through REST v3: one, several in one body, or a batch whose entries have ids.
+// The REST v3 produce handlers. A body has one record, a sequence of records, or a batch of entries with ids.
 #include <fmt/format.h>
 
 #include <optional>
@@ -19,10 +19,10 @@ namespace esc::http {
 namespace {
 
 constexpr std::size_t kBatchEntriesMax = 1'000;
-constexpr std::size_t kBodyEventsMax = 100'000;  // of a body that ends
+constexpr std::size_t kBodyEventsMax = 100'000;  // does not apply in streaming mode
 constexpr std::size_t kEventsAtOnce = 1'000;
 
-// A key or a value as it came.
+// A key or value, with the type that the client specified.
 struct Data {
   std::string type;
   async_client::Bytes bytes;
@@ -90,7 +90,8 @@ Json error_json(const ApiError& failure) {
   return {{"error_code", failure.code}, {"message", failure.message}};
 }
 
-// Those that can be stored are, and each has an answer of its own. Trouble as a whole: no such topic.
+// Produces the valid records and returns a result for each record. An error that affects all records, such as
+// an unknown topic, fails the whole call.
 Task<Outcome<std::vector<Outcome<Json>>>> store(Call& call, std::vector<Outcome<Wanted>> wanted) {
   // A streaming request can outlast its token, whose expiry the brokers do not know.
   if (!call.visitor.is_local()) {
@@ -122,8 +123,8 @@ Task<Outcome<std::vector<Outcome<Json>>>> store(Call& call, std::vector<Outcome<
   co_return std::move(answers);
 }
 
-// What values say that stand in a text one after the other. Each is counted from the one before it: many that
-// are wrong take no longer than one.
+// Creates Fields for consecutive JSON values of one text. Each line number is computed from the previous one,
+// so the cost stays linear even if many values have errors.
 class FieldsInOrder {
  public:
   explicit FieldsInOrder(json::LinePlace begins = {}) : at_(begins) {}
@@ -139,11 +140,11 @@ class FieldsInOrder {
   std::size_t seen_ = 0;
 };
 
-// The events of a body, or of a part of one: JSON objects, one after the other. They are taken some at a
-// time, as they need much more memory than their text.
+// Parses the records of a body or body chunk, which is a sequence of JSON objects. It returns them in
+// batches, because parsed records need much more memory than their text.
 class EventReader {
  public:
-  // `begins`: where this part of the body does, and then the next one.
+  // `begins` is the position of this chunk in the body. The constructor advances it to the next chunk.
   EventReader(Outcome<std::string> body, json::LinePlace& begins) : body_(std::move(body)), fields_(begins) {
     if (!body_) {
       fault_ = body_.error();
@@ -162,9 +163,9 @@ class EventReader {
   EventReader(const EventReader&) = delete;
   EventReader& operator=(const EventReader&) = delete;
 
-  // What is wrong behind the last one is one, too.
+  // Invalid text after the last object counts as one more record.
   [[nodiscard]] std::size_t count() const { return values_.size() + (fault_ ? 1 : 0); }
-  // None: that was all.
+  // Returns the next batch, which is empty at the end.
   [[nodiscard]] std::vector<Outcome<Wanted>> next() {
     std::vector<Outcome<Wanted>> some;
     for (; some.size() < kEventsAtOnce && read_ < count(); ++read_) {
@@ -189,7 +190,7 @@ std::string event_response(const Outcome<Json>& answer) {
   return json::text_of(answer ? *answer : error_json(answer.error()));
 }
 
-// A line for each event.
+// Returns one response line for each record.
 std::string lines_of(const Outcome<std::vector<Outcome<Json>>>& answers, std::size_t events) {
   std::string lines;
   for (std::size_t i = 0; i < events; ++i)
@@ -197,7 +198,7 @@ std::string lines_of(const Outcome<std::vector<Outcome<Json>>>& answers, std::si
   return lines;
 }
 
-// Events of one body are answered in one body. A single one is answered with its status.
+// Produces all records and returns their results in one body. A single record's result sets the HTTP status.
 Task<HandlerResult> store_all(Call& call, EventReader& events) {
   const bool alone = events.count() == 1;
   if (events.count() > kBodyEventsMax)
@@ -215,7 +216,7 @@ Task<HandlerResult> store_all(Call& call, EventReader& events) {
   }
 }
 
-// False: the client has gone.
+// Produces the records and streams their results. Returns false if the client has disconnected.
 Task<bool> store_and_say(Call& call, EventReader& events, Conversation& talk) {
   while (true) {
     std::vector<Outcome<Wanted>> some = events.next();
@@ -236,7 +237,7 @@ Task<HandlerResult> v3_produce(Call& call) {
   co_return co_await store_all(call, events);
 }
 
-// Of a client that goes on sending, each is answered as soon as it is stored.
+// Handles streaming mode, which acknowledges each record as soon as it is stored.
 Task<Outcome<void>> v3_produce_stream(Call& call, ops::HttpExchange& exchange) {
   Conversation talk(call.kafka, exchange);
   json::LinePlace begins;

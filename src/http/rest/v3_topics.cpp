@@ -46,7 +46,7 @@ std::vector<async_client::ConfigChange> configs_of(Fields& body) {
   return configs;
 }
 
-// What whoever asks may do with a topic, in the words of rules.
+// Returns the names of the ACL operations that the caller may perform on the topic.
 Json operations_on(const wire::MetadataResponse::Topic& topic) {
   const auto bits = static_cast<std::uint32_t>(topic.topic_authorized_operations);
   Json words = Json::array();
@@ -58,7 +58,7 @@ Json operations_on(const wire::MetadataResponse::Topic& topic) {
 
 }  // namespace
 
-// All topics, unless page_size says how many at a time; page_token is where the next page begins.
+// Lists all topics, or page_size topics starting at page_token.
 Task<HandlerResult> v3_topics(Call& call) {
   Fields query(call.query);
   const auto page_size = query.number("page_size", 1);
@@ -121,7 +121,7 @@ Task<HandlerResult> v3_topic(Call& call) {
   co_return json_response(json);
 }
 
-// More partitions; there is nothing else that can be changed here.
+// Increases the number of partitions, which is the only supported change.
 Task<HandlerResult> v3_change_topic(Call& call) {
   const auto body = call.object();
   if (!body) co_return std::unexpected(body.error());
