@@ -1,4 +1,4 @@
-# The console is packed into the program: src/console has its sources, Node.js builds them. Without it there is a page that says so.
+# Builds src/console with Node.js and embeds it in the program. Without Node.js, a placeholder page is embedded.
 console_pack = custom_target('console', output: 'console_files.cpp', depfile: 'console_files.d',
   command: [find_program('python3'), files('pack_console.py'), '@OUTPUT@', '@DEPFILE@', meson.project_source_root() / 'src/console'])
 module_sources = files('auth/caller_permissions.cpp', 'auth/client_address.cpp', 'auth/authenticator.cpp', 'auth/guard.cpp', 'auth/session.cpp',
