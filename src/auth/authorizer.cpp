@@ -125,8 +125,9 @@ Authorizer::Marks Authorizer::Names::of_literal(std::string_view name) const {
   return literal == literals.end() ? Marks{} : literal->second;
 }
 
-// What covers a name does not sort after it, and the longest comes last. If another one comes later still,
-// then what covers the name also covers what it has in common with that one.
+// Returns the marks of the longest stored prefix of `name`. It examines the last entry that does not sort
+// after the name. If that entry is not a prefix, any matching prefix lies within the part that the two have
+// in common, so the search repeats with that part.
 Authorizer::Marks Authorizer::Names::of_prefix(std::string_view name) const {
   for (;;) {
     const auto after = prefixes.upper_bound(name);

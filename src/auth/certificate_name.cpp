@@ -39,7 +39,7 @@ struct Element {
   std::string_view whole;
 };
 
-// Takes the first element off `der`. Nothing: it is damaged, or of a size that no Name has.
+// Consumes the first element of `der`. Returns nullopt if it is malformed or too large for a Name.
 std::optional<Element> take_element(std::string_view& der) {
   if (der.size() < 2) return std::nullopt;
   const auto byte = [&der](std::size_t i) { return static_cast<unsigned char>(der[i]); };
@@ -62,7 +62,7 @@ std::optional<Element> take_element(std::string_view& der, unsigned char type) {
   return element && element->type == type ? element : std::nullopt;
 }
 
-// "2.5.4.3". Empty: it is damaged.
+// Returns a dotted OID such as "2.5.4.3", or an empty string if it is malformed.
 std::string number_text(std::string_view object_id) {
   std::string text;
   std::uint64_t arc = 0;
@@ -73,7 +73,7 @@ std::string number_text(std::string_view object_id) {
     arc = (arc << 7) | (byte & 0x7f);
     goes_on = (byte & 0x80) != 0;
     if (goes_on) continue;
-    if (text.empty()) {  // the first byte has two of them
+    if (text.empty()) {  // the first value encodes two arcs
       const std::uint64_t first = std::min<std::uint64_t>(arc / 40, 2);
       text = std::to_string(first);
       arc -= first * 40;
@@ -100,7 +100,7 @@ std::string with_escapes(std::string_view value) {
   constexpr std::string_view kBlanks = " \r";
   const std::size_t first = std::min(value.find_first_not_of(kBlanks), value.size());
   const std::size_t last =
-      value.find_last_not_of(kBlanks);  // npos: there are blanks only, all before `first`
+      value.find_last_not_of(kBlanks);  // npos if all characters are blanks, which `first` covers
   std::string text;
   for (std::size_t i = 0; i < value.size(); ++i) {
     const char each = value[i];
@@ -114,7 +114,7 @@ std::string with_escapes(std::string_view value) {
   return text;
 }
 
-// "CN=ann". Empty: it is damaged.
+// Returns an attribute such as "CN=ann", or an empty string if it is malformed.
 std::string attribute_text(std::string_view attribute) {
   const auto id = take_element(attribute, kObjectId);
   const auto value = take_element(attribute);
@@ -128,7 +128,7 @@ std::string attribute_text(std::string_view attribute) {
          (is_string ? with_escapes(value->content) : hexadecimal(value->whole));
 }
 
-// Several attributes of one part: "CN=ann+UID=7". Empty: it is damaged.
+// Returns a relative distinguished name such as "CN=ann+UID=7", or an empty string if it is malformed.
 std::string part_text(std::string_view part) {
   std::string text;
   while (!part.empty()) {
@@ -143,8 +143,7 @@ std::string part_text(std::string_view part) {
 bool is_well_formed(std::string_view name, AlternativeName kind) {
   if (name.empty() || !std::ranges::all_of(name, [](char each) { return each > ' ' && each <= '~'; }))
     return false;
-  // The colon keeps the two kinds apart: a DNS name cannot pass for a URI, and a URI not for a plain user
-  // name.
+  // The colon check prevents a DNS name from being mistaken for a URI, and a URI for a plain user name.
   return kind == AlternativeName::uri ? name.contains(':') && name.front() != ':' : !name.contains(':');
 }
 

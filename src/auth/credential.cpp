@@ -11,7 +11,7 @@ std::string user_name_problem(std::string_view name) {
   if (!is_text(name)) return "a user name must be UTF-8 without control characters";
   if (name.starts_with(kNodeUserPrefix))
     return "user names that begin with " + std::string(kNodeUserPrefix) + " are reserved for nodes";
-  // His rules would count for all these.
+  // The ACLs of such a user would apply to all users or to all unauthenticated clients.
   if (name == "*" || name == kNobody)
     return "the user names * and ANONYMOUS are reserved for ACLs; choose another name";
   return {};

@@ -71,7 +71,7 @@ std::optional<std::string> from_base64(std::string_view text) {
   if (size != static_cast<int>(bytes.size())) return std::nullopt;
   const std::size_t padding = text.ends_with("==") ? 2U : text.ends_with('=') ? 1U : 0U;
   bytes.resize(bytes.size() - padding);
-  // OpenSSL lets more pass: padding in the middle, and bits that belong to no byte.
+  // Re-encode, because OpenSSL accepts padding in the middle and nonzero trailing bits.
   if (to_base64(bytes) != text) return std::nullopt;
   return bytes;
 }

@@ -1,4 +1,4 @@
-// What OpenSSL computes for this module.
+// Wrappers for the OpenSSL hash functions and base64 codecs that authentication uses.
 #pragma once
 
 #include <cstdint>
@@ -15,16 +15,16 @@ namespace esc::auth {
 [[nodiscard]] std::string pbkdf2(Hash hash, std::string_view password, std::string_view salt,
                                  std::int32_t iterations);
 
-// What a client proves that it knows. A server keeps its digest only.
+// Returns SCRAM's ClientKey, whose possession the client proves. The server stores only its digest.
 [[nodiscard]] inline std::string client_key(Hash hash, std::string_view salted) {
   return hmac(hash, salted, "Client Key");
 }
 
-// RFC 4648, section 4: with padding, without line ends.
+// Encodes base64 with padding and without line breaks (RFC 4648, section 4).
 [[nodiscard]] std::string to_base64(std::string_view bytes);
-// Nothing: to_base64() writes no such text.
+// Returns nullopt unless the text is exactly what to_base64() would produce.
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
-// The same of section 5, which tokens have: two other letters, and no padding.
+// Decodes unpadded base64url (RFC 4648, section 5), which tokens use, with the same strictness.
 [[nodiscard]] std::optional<std::string> from_base64url(std::string_view text);
 
 }  // namespace esc::auth

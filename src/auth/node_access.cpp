@@ -8,7 +8,7 @@ namespace esc::auth {
 
 NodeAccess node_access(std::string_view secret) {
   ESC_ASSERT_MSG(!secret.empty(), "an empty secret would let any client authenticate as a node");
-  // The name is seen on the wire and in logs: it must not be a quick way to try secrets.
+  // The name appears on the wire and in server logs, so a slow hash protects the secret from guessing.
   const std::string key = salted_password(Hash::sha_256, secret, "escd node access", kIterationsMin);
   const std::string name = hmac(Hash::sha_256, key, "user");
   return {

@@ -13,7 +13,7 @@ namespace esc::auth {
 enum class Letters : std::uint8_t { as_they_are, small, capital };
 
 struct PrincipalRules::Rule {
-  std::unique_ptr<const RE2> expression{};  // null: DEFAULT
+  std::unique_ptr<const RE2> expression{};  // null for DEFAULT
   std::string replacement{};
   Letters letters = Letters::as_they_are;
 };
@@ -28,7 +28,7 @@ re2::StringPiece as_piece(std::string_view text) {
   return {text.data(), text.size()};
 }
 
-// What stands before the next slash, which is taken off, too. One behind a backslash is no end.
+// Consumes the text through the next unescaped slash and returns the part before the slash.
 std::optional<std::string_view> take_to_slash(std::string_view& text) {
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text[i] == '\\') {
@@ -56,7 +56,8 @@ std::string with_letters(std::string text, Letters letters) {
   return text;
 }
 
-// $12 is the twelfth group; where there are fewer, the first and a 2; and where there is none, a text.
+// Expands references to capture groups. $12 means group 12 if that exists, and otherwise group 1 followed by
+// "2". If neither exists, it stays literal text.
 std::string fill_in(std::string_view replacement, const std::vector<re2::StringPiece>& groups) {
   std::string text;
   for (std::size_t i = 0; i < replacement.size(); ++i) {

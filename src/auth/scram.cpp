@@ -12,8 +12,9 @@
 namespace esc::auth {
 namespace {
 
-constexpr std::size_t kScramBytesMax = 4096;  // of a message
-// What clients that bind nothing begin with. Some repeat it in the end even when they have sent an identity.
+constexpr std::size_t kScramBytesMax = 4096;  // per message
+// The GS2 header without channel binding. Some clients repeat it in their final message even if they sent an
+// authorization identity.
 constexpr std::string_view kUsualHeader = "n,,";
 constexpr std::string_view kClientHostExtension = "clienthost=";
 constexpr std::string_view kPlaintextExtension = "plaintext=true";
@@ -24,14 +25,14 @@ std::unexpected<Error> no_scram(std::string_view what) {
   return fail(Errc::corruption, "malformed SCRAM message: " + std::string(what));
 }
 
-// What stands before the next comma, which goes, too.
+// Consumes the text through the next comma and returns the part before the comma.
 std::string_view take_part(std::string_view& text) {
   const std::string_view part = text.substr(0, text.find(','));
   text.remove_prefix(std::min(text.size(), part.size() + 1));
   return part;
 }
 
-// The value of the next part, if that is `name`=value.
+// Consumes the next attribute and returns its value if its name is `name`.
 std::optional<std::string_view> take_value(std::string_view& text, char name) {
   const std::string_view part = take_part(text);
   if (part.size() < 3 || part[0] != name || part[1] != '=') return std::nullopt;
@@ -74,14 +75,14 @@ std::string header_for(std::string_view acts_for) {
   return acts_for.empty() ? std::string(kUsualHeader) : "n,a=" + written_name(acts_for) + ",";
 }
 
-// What both sides sign: all that was said, but for the proof.
+// Returns the AuthMessage that both sides sign, which is the exchange without the proof.
 std::string signed_text(std::string_view first_bare, std::string_view challenge, std::string_view unproven) {
   std::string text(first_bare);
   text.append(",").append(challenge).append(",").append(unproven);
   return text;
 }
 
-// Of the same size.
+// Returns the XOR of two strings of equal size.
 std::string either_or(std::string a, std::string_view b) {
   for (std::size_t i = 0; i < a.size(); ++i) a[i] = static_cast<char>(a[i] ^ b[i]);
   return a;
@@ -97,7 +98,7 @@ Result<ScramServer::Asker> ScramServer::begin(std::string_view client_first) {
   const std::string_view binding = take_part(rest);
   if (binding.starts_with("p="))
     return fail(Errc::unsupported, "TLS channel binding is not supported; choose a mechanism without -PLUS");
-  // "y": the client would bind, and has seen that no such mechanism is offered.
+  // "y" means that the client supports channel binding but the server did not offer it.
   if (binding != "n" && binding != "y") return no_scram("it does not begin with n, or y,");
   Asker asker;
   if (std::string_view identity = take_part(rest); !identity.empty()) {
@@ -143,14 +144,14 @@ std::string ScramServer::challenge(const Credential& credential, std::string_vie
   former_ = std::move(former);
   nonce_ = client_nonce_;
   nonce_ += nonce;
-  // Some clients read the parts in this order only.
+  // Some clients require the attributes in this order.
   server_first_ =
       "r=" + nonce_ + ",s=" + to_base64(credential.salt) + ",i=" + std::to_string(credential.iterations);
   return server_first_;
 }
 
 Result<std::string> ScramServer::finish(std::string_view client_final) {
-  const std::string nonce = std::exchange(nonce_, {});  // each challenge has one answer
+  const std::string nonce = std::exchange(nonce_, {});  // each challenge allows one attempt
   if (client_final.size() > kScramBytesMax) return no_scram("it is too long");
   const std::size_t proof_at = client_final.rfind(",p=");
   if (proof_at == std::string_view::npos) return no_scram("it has no proof");
@@ -162,7 +163,7 @@ Result<std::string> ScramServer::finish(std::string_view client_final) {
   if (!header || !answered || !proof) return no_scram("its attributes cannot be read");
   if (*header != to_base64(header_) && *header != to_base64(kUsualHeader))
     return no_scram("its channel binding does not match the first message");
-  // librdkafka up to 2.6.0, and so Debian's, puts its own part before it once more. All of it still counts.
+  // librdkafka up to 2.6.0 (as in Debian) prepends its own nonce again. The whole value is still checked.
   const bool ends_alike = injected_bug_ == InjectedBug::nonce_by_suffix && !nonce.empty() &&
                           answered->ends_with(std::string_view(nonce).substr(client_nonce_.size()));
   if (nonce.empty() || (*answered != nonce && *answered != client_nonce_ + nonce && !ends_alike))
@@ -183,7 +184,7 @@ Result<std::string> ScramServer::finish(std::string_view client_final) {
 
 Credential unknown_user(Hash hash, std::string_view key, std::string_view name, std::int32_t iterations) {
   const auto made = [&](std::string what) { return hmac(hash, key, what.append(name)); };
-  // Nobody knows what has these keys as its digest.
+  // No client can know a preimage of these keys.
   return {.hash = hash,
           .iterations = iterations,
           .salt = made("salt of ").substr(0, kSaltBytes),
@@ -225,7 +226,7 @@ Result<std::string> ScramClient::respond(std::string_view challenge) {
   std::int32_t iterations = 0;
   const char* const end = count->data() + count->size();
   const auto [read_to, problem] = std::from_chars(count->data(), end, iterations);
-  // Few would help a false server to guess the password, many would keep this program busy.
+  // A low count would help a rogue server guess the password, and a high count would stall this client.
   if (problem != std::errc() || read_to != end || iterations < kIterationsMin || iterations > kIterationsMax)
     return fail(Errc::unsupported, "the server requested a number of iterations outside the range " +
                                        std::to_string(kIterationsMin) + " to " +

@@ -33,15 +33,15 @@ const unsigned char* signed_octets(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-// Tokens have both numbers of an ECDSA signature one after the other, in full length. OpenSSL takes them in
-// DER. Empty: these are none.
+// Converts a JWS ECDSA signature (fixed-length r and s, concatenated) to the DER that OpenSSL expects.
+// Returns an empty string on failure.
 std::string der_of(std::string_view signature, std::size_t number_bytes) {
   if (signature.size() != 2 * number_bytes) return {};
   const auto bytes = static_cast<int>(number_bytes);
   const std::unique_ptr<ECDSA_SIG, void (*)(ECDSA_SIG*)> pair(ECDSA_SIG_new(), &ECDSA_SIG_free);
   BIGNUM* const r = BN_bin2bn(signed_octets(signature), bytes, nullptr);
   BIGNUM* const s = BN_bin2bn(signed_octets(signature.substr(number_bytes)), bytes, nullptr);
-  if (pair == nullptr || ECDSA_SIG_set0(pair.get(), r, s) != 1) {  // it owns them only when it succeeds
+  if (pair == nullptr || ECDSA_SIG_set0(pair.get(), r, s) != 1) {  // takes ownership only on success
     BN_free(r);
     BN_free(s);
     return {};
@@ -57,7 +57,7 @@ std::string der_of(std::string_view signature, std::size_t number_bytes) {
 bool verify_signature(const TokenKey& key, const SignatureAlgorithm& algorithm, std::string_view text,
                       std::string_view signature) {
   const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context(EVP_MD_CTX_new(), &EVP_MD_CTX_free);
-  EVP_PKEY_CTX* options = nullptr;  // the context's
+  EVP_PKEY_CTX* options = nullptr;  // owned by `context`
   if (context == nullptr || EVP_DigestVerifyInit_ex(context.get(), &options, algorithm.digest, nullptr,
                                                     nullptr, key.key.get(), nullptr) != 1)
     return false;
@@ -92,7 +92,7 @@ bool is_signed_by(const TokenKey& key, const SignatureAlgorithm& algorithm, std:
     signature = der;
   }
   const bool fits = !signature.empty() && verify_signature(key, algorithm, text, signature);
-  ERR_clear_error();  // the queue is the thread's, and TLS looks at it
+  ERR_clear_error();  // TLS code reads the same thread-local error queue
   return fits;
 }
 

@@ -15,7 +15,7 @@
 namespace esc::auth {
 namespace {
 
-constexpr std::size_t kBearerBytesMax = kTokenBytesMax + 4096;  // with what clients add
+constexpr std::size_t kBearerBytesMax = kTokenBytesMax + 4096;  // leaves space for client extensions
 constexpr std::size_t kClaimBytesShown = 100;
 constexpr double kSecondsMax = 1e12;
 
@@ -29,7 +29,7 @@ std::string named(const std::string& claim) {
 
 // --- claims -------------------------------------------------------------------------------------------
 
-// Nothing: there is none, or it is no time.
+// Returns nullopt if the claim is missing or is not a valid time.
 std::optional<WallMs> time_claim(const Json& claims, const char* name) {
   const auto found = claims.find(name);
   if (found == claims.end() || !found->is_number()) return std::nullopt;
@@ -76,7 +76,7 @@ Result<std::vector<std::string>> read_groups(const Json& claims, const TokenRule
   if (found == nullptr) return names;
   if (found->size() > kGroupsOfTokenMax)
     return no_token("the token has more than 1,000 groups: make the issuer send fewer groups");
-  // When iterated, a string is its own only element, and null has none.
+  // Iterating over a JSON string yields that string, and iterating over null yields nothing.
   if (found->is_object() ||
       !std::all_of(found->begin(), found->end(), [](const Json& each) { return each.is_string(); }))
     return no_token("the claim that oauth.groups_claim names is neither a string nor an array of strings");
@@ -122,7 +122,7 @@ Result<Token> read_claims(const Json& claims, const TokenRules& rules, WallMs no
 
 // --- signature ----------------------------------------------------------------------------------------
 
-// A token without the name of its key may be of any, also of one that is not known yet.
+// A token without a kid may be signed by any key, including one that is not known yet.
 Status check_signature(const Json& header, const TokenKeys& keys, std::string_view text,
                        std::string_view signature) {
   const std::string name = text_member(header, "alg");
@@ -235,7 +235,8 @@ Result<Token> check_id_token(const IdToken& token, const TokenKeys& keys, const 
   return check_jwt(*jwt, keys, rules, now);
 }
 
-// n,a=NAME,^Aauth=Bearer TOKEN^A^A, where ^A is the byte 1. Clients may add more pairs behind the first.
+// The format is n,a=NAME,^Aauth=Bearer TOKEN^A^A, where ^A is byte 1. Clients may append more key=value
+// pairs.
 Result<Bearer> parse_bearer(std::string_view message) {
   constexpr std::string_view kAuth = "auth=";
   constexpr std::string_view kScheme = "bearer ";
@@ -252,7 +253,7 @@ Result<Bearer> parse_bearer(std::string_view message) {
   Bearer bearer{.acts_for = std::string(acts_for)};
   while (!pairs.empty()) {
     std::string_view pair = pairs.substr(0, pairs.find('\x01'));
-    pairs.remove_prefix(pair.size() + 1);  // each ends with that byte
+    pairs.remove_prefix(pair.size() + 1);  // every pair ends with byte 1
     if (!pair.starts_with(kAuth)) continue;
     pair.remove_prefix(kAuth.size());
     const auto same_letter = [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a + 32 : a) == b; };

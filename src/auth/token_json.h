@@ -1,4 +1,4 @@
-// JSON of tokens and keys: text of strangers, read without exceptions.
+// Parses the untrusted JSON of tokens and keys without throwing exceptions.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -11,14 +11,14 @@ namespace esc::auth {
 
 using Json = nlohmann::json;
 
-// Nothing: it is no JSON object.
+// Returns nullopt if the text is not a JSON object.
 [[nodiscard]] inline std::optional<Json> parse_object(std::string_view text) {
   Json parsed = Json::parse(text.begin(), text.end(), nullptr, false);
   if (!parsed.is_object()) return std::nullopt;
   return std::optional<Json>(std::move(parsed));
 }
 
-// Empty: there is no such member, or it is no text.
+// Returns an empty string if the member is missing or is not a string.
 [[nodiscard]] inline std::string text_member(const Json& object, const std::string& name) {
   const auto found = object.find(name);
   return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();

@@ -1,4 +1,4 @@
-// The public keys of a JWKS, as OpenSSL takes them.
+// Converts the public keys of a JWKS to OpenSSL keys.
 #include <openssl/bn.h>
 #include <openssl/core_names.h>
 #include <openssl/err.h>
@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t kTokenKeysMax = 64;
 constexpr std::size_t kKeyIdBytesShown = 100;
-// RSA keys of fewer bits are broken soon, and with more a check takes long.
+// Shorter RSA keys are insecure, and longer ones make verification too slow.
 constexpr int kRsaBitsMin = 2048;
 constexpr int kRsaBitsMax = 8192;
 constexpr int kRsaExponentBitsMax = 32;
@@ -29,7 +29,7 @@ using BigNumber = std::unique_ptr<BIGNUM, void (*)(BIGNUM*)>;
 using ParamBuilder = std::unique_ptr<OSSL_PARAM_BLD, void (*)(OSSL_PARAM_BLD*)>;
 using KeyContext = std::unique_ptr<EVP_PKEY_CTX, void (*)(EVP_PKEY_CTX*)>;
 
-// Null: OpenSSL does not take it.
+// Returns null if OpenSSL rejects the parameters.
 SharedKey make_key(const char* type, OSSL_PARAM_BLD* builder) {
   const std::unique_ptr<OSSL_PARAM, void (*)(OSSL_PARAM*)> params(OSSL_PARAM_BLD_to_param(builder),
                                                                   &OSSL_PARAM_free);
@@ -41,7 +41,8 @@ SharedKey make_key(const char* type, OSSL_PARAM_BLD* builder) {
   return {key, &EVP_PKEY_free};
 }
 
-// Decodes a member in base64url. Some issuers pad it, or use the standard alphabet. Empty: there is none.
+// Decodes a base64url member, or returns an empty string. Some issuers add padding or use the standard
+// alphabet.
 std::string bytes_member(const Json& jwk, const std::string& name) {
   std::string text = text_member(jwk, name);
   while (text.ends_with('=')) text.pop_back();
@@ -83,7 +84,7 @@ SharedKey curve_key(const Json& jwk, const char* curve, std::size_t number_bytes
   const std::string x = coordinate_member(jwk, "x", number_bytes);
   const std::string y = coordinate_member(jwk, "y", number_bytes);
   if (x.size() != number_bytes || y.size() != number_bytes) return nullptr;
-  const std::string point = '\x04' + x + y;  // both coordinates follow
+  const std::string point = '\x04' + x + y;  // uncompressed point format
   const ParamBuilder builder(OSSL_PARAM_BLD_new(), &OSSL_PARAM_BLD_free);
   if (builder == nullptr ||
       OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve, 0) != 1 ||
@@ -105,7 +106,7 @@ bool is_encryption_key(const Json& jwk) {
   return text_member(jwk, "use") == "enc";
 }
 
-// The error says why the key cannot verify tokens.
+// The error explains why the key cannot verify tokens.
 std::expected<TokenKey, std::string_view> token_key(const Json& jwk) {
   using Kind = TokenKey::Kind;
   TokenKey made{.id = text_member(jwk, "kid"), .algorithm = text_member(jwk, "alg")};
@@ -124,7 +125,7 @@ std::expected<TokenKey, std::string_view> token_key(const Json& jwk) {
   } else {
     return std::unexpected("its type is not RSA, P-256, P-384, P-521 or Ed25519");
   }
-  ERR_clear_error();  // the queue is the thread's
+  ERR_clear_error();  // the error queue is shared with other code on this thread
   if (made.key == nullptr && made.kind == Kind::rsa)
     return std::unexpected("its n and e are not an RSA key of 2,048 to 8,192 bits");
   if (made.key == nullptr) return std::unexpected("its coordinates are not a point of its curve");

@@ -9,15 +9,15 @@ namespace esc::coord {
 namespace {
 
 constexpr std::uint32_t kNobody = std::numeric_limits<std::uint32_t>::max();
-// Of dealing out anew where members read different topics; each brings them closer, the first ones most.
+// Limits the balancing rounds when subscriptions differ. The first rounds improve the balance most.
 constexpr int kRoundsMax = 16;
 
 struct DealtTopic {
   wire::Uuid id;
-  std::vector<std::uint32_t> owners;  // by partition
+  std::vector<std::uint32_t> owners;  // member index for each partition
 };
 
-// Topics that the same members read.
+// Topics that have the same subscribers.
 struct Pool {
   std::vector<std::uint32_t> readers;  // in the members' order
   std::vector<DealtTopic*> topics;
@@ -26,7 +26,8 @@ struct Pool {
 struct Table {
   explicit Table(const std::vector<Assignee>& members) {
     std::map<const Reading*, std::vector<std::uint32_t>> readers;
-    std::vector<const Reading*> readings;  // in the members' order, so that nothing depends on addresses
+    // in member order, so that the result is independent of pointer values
+    std::vector<const Reading*> readings;
     for (std::uint32_t i = 0; i < members.size(); ++i) {
       auto& of = readers[members[i].reads];
       if (of.empty()) readings.push_back(members[i].reads);
@@ -54,7 +55,7 @@ struct Table {
       std::ranges::sort(pool.readers);
     }
   }
-  // Gives each member what the table says.
+  // Copies the assignment from the table to the members.
   void notify(std::vector<Assignee>& members) const {
     for (Assignee& member : members) member.partitions.clear();
     for (const auto& [id, topic] : topics) {
@@ -86,7 +87,7 @@ void assign_range(std::vector<Assignee>& members) {
   table.notify(members);
 }
 
-// Deals out one pool so that nobody in it has two partitions more than another.
+// Assigns the partitions of one pool so that its members' loads differ by at most one.
 class Dealer {
  public:
   Dealer(Pool& pool, std::vector<std::uint32_t>& loads) : pool_(pool), loads_(loads) {
@@ -100,7 +101,7 @@ class Dealer {
       }
     }
   }
-  // Whether anything changed hands.
+  // Returns true if a partition was moved.
   bool balance() {
     if (order_.rbegin()->first < order_.begin()->first + 2) return false;
     std::map<std::uint32_t, std::vector<std::uint32_t*>> held;
@@ -137,8 +138,8 @@ class Dealer {
   }
 
   Pool& pool_;
-  std::vector<std::uint32_t>& loads_;                        // by member, of all pools
-  std::set<std::pair<std::uint32_t, std::uint32_t>> order_;  // loads of the pool's readers
+  std::vector<std::uint32_t>& loads_;                        // partitions per member, over all pools
+  std::set<std::pair<std::uint32_t, std::uint32_t>> order_;  // (load, member) for the pool's subscribers
 };
 
 void assign_uniform(std::vector<Assignee>& members) {

@@ -1,12 +1,11 @@
-// Who shall have which partitions, for groups whose coordinator decides that.
+// The server-side partition assignors for KIP-848 consumer groups.
 //
-//   uniform  as many partitions for everybody as for the others, and as few as possible change hands
-//   range    of each topic one run of partitions for everybody, in the members' order: partition 7 of two
-//            topics with the same readers and size has one owner
+//   uniform  balances the number of partitions per member and moves as few partitions as possible
+//   range    gives each member one contiguous range of each topic, in member order, so that topics with the
+//            same subscribers and partition count are co-partitioned
 //
-// Pure functions of their input. Members that read the same topics share one Reading, and topics that the
-// same members read are dealt out together, so that the cost is about that of naming every member and
-// partition once.
+// The assignors are pure functions. Members with the same subscription share one Reading, and topics with the
+// same subscribers are assigned together, so the cost is roughly linear in members plus partitions.
 #pragma once
 
 #include <cstdint>
@@ -23,14 +22,14 @@ struct TopicSize {
   std::int32_t partitions = 0;
   friend auto operator<=>(const TopicSize&, const TopicSize&) = default;
 };
-using Reading = std::vector<TopicSize>;  // in order, each topic once
+using Reading = std::vector<TopicSize>;  // subscribed topics, sorted and without duplicates
 
 struct Assignee {
   const Reading* reads = nullptr;
-  Partitions partitions;  // what it has, then what it shall have
+  Partitions partitions;  // the current assignment on input, the target assignment on output
 };
 
-// False: there is no assignor of this name.
+// Returns true if an assignor with this name exists.
 [[nodiscard]] bool knows_assignor(std::string_view name);
 [[nodiscard]] std::string assignor_names();
 inline constexpr std::string_view kDefaultAssignor = "uniform";

@@ -1,4 +1,4 @@
-// The commands as bytes.
+// Encodes and decodes the group coordinator's commands.
 #include "command.h"
 
 #include <algorithm>
@@ -67,7 +67,7 @@ std::vector<std::string> get_texts(ByteReader& reader) {
   return texts;
 }
 
-// A bit for each partition of a topic: any share of a large topic takes little.
+// Writes one bitmap per topic, which keeps any subset of a large topic compact.
 void put_partitions(ByteWriter& writer, const Partitions& partitions) {
   std::uint32_t topics = 0;
   for (std::size_t i = 0; i < partitions.size(); ++i)

@@ -1,4 +1,4 @@
-// The decoded form of a command, and what commands and saved state have in common as bytes.
+// The decoded form of a group coordinator command, and the codecs that commands and saved state share.
 #pragma once
 
 #include <string>
@@ -9,19 +9,19 @@
 
 namespace esc::coord {
 
-// Values are in the log: never renumber.
+// The values are stored in the WAL. Never renumber them.
 enum class CommandKind : std::uint8_t {
   members = 1,
   commit = 2,
   forget = 3,
   remove = 4,
   expire = 5,
-  nothing = 6,    // of earlier versions, which proposed it before they told offsets
-  consumers = 7,  // since level 2
-  stage = 8       // since level 3
+  nothing = 6,    // a no-op that earlier versions proposed before they responded to OffsetFetch
+  consumers = 7,  // since feature level 2
+  stage = 8       // since feature level 3
 };
 
-// The smallest encodings, which array counts are held against.
+// Minimum encoded sizes, used to check array counts against the remaining bytes.
 inline constexpr std::size_t kMemberBytesMin = 4 + 1 + 4 + 4 + 4 + 4 + 4 + 4;
 inline constexpr std::size_t kConsumerBytesMin = kMemberBytesMin + 1 + 4 + 4 + 4 + 4 + 4 + 4 + 4;
 inline constexpr std::size_t kOffsetBytesMin = 4 + 16 + 8 + 4 + 8 + 4 + 4;
@@ -36,7 +36,7 @@ struct State::Decoded {
   };
   CommandKind kind = CommandKind::nothing;
   std::string group;
-  StoredGroup members;  // of `members` and `consumers`: everything but offsets
+  StoredGroup members;  // the group without its offsets, in `members` and `consumers` commands
   std::vector<std::string> gone;
   std::vector<Offset> offsets;
   std::int64_t until_ms = 0;

@@ -1,11 +1,11 @@
-// Members of the classic protocol in groups whose partitions are assigned here, and groups that change their
-// kind while their members live.
+// Classic members of KIP-848 consumer groups, and online conversion between the two group types.
 //
-//   classic group  -- a member of the newer protocol joins -->  ConsumerGroup
-//                  <-- the last one of those is gone ---------
+//   classic group  -- a KIP-848 member joins ----------->  ConsumerGroup
+//                  <-- the last KIP-848 member leaves ---
 //
-// A classic member follows its targets like any other: a heartbeat tells it to join again when there is a
-// step to make, its subscription says what it owns, and the answer to SyncGroup what it may have.
+// A classic member converges on its target like any other member. The heartbeat response makes it rejoin when
+// its assignment must change. Its subscription reports the partitions that it owns, and the SyncGroup
+// response carries its new assignment.
 #include <algorithm>
 
 #include "consumer_group.h"
@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::string_view kConsumerType = "consumer";
 
-// Who reads something else could not be in one classic group with the others any more.
+// Classic members need a protocol in common, or the group could not become a classic group again.
 bool shares_protocol(const ConsumerGroup& group, const wire::JoinGroupRequest& request) {
   return std::ranges::any_of(request.protocols, [&](const auto& wanted) {
     return std::ranges::all_of(group.members, [&](const auto& each) {
@@ -43,7 +43,7 @@ ErrorCode check_classic(const ConsumerGroup& group, std::string_view id,
   return member->second.epoch == generation ? ErrorCode::none : ErrorCode::illegal_generation;
 }
 
-// In the version in which the member has told what it reads.
+// Encodes the member's assignment in the version of its subscription.
 std::vector<std::byte> assignment_of(const ConsumerMember& member, const Topics& topics) {
   const auto& metadata = member.protocols.front().metadata;
   const auto version = metadata.size() < 2 ? std::int16_t{0} : load_be<std::int16_t>(metadata.data());
@@ -52,8 +52,7 @@ std::vector<std::byte> assignment_of(const ConsumerMember& member, const Topics&
 
 }  // namespace
 
-// --- requests
-// -------------------------------------------------------------------------------------------------
+// --- Requests ---
 
 void Coordinator::join_consumers(ConsumerGroup& group, const Joining& joining) {
   const wire::JoinGroupRequest& request = joining.request;
@@ -77,7 +76,7 @@ void Coordinator::join_consumers(ConsumerGroup& group, const Joining& joining) {
     return reject(ErrorCode::fenced_instance_id);
   }
   if (owner != group.instances.end() && !group.members.find(owner->second)->second.classic()) {
-    // It may have been the last one of the newer protocol.
+    // The replaced member may be the last KIP-848 member, so the group type may change.
     remove_consumers(group, {std::string(owner->second)}, joining.now);
     return join(joining.token, request, joining.context, joining.now);
   }
@@ -99,7 +98,7 @@ void Coordinator::join_consumers(ConsumerGroup& group, const Joining& joining) {
   store_consumers(group, {&member}, gone);
   begin_session(group, member, joining.now);
   member.act_until = kNever;
-  expect_action(group, member, joining.now);  // to sync
+  expect_action(group, member, joining.now);  // the member must send SyncGroup
   Response result;
   result.token = joining.token;
   result.generation = member.epoch;
@@ -141,7 +140,7 @@ ErrorCode Coordinator::heartbeat_consumers(ConsumerGroup& group, const wire::Hea
   begin_session(group, member, now);
   if (member.epoch == group.assigned_epoch && member.revoking.empty() && !group.can_gain(member))
     return ErrorCode::none;
-  expect_action(group, member, now);  // to join again
+  expect_action(group, member, now);  // the member must rejoin
   return ErrorCode::rebalance_in_progress;
 }
 
@@ -166,8 +165,7 @@ ErrorCode Coordinator::leave_consumers(ConsumerGroup& group, const wire::LeaveGr
   return all;
 }
 
-// --- groups that change their kind
-// ----------------------------------------------------------------------------
+// --- Conversion between group types ---
 
 std::expected<ConsumerGroup*, Rejection> Coordinator::upgrade(Live& classic, Nanos now) {
   StoredGroup stored;
@@ -207,7 +205,8 @@ std::expected<ConsumerGroup*, Rejection> Coordinator::upgrade(Live& classic, Nan
   return &kept;
 }
 
-// Also of a group without members, which is of the kind that the next one asks for.
+// Converts the group to a classic one. This also applies to an empty group, whose next member decides its
+// type.
 void Coordinator::downgrade(ConsumerGroup& group, Nanos now) {
   Live classic;
   classic.id = group.id;

@@ -8,8 +8,8 @@
 namespace esc::coord {
 namespace {
 
-// Making targets costs less than a tenth of this for each member and partition. So it takes no more than a
-// small part of the core's time when many members come at once.
+// The pause between target computations, per member and partition. A computation takes less than a tenth of
+// this, which limits its CPU use when many members join at once.
 constexpr Nanos kTargetPause = 5'000;
 
 bool meet(const Partitions& some, const Partitions& others) {
@@ -23,8 +23,7 @@ std::size_t ConsumerGroup::Hash::operator()(const TopicPartition& partition) con
   return (topic ^ static_cast<std::uint64_t>(partition.index)) * 0x9e3779b97f4a7c15U;
 }
 
-// --- members
-// --------------------------------------------------------------------------------------------------
+// --- Members ---
 
 ConsumerGroup::ConsumerGroup(std::string_view name, const StoredGroup& stored, const Topics& topics)
     : epoch(stored.generation), known_at(stored.known_at), taken_over_(true) {
@@ -64,8 +63,7 @@ LiveConsumer& ConsumerGroup::rename(std::string_view member, std::string_view na
   return members.insert(std::move(node)).position->second;
 }
 
-// --- what they read
-// ------------------------------------------------------------------------------------------
+// --- Subscriptions ---
 
 Reading ConsumerGroup::resolve(const Interest& interest, const SharedReading& shared,
                                const Topics& topics) const {
@@ -127,8 +125,7 @@ bool ConsumerGroup::reads(std::string_view topic) const {
   });
 }
 
-// --- targets
-// -------------------------------------------------------------------------------------------------
+// --- Target assignment ---
 
 void ConsumerGroup::follow(const Topics& topics, Nanos now) {
   if (!may_assign(topics)) return;
@@ -146,7 +143,7 @@ void ConsumerGroup::follow(const Topics& topics, Nanos now) {
 }
 
 void ConsumerGroup::make_targets(Nanos now) {
-  // Static members come first, and in an order that outlives them.
+  // Static members come first, sorted by instance id so that the order survives their restarts.
   std::vector<LiveConsumer*> order;
   for (auto& [name, member] : members) order.push_back(&member);
   std::ranges::stable_sort(order, {}, [](const LiveConsumer* member) {
@@ -166,7 +163,7 @@ void ConsumerGroup::make_targets(Nanos now) {
     settled_all = settled_all && member.target == member.assigned && member.revoking.empty() &&
                   (member.epoch == epoch || member.away());
   }
-  // Members that a new leader finds on their way to targets of the old one start again, in a new epoch.
+  // If members were still converging on the previous leader's targets, start a new epoch.
   if (taken_over_ && !settled_all) ++epoch;
   taken_over_ = false;
   assigned_epoch = epoch;
@@ -174,7 +171,7 @@ void ConsumerGroup::make_targets(Nanos now) {
   next_targets_ = now + static_cast<Nanos>(work) * kTargetPause;
 }
 
-// What most members would like, among those who would like anything.
+// Returns the assignor that most members prefer, ignoring members without a preference.
 std::string_view ConsumerGroup::assignor() const {
   std::map<std::string_view, std::size_t> votes;
   for (const auto& [name, member] : members) {
@@ -184,8 +181,7 @@ std::string_view ConsumerGroup::assignor() const {
   return best == votes.end() || !knows_assignor(best->first) ? kDefaultAssignor : best->first;
 }
 
-// --- what they have
-// -----------------------------------------------------------------------------------------
+// --- Reconciliation ---
 
 void ConsumerGroup::release(const Partitions& partitions) {
   for (const TopicPartition& partition : partitions) taken_.erase(partition);

@@ -1,14 +1,16 @@
-// A group whose coordinator assigns the partitions (KIP-848), as its leader has it.
+// The Raft leader's in-memory state of a KIP-848 consumer group, whose partitions the coordinator assigns.
 //
-//   epoch           grows when members, what they read, or those topics change: there is something to assign
-//   assigned_epoch  of the targets: what everybody shall have
-//   member.epoch    of what the member has. It follows the targets by itself: it gives up first, and
-//                   gets what others have given up when they have
+//   epoch           the group epoch; increases when members, subscriptions or subscribed topics change
+//   assigned_epoch  the epoch of the target assignment
+//   member.epoch    the epoch of a member's current assignment
 //
-// The log has the members with what they may have, not the targets: a new leader makes those anew from what
-// everybody has, and where that is complete and even they are the same.
+// Each member converges on its target independently. It first revokes partitions, and then receives new ones
+// as other members release them.
 //
-// Knows nothing of requests, answers and the log. Threading: one core.
+// The Raft log stores the current assignments but not the targets. A new leader recomputes the targets from
+// the current assignments, and moves no partition if those are complete and balanced.
+//
+// This class does not handle requests, responses or the Raft log. Threading: one core.
 #pragma once
 
 #include <cstdint>
@@ -26,30 +28,31 @@
 
 namespace esc::coord {
 
-// What members ask to read. Of a pattern it matters who asks, and only the member's requests tell that.
+// A subscription. The topics that a pattern matches depend on the client's ACLs, and the client's identity is
+// known only from the member's requests.
 struct Interest {
   std::vector<std::string> topics;
   std::string pattern;
-  std::optional<std::string> principal;  // nothing: there is no pattern, or no request yet
-  std::vector<std::string> groups{};     // two tokens of one user can differ in them
+  std::optional<std::string> principal;  // nullopt without a pattern, or before the member's first request
+  std::vector<std::string> groups{};     // user groups, which can differ between two tokens of one user
   friend auto operator<=>(const Interest&, const Interest&) = default;
 };
 
-// What some of the members read: most have it in common.
+// A resolved subscription, shared by all members with the same Interest.
 struct SharedReading {
   std::uint32_t members = 0;
   std::optional<TopicPattern> pattern;
-  std::string host;  // of the first member
-  Reading topics;    // those that exist
+  std::string host;  // client address of the first member
+  Reading topics;    // the subscribed topics that exist
 };
 
 struct LiveConsumer : ConsumerMember {
   std::map<Interest, SharedReading>::iterator reads;
   Partitions target;
-  Partitions gained;  // since it has this epoch
+  Partitions gained;  // partitions received in the member's current epoch
   Nanos session_until = Coordinator::kNever;
-  Nanos act_until =
-      Coordinator::kNever;  // to give up partitions; with the classic protocol to join, or to sync
+  // The deadline to revoke partitions or, for a classic member, to send JoinGroup or SyncGroup.
+  Nanos act_until = Coordinator::kNever;
 
   [[nodiscard]] bool away() const { return epoch == kEpochAway; }
 };
@@ -57,36 +60,37 @@ struct LiveConsumer : ConsumerMember {
 class ConsumerGroup : public TimedGroup {
  public:
   ConsumerGroup(std::string_view name, std::int32_t first_epoch) : epoch(first_epoch) { id = name; }
-  // Of the log, or converted.
+  // Builds the group from the replicated state or from a converted classic group.
   ConsumerGroup(std::string_view name, const StoredGroup& stored, const Topics& topics);
 
   std::int32_t epoch;
   std::int32_t assigned_epoch = 0;
-  std::uint64_t known_at = 0;  // version of the topics that the targets are made of
+  std::uint64_t known_at = 0;  // the Topics::version() on which the targets are based
   std::map<std::string, LiveConsumer, std::less<>> members;
-  std::map<std::string, std::string, std::less<>> instances;  // to member ids
+  std::map<std::string, std::string, std::less<>> instances;  // instance id -> member id
 
-  // A member that reads nothing yet.
+  // Adds a member, initially without a subscription.
   LiveConsumer& add(ConsumerMember member);
   void erase(std::string_view member);
-  // The static member has come back with another id, and keeps what it had.
+  // Gives a returning static member its new id. The member keeps its assignment.
   LiveConsumer& rename(std::string_view member, std::string_view id);
-  // True when this is not what it read before. Without a viewer a pattern means only what the group has: a
-  // new leader takes nothing from anybody, and gives nobody what he may not know of.
+  // Sets the member's subscription and returns true if it changed. Without a viewer, a pattern matches only
+  // topics that the group already has, so a new leader neither revokes partitions nor reveals unauthorized
+  // topics.
   bool subscribe(LiveConsumer& member, std::vector<std::string> topics, std::string pattern,
                  const Viewer* viewer, const Topics& known);
 
-  // Whether the topics are known here as well as where the targets were made last. Otherwise nothing may be
-  // taken from anybody.
+  // Returns true if this node's topic metadata is at least as new as that of the last target assignment.
+  // Otherwise no partition may be revoked.
   [[nodiscard]] bool may_assign(const Topics& topics) const { return topics.version() >= known_at; }
-  // Takes in how the topics have changed, and makes targets when there is something to assign.
+  // Applies topic changes and recomputes the targets if necessary.
   void follow(const Topics& topics, Nanos now);
-  // One step of the member towards its target. `owned` is what the member says that it has; null: as before.
-  // False: nothing has changed.
+  // Moves the member one step toward its target and returns true if anything changed. `owned` holds the
+  // partitions that the member reports, or is null if they are unchanged.
   bool reconcile(LiveConsumer& member, const Partitions* owned);
 
   [[nodiscard]] bool settled(const LiveConsumer& member) const;
-  // Whether there is a step to make that reconcile() has not made.
+  // Returns true if reconcile() could now give the member another partition.
   [[nodiscard]] bool can_gain(const LiveConsumer& member) const;
   [[nodiscard]] Phase phase() const;
   [[nodiscard]] ConsumerGroupView view() const;
@@ -105,10 +109,10 @@ class ConsumerGroup : public TimedGroup {
   void release(const Partitions& partitions);
 
   std::map<Interest, SharedReading> readings_;
-  std::unordered_set<TopicPartition, Hash> taken_;  // what members have, and what they still have to give up
+  std::unordered_set<TopicPartition, Hash> taken_;  // partitions that are assigned or being revoked
   std::uint64_t topics_version_ = 0;
   Nanos next_targets_ = 0;
-  bool taken_over_ = false;  // the targets are not known yet
+  bool taken_over_ = false;  // the group was just loaded and has no targets yet
 };
 
 }  // namespace esc::coord

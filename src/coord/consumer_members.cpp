@@ -1,5 +1,4 @@
-// ConsumerGroupHeartbeat: members whose partitions are assigned here, from their first request to the end of
-// their session.
+// Handles ConsumerGroupHeartbeat and the sessions of members of KIP-848 consumer groups.
 #include "consumer_group.h"
 #include "in_order.h"
 #include "joining.h"
@@ -13,10 +12,10 @@ namespace {
 
 constexpr std::int32_t kEpochJoin = 0;
 constexpr std::int32_t kEpochLeave = -1;
-// Who waits for others to give up partitions asks that much more often.
+// Divides the heartbeat interval of a member that waits for others to release partitions.
 constexpr std::int32_t kHurry = 10;
 
-// Takes a new value. False: it is the old one.
+// Assigns the value and returns true if it changed.
 template <class T, class U>
 bool take(T& value, const U& wanted) {
   if (value == wanted) return false;
@@ -42,7 +41,7 @@ Partitions read_owned(const HeartbeatRequest& request) {
   return owned;
 }
 
-// Whether the member is who it says, in the epoch that it should know.
+// Validates the request's member id, instance id and member epoch.
 Rejection check_identity(const ConsumerGroup& group, const HeartbeatRequest& request) {
   if (request.instance_id) {
     const auto known = group.instances.find(*request.instance_id);
@@ -54,7 +53,7 @@ Rejection check_identity(const ConsumerGroup& group, const HeartbeatRequest& req
   if (found == group.members.end()) return {ErrorCode::unknown_member_id, "the group has no such member"};
   const LiveConsumer& member = found->second;
   if (request.member_epoch < 0 || request.member_epoch == member.epoch) return {};
-  // The answer that told the new epoch may be lost.
+  // The response with the new epoch may have been lost.
   if (request.member_epoch == member.previous_epoch && request.topic_partitions &&
       without(read_owned(request), member.assigned).empty())
     return {};
@@ -63,7 +62,7 @@ Rejection check_identity(const ConsumerGroup& group, const HeartbeatRequest& req
                                               "; it must give up its partitions and rejoin"};
 }
 
-// What the request says about the member itself. False: nothing new.
+// Updates the member's attributes from the request and returns true if any changed.
 bool describe_member(LiveConsumer& member, const HeartbeatRequest& request, const JoinContext& context) {
   bool changed = take(member.client_id, context.client_id);
   changed = take(member.client_host, context.client_host) || changed;
@@ -94,8 +93,7 @@ bool update_reading(ConsumerGroup& group, LiveConsumer& member, const HeartbeatR
 
 }  // namespace
 
-// --- the request
-// ----------------------------------------------------------------------------------------------
+// --- ConsumerGroupHeartbeat ---
 
 Rejection Coordinator::check_heartbeat(const HeartbeatRequest& request, std::int16_t version) const {
   const auto invalid = [](std::string why) { return Rejection{ErrorCode::invalid_request, std::move(why)}; };
@@ -167,7 +165,7 @@ void Coordinator::consumer_heartbeat(Token token, const HeartbeatRequest& reques
   if (changed) store_consumers(group, {&member}, gone);
   begin_session(group, member, now);
   arm(group, member.act_until);
-  // A request that says everything comes from a member that may not know what it has.
+  // A member that sends a full request may not know its assignment.
   const bool full = request.rebalance_timeout_ms >= 0 && request.topic_partitions;
   respond_to_consumer(token, group, member, joins || full || moved);
 }
@@ -194,8 +192,7 @@ void Coordinator::follow_topics(ConsumerGroup& group, Nanos now) {
   if (group.assigned_epoch != before) ++stats_.rebalances;
 }
 
-// --- groups
-// ---------------------------------------------------------------------------------------------------
+// --- Consumer groups ---
 
 ConsumerGroup* Coordinator::find_consumers(std::string_view id) const {
   const auto found = consumers_.find(id);
@@ -224,7 +221,7 @@ void Coordinator::forget_consumers(const std::string& id, Nanos now) {
   keep(std::move(anew), now);
 }
 
-// The group, which a member that joins may create or change.
+// Returns the group. For a joining member it creates or converts the group if necessary.
 std::expected<ConsumerGroup*, Rejection> Coordinator::open_consumers(std::string_view id, bool joins,
                                                                      Nanos now) {
   ConsumerGroup* const known = find_consumers(id);
@@ -269,7 +266,7 @@ void Coordinator::store_consumers(const ConsumerGroup& group,
   std::vector<std::byte> command;
   encode_consumers(change, command);
   if (command.size() > options_.command_bytes_max && changed.size() > 1) {
-    // Only of a large group that has just become one of this kind. One member always fits.
+    // Only the conversion of a large classic group needs a split. A single member always fits.
     const auto middle = changed.begin() + static_cast<std::ptrdiff_t>(changed.size() / 2);
     store_consumers(group, {changed.begin(), middle}, gone);
     return store_consumers(group, {middle, changed.end()}, {});
@@ -277,11 +274,10 @@ void Coordinator::store_consumers(const ConsumerGroup& group,
   propose(std::move(command), {.kind = Completion::Kind::consumers, .group = group.id});
 }
 
-// --- members
-// --------------------------------------------------------------------------------------------------
+// --- Members ---
 
-// The member that joins: new, back again, or in the place of the static one that it replaces, whose id is
-// then in `gone`.
+// Returns the joining member, which may be new or rejoining. If it replaces a static member, the old member
+// id is added to `gone`.
 std::expected<LiveConsumer*, Rejection> Coordinator::admit(ConsumerGroup& group, std::string_view id,
                                                            std::optional<std::string_view> instance,
                                                            bool classic,
@@ -326,7 +322,7 @@ void Coordinator::leave_consumers(Token token, ConsumerGroup& group, const Heart
   if (request.member_epoch == kEpochLeave) {
     remove_consumers(group, {std::string(request.member_id)}, now);
   } else {
-    // Its partitions wait for it until the session ends.
+    // The static member keeps its partitions until its session expires.
     LiveConsumer& member = group.members.find(request.member_id)->second;
     member.epoch = kEpochAway;
     member.act_until = kNever;
@@ -336,7 +332,7 @@ void Coordinator::leave_consumers(Token token, ConsumerGroup& group, const Heart
   reply(std::move(result));
 }
 
-// The group may be another one afterwards, or gone.
+// May convert or delete the group, which invalidates `group`.
 void Coordinator::remove_consumers(ConsumerGroup& group, const std::vector<std::string>& gone, Nanos now) {
   for (const std::string& id : gone) group.erase(id);
   if (!group.members.empty() && group.all_classic()) return downgrade(group, now);
@@ -352,7 +348,7 @@ void Coordinator::begin_session(ConsumerGroup& group, LiveConsumer& member, Nano
   arm(group, member.session_until);
 }
 
-// The member has its rebalance timeout, from when it was asked first.
+// Starts the member's rebalance timeout unless it is already running.
 void Coordinator::expect_action(ConsumerGroup& group, LiveConsumer& member, Nanos now) {
   if (member.act_until == kNever) member.act_until = now + Nanos{member.rebalance_timeout_ms} * kMillisecond;
   arm(group, member.act_until);

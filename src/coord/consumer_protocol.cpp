@@ -9,7 +9,7 @@
 namespace esc::coord {
 namespace {
 
-// Big-endian, as the clients' classic messages. Past the end it yields zeroes and failed() turns true.
+// Reads big-endian, non-flexible Kafka fields. A read past the end returns zero and sets failed().
 class Reader {
  public:
   explicit Reader(ByteView bytes) : bytes_(bytes) {}
@@ -20,11 +20,11 @@ class Reader {
     return raw.size() == sizeof(T) ? load_be<T>(raw.data()) : T{};
   }
   std::string_view text() { return as_text(take(size(number<std::int16_t>()))); }
-  void skip_bytes() {  // null: -1
+  void skip_bytes() {  // a length of -1 means null
     const auto count = number<std::int32_t>();
     if (count > 0) (void)take(size(count));
   }
-  // Of items that have `bytes_each` at least; null is none.
+  // Reads the length of an array whose items have at least `bytes_each` bytes. Returns 0 for null.
   std::size_t count(std::size_t bytes_each) {
     const auto items = number<std::int32_t>();
     if (items < -1 || (items > 0 && size(items) > bytes_.size() / bytes_each)) failed_ = true;
@@ -84,11 +84,11 @@ std::optional<Subscription> read_subscription(ByteView metadata, const Topics& t
   Subscription subscription;
   subscription.version = reader.number<std::int16_t>();
   for (std::size_t left = reader.count(2); left > 0; --left) subscription.topics.emplace_back(reader.text());
-  reader.skip_bytes();  // the assignor's own
+  reader.skip_bytes();  // the assignor's user data
   if (subscription.version >= 1) subscription.owned = read_partitions(reader, topics);
   if (subscription.version >= 2) (void)reader.number<std::int32_t>();  // generation
   if (subscription.version >= 3) {
-    Reader ahead = reader;  // null: -1
+    Reader ahead = reader;  // peek at the length, which is -1 for null
     if (ahead.number<std::int16_t>() >= 0) subscription.rack = std::string(reader.text());
   }
   if (reader.failed() || subscription.version < 0) return std::nullopt;
@@ -115,7 +115,7 @@ std::vector<std::byte> write_assignment(const Partitions& partitions, std::int16
     at = end;
   }
   store_be(writer.bytes.data() + count_at, count);
-  writer.number(std::int32_t{-1});  // no bytes of an assignor
+  writer.number(std::int32_t{-1});  // null user data
   return std::move(writer.bytes);
 }
 

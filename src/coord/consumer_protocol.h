@@ -1,6 +1,5 @@
-// What consumers of the classic protocol say in their metadata and read in their assignments
-// (ConsumerProtocolSubscription, ConsumerProtocolAssignment): bytes to the classic coordinator, but not when
-// it assigns the partitions itself.
+// Codecs for ConsumerProtocolSubscription and ConsumerProtocolAssignment. The classic protocol treats them as
+// opaque bytes, but the coordinator must interpret them for classic members of a KIP-848 group.
 #pragma once
 
 #include <cstdint>
@@ -17,16 +16,16 @@ namespace esc::coord {
 struct Subscription {
   std::int16_t version = 0;
   std::vector<std::string> topics;
-  Partitions owned;  // of topics that exist
+  Partitions owned;  // omits partitions of unknown topics
   std::optional<std::string> rack;
 };
 
-// Nothing: the bytes are no subscription.
+// Returns nullopt if the bytes are not a valid subscription.
 [[nodiscard]] std::optional<Subscription> read_subscription(ByteView metadata, const Topics& topics);
 
 [[nodiscard]] std::vector<std::byte> write_assignment(const Partitions& partitions, std::int16_t version,
                                                       const Topics& topics);
-// Partitions of topics that exist.
+// Returns the assigned partitions, omitting those of unknown topics.
 [[nodiscard]] Partitions read_assignment(ByteView assignment, const Topics& topics);
 
 }  // namespace esc::coord

@@ -27,8 +27,7 @@ Coordinator::~Coordinator() = default;
 Coordinator::Coordinator(Coordinator&&) noexcept = default;
 Coordinator& Coordinator::operator=(Coordinator&&) noexcept = default;
 
-// --- the log
-// ------------------------------------------------------------------------------------------------
+// --- Raft log ---
 
 bool Coordinator::committed(Index index, WallMs timestamp, ByteView command, Nanos now) {
   if (!state_.apply(index, timestamp, command)) return false;
@@ -81,7 +80,7 @@ void Coordinator::rejected(ErrorCode code) {
   std::vector<Response> waiting = std::exchange(completion.answers, {});
   complete(completion, code, now_);
   for (Response& each : waiting) {
-    if (completion.kind == Completion::Kind::consumers)  // it tells of what is not so
+    if (completion.kind == Completion::Kind::consumers)  // the response describes the rejected change
       respond_to_member(each.token, ErrorCode::coordinator_load_in_progress, each.member_id);
     else
       reply(std::move(each));
@@ -101,7 +100,7 @@ void Coordinator::complete(Completion& completion, ErrorCode code, Nanos now) {
     case Completion::Kind::nothing: break;
     case Completion::Kind::code: respond(completion.token, code); break;
     case Completion::Kind::consumers:
-      // What members were about to be told is not so: back to what the log says.
+      // A failed change reverts the group to the replicated state.
       if (code != ErrorCode::none) forget_consumers(completion.group, now);
       break;
     case Completion::Kind::generation: {
@@ -125,7 +124,7 @@ void Coordinator::complete(Completion& completion, ErrorCode code, Nanos now) {
       result.protocol_type = group->protocol_type;
       result.protocol_name = group->protocol_name;
       result.member_id = completion.member;
-      // Before v9 a leader that comes back is not told so: its assignment would not be taken.
+      // Before v9, a returning leader gets its old id as leader, so that it computes no assignment.
       result.leader = completion.skip_supported ? group->leader : completion.leader;
       result.skip_assignment = completion.skip_supported && group->leader == completion.member;
       if (result.skip_assignment) {
@@ -144,7 +143,7 @@ void Coordinator::complete(Completion& completion, ErrorCode code, Nanos now) {
   if (ConsumerGroup* consumers = find_consumers(completion.group)) settle(*consumers);
 }
 
-// Sends the answer when everything that has been proposed is committed: it may tell of it.
+// Sends the response after all current proposals are committed, because it may reflect them.
 void Coordinator::reply(Response result) {
   Completion* const newest = ledger_.newest();
   (newest != nullptr ? newest->answers : responses_).push_back(std::move(result));
@@ -163,8 +162,7 @@ void Coordinator::respond_to_member(Token token, ErrorCode code, std::string_vie
   responses_.back().member_id = member;
 }
 
-// --- groups
-// -------------------------------------------------------------------------------------------------
+// --- Consumer groups ---
 
 Coordinator::Live& Coordinator::take_from_state(std::string_view id, const StoredGroup& stored, Nanos now) {
   Live& group = live_[std::string(id)];
@@ -199,7 +197,7 @@ bool Coordinator::rejects_new_group(std::string_view id) const {
   return true;
 }
 
-// Null: there is no room for another group.
+// Returns null if a limit prevents creating the group.
 Coordinator::Live* Coordinator::find_or_create(std::string_view id, Nanos now) {
   if (Live* group = find(id, now)) return group;
   if (rejects_new_group(id)) return nullptr;
@@ -208,7 +206,7 @@ Coordinator::Live* Coordinator::find_or_create(std::string_view id, Nanos now) {
   return &group;
 }
 
-// Forgets a group that has nothing to remember beside the state; otherwise sees to its next deadline.
+// Drops an idle group's volatile data, or else schedules the group's next deadline.
 void Coordinator::settle(Live& group) {
   const bool idle =
       group.phase == Phase::empty && group.members.empty() && group.pending.empty() && group.in_flight == 0;
@@ -221,10 +219,9 @@ void Coordinator::settle(Live& group) {
   live_.erase(live_.find(group.id));
 }
 
-// --- time
-// ---------------------------------------------------------------------------------------------------
+// --- Timers ---
 
-// Deadlines are looked at no later than `deadline`; that they move away is found out then.
+// Schedules a check no later than `deadline`. That check detects deadlines that were extended meanwhile.
 void Coordinator::arm(TimedGroup& group, Nanos deadline) {
   if (deadline >= group.due) return;
   disarm(group);
@@ -266,7 +263,7 @@ void Coordinator::tick(Nanos now, WallMs wall_ms) {
   if (now >= next_expiry_) expire_offsets(now, wall_ms);
 }
 
-// What to expire is decided by every replica from the commands' log times; the leader's clock only says when.
+// The leader's clock sets only the cutoff. Every replica selects the expired offsets by their log times.
 void Coordinator::expire_offsets(Nanos now, WallMs wall_ms) {
   next_expiry_ = now + options_.expire_interval;
   const std::int64_t until_ms = wall_ms - options_.offsets_retention_ms;
@@ -286,8 +283,7 @@ void Coordinator::expire_offsets(Nanos now, WallMs wall_ms) {
   propose(std::move(command), {});
 }
 
-// --- reading
-// --------------------------------------------------------------------------------------------------
+// --- Queries ---
 
 ConsumerGroupView Coordinator::describe(std::string_view id) const {
   ConsumerGroupView view;

@@ -1,4 +1,4 @@
-// Lists that are kept in order, each item once.
+// Sorts a vector and removes its duplicates.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// JoinGroup, and the rebalance from its beginning to the new generation.
+// Handles JoinGroup and the join phase of a classic rebalance.
 #include <algorithm>
 
 #include "consumer_group.h"
@@ -38,7 +38,7 @@ ErrorCode Coordinator::check_join(const wire::JoinGroupRequest& request, const J
     return ErrorCode::group_max_size_reached;
   }
   if (!supports(group, request)) return ErrorCode::inconsistent_group_protocol;
-  // Everybody's metadata must fit one command, with as much again for the assignments.
+  // The metadata of all members must fit in half a command, leaving the rest for the assignments.
   std::uint64_t bytes = request_bytes(request) + context.client_id.size();
   if (group != nullptr) {
     for (const auto& [id, member] : group->members) {
@@ -54,14 +54,15 @@ bool Coordinator::accepts(const Live& group, std::string_view member) const {
   if (group.phase == Phase::empty) return true;
   const auto known = group.members.find(member);
   if (group.phase != Phase::preparing) return known != group.members.end() || group.members.size() < max;
-  // Those who have not come back yet may not do so: only who waits counts.
+  // Count only members with a pending join, because the others may never rejoin.
   if (known != group.members.end() && known->second.join != 0) return true;
   const auto waiting =
       std::ranges::count_if(group.members, [](const auto& each) { return each.second.join != 0; });
   return static_cast<std::size_t>(waiting) < max;
 }
 
-// A protocol that every member knows, of the group's type; the first member decides about the type.
+// Returns true if the request has the group's protocol type, which the first member sets, and a protocol that
+// all members support.
 bool Coordinator::supports(const Live* group, const wire::JoinGroupRequest& request) {
   if (request.protocol_type.empty() || request.protocols.empty() || request.protocols.size() > kProtocolsMax)
     return false;
@@ -112,7 +113,7 @@ void Coordinator::join_new(Live& group, const Joining& joining) {
     return add_member(group, joining, std::move(id));
   }
   if (joining.context.version < 4) return add_member(group, joining, std::move(id));
-  // KIP-394: a client that dies before it has read its id leaves nothing behind but a number.
+  // KIP-394: a client that fails before it reads its id leaves only a pending id behind.
   const Nanos deadline = joining.now + Nanos{joining.request.session_timeout_ms} * kMillisecond;
   group.pending[id] = deadline;
   arm(group, deadline);
@@ -132,7 +133,7 @@ void Coordinator::join_known(Live& group, const Joining& joining) {
   switch (group.phase) {
     case Phase::preparing: return update_member(group, member, joining);
     case Phase::completing:
-      // It may not have received the answer to its join.
+      // The member may have missed its JoinGroup response.
       if (same) break;
       update_member(group, member, joining);
       return prepare(group, joining.now);
@@ -174,14 +175,14 @@ void Coordinator::update_member(Live& group, LiveMember& member, const Joining& 
   member.session_timeout_ms = joining.request.session_timeout_ms;
   member.rebalance_timeout_ms = joining.rebalance_timeout_ms();
   member.protocols = to_protocols(joining.request);
-  // A second join of the same member: the first one's connection is gone, or its answer no longer matters.
+  // A new join supersedes the member's pending one, which the client has abandoned.
   respond_to_member(member.join, ErrorCode::rebalance_in_progress, member.id);
   member.join = joining.token;
   if (!member.fresh) begin_session(group, member, joining.now);
 }
 
-// KIP-345: a static member has come back without its id. It keeps its assignment; nobody rebalances unless
-// the group's protocol changes with it.
+// Handles a static member that rejoins without its member id (KIP-345). It keeps its assignment, and the
+// group rebalances only if the selected protocol changes.
 void Coordinator::replace_static(Live& group, const Joining& joining, std::string id) {
   const std::string instance(*joining.request.group_instance_id);
   const std::string old_id = group.instances[instance];
@@ -212,8 +213,7 @@ void Coordinator::replace_static(Live& group, const Joining& joining, std::strin
   store_generation(group, std::move(completion));
 }
 
-// --- the rebalance
-// --------------------------------------------------------------------------------------------
+// --- Rebalance ---
 
 void Coordinator::prepare(Live& group, Nanos now) {
   const bool from_empty = group.phase == Phase::empty;
@@ -234,7 +234,7 @@ void Coordinator::prepare(Live& group, Nanos now) {
   const Nanos timeout = Nanos{timeout_ms} * kMillisecond;
   group.join_deadline = now + timeout;
   if (from_empty && options_.initial_rebalance_delay > 0) {
-    // KIP-134: the first members of a group seldom come alone.
+    // KIP-134: wait for further members, because they usually start together.
     group.initial_until = now + std::max(timeout, options_.initial_rebalance_delay);
     group.join_deadline = now + options_.initial_rebalance_delay;
   }
@@ -246,7 +246,8 @@ void Coordinator::try_complete_join(Live& group, Nanos now) {
   if (all) complete_join(group, now);
 }
 
-// All are there, or the time is up: who has not come back is out, static members excepted.
+// Ends the join phase when all members have joined or on timeout. Removes dynamic members that did not
+// rejoin.
 void Coordinator::complete_join(Live& group, Nanos now) {
   std::vector<std::string> gone;
   for (const auto& [id, member] : group.members) {
@@ -259,7 +260,8 @@ void Coordinator::complete_join(Live& group, Nanos now) {
   if (leader == group.members.end() || leader->second.join == 0) {
     const auto joined =
         std::ranges::find_if(group.members, [](const auto& each) { return each.second.join != 0; });
-    if (joined == group.members.end()) {  // only static members, all away: until their sessions end
+    if (joined == group.members.end()) {
+      // only absent static members remain; wait for their sessions to expire
       group.join_deadline = now + Nanos{group.members.begin()->second.rebalance_timeout_ms} * kMillisecond;
       return;
     }
@@ -287,12 +289,12 @@ void Coordinator::become_empty(Live& group) {
   group.join_deadline = group.sync_deadline = kNever;
   group.leader.clear();
   group.protocol_name.clear();
-  if (state_.find(group.id) == nullptr && group.in_flight == 0) return;  // nobody was ever told a generation
+  if (state_.find(group.id) == nullptr && group.in_flight == 0) return;  // the group was never stored
   ++group.generation;
   store_generation(group, {});
 }
 
-// The protocol that most members like best among those that all of them know.
+// Returns the protocol that most members prefer among those that all members support.
 std::string Coordinator::choose_protocol(const Live& group) {
   std::map<std::string, std::size_t> known;
   for (const auto& [id, member] : group.members) {
@@ -310,7 +312,7 @@ std::string Coordinator::choose_protocol(const Live& group) {
   return best == votes.end() ? std::string() : best->first;
 }
 
-// `whole`: the leader also learns who the members are, because it has to assign.
+// If `whole` is true, the group leader also receives the member list, which it needs for the assignment.
 void Coordinator::respond_to_join(const Live& group, const LiveMember& member, Token token, bool whole) {
   if (token == 0) return;
   Response result;

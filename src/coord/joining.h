@@ -1,4 +1,4 @@
-// A JoinGroup request on its way through the coordinator.
+// A JoinGroup request with the context that the coordinator needs to process it.
 #pragma once
 
 #include <string>

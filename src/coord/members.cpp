@@ -1,4 +1,4 @@
-// SyncGroup, Heartbeat, LeaveGroup, sessions.
+// Handles SyncGroup, Heartbeat, LeaveGroup and session timeouts of classic groups.
 #include <algorithm>
 
 #include "consumer_group.h"
@@ -17,8 +17,7 @@ ErrorCode Coordinator::check_member(const Live& group, std::string_view member,
   return group.members.contains(member) ? ErrorCode::none : ErrorCode::unknown_member_id;
 }
 
-// --- sync
-// ---------------------------------------------------------------------------------------------------
+// --- SyncGroup ---
 
 void Coordinator::sync(Token token, const wire::SyncGroupRequest& request, Nanos now) {
   if (!leading_) return respond(token, ErrorCode::not_coordinator);
@@ -73,7 +72,7 @@ void Coordinator::respond_to_sync(const Live& group, const LiveMember& member, T
   responses_.back().assignment = member.assignment;
 }
 
-// Proposes the group as it is now.
+// Proposes the group's current generation, members and assignments.
 void Coordinator::store_generation(Live& group, Completion completion) {
   Generation stored{group.id, group.generation, group.protocol_type, group.protocol_name, group.leader, {}};
   for (const auto& [id, member] : group.members) stored.members.push_back(&member);
@@ -82,11 +81,11 @@ void Coordinator::store_generation(Live& group, Completion completion) {
   completion.group = group.id;
   if (command.size() <= options_.command_bytes_max) return propose(std::move(command), std::move(completion));
   completion.counted = true;
-  ++group.in_flight;  // complete() takes it back
+  ++group.in_flight;  // complete() decrements it
   complete(completion, ErrorCode::group_max_size_reached, 0);
 }
 
-// The assignment is committed: everybody may have theirs.
+// Sends the committed assignment to the waiting members.
 void Coordinator::finish_generation(Live& group, Nanos now) {
   group.storing = false;
   group.phase = Phase::stable;
@@ -97,8 +96,8 @@ void Coordinator::finish_generation(Live& group, Nanos now) {
   }
 }
 
-// The assignment could not be stored: members that wait for it are told, and the group stays where it is
-// until its leader tries again or is given up.
+// Fails the pending SyncGroup requests because the assignment could not be stored. The group keeps its state
+// until the group leader retries or times out.
 void Coordinator::reset_assignments(Live& group, ErrorCode code) {
   group.storing = false;
   for (auto& [id, member] : group.members) {
@@ -109,8 +108,7 @@ void Coordinator::reset_assignments(Live& group, ErrorCode code) {
   }
 }
 
-// --- heartbeat, leave
-// -------------------------------------------------------------------------------------------
+// --- Heartbeat and LeaveGroup ---
 
 ErrorCode Coordinator::heartbeat(const wire::HeartbeatRequest& request, Nanos now) {
   if (!leading_) return ErrorCode::not_coordinator;
@@ -139,7 +137,7 @@ ErrorCode Coordinator::leave(const wire::LeaveGroupRequest& request, std::int16_
   Live* const group = find(request.group_id, now);
   const auto leave_one = [&](std::string_view id, const std::optional<std::string_view>& instance) {
     if (group == nullptr) return ErrorCode::unknown_member_id;
-    if (id.empty() && instance) {  // an administrator names the instance only
+    if (id.empty() && instance) {  // admin clients send only the instance id
       const auto known = group->instances.find(*instance);
       if (known == group->instances.end()) return ErrorCode::unknown_member_id;
       remove_member(*group, std::string(known->second), now);
@@ -168,7 +166,7 @@ ErrorCode Coordinator::leave(const wire::LeaveGroupRequest& request, std::int16_
 void Coordinator::erase_member(Live& group, const std::string& id) {
   const auto found = group.members.find(id);
   LiveMember& member = found->second;
-  // A new member may have timed out in a rebalance that takes long: it shall ask again.
+  // A new member may time out during a long rebalance. This error makes it rejoin.
   respond_to_member(std::exchange(member.join, 0), ErrorCode::unknown_member_id, "");
   respond(std::exchange(member.sync, 0), ErrorCode::unknown_member_id);
   if (member.instance) group.instances.erase(*member.instance);
@@ -185,8 +183,7 @@ void Coordinator::remove_member(Live& group, const std::string& id, Nanos now) {
   try_complete_join(group, now);
 }
 
-// --- sessions
-// -----------------------------------------------------------------------------------------------------
+// --- Sessions ---
 
 void Coordinator::begin_session(Live& group, LiveMember& member, Nanos now) {
   member.deadline = now + Nanos{member.session_timeout_ms} * kMillisecond;
@@ -201,7 +198,7 @@ void Coordinator::check_deadlines(Live& group, Nanos now) {
     if (member.deadline > now) continue;
     const bool waits = !member.fresh && (member.join != 0 || member.sync != 0);
     if (waits) {
-      begin_session(group, member, now);  // it is we who let it wait
+      begin_session(group, member, now);  // the member is waiting for the coordinator
     } else {
       expired.push_back(id);
     }

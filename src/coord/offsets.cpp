@@ -1,4 +1,4 @@
-// Offsets and the end of groups.
+// Commits and deletes offsets, and deletes consumer groups.
 #include <set>
 
 #include "consumer_group.h"
@@ -9,11 +9,11 @@ using wire::ErrorCode;
 
 namespace {
 
-// Of offsets that are forgotten by one command.
+// The maximum number of offsets that one command expires.
 constexpr std::size_t kForgottenAtOnce = 1'000;
 
-// What a member of an ordinary consumer group wants to read: the beginning of the metadata in
-// ConsumerProtocolSubscription, which all its versions share. False: it is something else.
+// Adds the topics of a ConsumerProtocolSubscription, reading only the prefix that all versions share. Returns
+// false if the metadata has another format.
 bool add_subscription(ByteView metadata, std::set<std::string, std::less<>>& topics) {
   constexpr std::size_t kHeaderBytes = 2 + 4;
   if (metadata.size() < kHeaderBytes) return false;
@@ -29,7 +29,7 @@ bool add_subscription(ByteView metadata, std::set<std::string, std::less<>>& top
   return true;
 }
 
-// Adds those that nobody has committed since.
+// Adds the topic's offsets that have not been committed since `until_ms`.
 void add_old_offsets(const std::string& name, const TopicOffsets& topic, std::int64_t until_ms,
                      std::vector<OffsetName>& old) {
   const std::size_t before = old.size();
@@ -40,8 +40,8 @@ void add_old_offsets(const std::string& name, const TopicOffsets& topic, std::in
   old.push_back({name, kAllPartitions});
 }
 
-// KIP-447: a producer that names no member is fenced by its transactional id alone, and one that does has to
-// finish its transaction while the group rebalances.
+// Adjusts the result for a transactional commit (KIP-447). A producer without a member id is fenced only by
+// its transactional id. A producer with one must be able to finish its transaction during a rebalance.
 ErrorCode in_transaction(ErrorCode code, const CommitRequest& request) {
   const bool anonymous = request.generation < 0 && request.member.empty() && !request.instance;
   if ((anonymous && !request.group.empty()) || code == ErrorCode::rebalance_in_progress)
@@ -56,7 +56,7 @@ ErrorCode Coordinator::check_commit(const Live* group, const CommitRequest& requ
   const bool anonymous = request.generation < 0 && request.member.empty() && !request.instance;
   if (group == nullptr) return request.generation < 0 ? ErrorCode::none : ErrorCode::illegal_generation;
   if (group->phase == Phase::empty && request.generation < 0) return ErrorCode::none;
-  if (anonymous) return ErrorCode::unknown_member_id;  // partitions that members own are theirs to commit
+  if (anonymous) return ErrorCode::unknown_member_id;  // only members may commit in an active group
   if (const ErrorCode code = check_member(*group, request.member, request.instance);
       code != ErrorCode::none) {
     return options_.injected_bug == InjectedBug::generation_not_fenced ? ErrorCode::none : code;
@@ -66,7 +66,7 @@ ErrorCode Coordinator::check_commit(const Live* group, const CommitRequest& requ
   return group->phase == Phase::completing ? ErrorCode::rebalance_in_progress : ErrorCode::none;
 }
 
-// The same for members whose partitions are assigned here.
+// Validates an offset commit in a KIP-848 group.
 ErrorCode Coordinator::check_commit(ConsumerGroup& group, const CommitRequest& request, Nanos now) {
   if (request.generation < 0 && group.members.empty()) return ErrorCode::none;
   if (request.instance) {
@@ -82,7 +82,7 @@ ErrorCode Coordinator::check_commit(ConsumerGroup& group, const CommitRequest& r
     return ErrorCode::none;
   }
   if (member.classic()) return ErrorCode::illegal_generation;
-  // The member may not know its new epoch yet: fine for what it has had all the time.
+  // The member may not know its new epoch yet. Accept partitions that it has owned in both epochs.
   const bool kept = request.generation == member.previous_epoch &&
                     std::ranges::all_of(request.offsets, [&member](const OffsetToCommit& offset) {
                       const TopicPartition partition{offset.topic_id, offset.partition};
@@ -96,7 +96,7 @@ ErrorCode Coordinator::check_reader(std::string_view id, std::optional<std::stri
                                     std::int32_t epoch) const {
   if (member.value_or("").empty() && epoch < 0) return ErrorCode::none;
   const ConsumerGroup* const group = find_consumers(id);
-  if (group == nullptr) return ErrorCode::none;  // classic members name none
+  if (group == nullptr) return ErrorCode::none;  // classic members send no member id
   const auto found = group->members.find(member.value_or(""));
   if (found == group->members.end()) return ErrorCode::unknown_member_id;
   return found->second.epoch == epoch ? ErrorCode::none : ErrorCode::stale_member_epoch;
@@ -203,7 +203,7 @@ bool Coordinator::forget_left_topics(std::int64_t until_ms) {
     const ConsumerGroup* const consumers = find_consumers(id);
     if (stored.empty() || (group == nullptr && consumers == nullptr)) continue;
     std::vector<OffsetName> old;
-    std::optional<TopicNames> subscribed;  // read when there is something to forget
+    std::optional<TopicNames> subscribed;  // computed only if there are old offsets
     for (const auto& [name, topic] : stored.topics) {
       const std::size_t before = old.size();
       add_old_offsets(name, topic, until_ms, old);
@@ -214,7 +214,7 @@ bool Coordinator::forget_left_topics(std::int64_t until_ms) {
       if (is_read) old.resize(before);
     }
     if (old.empty()) continue;
-    if (commits_are_under_way(id)) {  // one of them may be of such a topic, and new
+    if (commits_are_under_way(id)) {  // a pending commit may refresh one of these offsets
       all = false;
       continue;
     }
@@ -229,7 +229,7 @@ bool Coordinator::forget_left_topics(std::int64_t until_ms) {
 
 void Coordinator::forget_topic(std::string_view group, std::string_view topic) {
   if (!leading_) return;
-  // Offsets of a new topic with the same name may be on their way: they would be forgotten, too.
+  // A pending commit may belong to a recreated topic, whose offsets must not be deleted.
   if (commits_are_under_way(group)) return;
   std::vector<std::byte> command;
   encode_forget(group, {{topic, kAllPartitions}}, command);

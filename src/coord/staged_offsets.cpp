@@ -1,5 +1,5 @@
-// Offsets in transactions: staged by a command, they count when the log ends the producer's share with a
-// commit, unless a later entry has committed the same partition.
+// Transactional offset commits. A staged offset takes effect when the producer's transaction branch commits,
+// unless a later entry has already committed an offset for the same partition.
 #include <limits>
 
 #include "command.h"
@@ -10,7 +10,7 @@ namespace {
 constexpr std::int64_t kAnyProducer = std::numeric_limits<std::int64_t>::min();
 
 std::uint64_t staged_bytes(const std::string& group, const std::string& topic) {
-  constexpr std::uint64_t kFixedBytes = 320;  // about; with the metadata of most
+  constexpr std::uint64_t kFixedBytes = 320;  // an estimate that includes typical metadata
   return kFixedBytes + 2 * (group.size() + topic.size());
 }
 

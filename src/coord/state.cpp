@@ -9,12 +9,12 @@
 namespace esc::coord {
 namespace {
 
-// 2 also has groups whose coordinator assigns the partitions, which exist since the cluster's level 2. A
-// state without them is written as 1. 3 also has staged offsets, and is written only with them.
+// Version 2 adds KIP-848 groups (feature level 2), and version 3 adds staged offsets. Each is written only if
+// the state contains such data.
 constexpr std::uint32_t kStateVersion = 1;
-// 4 is made of state records: the staged offsets come first, and the groups have no count.
+// Version 4 consists of state records. The staged offsets come first, and there is no group count.
 constexpr std::uint32_t kStateVersionMax = 4;
-// What a node of a map and the strings in it take beside their bytes, about.
+// The estimated overhead of a map node and its strings.
 constexpr std::uint64_t kNodeBytes = 96;
 
 std::uint64_t offset_bytes(const CommittedOffset& offset) {
@@ -165,7 +165,7 @@ void State::advance(Index index, WallMs timestamp) {
   log_time_ms_ = log_time_after(log_time_ms_, timestamp);
 }
 
-// What was remembered at a time that was wrong counts from now on.
+// Clamps stored timestamps to `now_ms` after a wrong clock has put them in the future.
 void State::end_times_by(std::int64_t now_ms) {
   for (auto& [name, group] : groups_) {
     before_change(name);
@@ -199,7 +199,7 @@ void State::change_consumers(Decoded& command, std::int64_t now_ms) {
   before_change(command.group);
   const auto [at, created] = groups_.try_emplace(command.group);
   StoredGroup& group = at->second;
-  if (created || !group.assigned_here) {  // what was known of its members belongs to the classic protocol
+  if (created || !group.assigned_here) {  // discard the classic membership, but keep the offsets
     if (!created) bytes_ -= group_bytes(at->first, group);
     auto topics = std::move(group.topics);
     group = {};
@@ -265,7 +265,7 @@ void State::forget(Decoded& command) {
   }
 }
 
-// A group that had members counts from when the last of them went (KIP-211), one that only keeps offsets from
+// Retention starts when the last member leaves (KIP-211). In a group that only stores offsets, it starts at
 // each offset's commit.
 void State::expire(std::int64_t until_ms) {
   for (auto at = groups_.begin(); at != groups_.end();) {

@@ -5,7 +5,7 @@
 namespace esc::coord {
 namespace {
 
-// Of a compiled expression: RE2 refuses what would need more.
+// The memory limit for a compiled expression. RE2 rejects larger ones.
 constexpr std::int64_t kMemoryMax = 1 << 20;
 
 RE2::Options options() {

@@ -54,7 +54,7 @@ std::int64_t Histogram::bucket_highest(std::size_t index) {
 }
 
 std::int64_t Histogram::percentile(double percent) const {
-  // The buckets are summed here rather than trusting count(): a concurrent writer may be between the two.
+  // Sum the buckets, because a concurrent writer may not have updated count() yet.
   std::uint64_t total = 0;
   for (std::size_t i = 0; i < kBucketCount; ++i) total += bucket_count(i);
   if (total == 0) return 0;

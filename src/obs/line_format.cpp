@@ -16,7 +16,7 @@ namespace {
 // Room kept free for `truncated=true`, the closing brace and the newline.
 constexpr std::size_t kReserve = 32;
 
-// Appends while there is room; remembers when there was none. mark() and rewind() drop a partial field.
+// Appends to a fixed buffer and records overflow. mark() and rewind() drop a partial field.
 class Writer {
  public:
   explicit Writer(std::span<char> out) : out_(out), limit_(out.size() - kReserve) {}
@@ -59,7 +59,7 @@ class Writer {
     used_ = mark;
     overflow_ = false;
   }
-  // Uses the reserve: for the last few bytes only.
+  // Appends the end of the line, using the reserved space.
   void finish(std::string_view s) {
     ESC_ASSERT(s.size() <= out_.size() - used_);
     std::memcpy(out_.data() + used_, s.data(), s.size());
@@ -94,7 +94,7 @@ void append_time(Writer& w, Nanos wall_nanos) {
   w.byte('Z');
 }
 
-// Text values stay bare when a reader can tell where they end.
+// A string needs quotes only if it would be ambiguous without them.
 bool needs_quotes(std::string_view s) {
   if (s.empty() || s.find_first_of(" =") != std::string_view::npos) return true;
   EscapeRoom room;
@@ -162,7 +162,8 @@ void append_head(Writer& w, const LineInput& input) {
   w.text(input.event);
 }
 
-// Texts longer than `text_max` are cut. False: some field did not fit, and the line ends before it.
+// Truncates strings to `text_max`. Returns false if a field did not fit, in which case the line ends before
+// it.
 bool append_fields(Writer& w, const LineInput& input, std::size_t text_max) {
   const auto append = [&](const Field& field) {
     const std::size_t mark = w.mark();
@@ -185,7 +186,7 @@ std::size_t format_line(std::span<char> out, const LineInput& input) {
   head.event = input.event.substr(0, 100);  // so that the head alone can never overflow
   append_head(w, head);
   ESC_ASSERT(!w.overflow());
-  // One long text of a client must not cost the fields behind it: the cause, and what to do.
+  // A long client-supplied value must not displace later fields, such as the cause and the advice.
   const std::size_t fields = w.mark();
   if (!append_fields(w, input, kLineBytesMax)) {
     for (const std::size_t text_max : {256, 64}) {

@@ -1,5 +1,5 @@
-// Formats one log line into a fixed buffer. Never allocates; long texts are cut, and a field that does not
-// fit even so is left out. Then the line says truncated=true, and JSON lines stay valid.
+// Formats one server log line into a fixed buffer without allocating. Long values are truncated, and a field
+// that still does not fit is omitted. The line then contains truncated=true. JSON lines always stay valid.
 #pragma once
 
 #include <cstddef>

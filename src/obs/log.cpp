@@ -13,8 +13,8 @@
 
 namespace esc::obs {
 
-// One line. `sequence` is the ticket protocol of a bounded queue with many producers: it equals the
-// ticket when the slot is free for it, ticket + 1 when the line is complete.
+// Holds one line in the bounded multi-producer queue. A ticket is a position in that queue. `sequence` equals
+// the ticket when the slot is free for it, and ticket + 1 when the line is complete.
 struct alignas(64) Logger::Slot {
   std::atomic<std::uint64_t> sequence{0};
   std::uint32_t length = 0;
@@ -29,7 +29,7 @@ Nanos realtime_nanos() {
   return Nanos{now.tv_sec} * kSecond + now.tv_nsec;
 }
 
-// A log line that cannot be written has nowhere to be reported: errors other than EINTR end the attempt.
+// Gives up on errors other than EINTR, because there is nowhere to report them.
 void write_all(int fd, const char* text, std::size_t length) {
   while (length > 0) {
     const ssize_t written = ::write(fd, text, length);
@@ -75,7 +75,7 @@ void Logger::set_synchronous(bool synchronous) {
   if (synchronous) drain();
 }
 
-// A free slot, or null when the ring is full. The caller fills it and publishes sequence + 1.
+// Returns a free slot, or null if the ring is full. The caller fills it and publishes sequence + 1.
 Logger::Slot* Logger::claim() {
   std::uint64_t ticket = tail_.load(std::memory_order_relaxed);
   while (true) {
@@ -150,7 +150,7 @@ bool LogSource::log_limited(LogLimiter& limiter, LogLevel level, std::string_vie
                             Fields fields) const {
   if (!enabled(level)) return false;
   const Nanos now = logger_->now();
-  // A clock that jumped back opens a new window too, or a wrong clock could silence the site for long.
+  // A backward clock jump also starts a new window. Otherwise it could suppress lines for a long time.
   if (now - limiter.window_start >= limiter.interval || now < limiter.window_start) {
     limiter.window_start = now;
     limiter.passed = 0;

@@ -52,7 +52,7 @@ void append_scaled(std::string& out, std::int64_t value, Unit unit) {
   append_number(out, value);
 }
 
-// name{labels,extra} and a space.
+// Appends name{labels,extra} and a space.
 void append_series(std::string& out, std::string_view name, std::string_view suffix, std::string_view labels,
                    std::string_view extra = {}) {
   out += name;
@@ -86,7 +86,7 @@ std::vector<std::int64_t> bounds_of(Unit unit) {
 
 void append_histogram(std::string& out, std::string_view name, std::string_view labels, const Histogram& live,
                       Unit unit) {
-  // The count is that of the buckets summed here, so that the lines agree although the writer goes on.
+  // Derive the count from the buckets, so that the lines stay consistent during concurrent writes.
   std::uint64_t below = 0;
   std::size_t at = 0;
   std::string extra;
@@ -119,7 +119,7 @@ void append_header(std::string& out, std::string_view name, std::string_view suf
   out += name;
   out += suffix;
   out += ' ';
-  // Our own words; in help texts a quote is no escape.
+  // Help texts are trusted, and their format does not escape quotes.
   for (const char c : help) c == '\\' ? out += "\\\\" : c == '\n' ? out += "\\n" : out += c;
   out += "\n# TYPE ";
   out += name;

@@ -1,4 +1,4 @@
-// The coordinator's log, its leadership and its time.
+// The transaction coordinator's proposals, leadership changes and timers.
 #include "esc/txn/coordinator.h"
 
 #include <algorithm>
@@ -14,7 +14,7 @@ constexpr std::size_t kForgottenAtOnce = 256;
 
 }  // namespace
 
-// --- the log ---------------------------------------------------------------------------------------------
+// --- Raft log ---
 
 const Record* Coordinator::find(std::string_view id) const {
   const auto found = proposed_.find(id);
@@ -22,7 +22,7 @@ const Record* Coordinator::find(std::string_view id) const {
   return found->second.record.owner.producer < 0 ? nullptr : &found->second.record;
 }
 
-// Nobody knows a producer id before it is committed.
+// The committed state suffices for this lookup, because clients receive only committed producer ids.
 const Record* Coordinator::find(std::int64_t producer) const {
   const Record* const stored = state_.find(producer);
   return stored == nullptr ? nullptr : find(stored->id);
@@ -110,7 +110,7 @@ void Coordinator::lost_leadership() {
   confirmed_.clear();
 }
 
-// --- time ------------------------------------------------------------------------------------------------
+// --- Timers ---
 
 void Coordinator::set_time(Nanos now, WallMs wall_ms) {
   now_ = now;
@@ -140,7 +140,7 @@ void Coordinator::tick(WallMs log_ms) {
     if (unconfirmed.committed && now_ - unconfirmed.sent >= kAskAgainAfter) send(unconfirmed);
   forget_idle(log_ms);
   if (now_ < next_tidying_) return;
-  // That an end is confirmed costs no entry of its own while its producer goes on.
+  // Store confirmations lazily, so that an active producer's next command carries them at no extra cost.
   next_tidying_ = now_ + kTidyEvery;
   for (const std::string& id : std::exchange(confirmed_, {}))
     if (const Record* const record = find(id)) propose(*record);
@@ -159,14 +159,14 @@ void Coordinator::time_out() {
 }
 
 void Coordinator::forget_idle(WallMs log_ms) {
-  if (ledger_.proposal() != nullptr) return;  // the log has no room
+  if (ledger_.proposal() != nullptr) return;  // the Raft log is not accepting proposals
   const std::size_t ids = state_.by_use().size();
   const std::uint64_t excess = state_.bytes() - std::min(state_.bytes(), options_.state_bytes_max);
   std::size_t too_many = excess == 0 ? 0 : 1 + excess * ids / state_.bytes();
   std::size_t forgotten = 0;
   for (const auto& [index, stored] : state_.by_use()) {
     const Record& record = stored.record;
-    // What was used at a time that was wrong does not keep the others.
+    // An id with a timestamp from a wrong clock must not block the expiration of the others.
     if (too_many == 0 && was_far_ahead(stored.used_ms, log_ms)) continue;
     if (too_many == 0 && log_ms - stored.used_ms < options_.id_expiration_ms) return;
     if (record.open() || is_ending(record)) continue;
@@ -179,7 +179,7 @@ void Coordinator::forget_idle(WallMs log_ms) {
   }
 }
 
-// --- reading ---------------------------------------------------------------------------------------------
+// --- Queries ---
 
 View Coordinator::describe(const Record& record) const {
   View view;

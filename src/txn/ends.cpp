@@ -1,4 +1,4 @@
-// The coordinator and the other groups: who has a share of a transaction, and how all hear of its end.
+// Registers transaction branches and delivers each commit or abort decision to the participating Raft groups.
 #include <algorithm>
 
 #include "esc/txn/coordinator.h"
@@ -6,7 +6,7 @@
 namespace esc::txn {
 namespace {
 
-// Clients expect another producer id after it.
+// Clients expect a new producer id after this epoch.
 constexpr std::int16_t kEpochMax = 32'766;
 
 wire::ErrorCode why_over(const Record* known, const Message& join) {
@@ -23,21 +23,21 @@ void Coordinator::receive(const Message& message) {
   if (message.kind == Message::Kind::join) return join(message);
   if (message.kind == Message::Kind::confirm) return confirm(message);
   const Record* const known = find(message.writer.owner.producer);
-  // Who wants it asks again.
+  // An operator's abort. If it cannot be proposed now, the sender retries.
   if (known != nullptr && known->owner == message.writer.owner && known->open()) (void)impose_abort(*known);
 }
 
 void Coordinator::join(const Message& message) {
-  if (ledger_.proposal() != nullptr && ledger_.newest()->messages.size() >= 4096) return;  // the log is stuck
+  if (ledger_.proposal() != nullptr && ledger_.newest()->messages.size() >= 4096) return;  // Raft is stalled
   const Owner owner = message.writer.owner;
-  // Only after a forced start can a group know more ends than their coordinator.
+  // A participant's end number can exceed the coordinator's only after a forced reconfiguration.
   ends_ = std::max(ends_, message.number);
   for (auto at = unconfirmed_.lower_bound({owner.producer, 0});
        at != unconfirmed_.end() && at->first.first == owner.producer; ++at) {
     const End& end = at->second.end;
     const bool on_its_way = end.owner == owner && std::ranges::binary_search(end.groups, message.group);
     if (on_its_way && options_.injected_bug != InjectedBug::over_instead_of_end)
-      return;  // and it is the answer
+      return;  // the pending end message serves as the response
   }
   const Record* const known = find(owner.producer);
   Message reply{.kind = Message::Kind::joined, .group = message.group, .writer = message.writer};
@@ -96,7 +96,7 @@ Coordinator::Completion& Coordinator::decide(const Record& known, Record next) {
   return completion;
 }
 
-// The epoch rises, so that nothing of the transaction counts any more.
+// Aborts the transaction and bumps the epoch, which fences its remaining requests.
 Coordinator::Completion* Coordinator::impose_abort(const Record& known) {
   Record next = known;
   if (!raise_epoch(next)) return nullptr;

@@ -1,4 +1,4 @@
-// What producers ask of their coordinator: InitProducerId, AddPartitionsToTxn and AddOffsetsToTxn, EndTxn.
+// Handles InitProducerId, AddPartitionsToTxn, AddOffsetsToTxn and EndTxn.
 #include <algorithm>
 
 #include "esc/txn/coordinator.h"
@@ -9,7 +9,8 @@ using wire::ErrorCode;
 
 namespace {
 
-// For a request that is not the owner's. As in Kafka, a producer whose transaction has timed out is fenced.
+// Returns the error for a request without the current producer id and epoch. As in Kafka, a producer whose
+// transaction has timed out is fenced.
 ErrorCode rejection_of(const Record& known, Owner owner) {
   const bool was_ours = owner.producer == known.owner.producer || owner.producer == known.previous.producer;
   return was_ours ? ErrorCode::producer_fenced : ErrorCode::invalid_producer_id_mapping;
@@ -31,13 +32,14 @@ bool Coordinator::serve(const Request& request) {
   return request.kind == Request::Kind::add ? add(request, *known) : end(request, *known);
 }
 
-// Refusals, too: a leader that was replaced and does not know it would end a producer for nothing.
+// Errors also wait for proof of leadership. Otherwise a deposed leader could fence a valid producer.
 bool Coordinator::respond(const Request& request, ErrorCode code, Owner owner) {
   proven().answers.push_back({request.token, code, owner});
   return true;
 }
 
-// A new owner is answered when every group has the last end: it reads the offsets next.
+// The response waits until every participant has the last decision, because the new producer's application
+// reads the committed offsets next.
 bool Coordinator::init(const Request& request, const Record* known) {
   if (request.timeout_ms <= 0 || request.timeout_ms > options_.timeout_max_ms)
     return respond(request, ErrorCode::invalid_transaction_timeout);
@@ -49,7 +51,7 @@ bool Coordinator::init(const Request& request, const Record* known) {
   if (!raise_epoch(next)) return false;
   next.id = request.id;
   next.timeout_ms = request.timeout_ms;
-  next.previous = {};  // the old owner never hears of the new epoch
+  next.previous = {};  // the fenced producer must never receive the new epoch
   next.verdict = Verdict::abort;
   next.imposed = false;
   const Owner owner = next.owner;
@@ -63,7 +65,7 @@ bool Coordinator::init(const Request& request, const Record* known) {
   return respond(request, ErrorCode::none, owner);
 }
 
-// KIP-360: the owner wants the next epoch, or asks for it once more.
+// Handles an epoch bump by the current producer, or a retry of one (KIP-360).
 bool Coordinator::renew(const Request& request, const Record& known) {
   if (request.owner != known.owner) {
     if (request.owner != known.previous) return respond(request, ErrorCode::producer_fenced);
@@ -80,7 +82,8 @@ bool Coordinator::renew(const Request& request, const Record& known) {
   return respond(request, ErrorCode::none, owner);
 }
 
-// Other groups cannot tell two transactions of one epoch apart: the next begins when all have the last end.
+// Participants cannot distinguish two transactions of one epoch, so the next one begins only after all have
+// confirmed the last decision.
 bool Coordinator::add(const Request& request, const Record& known) {
   if (request.owner != known.owner) return respond(request, rejection_of(known, request.owner));
   if (!known.open() && is_ending(known) && options_.injected_bug != InjectedBug::add_before_done)
@@ -112,7 +115,7 @@ bool Coordinator::end(const Request& request, const Record& known) {
         .answers.push_back({request.token, {}, owner});
     return true;
   }
-  // After a timeout, only the second version's response can give the producer its new epoch.
+  // After a timeout, only transaction version 2 can return the new epoch to the producer.
   const bool may_repeat = request.second_version || !known.imposed;
   if (request.owner == known.previous && request.verdict == known.verdict && may_repeat)
     return respond(request, ErrorCode::none, known.owner);
@@ -121,9 +124,10 @@ bool Coordinator::end(const Request& request, const Record& known) {
   return respond(request, contradicts ? ErrorCode::invalid_txn_state : rejection_of(known, request.owner));
 }
 
-// Without an epoch for each transaction an EndTxn does not say which one it means. A client that gives up a
-// request gives up its connection, so one from an older connection may mean the transaction before. A new
-// leader does not know the connections of the old one, and trusts those that began after its election.
+// Returns true if an EndTxn may belong to an earlier transaction. Before transaction version 2, the request
+// does not identify its transaction. A client that abandons a request also closes the connection, so a
+// request from an older connection may be stale. A new leader does not know the earlier connections and
+// trusts only those opened after its election.
 bool Coordinator::is_late(const Request& request) const {
   if (request.second_version || options_.injected_bug == InjectedBug::late_end_taken) return false;
   return request.connected < open_.at(request.id).connected.value_or(leading_since_);

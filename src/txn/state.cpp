@@ -7,8 +7,8 @@
 namespace esc::txn {
 namespace {
 
-constexpr std::uint8_t kVersion = 1;  // of commands and of the saved state
-// What the nodes of three maps and a record take beside its id, about.
+constexpr std::uint8_t kVersion = 1;  // format version of commands and saved state
+// The estimated size of a record and its three map nodes, excluding the transactional id.
 constexpr std::uint64_t kRecordBytes = 320;
 
 }  // namespace

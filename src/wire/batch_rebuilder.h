@@ -1,7 +1,8 @@
-// A batch that is written anew from some of its records. Private to the module.
+// Rebuilds a record batch from a subset of its records.
 //
-// Pure. The caller writes the records it keeps to records(), then finish() packs them with the batch's codec
-// behind a copy of its header; what else changes in the header, and the CRC, is the caller's.
+// The caller writes the records to keep into records(). finish() then copies the original header and
+// compresses the records with the original codec. The caller updates all header fields except the length,
+// including the CRC.
 #pragma once
 
 #include <cstring>
@@ -14,44 +15,45 @@
 
 namespace esc::wire {
 
-// One record as it lies in the batch.
+// A record whose key, value and headers remain encoded.
 struct RawRecord {
   std::byte attributes{};
   std::int64_t timestamp_delta = 0;
   std::int32_t offset_delta = 0;
   ByteView after;  // key, value, headers
 
-  // Takes the first of `rest`; false: it is damaged.
+  // Consumes the first record of `rest`. Returns false if it is malformed.
   [[nodiscard]] bool take(ByteView& rest);
-  // What put() writes.
+  // Returns the number of bytes that put() writes.
   [[nodiscard]] std::size_t bytes() const;
-  // The end of what it wrote.
+  // Encodes the record at `to` and returns the end of the output.
   std::byte* put(std::byte* to) const;
 
  private:
   [[nodiscard]] std::size_t body_bytes() const;
 };
 
-// What has been copied to the new batch.
+// Totals of the records copied to the new batch.
 struct Kept {
   std::size_t bytes = 0;
   std::int32_t records = 0;
-  std::int64_t max_timestamp_delta = std::numeric_limits<std::int64_t>::min();  // from the new base
+  // relative to the new base timestamp
+  std::int64_t max_timestamp_delta = std::numeric_limits<std::int64_t>::min();
 
-  // False: `to`, where all of them go, has no room for it.
+  // Appends the record to those already in `to`. Returns false if it does not fit.
   [[nodiscard]] bool add(const RawRecord& record, ByteSpan to);
 };
 
 class BatchRebuilder {
  public:
-  // `buffers.out` holds a batch header at least.
+  // `buffers.out` must have space for at least a batch header.
   BatchRebuilder(BatchView batch, const RewriteBuffers& buffers)
       : batch_(batch), out_(buffers.out), plain_(compresses() ? buffers.plain : payload()) {}
 
-  // Room for the records, uncompressed.
+  // Returns the buffer for the uncompressed records.
   [[nodiscard]] ByteSpan records() const { return plain_; }
 
-  // The whole batch, with the length of `record_bytes` bytes of records. Errors: compress().
+  // Returns the batch built from the first `record_bytes` bytes of records(), or the error of compress().
   [[nodiscard]] std::expected<ByteSpan, Errc> finish(std::size_t record_bytes) const {
     std::size_t payload_bytes = record_bytes;
     if (compresses()) {

@@ -1,4 +1,4 @@
-// APIs that tools of administration ask for, beside topics and groups.
+// Codecs for admin APIs other than those for topics and consumer groups.
 #include "engine.h"
 #include "esc/wire/api/alter_client_quotas.h"
 #include "esc/wire/api/alter_partition_reassignments.h"

@@ -1,4 +1,4 @@
-// Who may log in: Kafka's APIs for credentials, and our own for users.
+// Codecs for Kafka's credential APIs and the private user management APIs.
 #include "engine.h"
 #include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/alter_user_scram_credentials.h"

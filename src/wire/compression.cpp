@@ -99,7 +99,7 @@ Outcome snappy_compress_blocks(ByteView from, ByteSpan out) {
   return out.first(used);
 }
 
-// One raw snappy block; returns the bytes written.
+// Decompresses one raw snappy block and returns the number of bytes written.
 std::expected<std::size_t, Errc> snappy_block(ByteView from, ByteSpan out) {
   std::size_t bytes = 0;
   if (snappy_uncompressed_length(chars(from.data()), from.size(), &bytes) != SNAPPY_OK) {
@@ -143,7 +143,7 @@ LZ4F_preferences_t lz4_preferences() {
   return preferences;
 }
 
-// Kafka's usual level is the fast algorithm, every other one the thorough one, which begins at 3 here.
+// Kafka's default level selects fast LZ4. Other levels select LZ4 HC, which starts at level 3 in liblz4.
 int lz4_level(int level) {
   constexpr int kThoroughMin = 3;
   return level == CompressionSettings::kLz4Level

@@ -1,10 +1,10 @@
-// The codecs behind codec.h: three visitors of a message's description.
+// The implementation of codec.h. Three visitors run over a message's describe() function:
 //
-//   MinSizer  the fewest bytes a value can take in a version; bounds array counts before allocation
-//   Decoder   bytes to structs
-//   Encoder   structs to bytes; also counts bytes for the size of tagged fields
+//   MinSizer  computes the minimum encoded size of a value, to check array counts before allocation
+//   Decoder   converts bytes to structs
+//   Encoder   converts structs to bytes, and also measures tagged fields
 //
-// One .cpp per group of APIs instantiates them; nothing else includes this file.
+// Only the codec_*.cpp files include this header and instantiate them.
 #pragma once
 
 #include <bit>
@@ -38,11 +38,11 @@ struct IsArray : std::false_type {};
 template <class T>
 struct IsArray<std::span<const T>> : std::bool_constant<!std::same_as<T, std::byte>> {};
 
-// A struct that may be null begins with a byte that says whether it is there.
+// A nested message struct. A nullable one is encoded with a leading presence byte.
 template <class T>
 concept Struct = requires(AnyVisitor& visitor, T& self) { T::describe(visitor, self); };
 
-// Kafka bounds strings by the int16 of the older encoding in flexible versions too.
+// Kafka limits string lengths to the int16 range even in flexible versions.
 inline constexpr std::uint32_t kStringBytesMax = std::numeric_limits<std::int16_t>::max();
 
 struct Format {
@@ -107,7 +107,7 @@ class Decoder {
   }
 
  private:
-  // Reads the one field whose tag the wire gave, out of a struct's tagged fields.
+  // Decodes the tagged field of a struct that matches the received tag.
   class TagMatcher {
    public:
     TagMatcher(Decoder& decoder, std::uint32_t tag) : decoder_(decoder), tag_(tag) {}
@@ -178,7 +178,7 @@ class Decoder {
     bool null = false;
     std::uint32_t count = 0;
   };
-  // The length or count that starts strings, bytes and arrays.
+  // Reads the length prefix of a string, a byte sequence or an array.
   template <class T>
   Length take_length() {
     if (format_.flexible) {
@@ -260,7 +260,7 @@ class Decoder {
 
 // ---------------------------------------------------------------------------------------------------------
 
-// Equality as far as tagged fields need it: a string or array is at its default when empty.
+// Returns true if a tagged field has its default value. The default of a string or array is empty.
 template <class T>
 bool same_as_default(const T& value, const T& fallback) {
   if constexpr (IsOptional<T>::value)
@@ -271,7 +271,7 @@ bool same_as_default(const T& value, const T& fallback) {
     return value == fallback;
 }
 
-// Counts instead of writing; same interface as Writer, as far as the encoder uses it.
+// A substitute for Writer that only counts bytes.
 class Counter {
  public:
   template <std::integral T>
@@ -430,7 +430,7 @@ Decoded<Message> decode(ByteView body, std::int16_t version, Arena& arena) {
   engine::Decoder decoder(reader, arena, {version, kInfo.flexible(version)});
   Message message;
   decoder.read_struct(message);
-  // Of a request they are ignored, as Kafka does: librdkafka sends some with Metadata.
+  // Like Kafka, ignore trailing bytes in a request. librdkafka sends some with Metadata.
   if (!Message::kIsRequest && reader.ok() && reader.remaining() > 0)
     reader.fail(Errc::corruption, "bytes after the end of the message");
   if (!reader.ok()) return std::unexpected(reader.error());
@@ -440,7 +440,7 @@ Decoded<Message> decode(ByteView body, std::int16_t version, Arena& arena) {
 template <class Message>
 void encode(Writer& writer, const Message& message, std::int16_t version) {
   constexpr const ApiInfo& kInfo = api_info(Message::kApi);
-  // Versions that are advertised but not decoded (Produce 0-2) can be encoded, to carry the refusal.
+  // Versions that are advertised but not decoded (Produce 0-2) can be encoded, for the error response.
   if (version < kInfo.min_advertised || version > kInfo.max) return writer.fail();
   engine::Encoder<Writer>(writer, {version, kInfo.flexible(version)}).write_struct(message);
 }

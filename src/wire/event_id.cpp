@@ -8,7 +8,7 @@
 namespace esc::wire {
 namespace {
 
-// Copies what stays to `to`, with new offset deltas.
+// Copies the remaining records to `to`, with new offset deltas.
 std::expected<Kept, Errc> copy_kept(ByteView records, std::span<const bool> drop, ByteSpan to) {
   Kept kept;
   for (const bool dropped : drop) {

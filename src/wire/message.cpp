@@ -25,7 +25,7 @@ RequestHead take_head(Reader& reader) {
   return head;
 }
 
-// It keeps its int16 length in header v2, so that it can be read whatever the version (KIP-511).
+// The client id keeps its int16 length in header v2, so it is readable in every version (KIP-511).
 void take_client_id(Reader& reader, RequestHead& head) {
   const auto bytes = reader.take<std::int16_t>();
   if (bytes < -1) reader.fail(Errc::corruption, "negative length of the client id");

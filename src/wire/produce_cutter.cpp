@@ -9,17 +9,17 @@
 namespace esc::wire {
 namespace {
 
-constexpr std::size_t kStepBytesMax = 128 * 1024;  // some texts of 32 KiB and the fields around them
-constexpr std::size_t kBytesAhead = 512;           // looked at behind a cut at a time
+constexpr std::size_t kStepBytesMax = 128 * 1024;  // enough for a few 32 KiB strings and their fields
+constexpr std::size_t kBytesAhead = 512;           // bytes added to an incomplete step per attempt
 
 }  // namespace
 
-// The kinds of fields that stand between batches, in both encodings.
+// Reads the field types that occur between batches, in flexible or non-flexible encoding.
 class ProduceCutter::Source : public Reader {
  public:
   Source(ByteView bytes, bool flexible) : Reader(bytes), flexible_(flexible) {}
 
-  // -1 is null.
+  // Returns -1 for null.
   std::int64_t length(bool of_text) {
     if (flexible_) return std::int64_t{take_uvarint()} - 1;
     const std::int64_t length = of_text ? take<std::int16_t>() : take<std::int32_t>();
@@ -58,7 +58,7 @@ ProduceCutter::Step ProduceCutter::next(ByteView& bytes) {
     const ByteView ahead = before == 0 ? bytes : bytes.first(std::min(bytes.size(), kBytesAhead));
     if (before > 0) cut_.insert(cut_.end(), ahead.begin(), ahead.end());
     const ByteView at_hand = before == 0 ? ahead : ByteView(cut_);
-    // A step that is not complete changes nothing: it is read again from its start.
+    // Work on a copy, because an incomplete step is parsed again from its start.
     State state = state_;
     Source source(at_hand, state.begun && state.fields.header.api->flexible(state.fields.header.version));
     const Step step = state.begun ? read_on(source, state) : read_request(at_hand, source, state);

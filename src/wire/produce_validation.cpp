@@ -11,7 +11,7 @@ BatchVerdict reject(ErrorCode code, const char* reason, std::int32_t record_inde
   return {code, reason, record_index};
 }
 
-// Exactly one whole batch of format v2 in a codec this version may use.
+// Checks for exactly one complete v2 batch with a codec that this Produce version allows.
 BatchVerdict check_frame(ByteView records, const ProduceBatchLimits& limits, BatchView& batch) {
   if (records.empty()) return reject(ErrorCode::invalid_record, "no record batch");
   const auto parsed = BatchView::parse(records);
@@ -98,7 +98,7 @@ BatchVerdict validate_produce_batch(NullableBytes records, const ProduceBatchLim
   if (const auto verdict = check_header(batch, limits); !verdict.ok()) return verdict;
   if (limits.verify_records && batch.codec() == Codec::none)
     return check_records(batch, batch.payload(), limits);
-  // Nobody knows yet what the records say; the header's word counts as long as nobody looks at them.
+  // The records have not been scanned, so check the timestamp in the batch header instead.
   if (!timestamp_accepted(batch.max_timestamp(), limits))
     return reject(ErrorCode::invalid_timestamp, "largest timestamp is out of range");
   return {};

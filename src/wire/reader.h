@@ -1,5 +1,5 @@
-// The byte source of the decoders: a bounded cursor with a sticky error. After an error every take returns
-// zero or nothing, so that decoders check once per array item, not once per field.
+// A bounds-checked cursor over the input of a decoder. After the first error every read returns zero or an
+// empty view, so decoders check for errors once per array item instead of once per field.
 #pragma once
 
 #include <cstddef>
@@ -54,7 +54,7 @@ class Reader {
   void fail(Errc code, const char* reason) {
     if (error_.code != Errc::ok) return;
     error_ = {code, reason, position_};
-    bytes_ = bytes_.first(position_);  // nothing more can be taken
+    bytes_ = bytes_.first(position_);  // makes all further reads fail
   }
 
   [[nodiscard]] bool ok() const { return error_.code == Errc::ok; }

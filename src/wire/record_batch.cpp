@@ -6,8 +6,8 @@
 namespace esc::wire {
 
 std::expected<BatchView, Errc> BatchView::parse(ByteView bytes) {
-  // The magic byte comes first: older formats share the layout up to it, and their messages may be shorter
-  // than our header.
+  // Check the magic byte first. Older formats have it at the same position, but their messages may be shorter
+  // than a v2 header.
   if (bytes.size() > 16 && load_be<std::int8_t>(bytes.data() + 16) != kBatchMagic) {
     return std::unexpected(Errc::unsupported);
   }
@@ -89,7 +89,8 @@ namespace {
   return static_cast<std::int32_t>(*value);
 }
 
-// Nearly all of them have one or two bytes: every record is walked, its headers too where ids are looked for.
+// A fast path for the common one- and two-byte varints. It runs for every record, and for every header when
+// event ids are read.
 inline std::optional<std::int32_t> take_short_varint(ByteView& bytes) {
   const auto decode = [](std::uint32_t zigzag) {
     return static_cast<std::int32_t>((zigzag >> 1) ^ (~(zigzag & 1) + 1));
@@ -106,7 +107,7 @@ inline std::optional<std::int32_t> take_short_varint(ByteView& bytes) {
   return decode((first & 0x7f) | second << 7);
 }
 
-// A varint length and that many bytes; -1 is null. False when malformed.
+// Reads a varint length (-1 for null) and that many bytes. Returns false if the input is malformed.
 bool take_nullable_bytes(ByteView& from, NullableBytes& out) {
   const auto length = take_short_varint(from);
   if (!length.has_value() || *length < -1) return false;

@@ -10,10 +10,10 @@
 namespace esc::wire {
 namespace {
 
-// What a record grows by at most: longer deltas, and a longer length before it.
+// The maximum growth of a record through longer deltas and a longer length prefix.
 constexpr std::size_t kGrowthBytesMax = 20;
 
-// Clients may send any delta: unsigned arithmetic.
+// Uses unsigned arithmetic, because a client's delta may overflow.
 std::int64_t sum(std::int64_t a, std::int64_t b) {
   return static_cast<std::int64_t>(static_cast<std::uint64_t>(a) + static_cast<std::uint64_t>(b));
 }
@@ -73,7 +73,7 @@ std::expected<ByteView, Errc> rewrite_batch(BatchView batch, ByteView records,
   }
   store_be(result.data() + 23, static_cast<std::int32_t>(span));
   store_be(result.data() + 27, base_timestamp);
-  // With LogAppendTime it is the time of every record.
+  // With LogAppendTime, maxTimestamp is the timestamp of every record and must not change.
   if (!batch.log_append_time()) store_be(result.data() + 35, sum(base_timestamp, kept->max_timestamp_delta));
   store_be(result.data() + 57, kept->records);
   stamp_crc(result);

@@ -17,7 +17,7 @@ using Window = std::array<std::byte, 64 * 1024>;
 bool gzip_is_whole(ByteView from, Window& window) {
   constexpr int kGzip = 15 + 16;  // the largest window; gzip's header and trailer
   z_stream stream{};
-  if (inflateInit2(&stream, kGzip) != Z_OK) return true;  // no memory: nothing is known against it
+  if (inflateInit2(&stream, kGzip) != Z_OK) return true;  // out of memory, so assume that the data is valid
   stream.next_in = reinterpret_cast<Bytef*>(const_cast<std::byte*>(from.data()));
   stream.avail_in = static_cast<uInt>(from.size());
   int code = Z_OK;
@@ -57,13 +57,13 @@ bool zstd_is_whole(ByteView from, Window& window) {
   while (true) {
     ZSTD_outBuffer out{window.data(), window.size(), 0};
     const std::size_t wanted = ZSTD_decompressStream(context.get(), &out, &in);
-    if (ZSTD_isError(wanted) != 0)  // consumers may give it the memory that it asks for
+    if (ZSTD_isError(wanted) != 0)  // accept a large window, because consumers may allow it
       return ZSTD_getErrorCode(wanted) == ZSTD_error_frameParameter_windowTooLarge;
     if (in.pos == in.size && out.pos < out.size) return wanted == 0;
   }
 }
 
-// Raw, or in blocks behind the header of Java's SnappyOutputStream.
+// Accepts raw snappy and the block framing of Java's SnappyOutputStream.
 bool snappy_is_whole(ByteView from) {
   constexpr std::array<unsigned char, 8> kMagic = {0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
   constexpr std::size_t kHeaderBytes = 16;

@@ -1,6 +1,7 @@
-// A rule says who may, or may not, do what to which resources: Kafka's ACLs, with Kafka's numbers.
+// Kafka ACLs and ACL filters. An ACL allows or denies a principal an operation on resources. The enumerations
+// use Kafka's wire values.
 //
-// Pure. Threading: none of its own.
+// Threading: no shared state.
 #pragma once
 
 #include <compare>
@@ -46,15 +47,15 @@ enum class Operation : std::int8_t {
 };
 enum class Permission : std::int8_t { any = 1, deny = 2, allow = 3 };
 
-// Kafka's names, such as "Read" and "Topic". A number that Kafka does not define is "Unknown".
+// Returns Kafka's name, such as "Read" or "Topic", or "Unknown" for a value that Kafka does not define.
 [[nodiscard]] std::string_view name_of(Operation operation);
 [[nodiscard]] std::string_view name_of(ResourceType type);
 
-// The only resource of its type.
+// The name of the only cluster resource.
 inline constexpr std::string_view kClusterName = "kafka-cluster";
 inline constexpr std::string_view kPrincipalPrefix = "User:";
 inline constexpr std::string_view kAllUsers = "User:*";
-// As a literal name: every resource of the type. As a host: every address.
+// Matches every resource of a type when used as a literal name, and every address when used as a host.
 inline constexpr std::string_view kWildcard = "*";
 inline constexpr std::size_t kResourceBytesMax = 1024;
 
@@ -89,11 +90,11 @@ struct Acl {
   return acl.type == ResourceType::cluster && acl.operation == Operation::remove;
 }
 
-// What is left out, or is `any`, fits every rule.
+// Selects ACLs. A field that is unset or `any` matches every ACL.
 struct AclFilter {
   ResourceType type = ResourceType::any;
-  // With `match`, `resource` is the name of a resource, and the rules are those that count for it. Otherwise
-  // it is what the rule itself says.
+  // With `match`, the filter selects all ACLs that apply to the resource named `resource`, including prefixed
+  // and wildcard ACLs. Otherwise `resource` must equal the name in the ACL.
   PatternType pattern = PatternType::any;
   std::optional<std::string> resource{};
   std::optional<std::string> principal{};
@@ -103,17 +104,17 @@ struct AclFilter {
 };
 [[nodiscard]] bool matches(const AclFilter& filter, const Acl& acl);
 
-// An address without port or brackets as rules name it: the shortest form, in small letters, and an IPv4
-// address that came in IPv6 as IPv4. Nothing: it is no address.
+// Returns the form of an IP address that ACLs use, which is the shortest one, in lower case and without port
+// or brackets. An IPv4-mapped address becomes IPv4. Returns nullopt for an invalid address.
 [[nodiscard]] std::optional<std::string> canonical_host(std::string_view address);
 
-// Sets of operations, as Kafka tells them to clients. Numbers that no operation has may come from outside:
-// from 32 on, and below 0, they have no bit.
+// Returns the operation's bit in Kafka's authorized-operations bit field. Returns 0 for values outside 0-31,
+// which a client may send.
 [[nodiscard]] constexpr std::uint32_t bit(Operation operation) {
   const auto number = static_cast<std::uint32_t>(operation);
   return number < 32 ? std::uint32_t{1} << number : 0;
 }
-// What can be done to a resource of the type.
+// Returns the bits of all operations that apply to the resource type.
 [[nodiscard]] std::uint32_t operations_of(ResourceType type);
 
 }  // namespace esc::auth

@@ -1,9 +1,9 @@
-// What the rules allow: asked by every request, so kept as it is looked up.
+// Evaluates ACLs. Every request needs an authorization check, so the ACLs are indexed for fast lookup.
 //
-// Nothing is allowed without a rule, and a rule that denies wins. Who may Read, Write, Delete or Alter may
-// also Describe, and who may AlterConfigs may also DescribeConfigs; what is denied implies nothing else.
+// Access is denied by default, and a DENY ACL overrides an ALLOW ACL. Allowing Read, Write, Delete or Alter
+// implies Describe, and allowing AlterConfigs implies DescribeConfigs. A denial implies no other denial.
 //
-// Pure. Threading: none of its own; any number of threads may ask at once.
+// Threading: any number of threads may call the const methods concurrently.
 #pragma once
 
 #include <cstdint>
@@ -36,29 +36,30 @@ struct Principals {
 
 class Authorizer {
  public:
-  // These are all rules of the principal from now on, and check() accepts them. Takes milliseconds where
-  // there are many; those of the others cost nothing.
+  // Replaces all ACLs of the principal. Each must have passed check(). A large set takes milliseconds, but
+  // the ACLs of other principals add no cost.
   void set(std::string_view principal, const std::set<Acl>& rules);
-  // Some rules are the principal's own.
+  // Returns true if an ACL names exactly this principal.
   [[nodiscard]] bool has(std::string_view principal) const { return principals_.contains(principal); }
 
-  // A bit() for each operation that is allowed, of those that can be done to the type: what Kafka's clients
-  // know as authorized operations. The time grows with the number of groups, not of ACLs. `host` is as
-  // canonical_host() writes it.
+  // Returns Kafka's "authorized operations", with a bit() for each allowed operation among
+  // operations_of(type). The cost grows with the number of user groups, not of ACLs. `host` must come from
+  // canonical_host().
   [[nodiscard]] std::uint32_t operations(const Principals& client, std::string_view host, ResourceType type,
                                          std::string_view name) const;
-  // Also covers operations that are not among operations_of(type), such as Delete on the cluster.
+  // Returns true if the operation is allowed. It may be outside operations_of(type), such as Delete on the
+  // cluster.
   [[nodiscard]] bool allows(const Principals& client, std::string_view host, ResourceType type,
                             std::string_view name, Operation operation) const {
     return (all_operations(client, host, type, name) & bit(operation)) != 0;
   }
-  // There may be a resource of the type, now or later, to which the operation is allowed. Takes milliseconds
-  // where thousands of allowed names are denied again, otherwise microseconds.
+  // Returns true if the operation may be allowed on some resource of the type, whether or not that resource
+  // exists. It takes microseconds, or milliseconds if DENY ACLs override thousands of allowed names.
   [[nodiscard]] bool any_resource(const Principals& client, std::string_view host, ResourceType type,
                                   Operation operation) const;
 
  private:
-  // Sets of operations. Both may have the same one: then it is denied.
+  // Bit sets of operations. An operation that is in both sets is denied.
   struct Marks {
     std::uint32_t allowed = 0;
     std::uint32_t denied = 0;
@@ -74,12 +75,12 @@ class Authorizer {
   template <class T>
   using ByText = std::unordered_map<std::string, T, TextHash, std::equal_to<>>;
 
-  // What the rules of one principal, type and host say.
+  // The ACLs for one principal, resource type and host, indexed by resource name.
   struct Names {
     ByText<Marks> literals;
-    // Each has the marks of the shorter ones that cover it, too. The empty one is what `*` says.
+    // Each entry includes the marks of its shorter prefixes. The resource `*` is stored as the empty prefix.
     std::map<std::string, Marks, std::less<>> prefixes;
-    std::uint32_t allowed = 0;  // for any name
+    std::uint32_t allowed = 0;  // operations that are allowed for at least one name
 
     void add(const Acl& acl);
     // Call this after the last add().

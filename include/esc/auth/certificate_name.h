@@ -1,6 +1,7 @@
-// The subject and the alternative names of a certificate as text, which principal rules read.
+// Converts the subject and the alternative names of a certificate to text, as input for principal mapping
+// rules.
 //
-// Pure. Threading: none of its own.
+// Threading: no shared state.
 #pragma once
 
 #include <cstdint>
@@ -13,9 +14,9 @@ namespace esc::auth {
 
 inline constexpr std::size_t kSubjectBytesMax = 4096;
 
-// An X.501 Name in DER, in the form of RFC 2253 as Java prints it: the last part first, with names for CN, L,
-// ST, O, OU, C, STREET, DC and UID only. Other parts are numbers: 2.5.4.5=#13023432.
-// Nothing: it is damaged, longer than kSubjectBytesMax, or no text.
+// Formats a DER-encoded X.501 Name as Java does (RFC 2253), with the last component first. CN, L, ST, O, OU,
+// C, STREET, DC and UID appear by name, and other attributes by OID, as in 2.5.4.5=#13023432. Returns nullopt
+// if the name is malformed, exceeds kSubjectBytesMax or is not valid text.
 [[nodiscard]] std::optional<std::string> subject_text(std::string_view der);
 
 // The values are the DER tags of GeneralName (RFC 5280, 4.2.1.6).

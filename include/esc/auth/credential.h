@@ -1,6 +1,8 @@
-// What a server keeps of a password: enough to recognise it, not enough to log in with (RFC 5802, 3).
+// SCRAM credentials (RFC 5802, section 3). A stored credential lets the server verify a password, but is not
+// sufficient to authenticate as the user.
 //
-// Pure. Threading: none of its own. derive() takes milliseconds: never on a data core.
+// Threading: no shared state. derive() takes milliseconds, so never call it on a data core (an event loop
+// thread that serves Kafka requests).
 #pragma once
 
 #include <cstddef>
@@ -13,27 +15,28 @@
 
 namespace esc::auth {
 
-// Kafka's numbers of the mechanisms (KIP-554).
+// The values are Kafka's SCRAM mechanism ids (KIP-554).
 enum class Hash : std::int8_t { sha_256 = 1, sha_512 = 2 };
 
-// "SCRAM-SHA-256", "SCRAM-SHA-512".
+// Returns "SCRAM-SHA-256" or "SCRAM-SHA-512".
 [[nodiscard]] std::string_view mechanism_name(Hash hash);
 
-// Clients refuse fewer iterations, and more cost a login too much.
+// Clients reject fewer iterations, and more would make authentication too slow.
 inline constexpr std::int32_t kIterationsMin = 4096;
 inline constexpr std::int32_t kIterationsMax = 16384;
-// Of the salts that we make: those of unknown users look the same.
+// The size of generated salts, including the fake salts of unknown users.
 inline constexpr std::size_t kSaltBytes = 16;
-// No longer name can log in.
+// The maximum length of a user name.
 inline constexpr std::size_t kNameBytesMax = 255;
 
-// Why no user may have this name, however he logs in. Empty: one may.
+// Returns the reason why the user name is invalid, or an empty string if it is valid. The check applies to
+// all authentication mechanisms.
 [[nodiscard]] std::string user_name_problem(std::string_view name);
 
 struct Credential {
   Hash hash{};
   std::int32_t iterations = 0;
-  // Bytes.
+  // These three strings hold raw bytes.
   std::string salt;
   std::string stored_key;
   std::string server_key;
@@ -43,8 +46,8 @@ struct Credential {
   }
 };
 
-// A password that another one has replaced, and that counts until then. Both have the same salt: a server
-// tells it before it hears which of them the client has.
+// The credential of a replaced password, which stays valid until `ends_ms`. It has the same salt as the new
+// one, because the server sends the salt before it knows which password the client uses.
 struct FormerCredential {
   Credential credential{};
   WallMs ends_ms = 0;
@@ -52,8 +55,8 @@ struct FormerCredential {
   static void describe(auto& fields, auto& self) { fields(self.credential, self.ends_ms); }
 };
 
-// Hi() of RFC 5802: the slow part, which a client may do itself. Passwords are bytes as they were typed:
-// Kafka does no SASLprep.
+// Computes Hi() of RFC 5802, the slow step, which a client may run itself. As in Kafka, the password is not
+// normalized with SASLprep.
 [[nodiscard]] std::string salted_password(Hash hash, std::string_view password, std::string_view salt,
                                           std::int32_t iterations);
 // Returns a 32-byte MAC of the text. It is one iteration of PBKDF2 with SHA-256, which is an HMAC. Nodes of
@@ -61,14 +64,14 @@ struct FormerCredential {
 [[nodiscard]] std::string keyed_hash(std::string_view key, std::string_view text);
 // Compares in constant time.
 [[nodiscard]] bool same_secret(std::string_view a, std::string_view b);
-// As Kafka's tools send it: the password salted by them.
+// Builds a credential from a password that is already salted, as Kafka's admin tools send it.
 [[nodiscard]] Credential credential_of(Hash hash, std::string_view salted, std::string_view salt,
                                        std::int32_t iterations);
 [[nodiscard]] inline Credential derive(Hash hash, std::string_view password, std::string_view salt,
                                        std::int32_t iterations) {
   return credential_of(hash, salted_password(hash, password, salt, iterations), salt, iterations);
 }
-// The password is the credential's. As slow as derive().
+// Returns true if the password matches the credential. It is as slow as derive().
 [[nodiscard]] bool is_password_of(const Credential& credential, std::string_view password);
 
 }  // namespace esc::auth

@@ -1,6 +1,6 @@
-// A range of IP addresses, as the host of an ACL names it in CIDR notation.
+// A CIDR range of IP addresses, used as the host of an ACL.
 //
-// Pure. Threading: none of its own.
+// Threading: no shared state.
 #pragma once
 
 #include <array>
@@ -16,13 +16,14 @@ struct IpRange {
   std::uint8_t prefix_bits = 0;
   std::array<std::uint8_t, 16> bytes{};  // the bits after the prefix are 0; IPv4 uses the first four bytes
 
-  // The range of a single address. An IPv4-mapped IPv6 address counts as IPv4, and a zone is ignored.
+  // Returns the range that contains only this address. An IPv4-mapped IPv6 address counts as IPv4, and a zone
+  // is ignored.
   [[nodiscard]] static std::optional<IpRange> of_address(std::string_view address);
   // Parses ADDRESS/BITS. As in Kafka, the address may have bits after the prefix, and must not be
   // IPv4-mapped.
   [[nodiscard]] static std::optional<IpRange> parse(std::string_view cidr);
 
-  // The enclosing range with a prefix of `bits`, which must not exceed prefix_bits.
+  // Returns the enclosing range with prefix length `bits`, which must not exceed prefix_bits.
   [[nodiscard]] IpRange widened_to(std::uint8_t bits) const;
   auto operator<=>(const IpRange&) const = default;
 };

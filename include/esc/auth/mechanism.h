@@ -1,6 +1,6 @@
-// The SASL mechanisms of the server, and sets of them.
+// The SASL mechanisms that the server supports.
 //
-// Pure. Threading: none of its own.
+// Threading: no shared state.
 #pragma once
 
 #include <array>
@@ -17,16 +17,16 @@ enum class Mechanism : std::uint8_t { scram_sha_256, scram_sha_512, plain, oauth
 inline constexpr std::array<std::string_view, 4> kMechanismNames = {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN",
                                                                     "OAUTHBEARER"};
 
-// A new set has every mechanism.
+// The mechanisms that a listener allows. A default-constructed set contains all of them.
 class MechanismSet {
  public:
-  // Takes names that commas separate, in any case, or "none". An empty text means every mechanism.
+  // Parses comma-separated names, ignoring case, or "none". An empty string means every mechanism.
   [[nodiscard]] static Result<MechanismSet> parse(std::string_view text);
 
   [[nodiscard]] bool contains(Mechanism mechanism) const { return (bits_ & bit(mechanism)) != 0; }
   [[nodiscard]] bool empty() const { return bits_ == 0; }
   void remove(Mechanism mechanism) { bits_ &= ~bit(mechanism); }
-  // The names are static, and in the order of Mechanism.
+  // Returns the names in enumeration order. The strings have static lifetime.
   [[nodiscard]] std::vector<std::string_view> names() const;
 
  private:

@@ -1,5 +1,5 @@
-// How the nodes' own HTTP services log in at brokers: by a user whom every node knows from the cluster's
-// secret. No catalog has it.
+// The internal user with which a node's HTTP services authenticate to brokers. Every node derives its name
+// and password from the cluster secret, so it is not stored with the other users.
 #pragma once
 
 #include <string>
@@ -10,17 +10,18 @@
 namespace esc::auth {
 
 struct NodeAccess {
-  std::string user;  // another one for each secret, so that two may hold while the secret changes
+  std::string user;  // differs for each secret, so that two secrets can be valid during a rotation
   std::string password;
 };
 inline constexpr std::string_view kNodeUserPrefix = "__node-";
 // A client with this id may begin SCRAM on any listener. If the listener does not offer that mechanism, only
 // a node can complete it.
 inline constexpr std::string_view kNodeClientId = "escd-http";
-// For whom such a service acts when its own client has not logged in. No user has this name.
+// The reserved user name under which an HTTP service acts for an unauthenticated client.
 inline constexpr std::string_view kNobody = "ANONYMOUS";
 
-// As slow as derive(). `secret` is not empty: a node without a cluster brings a random one.
+// Derives the name and password, which is as slow as derive(). `secret` must not be empty, so a standalone
+// node passes a random one.
 [[nodiscard]] NodeAccess node_access(std::string_view secret);
 
 }  // namespace esc::auth

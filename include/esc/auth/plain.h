@@ -1,6 +1,7 @@
-// SASL PLAIN (RFC 4616): the password as it is. Only for connections that nobody else can read.
+// Parses SASL PLAIN messages (RFC 4616). They carry the password in clear text, so PLAIN is only for
+// connections that are safe from eavesdropping.
 //
-// Pure. Threading: none of its own.
+// Threading: no shared state.
 #pragma once
 
 #include <string>
@@ -11,13 +12,13 @@
 namespace esc::auth {
 
 struct Plain {
-  std::string acts_for{};  // the authorization identity; empty: for itself
+  std::string acts_for{};  // the authorization identity; empty if the user acts as itself
   std::string user{};
   std::string password{};
 };
 
-// Refused with Errc::corruption: no PLAIN, without a user or password, or too long. No message has the
-// password.
+// Fails with Errc::corruption if the message is malformed, is too long, or lacks the user or password. Error
+// messages never contain the password.
 [[nodiscard]] Result<Plain> parse_plain(std::string_view message);
 
 }  // namespace esc::auth

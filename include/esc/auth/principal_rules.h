@@ -1,11 +1,13 @@
-// Which user the certificate of a client stands for: Kafka's ssl.principal.mapping.rules.
+// Rules that map a name in a client certificate to a user, in the syntax of Kafka's
+// ssl.principal.mapping.rules.
 //
 //   RULE:^CN=([^,]+),OU=events.*$/$1/L, DEFAULT
 //
-// The first rule counts whose expression fits the whole subject. What it makes of that has $1 for the first
-// group, and L or U behind it for small or capital letters. DEFAULT is the subject as it is.
+// The first rule whose expression matches the whole subject applies. In the replacement, $1 is the first
+// capture group. A trailing L or U converts the result to lower or upper case. DEFAULT returns the subject
+// unchanged.
 //
-// Pure. Threading: any number of threads may ask the same rules. Memory: at most 1 MiB for each expression.
+// Threading: any number of threads may use the same rules. Memory: at most 1 MiB for each expression.
 #pragma once
 
 #include <memory>
@@ -20,10 +22,11 @@ namespace esc::auth {
 
 class PrincipalRules {
  public:
-  // Expressions are RE2's. An empty text is DEFAULT. The message is for who wrote the text.
+  // Parses rules with expressions in RE2 syntax. An empty string means DEFAULT. The error message is meant
+  // for the operator.
   [[nodiscard]] static Result<PrincipalRules> parse(std::string_view text);
 
-  // The name of the user; nothing: no rule fits. Without `by_default`, DEFAULT fits nothing.
+  // Returns the user name, or nullopt if no rule matches. If `by_default` is false, DEFAULT never matches.
   [[nodiscard]] std::optional<std::string> name_of(std::string_view subject, bool by_default = true) const;
 
  private:

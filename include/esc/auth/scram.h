@@ -1,11 +1,13 @@
-// SCRAM (RFC 5802, 7677), both sides, as Kafka's clients speak it: without channel binding.
+// The client and server sides of SCRAM (RFC 5802, 7677). As in Kafka, there is no channel binding.
 //
-//   client: first()                 server: begin()  -> who asks, so that the caller finds the credential
-//                                           challenge()
-//           answer(challenge)               finish()
-//           verify(final)
+//   ScramClient          ScramServer
+//   first()      ---->   begin()       returns the user, whose credential the caller looks up
+//   respond()    <----   challenge()
+//                ---->   finish()
+//   verify()     <----
 //
-// Pure: the caller brings the random nonce (printable, without a comma). Threading: single owner.
+// The caller supplies the random nonce, which must be printable and contain no comma. Threading: single
+// owner.
 #pragma once
 
 #include <cstddef>
@@ -21,23 +23,23 @@
 
 namespace esc::auth {
 
-inline constexpr std::size_t kNonceBytes = 16;  // of chance, in a client's nonce
+inline constexpr std::size_t kNonceBytes = 16;  // random bytes in a client's nonce
 
-// A bug planted on purpose, see esc/base/bug_injection.h.
+// A bug that tests can inject; see esc/base/bug_injection.h.
 enum class InjectedBug : std::uint8_t {
   none,
-  nonce_by_suffix  // of the nonce that the client repeats only the server's part counts
+  nonce_by_suffix  // checks only the server's part of the nonce that the client repeats
 };
 
-// What a node's internal client adds to its first message. The proof covers these extensions.
+// The extensions that a node's internal client adds to its first message. The client proof covers them.
 struct NodeExtensions {
-  // The IP address of the HTTP client for which the node connects. Brokers honour it only for the node user
+  // The IP address of the HTTP client for which the node connects. Brokers honor it only for the node user
   // (node_access.h).
   std::string client_host{};
   // The connection has no TLS. A broker whose kafka.listen has TLS then rejects the proof, so an attacker who
   // makes the client fall back to plaintext cannot pass the exchange on to a broker.
   bool plaintext = false;
-  // Set if the node acts for the user of a token that it has validated. The names are in ascending order.
+  // The user groups, sorted. Set only if the node acts for the user of an OAuth token that it has validated.
   std::optional<std::vector<std::string>> token_groups{};
   // Why the node has rejected the HTTP client's token. The broker logs, counts and audits the failure.
   std::string token_failure{};
@@ -49,19 +51,19 @@ class ScramServer {
   explicit ScramServer(BugInjection<InjectedBug> injected_bug) : injected_bug_(injected_bug) {}
   struct Asker {
     std::string user{};
-    std::string acts_for{};       // the authorization identity; empty: for itself
+    std::string acts_for{};       // the authorization identity; empty if the user acts as itself
     NodeExtensions extensions{};  // not validated
   };
-  // Refused with Errc::corruption: no SCRAM. With Errc::unsupported: tokens, channel binding, other
-  // extensions that the client insists on.
+  // Parses the client-first message. Fails with Errc::corruption if it is malformed, and with
+  // Errc::unsupported if it requires delegation tokens, channel binding or another mandatory extension.
   [[nodiscard]] Result<Asker> begin(std::string_view client_first);
-  // For a user who does not exist too: with a credential that no password fits, see unknown_user().
-  // `former`: a password with the same salt, which is as good.
+  // Returns the server-first message. If the user does not exist, pass the result of unknown_user(). `former`
+  // is the credential of a replaced password that has the same salt and is still accepted.
   [[nodiscard]] std::string challenge(const Credential& credential, std::string_view nonce,
                                       std::optional<Credential> former = std::nullopt);
-  // What the client checks the server by. Refused, without telling whether the user exists, with
-  // Errc::invalid_argument: a wrong password, or another nonce than was sent. With Errc::corruption: no
-  // SCRAM. A challenge can be answered once.
+  // Verifies the client proof and returns the server-final message. Fails with Errc::invalid_argument for a
+  // wrong password or nonce, without revealing whether the user exists, and with Errc::corruption for a
+  // malformed message. Each challenge allows one attempt.
   [[nodiscard]] Result<std::string> finish(std::string_view client_final);
   // True if finish() has accepted a proof of the former password and not of the current one.
   [[nodiscard]] bool used_former() const { return used_former_; }
@@ -69,17 +71,18 @@ class ScramServer {
  private:
   std::string client_first_bare_;
   std::string client_nonce_;
-  std::string header_;  // gs2
+  std::string header_;  // the GS2 header
   std::string server_first_;
-  std::string nonce_;  // of both
+  std::string nonce_;  // the client nonce followed by the server nonce
   Credential credential_;
   std::optional<Credential> former_;
   bool used_former_ = false;
   BugInjection<InjectedBug> injected_bug_;
 };
 
-// Strangers cannot tell it from one that exists: its salt depends on `key` and the name only. So `key` is a
-// secret, the same one on all nodes and after a restart.
+// Returns a fake credential that no password matches, so that clients cannot find out whether a user exists.
+// Its salt depends only on `key` and the name. `key` must therefore be secret, equal on all nodes and stable
+// across restarts.
 [[nodiscard]] Credential unknown_user(Hash hash, std::string_view key, std::string_view name,
                                       std::int32_t iterations = kIterationsMin);
 
@@ -88,9 +91,10 @@ class ScramClient {
   ScramClient(Hash hash, std::string user, std::string password, std::string nonce, std::string acts_for = {},
               NodeExtensions extensions = {});
   [[nodiscard]] std::string first();
-  // Slow: derives the keys.
+  // Returns the client-final message. It is slow because it derives the keys.
   [[nodiscard]] Result<std::string> respond(std::string_view challenge);
-  // Refused: it is not the server that knows the user.
+  // Verifies the server signature. A failure means that the server has not proved that it holds the user's
+  // credential.
   [[nodiscard]] Status verify(std::string_view server_final) const;
 
  private:

@@ -1,8 +1,9 @@
-// Tokens of OAuth: whose they are, once a key of their issuer has proved them (JWT, RFC 7519; JWS, RFC 7515;
-// JWKS, RFC 7517). And the message of OAUTHBEARER that brings one (RFC 7628, KIP-255).
+// Validates OAuth tokens against their issuer's keys and extracts the user (JWT, RFC 7519; JWS, RFC 7515;
+// JWKS, RFC 7517). Also parses the SASL OAUTHBEARER message that carries a token (RFC 7628, KIP-255).
 //
-// Pure: the caller brings the time. Threading: any number of threads may use the same keys.
-// parse_token_keys() and check_token() take up to some milliseconds: never on a data core.
+// The caller supplies the time. Threading: any number of threads may use the same keys. parse_token_keys()
+// and check_token() can take milliseconds, so never call them on a data core (an event loop thread that
+// serves Kafka requests).
 #pragma once
 
 #include <cstddef>
@@ -22,63 +23,64 @@ namespace esc::auth {
 
 inline constexpr std::size_t kTokenBytesMax = 16 * 1024;
 inline constexpr std::size_t kTokenKeysBytesMax = 256 * 1024;
-// By which the clocks of issuer and nodes may differ.
+// The tolerated clock skew between the issuer and a node.
 inline constexpr WallMs kTokenSkewMs = 30'000;
 
-// --- what a client sends ------------------------------------------------------------------------------
+// --- OAUTHBEARER message ---
 
 struct Bearer {
-  std::string acts_for{};  // the authorization identity, as it was written; empty: for itself
+  std::string acts_for{};  // the authorization identity as sent; empty if the user acts as itself
   std::string token{};
 };
 
-// Refused with Errc::corruption: no OAUTHBEARER, or too long. No message has the token.
+// Fails with Errc::corruption if the message is malformed or too long. Error messages never contain the
+// token.
 [[nodiscard]] Result<Bearer> parse_bearer(std::string_view message);
 
-// --- what its issuer signs by -------------------------------------------------------------------------
+// --- Issuer keys ---
 
 struct TokenKey {
   enum class Kind : std::uint8_t { rsa, p256, p384, p521, ed25519 };
   Kind kind{};
-  std::string id{};         // by which tokens name it; may be empty
-  std::string algorithm{};  // the only one that it is for; empty: any of its kind
+  std::string id{};         // the key id (kid); may be empty
+  std::string algorithm{};  // the only permitted algorithm; if empty, any algorithm for `kind` is permitted
   std::shared_ptr<evp_pkey_st> key{};
 };
 using TokenKeys = std::vector<TokenKey>;
 
-// A key that may sign tokens and cannot be used.
+// A signing key in the JWKS that the server cannot use.
 struct SkippedKey {
   std::string id{};
   std::string_view cause{};
   bool operator==(const SkippedKey&) const = default;
 };
 
-// Keys that prove no token, such as those for encryption, are passed over. Refused with
-// Errc::invalid_argument: this is no JWKS, or none is left.
+// Parses a JWKS and skips keys that cannot verify tokens, such as encryption keys. Fails with
+// Errc::invalid_argument if the JWKS is malformed or has no usable key.
 [[nodiscard]] Result<TokenKeys> parse_token_keys(std::string_view jwks,
                                                  std::vector<SkippedKey>* skipped = nullptr);
 
-// --- whose it is --------------------------------------------------------------------------------------
+// --- Token validation ---
 
 struct TokenRules {
   std::string issuer{};
   std::string audience{};
   // A claim is a member of the token with exactly this name, or else a path such as realm_access.roles.
-  std::string claim = "sub";          // has the name of the user
-  std::string groups_claim{};         // has the user's groups; empty: tokens give no groups
-  std::string prefix{};               // precedes the names of the user and of the groups
+  std::string claim = "sub";          // the claim that holds the user name
+  std::string groups_claim{};         // the claim that holds the user groups; if empty, none are read
+  std::string prefix{};               // prepended to the names of the user and the user groups
   bool needs_verified_email = false;  // rejects a token whose email_verified is present and not true
 };
 
 struct Token {
   std::string user{};
-  WallMs ends = 0;                    // later than the time at which it was checked
-  std::vector<std::string> groups{};  // names, ascending
+  WallMs ends = 0;                    // expiration time; always later than the time of validation
+  std::vector<std::string> groups{};  // names of the user groups, sorted
   std::string issuer{};
 };
 
-// Refused with Errc::not_found: its key is not among these, and nothing else is wrong with it. Any other
-// code: it will never do.
+// Validates a token. Fails with Errc::not_found if the only problem is that its key is missing from `keys`,
+// so refreshing the keys may help. It cannot help with any other error.
 [[nodiscard]] Result<Token> check_token(std::string_view text, const TokenKeys& keys, const TokenRules& rules,
                                         WallMs now);
 

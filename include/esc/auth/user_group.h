@@ -1,7 +1,8 @@
-// User groups. An ACL for Group:NAME applies to every member, and a group can have the administrator role.
-// A client is a member by a claim of its token, or by the record of its user in the catalog.
+// User groups. An ACL for Group:NAME applies to every member, and a user group can have the administrator
+// role. Membership comes from a claim in the client's token, or from the user's record in the catalog (the
+// cluster metadata).
 //
-// Pure. Threading: none of its own.
+// Threading: no shared state.
 #pragma once
 
 #include <cstddef>
@@ -17,9 +18,9 @@ namespace esc::auth {
 inline constexpr std::string_view kGroupPrefix = "Group:";
 inline constexpr std::size_t kGroupsOfUserMax = 100;
 inline constexpr std::size_t kGroupsOfTokenMax = 1000;
-inline constexpr std::size_t kGroupBytesOfTokenMax = 16 * 1024;  // as encode_names() returns them
+inline constexpr std::size_t kGroupBytesOfTokenMax = 16 * 1024;  // limit on the result of encode_names()
 
-// Fails if no group can have this name.
+// Fails if the name is not valid for a user group.
 [[nodiscard]] Status check_group_name(std::string_view name);
 // Returns "Group:NAME" for each name.
 [[nodiscard]] std::vector<std::string> group_principals(const std::vector<std::string>& names);

@@ -1,4 +1,4 @@
-// The partitions that the members of a consumer group have, under either group protocol.
+// Lists the partitions assigned to the members of a consumer group, under either group protocol.
 #pragma once
 
 #include "esc/coord/state.h"
@@ -6,8 +6,9 @@
 
 namespace esc::coord {
 
-// Includes partitions that a member has yet to revoke. During a classic rebalance the result is that of the
-// last completed generation. Groups that are not consumer groups, such as those of Kafka Connect, have none.
+// Returns the assigned partitions, including those that a member has yet to revoke. During a classic
+// rebalance the result is that of the last completed generation. It is empty for other protocol types, such
+// as Kafka Connect's.
 [[nodiscard]] Partitions assigned_partitions(const StoredGroup& group, const Topics& topics);
 
 }  // namespace esc::coord

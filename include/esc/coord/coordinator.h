@@ -1,23 +1,26 @@
-// The coordinator of all consumer groups of one Raft group: Kafka's group protocols as a pure state machine.
-// No I/O and no clock; given the same calls it does the same.
+// The group coordinator for all consumer groups that one Raft group stores. It implements Kafka's group
+// protocols as a deterministic state machine without I/O or a clock. In this module, "group" alone means a
+// consumer group.
 //
-//   requests, tick(now) ------>  Coordinator  ------> answers to parked requests (by token)
-//   became_leader, lost ------>   | State |   ------> proposals for the log, in order
+//   requests, tick(now) ------>  Coordinator  ------> responses to pending requests (by token)
+//   leadership changes ------->   | State |   ------> proposals for the Raft log, in order
 //   committed commands ------->
 //
-// Two layers. State is what the log says, equal on every replica. The leader adds what need not survive it:
-// who is joining, session timers, parked requests. A new leader takes State as Stable groups with their
-// members and generation and starts the session timers anew, so that a failover costs clients a retry.
+// State is built from the Raft log and is equal on every replica. The Raft leader also keeps volatile data,
+// namely joins in progress, session timers and pending requests. A new Raft leader treats stored groups with
+// members as Stable and restarts their session timers, so a failover costs clients only a retry.
 //
-//   Empty -> PreparingRebalance (members join) -> CompletingRebalance (the leader's assignment is awaited and
-//   written to the log) -> Stable -> PreparingRebalance ... -> Empty
+// In the classic protocol, one member (the group leader) assigns the partitions:
 //
-// That is the classic protocol, where a member assigns the partitions. A group that a member of the newer one
-// joins becomes a ConsumerGroup, whose partitions are assigned here; its classic members stay in it.
+//   Empty -> PreparingRebalance (members join) -> CompletingRebalance (the group leader's assignment is
+//   awaited and replicated) -> Stable -> PreparingRebalance ... -> Empty
 //
-// An assignment and an offset are answered only when they are committed. Sources: Kafka's GroupCoordinator;
-// KIP-134 (initial delay), KIP-345 (static members), KIP-394 (member ids), KIP-559 (protocol checks),
-// KIP-814, KIP-848 (partitions assigned here).
+// When a member joins with the KIP-848 protocol, the group becomes a ConsumerGroup and the coordinator
+// assigns its partitions. Classic members stay in the group.
+//
+// The coordinator sends an assignment or acknowledges an offset only after Raft has committed it. Sources:
+// Kafka's GroupCoordinator, KIP-134 (initial delay), KIP-345 (static members), KIP-394 (member ids), KIP-559
+// (protocol checks), KIP-814, KIP-848 (server-side assignment).
 //
 // Threading: one core. Memory: bounded by Options. Errors: Kafka's codes.
 #pragma once
@@ -49,20 +52,20 @@
 
 namespace esc::coord {
 
-// Names a parked request; chosen by the caller, never 0.
+// Identifies a pending request. The caller chooses the value, which must not be 0.
 using Token = std::uint64_t;
 
-// Bugs planted on purpose, so that the simulator can show that its checkers find them. Never set in service.
+// Bugs that the simulator injects to show that its checkers detect them. Never set in production.
 enum class InjectedBug : std::uint8_t {
   none,
-  sync_before_commit,     // hands out an assignment before it is committed
-  generation_not_fenced,  // takes offsets of any generation
+  sync_before_commit,     // sends an assignment before it is committed
+  generation_not_fenced,  // accepts offset commits from any generation
 };
 
-// Of members whose partitions are assigned here.
+// Timing settings for members that use the KIP-848 protocol.
 struct ConsumerTimes {
   std::int32_t session_timeout_ms = 45'000;
-  std::int32_t heartbeat_interval_ms = 5'000;  // that they are told
+  std::int32_t heartbeat_interval_ms = 5'000;  // sent to members in heartbeat responses
 };
 
 struct Options {
@@ -70,35 +73,36 @@ struct Options {
   std::int32_t session_timeout_ms_min = 6'000;
   std::int32_t session_timeout_ms_max = 1'800'000;
   std::uint32_t group_members_max = 1'000;
-  std::uint32_t groups_max = 10'000;             // with members or offsets, of one Raft group
-  std::uint64_t state_bytes_max = 32 * kMiB;     // of State, about
+  std::uint32_t groups_max = 10'000;             // consumer groups with members or offsets, per Raft group
+  std::uint64_t state_bytes_max = 32 * kMiB;     // limit on the estimated size of State
   std::uint32_t command_bytes_max = 768 * 1024;  // one group's members and assignments must fit
   std::uint32_t offset_metadata_bytes_max = 4096;
-  // After the group is empty; in one that lives after the last commit for a topic that nobody reads any more.
+  // Offsets expire this long after their group becomes empty. In an active group, the offsets of a topic
+  // without subscribers expire this long after their last commit.
   std::int64_t offsets_retention_ms = 604'800'000;
   Nanos expire_interval = 600 * kSecond;
-  Nanos new_member_timeout = 300 * kSecond;  // of a join that waits, before its member is forgotten
+  Nanos new_member_timeout = 300 * kSecond;  // a new member is removed if its first join takes longer
   ConsumerTimes consumer_times;
-  // Of a group that has its own; empty: none does.
+  // Returns the timing settings of one group. If the function is unset, all groups use consumer_times.
   std::function<ConsumerTimes(std::string_view group)> own_consumer_times;
   BugInjection<InjectedBug> injected_bug;
 };
 
-// The last two are of groups whose partitions are assigned here.
+// Kafka's group states. `assigning` and `reconciling` occur only in KIP-848 groups.
 enum class Phase : std::uint8_t { empty, preparing, completing, stable, dead, assigning, reconciling };
 inline constexpr std::size_t kPhases = 7;
-// Kafka's name: "PreparingRebalance".
+// Returns Kafka's name of the state, such as "PreparingRebalance".
 [[nodiscard]] std::string_view to_string(Phase phase);
 
-// What a parked request gets. Fields that its kind does not have stay empty.
+// The result of a pending request. Fields that do not apply to the request type keep their defaults.
 struct Response {
   Token token = 0;
   wire::ErrorCode code = wire::ErrorCode::none;
-  // Join and sync.
+  // JoinGroup and SyncGroup.
   std::int32_t generation = -1;
   std::optional<std::string> protocol_type;
   std::optional<std::string> protocol_name;
-  // Join.
+  // JoinGroup.
   std::string leader;
   std::string member_id;
   bool skip_assignment = false;
@@ -107,21 +111,21 @@ struct Response {
     std::optional<std::string> instance;
     std::vector<std::byte> metadata;
   };
-  std::vector<Joined> members;  // for the leader
-  // Sync.
+  std::vector<Joined> members;  // sent only to the group leader
+  // SyncGroup.
   std::vector<std::byte> assignment;
-  // Consumer heartbeat; `generation` is the member's epoch.
-  std::string message;  // why not
+  // ConsumerGroupHeartbeat. Here `generation` holds the member epoch.
+  std::string message;  // error message
   std::int32_t heartbeat_interval_ms = 0;
-  std::optional<Partitions> partitions;  // nothing: as before
+  std::optional<Partitions> partitions;  // nullopt if the assignment is unchanged
 };
 
 struct JoinContext {
-  std::int16_t version = 0;  // of the request
+  std::int16_t version = 0;  // API version of the request
   std::string_view client_id;
   std::string_view client_host;
-  std::string_view unique;  // for the id of a new member: never given before
-  Viewer viewer{};          // a pattern means only topics that it may know of
+  std::string_view unique;  // a value that was never used before, for the id of a new member
+  Viewer viewer{};          // a regex subscription matches only topics that this client may describe
 };
 
 struct Rejection {
@@ -134,15 +138,15 @@ struct CommitRequest {
   std::int32_t generation = -1;
   std::string_view member;
   std::optional<std::string_view> instance;
-  std::vector<OffsetToCommit> offsets;     // those whose topic is known and whose metadata fits
-  std::optional<std::int64_t> producer{};  // in whose transaction they are
+  std::vector<OffsetToCommit> offsets;     // only offsets with a known topic and metadata within the limit
+  std::optional<std::int64_t> producer{};  // the producer id, if the commit is transactional
 };
 
 struct GroupSummary {
   std::string id;
   std::string protocol_type;
   Phase phase = Phase::dead;
-  bool assigned_here = false;  // Kafka's type "consumer", else "classic"
+  bool assigned_here = false;  // true for Kafka's group type "consumer" (KIP-848), false for "classic"
 };
 struct ConsumerView : ConsumerMember {
   Partitions target;
@@ -152,20 +156,20 @@ struct ConsumerGroupView : GroupSummary {
   std::string protocol_name;
   std::string leader;
   std::vector<Member> members;
-  // Of a group whose partitions are assigned here, instead of protocol, leader and members.
+  // A KIP-848 group uses these fields instead of protocol_name, leader and members.
   std::int32_t assigned_epoch = 0;
   std::string assignor;
   std::vector<ConsumerView> consumers;
 };
 
 struct CoordinatorStats {
-  std::uint64_t rebalances = 0;         // generations begun
+  std::uint64_t rebalances = 0;         // generations started
   std::uint64_t members_expired = 0;    // sessions that timed out
-  std::uint64_t commits = 0;            // commands with offsets that this leader has committed
-  std::uint64_t offsets_committed = 0;  // offsets in them
+  std::uint64_t commits = 0;            // offset commit commands that this Raft leader has committed
+  std::uint64_t offsets_committed = 0;  // offsets in those commands
 };
 
-// Requests that the limits in Options have rejected.
+// Counts the requests that were rejected because of a limit in Options.
 struct LimitRejections {
   struct Count {
     std::uint64_t count = 0;
@@ -179,22 +183,22 @@ struct LimitRejections {
 };
 
 struct GroupCounts {
-  std::array<std::uint64_t, kPhases> groups{};  // by phase
+  std::array<std::uint64_t, kPhases> groups{};  // indexed by Phase
   std::uint64_t members = 0;
 };
 
-// A group that the leader keeps in mind beside the state.
+// The Raft leader's volatile data that classic and KIP-848 groups have in common.
 struct TimedGroup {
   std::string id;
-  Nanos due = std::numeric_limits<Nanos>::max();  // of its earliest deadline, or before
-  std::uint32_t in_flight = 0;                    // proposals
+  Nanos due = std::numeric_limits<Nanos>::max();  // next check; no later than the earliest deadline
+  std::uint32_t in_flight = 0;                    // number of uncommitted proposals
 };
 class ConsumerGroup;
 struct LiveConsumer;
 
 class Coordinator {
  public:
-  // Without topics there is nothing to assign: that is for classic groups only.
+  // KIP-848 groups need `topics` for assignment. The default is sufficient only for classic groups.
   explicit Coordinator(const Options& options, const Topics& topics = kNoTopics);
   ~Coordinator();
   Coordinator(Coordinator&&) noexcept;
@@ -202,9 +206,10 @@ class Coordinator {
 
   [[nodiscard]] const Options& options() const { return options_; }
 
-  // --- the log --------------------------------------------------------------------------------------
+  // --- Raft log ---
 
-  // A committed command, also on replay and on followers. False: a later release's, nothing was done.
+  // Applies a committed command, on any replica and during replay. Returns false and changes nothing if the
+  // command comes from a later release.
   bool committed(Index index, WallMs timestamp, ByteView command, Nanos now);
   void end_transaction(Index index, WallMs timestamp, std::int64_t producer, bool committed) {
     state_.end_transaction(index, timestamp, producer, committed);
@@ -212,69 +217,73 @@ class Coordinator {
   void save(std::vector<std::byte>& out) const { state_.save(out); }
   void begin_saving(StateRecords& out, bool everything) { state_.begin_saving(out, everything); }
   [[nodiscard]] bool save_some() { return state_.save_some(); }
-  // Of a follower or at the start; groups of a leader never come from outside.
+  // Replaces the state with a saved one. Call it only at startup or on a follower.
   [[nodiscard]] Status load(ByteView state);
   [[nodiscard]] const State& state() const { return state_; }
 
   void became_leader(Nanos now);
-  // Every parked request is answered not_coordinator.
+  // Fails every pending request with NOT_COORDINATOR (16).
   void lost_leadership();
   [[nodiscard]] bool leading() const { return leading_; }
 
-  // See Ledger.
+  // Returns the next command to append to the Raft log, or null. The caller reports the outcome with
+  // proposed() or rejected().
   [[nodiscard]] const std::vector<std::byte>* proposal() const { return ledger_.proposal(); }
   void proposed(Index index) { ledger_.proposed(index); }
   void rejected(wire::ErrorCode code);
 
-  // --- requests; leader only, others are answered not_coordinator --------------------------------------
+  // --- Requests. A replica that is not the Raft leader responds with NOT_COORDINATOR (16). ---
 
   void join(Token token, const wire::JoinGroupRequest& request, const JoinContext& context, Nanos now);
   void sync(Token token, const wire::SyncGroupRequest& request, Nanos now);
   [[nodiscard]] wire::ErrorCode heartbeat(const wire::HeartbeatRequest& request, Nanos now);
-  // One code per member of the request; before v3 one member without an array.
+  // Handles LeaveGroup and puts one error code per member in `members`. Before v3 the request has a single
+  // member, whose code is the return value.
   [[nodiscard]] wire::ErrorCode leave(const wire::LeaveGroupRequest& request, std::int16_t version,
                                       std::vector<wire::ErrorCode>& members, Nanos now);
   void consumer_heartbeat(Token token, const wire::ConsumerGroupHeartbeatRequest& request,
                           const JoinContext& context, Nanos now);
   void commit(Token token, const CommitRequest& request, Nanos now);
-  // Whether the member may read the group's offsets. Who names none may.
+  // Checks the member id and epoch of an OffsetFetch request. A request without a member always passes.
   [[nodiscard]] wire::ErrorCode check_reader(std::string_view group, std::optional<std::string_view> member,
                                              std::int32_t epoch) const;
   void remove_group(Token token, std::string_view group, Nanos now);
-  // `codes`, one per offset: why it is refused although the group's code is none.
+  // Handles OffsetDelete. `codes` receives one error code per offset, because a single offset can be rejected
+  // even if the request succeeds.
   void forget_offsets(Token token, std::string_view group, const std::vector<OffsetName>& offsets,
                       std::vector<wire::ErrorCode>& codes);
-  // Offsets of topics that are gone; nobody waits for it.
+  // Proposes to delete the group's offsets for a deleted topic. There is no response.
   void forget_topic(std::string_view group, std::string_view topic);
 
-  // --- reading -------------------------------------------------------------------------------------------
+  // --- Queries ---
 
   [[nodiscard]] ConsumerGroupView describe(std::string_view group) const;
   [[nodiscard]] std::vector<GroupSummary> list() const;
-  // Of the leader, nothing elsewhere. Looks at groups with members only.
+  // Returns group and member counts, which are zero on a follower. It iterates only over active groups.
   [[nodiscard]] GroupCounts count() const;
 
-  // --- time ------------------------------------------------------------------------------------------------
+  // --- Timers ---
 
-  // Sessions, rebalances, expiry. `wall_ms` only proposes what to expire.
+  // Handles session timeouts, rebalance timeouts and offset expiration. `wall_ms` is used only to propose
+  // which offsets expire.
   void tick(Nanos now, WallMs wall_ms);
   [[nodiscard]] Nanos next_deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
 
-  // Answers since the last call.
+  // Returns the responses that became ready since the last call.
   [[nodiscard]] std::vector<Response> take_responses() { return std::exchange(responses_, {}); }
   [[nodiscard]] const CoordinatorStats& stats() const { return stats_; }
-  // Since the last call.
+  // Returns the rejections since the last call.
   [[nodiscard]] LimitRejections take_rejections() { return std::exchange(rejections_, {}); }
 
   static constexpr Nanos kNever = std::numeric_limits<Nanos>::max();
 
  private:
   struct LiveMember : Member {
-    Nanos deadline = kNever;  // of the session, or of a new member's join
-    Token join = 0;           // parked
+    Nanos deadline = kNever;  // when the session, or a new member's first join, times out
+    Token join = 0;           // the pending JoinGroup request, or 0
     Token sync = 0;
-    bool fresh = false;         // waits in its first join
-    bool sync_pending = false;  // has not synced in this generation
+    bool fresh = false;         // the member's first JoinGroup is still pending
+    bool sync_pending = false;  // the member has not sent SyncGroup in this generation
   };
   struct Live : TimedGroup {
     Phase phase = Phase::empty;
@@ -283,15 +292,17 @@ class Coordinator {
     std::string protocol_name;
     std::string leader;
     std::map<std::string, LiveMember, std::less<>> members;
-    std::map<std::string, std::string, std::less<>> instances;  // to member ids
-    std::map<std::string, Nanos, std::less<>> pending;          // given an id, expected to join with it
+    std::map<std::string, std::string, std::less<>> instances;  // instance id -> member id
+    std::map<std::string, Nanos, std::less<>> pending;  // issued member ids -> deadline to join (KIP-394)
     Nanos join_deadline = kNever;
-    Nanos initial_until = 0;    // 0: joins complete as soon as all are there; else the latest end of the wait
-    bool member_added = false;  // during the initial wait
+    // The latest end of the initial rebalance delay. If it is 0, the join phase ends as soon as all members
+    // have joined.
+    Nanos initial_until = 0;
+    bool member_added = false;  // a member joined during the initial delay
     Nanos sync_deadline = kNever;
-    bool storing = false;  // the assignment of this generation is on its way into the log
+    bool storing = false;  // this generation's assignment is proposed but not yet committed
   };
-  // What happens when a command is committed.
+  // The action to run when a command is committed.
   struct Completion {
     enum class Kind : std::uint8_t { nothing, code, generation, static_join, consumers };
     Kind kind = Kind::nothing;
@@ -299,11 +310,11 @@ class Coordinator {
     std::string group;
     std::int32_t generation = 0;
     std::string member;           // static_join: the member's new id
-    std::string leader;           // static_join: before the replacement
-    bool skip_supported = false;  // static_join
+    std::string leader;           // static_join: the group leader before the member was replaced
+    bool skip_supported = false;  // static_join: the client supports skip_assignment (KIP-814)
     std::uint32_t offsets = 0;
-    bool counted = false;             // among its group's proposals
-    std::vector<Response> answers{};  // that wait for it, see reply()
+    bool counted = false;             // included in the group's in_flight count
+    std::vector<Response> answers{};  // responses held until the commit; see reply()
   };
 
   // coordinator.cpp
@@ -380,7 +391,7 @@ class Coordinator {
   void check_deadlines(ConsumerGroup& group, Nanos now);
   void settle(ConsumerGroup& group);
 
-  // consumer_classic.cpp: members of the classic protocol in such a group, and groups that change their kind
+  // consumer_classic.cpp: classic members of KIP-848 groups, and conversion between the group types
   void join_consumers(ConsumerGroup& group, const Joining& joining);
   void sync_consumers(Token token, ConsumerGroup& group, const wire::SyncGroupRequest& request, Nanos now);
   [[nodiscard]] wire::ErrorCode heartbeat_consumers(ConsumerGroup& group,
@@ -395,27 +406,28 @@ class Coordinator {
   [[nodiscard]] wire::ErrorCode check_commit(const Live* group, const CommitRequest& request) const;
   [[nodiscard]] wire::ErrorCode check_commit(ConsumerGroup& group, const CommitRequest& request, Nanos now);
   using TopicNames = std::set<std::string, std::less<>>;
-  // What the members of a classic group read. Nothing: they are no ordinary consumers, and may need anything.
+  // Returns the topics to which a classic group subscribes. Returns nullopt if its members are not ordinary
+  // consumers, in which case they may need any topic.
   [[nodiscard]] static std::optional<TopicNames> read_by(const Live& group);
   [[nodiscard]] bool commits_are_under_way(std::string_view group) const;
-  // In groups that live: offsets that are as old, of topics that nobody there reads any more (KIP-211).
-  // False: some are left for the next time.
+  // Deletes offsets of active groups that were last committed by `until_ms`, if their topic has no subscriber
+  // (KIP-211). Returns false if some remain for the next call.
   [[nodiscard]] bool forget_left_topics(std::int64_t until_ms);
 
   Options options_;
   const Topics* topics_;
   State state_;
   bool leading_ = false;
-  std::map<std::string, Live, std::less<>> live_;  // groups with members, joins or proposals
+  std::map<std::string, Live, std::less<>> live_;  // classic groups with members, joins or proposals
   std::map<std::string, std::unique_ptr<ConsumerGroup>, std::less<>>
-      consumers_;                                // likewise; a group is in one
-  std::set<std::pair<Nanos, std::string>> due_;  // of both
+      consumers_;                                // active KIP-848 groups; never also in live_
+  std::set<std::pair<Nanos, std::string>> due_;  // next check of each group in live_ and consumers_
   Ledger<Completion> ledger_;
   std::vector<Response> responses_;
   Nanos next_expiry_ = 0;
-  Nanos now_ = 0;  // of the last tick
+  Nanos now_ = 0;  // time of the last tick
   CoordinatorStats stats_;
-  mutable LimitRejections rejections_;  // the checks that count here change no state
+  mutable LimitRejections rejections_;  // mutable because const checks count rejections
 };
 
 }  // namespace esc::coord

@@ -1,7 +1,7 @@
-// What a leader has decided and the log does not have yet: commands in their order, each with what is to
-// happen when it is committed.
+// A queue of the commands that a Raft leader has proposed and that are not yet committed. Each command has a
+// Completion, which describes what to do after the commit.
 //
-//   propose() --> waits for room in the log --> proposed(index) --> in flight --> take_committed(index)
+//   propose() --> waits for space in the Raft log --> proposed(index) --> in flight --> take_committed(index)
 //
 // Threading: one core.
 #pragma once
@@ -23,8 +23,8 @@ class Ledger {
   Completion& propose(std::vector<std::byte> command, Completion completion) {
     return entries_.emplace_back(std::move(command), Index(0), std::move(completion)).completion;
   }
-  // The oldest command that is not in the log yet; null: none. The caller appends it and says where it is, or
-  // that it never will be.
+  // Returns the oldest command that is not yet in the Raft log, or null if there is none. The caller either
+  // appends it and calls proposed(), or drops it with take_rejected().
   [[nodiscard]] const std::vector<std::byte>* proposal() const {
     return in_flight_ < entries_.size() ? &entries_[in_flight_].command : nullptr;
   }
@@ -36,19 +36,21 @@ class Ledger {
   }
   [[nodiscard]] Completion take_rejected() { return take(in_flight_); }
 
-  // The oldest one, if the log has committed it with `index`.
+  // Removes and returns the oldest completion if its command is committed, given the commit index `index`.
   [[nodiscard]] std::optional<Completion> take_committed(Index index) {
     if (in_flight_ == 0 || entries_.front().index > index) return std::nullopt;
     --in_flight_;
     return take(0);
   }
-  // The oldest one, wherever it is: leadership has ended.
+  // Removes and returns the oldest completion, whether or not its command was appended. Call it repeatedly
+  // after losing leadership.
   [[nodiscard]] std::optional<Completion> give_up() {
     in_flight_ = 0;
     return entries_.empty() ? std::nullopt : std::optional(take(0));
   }
 
-  // What is added to it happens when everything so far is committed. Null: everything is.
+  // Returns the newest completion, or null if all commands are committed. Work added to it runs when all
+  // commands proposed so far are committed.
   [[nodiscard]] Completion* newest() { return entries_.empty() ? nullptr : &entries_.back().completion; }
   template <class F>
   [[nodiscard]] bool any_of(F&& test) const {
@@ -69,7 +71,7 @@ class Ledger {
   }
 
   std::deque<Entry> entries_;
-  std::size_t in_flight_ = 0;  // the first so many are in the log
+  std::size_t in_flight_ = 0;  // number of leading entries that are already in the Raft log
 };
 
 }  // namespace esc::coord

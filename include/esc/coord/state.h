@@ -1,17 +1,20 @@
-// Consumer groups as the log knows them: a deterministic function of the committed commands of one Raft
-// group.
+// The replicated state of consumer groups (members, assignments and offsets), and the commands that change
+// it.
 //
-// Every replica applies the same commands and holds the same state; a new leader starts from it. Time is the
-// commands' timestamps (log time). Applying is idempotent per log index.
+// Every replica of a Raft group applies the same committed commands and holds the same state, from which a
+// new leader starts. The only clock is log time, which comes from the commands' timestamps. Applying a
+// command is idempotent per log index.
 //
-//   members   a generation with its members and assignments; no members: the group is empty
-//   consumers members that came, changed or went, of a group whose coordinator assigns the partitions
-//   commit    offsets of a group                      forget    some offsets of a group go
-//   remove    the whole group goes                    expire    what nobody has used since a point in time
-//   stage     offsets of a group that count if their producer's transaction commits
+//   members    stores a classic generation with its members (possibly none) and assignments
+//   consumers  adds, updates or removes members of a KIP-848 group
+//   commit     commits offsets
+//   stage      stores offsets that take effect if their producer's transaction commits
+//   forget     deletes some offsets of a consumer group
+//   remove     deletes a consumer group
+//   expire     deletes offsets and consumer groups that have been unused since a given time
 //
-// Threading: one core per instance. Errors: commands are validated before they are proposed; a committed
-// command that does not decode is one of a later release.
+// Threading: one core per instance. Errors: commands are validated before they are proposed, so a committed
+// command that cannot be decoded comes from a later release.
 #pragma once
 
 #include <cstdint>
@@ -40,7 +43,7 @@ struct Protocol {
 
 struct Member {
   std::string id;
-  std::optional<std::string> instance;  // group.instance.id: a static member
+  std::optional<std::string> instance;  // group.instance.id; set for static members
   std::string client_id;
   std::string client_host;
   std::int32_t session_timeout_ms = 0;
@@ -50,21 +53,21 @@ struct Member {
   bool operator==(const Member&) const = default;
 };
 
-// A member of a group whose coordinator assigns the partitions (KIP-848). One that speaks the classic
-// protocol has `protocols` and a session timeout of its own; nobody has the `assignment` of classic groups.
+// A member of a KIP-848 group. If the member uses the classic protocol, it has `protocols` and its own
+// session timeout. Member::assignment is unused.
 struct ConsumerMember : Member {
   std::optional<std::string> rack;
-  std::vector<std::string> topics;  // in order
-  std::string pattern;              // of more topics; empty: none
-  std::string assignor;             // that it would like; empty: any
-  std::int32_t epoch = 0;           // of the assignment that it has; kEpochAway: comes back soon
+  std::vector<std::string> topics;  // subscribed topics, sorted
+  std::string pattern;              // regex that subscribes to further topics; may be empty
+  std::string assignor;             // preferred assignor; empty if the member has no preference
+  std::int32_t epoch = 0;           // epoch of the member's current assignment, or kEpochAway
   std::int32_t previous_epoch = 0;
-  Partitions assigned;  // what it may have
-  Partitions revoking;  // what it shall give up, and nobody else may have before
+  Partitions assigned;  // partitions that the member may consume
+  Partitions revoking;  // partitions that the member must release before another member gets them
   [[nodiscard]] bool classic() const { return !protocols.empty(); }
   bool operator==(const ConsumerMember&) const = default;
 };
-inline constexpr std::int32_t kEpochAway = -2;  // of a static member
+inline constexpr std::int32_t kEpochAway = -2;  // marks a static member that has left temporarily
 
 struct CommittedOffset {
   std::int64_t offset = -1;
@@ -74,26 +77,26 @@ struct CommittedOffset {
 };
 
 struct TopicOffsets {
-  wire::Uuid topic_id;         // of the topic that the offsets are of: a topic created anew has none
-  std::uint64_t known_at = 0;  // index of the catalog that knew the topic when its offsets were committed
+  wire::Uuid topic_id;         // ensures that a recreated topic does not inherit the offsets
+  std::uint64_t known_at = 0;  // version of the catalog (cluster metadata) at the time of the commit
   std::map<std::int32_t, CommittedOffset> partitions;
 };
 
 struct StoredGroup {
-  std::int32_t generation = 0;  // or the epoch
-  std::string protocol_type;    // empty: only ever used to keep offsets
+  std::int32_t generation = 0;  // the group epoch in a KIP-848 group
+  std::string protocol_type;    // empty if the group has only been used to store offsets
   std::string protocol_name;
   std::string leader;
   std::map<std::string, Member, std::less<>> members;
-  bool assigned_here = false;  // the coordinator assigns the partitions: `consumers` instead of `members`
+  bool assigned_here = false;  // true for a KIP-848 group, which uses `consumers` instead of `members`
   std::map<std::string, ConsumerMember, std::less<>> consumers;
-  std::uint64_t known_at = 0;       // index of the catalog that the partitions were assigned by
-  std::int64_t empty_since_ms = 0;  // log time; counts while there are no members
+  std::uint64_t known_at = 0;       // version of the catalog on which the assignment is based
+  std::int64_t empty_since_ms = 0;  // log time; meaningful only while the group has no members
   std::map<std::string, TopicOffsets, std::less<>> topics;
   [[nodiscard]] bool empty() const { return members.empty() && consumers.empty(); }
 };
 
-// --- commands, appended to `out` -------------------------------------------------------------------------
+// --- Commands. Each encoder appends to `out`. ---
 
 struct Generation {
   std::string_view group;
@@ -123,45 +126,48 @@ struct OffsetToCommit {
   std::int32_t leader_epoch = -1;
   std::string_view metadata;
 };
-// With a producer they are staged.
+// Encodes a commit command, or a stage command if `producer` is set.
 void encode_commit(std::string_view group, const std::vector<OffsetToCommit>& offsets,
                    std::vector<std::byte>& out, std::optional<std::int64_t> producer = {});
 
 struct OffsetName {
   std::string_view topic;
-  std::int32_t partition = 0;  // kAllPartitions: of the topic
+  std::int32_t partition = 0;  // kAllPartitions selects the whole topic
 };
 inline constexpr std::int32_t kAllPartitions = -1;
 void encode_forget(std::string_view group, const std::vector<OffsetName>& offsets,
                    std::vector<std::byte>& out);
 void encode_remove(std::string_view group, std::vector<std::byte>& out);
-// Offsets of empty groups that were neither committed nor guarded by a member after `until_ms`.
+// Encodes a command that deletes an offset of an empty group if neither the offset was committed nor the
+// group had a member after `until_ms`.
 void encode_expire(std::int64_t until_ms, std::vector<std::byte>& out);
 
-// Whether bytes are a command that apply() accepts.
+// Returns true if apply() accepts the command.
 [[nodiscard]] bool valid_command(ByteView command);
-// A command in words, for tools and tests. "?" when it does not decode.
+// Returns a readable description for tools and tests, or "?" if the command cannot be decoded.
 [[nodiscard]] std::string describe_command(ByteView command);
 
 class State {
  public:
-  // False: a command of a later release, nothing was done.
+  // Applies a command. Returns false and changes nothing if the command comes from a later release.
   bool apply(Index index, WallMs timestamp, ByteView command);
-  // An entry of the same log has ended the producer's transaction.
+  // Commits or discards the producer's staged offsets. `index` is the entry of the same Raft log that ends
+  // the transaction.
   void end_transaction(Index index, WallMs timestamp, std::int64_t producer, bool committed);
 
   void save(std::vector<std::byte>& out) const;
-  // As state records: see MapSaver. load() takes their values in the order of their keys.
+  // Starts an incremental save as state records (see MapSaver). load() expects their values concatenated in
+  // key order.
   void begin_saving(StateRecords& out, bool everything);
   [[nodiscard]] bool save_some();
   [[nodiscard]] Status load(ByteView state);
 
   [[nodiscard]] const StoredGroup* find(std::string_view group) const;
   [[nodiscard]] const std::map<std::string, StoredGroup, std::less<>>& groups() const { return groups_; }
-  // Whether an open transaction may still change this offset.
+  // Returns true if an open transaction may still change this offset.
   [[nodiscard]] bool is_staged(std::string_view group, std::string_view topic, std::int32_t partition) const;
   [[nodiscard]] Index applied() const { return applied_; }
-  // Of all groups, about: what limits are held against.
+  // Returns the estimated memory use of all consumer groups, which is compared with the size limit.
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
  private:
@@ -209,7 +215,7 @@ class State {
   std::map<std::string, StoredGroup, std::less<>> groups_;
   MapSaver saver_{StateTable::consumer_groups};
   Staged staged_;
-  std::map<std::int64_t, std::set<StagedName>> staged_by_;  // producer
+  std::map<std::int64_t, std::set<StagedName>> staged_by_;  // keyed by producer id
   Index applied_;
   std::uint64_t bytes_ = 0;
   std::int64_t log_time_ms_ = 0;

@@ -1,5 +1,5 @@
-// A regular expression that names topics (RE2's syntax, as Kafka's brokers take it). A topic is meant when
-// the whole of its name matches.
+// A regular expression that selects topics. It uses RE2 syntax, as Kafka's brokers do, and must match the
+// whole topic name.
 #pragma once
 
 #include <memory>
@@ -19,7 +19,7 @@ class TopicPattern {
   TopicPattern(TopicPattern&&) noexcept;
   TopicPattern& operator=(TopicPattern&&) noexcept;
 
-  // Empty: the expression is valid.
+  // Returns the compilation error, or an empty string if the expression is valid.
   [[nodiscard]] std::string error() const;
   [[nodiscard]] bool matches(std::string_view topic) const;
 

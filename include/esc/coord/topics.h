@@ -1,4 +1,4 @@
-// What the coordinator has to know of topics to assign their partitions, and partitions as it assigns them.
+// The topic metadata that the group coordinator needs to assign partitions, and sets of partitions.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +20,7 @@ struct TopicPartition {
   friend auto operator<=>(const TopicPartition&, const TopicPartition&) = default;
 };
 
-// In order, each once.
+// A sorted list without duplicates.
 using Partitions = std::vector<TopicPartition>;
 
 [[nodiscard]] inline Partitions without(const Partitions& some, const Partitions& others) {
@@ -41,23 +41,24 @@ struct TopicInfo {
   std::int32_t partitions = 0;
 };
 
-// The client behind a member, as rules name it.
+// The identity of a group member's client, for ACL checks.
 struct Viewer {
-  std::string principal;  // empty: no rule counts for it
+  std::string principal;  // empty if the client is not subject to ACLs
   std::string host;
-  std::vector<std::string> groups{};  // their principals
+  std::vector<std::string> groups{};  // principals of the client's user groups
 };
 
-// The topics that this node knows. Views stay valid until the topics change.
+// The topics that this node knows. The string views in results stay valid until the topics change.
 class Topics {
  public:
   virtual ~Topics() = default;
-  // Of the change that was learned last: the same on every node, and growing.
+  // Returns the version of the latest metadata change on this node. Versions increase and are comparable
+  // between nodes.
   [[nodiscard]] virtual std::uint64_t version() const { return 0; }
   [[nodiscard]] virtual std::optional<TopicInfo> find(std::string_view) const { return std::nullopt; }
   [[nodiscard]] virtual std::optional<TopicInfo> find(const wire::Uuid&) const { return std::nullopt; }
   virtual void each(const std::function<void(const TopicInfo&)>&) const {}
-  // Whether the client may know of the topic. That changes with the version, too.
+  // Returns true if the client may describe the topic. The result changes only when version() changes.
   [[nodiscard]] virtual bool shows(const Viewer&, std::string_view) const { return true; }
 };
 inline const Topics kNoTopics;

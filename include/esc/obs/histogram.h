@@ -34,21 +34,21 @@ class Histogram {
   void record(std::int64_t value) { record_many(value, 1); }
   // As if record(value) were called `count` times.
   void record_many(std::int64_t value, std::uint64_t count);
-  // Adds everything `other` holds.
+  // Adds all samples of `other`.
   void merge(const Histogram& other);
   void reset();
 
   [[nodiscard]] std::uint64_t count() const { return count_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::int64_t sum() const { return sum_.load(std::memory_order_relaxed); }
-  // 0 when empty.
+  // Returns 0 if the histogram is empty.
   [[nodiscard]] std::int64_t min() const { return count() == 0 ? 0 : min_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::int64_t max() const { return max_.load(std::memory_order_relaxed); }
   [[nodiscard]] double mean() const;
-  // The smallest bucket bound b such that at least `percent` per cent of the records are <= b; for 100
-  // the exact maximum. 0 when empty. percent is clamped to [0, 100].
+  // Returns the smallest bucket bound b such that at least `percent` percent of the samples are <= b. Returns
+  // the exact maximum for 100, and 0 if the histogram is empty. `percent` is clamped to [0, 100].
   [[nodiscard]] std::int64_t percentile(double percent) const;
 
-  // Shape, for tests and for exporters.
+  // These functions expose the buckets to tests and exporters.
   [[nodiscard]] static std::size_t bucket_index(std::int64_t value);
   [[nodiscard]] static std::int64_t bucket_highest(std::size_t index);
   [[nodiscard]] std::uint64_t bucket_count(std::size_t index) const {
@@ -73,8 +73,8 @@ inline std::size_t Histogram::bucket_index(std::int64_t value) {
   if (value > kValueMax) value = kValueMax;
   const auto v = static_cast<std::uint64_t>(value);
   const unsigned width = static_cast<unsigned>(std::bit_width(v));
-  // Values of at most kSubBucketBits + 1 bits are their own index; above, the shift keeps that many
-  // leading bits, and each further octave starts one row of 128 buckets later.
+  // A value of at most kSubBucketBits + 1 bits is its own index. For larger values the shift keeps that many
+  // leading bits, and each further power of two adds 128 buckets.
   if (width <= kSubBucketBits + 1) return v;
   const unsigned shift = width - (kSubBucketBits + 1);
   return (std::size_t{shift} << kSubBucketBits) + (v >> shift);

@@ -1,7 +1,7 @@
-// How full the limits of the HTTP server are. Its thread writes here, and data core 0 reports the values
-// together with the limits of the broker.
+// Tracks the HTTP server's usage of its resource limits. The HTTP thread writes the values, and data core 0
+// reports them together with the broker's limits.
 //
-// Threading: any thread. take() never waits.
+// Threading: any thread. take() never blocks.
 #pragma once
 
 #include <array>
@@ -18,15 +18,16 @@ class HttpUsage {
   struct Use {
     std::uint64_t used = 0;
     std::uint64_t maximum = 0;
-    std::string largest;  // such as "user alice"; empty: unknown
+    std::string largest;  // the largest user of the resource, such as "user alice"; empty if unknown
     std::uint64_t rejections = 0;
-    std::string rejected;  // the subject of the last one
+    std::string rejected;  // the subject (such as a user) of the last rejection
   };
-  using Uses = std::array<Use, 4>;  // by Limit
+  using Uses = std::array<Use, 4>;  // indexed by Limit
 
   void measure(Limit limit, std::uint64_t used, std::uint64_t maximum, std::string largest = {});
   void reject(Limit limit, std::string subject);
-  // Resets the rejections. Nothing: the other thread is writing, so try again.
+  // Returns the usage and resets the rejection counts. Returns nullopt if another thread holds the lock, in
+  // which case the caller retries later.
   [[nodiscard]] std::optional<Uses> take();
 
  private:

@@ -1,15 +1,15 @@
-// Structured log lines: an event name and key=value fields, as text or JSON lines.
+// The server log. Each line has an event name and key=value fields, formatted as text or JSON.
 //
 //   log.warn("connection_refused", {{"peer", address}, {"open", open_count}, {"limit", limit}});
 //   -> 2026-03-01T12:00:00.123456Z WARN  core0 connection_refused peer=10.0.0.7:4711 open=5000 limit=5000
 //
-// A data core never blocks or allocates here: the line is formatted into a fixed-size slot of a bounded
-// lock-free ring, and a housekeeping thread writes it out with Logger::drain(). When the ring is full
-// the line is counted and dropped; drain() later says how many. In synchronous mode (startup, tools)
-// each line is written at once by the caller.
+// In asynchronous mode, logging never blocks or allocates. The caller formats the line into a fixed-size slot
+// of a bounded lock-free ring, and a housekeeping thread writes it with Logger::drain(). If the ring is full,
+// the line is dropped, and drain() later reports the number of dropped lines. In synchronous mode (startup,
+// tools) the caller writes each line immediately.
 //
-// Threading: any thread may log through its own LogSource; one thread at a time drains (a second
-// one returns at once). set_synchronous only while no other thread logs.
+// Threading: any thread may log through its own LogSource. One thread drains at a time, and a concurrent
+// drain() returns immediately. Call set_synchronous() only while no other thread logs.
 // Ownership: the Logger outlives its sources. There is no global logger; pass LogSource down by value.
 #pragma once
 
@@ -61,15 +61,16 @@ struct LoggerOptions {
   LogFormat format = LogFormat::text;
   int fd = 2;                      // stderr; not closed by the Logger
   std::uint32_t ring_lines = 512;  // a power of two; 1 KiB each
-  bool synchronous = true;         // the composition root switches to asynchronous before the cores start
+  bool synchronous = true;         // the server switches to asynchronous mode before the data cores start
   // Nanoseconds since the epoch. Replaceable, so that simulated code can log in simulated time.
-  Nanos (*wall_nanos)() = nullptr;  // null: CLOCK_REALTIME
+  Nanos (*wall_nanos)() = nullptr;  // null selects CLOCK_REALTIME
 };
 
 class Logger;
 
-// State of one rate-limited call site (or one per reason), a member of whoever logs there: at most
-// `burst` lines per `interval`. The next line that passes carries suppressed=<how many did not>.
+// The state of one rate-limited call site (or of one reason at that site), owned by the object that logs. It
+// allows at most `burst` lines per `interval`. The next line that is logged reports the omitted lines as
+// suppressed=<count>.
 struct LogLimiter {
   std::uint32_t burst = 5;
   Nanos interval = 10 * kSecond;
@@ -79,23 +80,25 @@ struct LogLimiter {
   std::uint64_t suppressed = 0;
 };
 
-// A cheap handle that names who speaks ("core0", "main"). A default-constructed one is silent.
+// A cheap handle that logs under a source name such as "core0" or "main". A default-constructed handle
+// discards all lines.
 class LogSource {
  public:
   LogSource() = default;
   LogSource(Logger& logger, std::string_view name);  // the first 15 bytes of the name are kept
 
   [[nodiscard]] bool enabled(LogLevel level) const;
-  // Of the logger, and so of all its sources.
+  // Sets the level of the Logger, which affects all its sources.
   void set_level(LogLevel level) const;
   void log(LogLevel level, std::string_view event, Fields fields = {}) const;
   void debug(std::string_view event, Fields fields = {}) const { log(LogLevel::debug, event, fields); }
   void info(std::string_view event, Fields fields = {}) const { log(LogLevel::info, event, fields); }
   void warn(std::string_view event, Fields fields = {}) const { log(LogLevel::warn, event, fields); }
   void error(std::string_view event, Fields fields = {}) const { log(LogLevel::error, event, fields); }
-  // Whatever the logger's level is.
+  // Logs the line regardless of the log level.
   void always(std::string_view event, Fields fields) const;
-  // For anything an outsider can trigger. Returns whether the line passed.
+  // Logs with a rate limit and returns true if the line was logged. Use it for anything that a client can
+  // trigger.
   bool log_limited(LogLimiter& limiter, LogLevel level, std::string_view event, Fields fields = {}) const;
 
  private:
@@ -108,18 +111,18 @@ class LogSource {
 class Logger {
  public:
   explicit Logger(const LoggerOptions& options = {});
-  ~Logger();  // drains
+  ~Logger();  // writes the remaining lines
   Logger(const Logger&) = delete;
   Logger& operator=(const Logger&) = delete;
 
   [[nodiscard]] LogSource source(std::string_view name) { return LogSource(*this, name); }
 
-  // Housekeeping: writes what the ring holds; returns the lines written. Bounded by the ring's size.
+  // Writes the queued lines, at most as many as the ring can hold, and returns their number.
   std::size_t drain();
   void set_synchronous(bool synchronous);
   void set_level(LogLevel level) { level_.store(level, std::memory_order_relaxed); }
   [[nodiscard]] LogLevel level() const { return level_.load(std::memory_order_relaxed); }
-  // Lines dropped since start because the ring was full.
+  // Returns the number of lines dropped since startup because the ring was full.
   [[nodiscard]] std::uint64_t dropped() const { return dropped_.load(std::memory_order_relaxed); }
 
  private:
@@ -139,7 +142,7 @@ class Logger {
   std::uint64_t dropped_reported_ = 0;  // owned by the draining thread
   const std::uint64_t mask_;
   std::unique_ptr<Slot[]> slots_;
-  alignas(64) std::atomic<std::uint64_t> tail_{0};  // next ticket of the producers
+  alignas(64) std::atomic<std::uint64_t> tail_{0};  // the ring position that the next logging thread claims
   alignas(64) std::uint64_t head_ = 0;              // owned by the draining thread
   std::atomic<std::uint64_t> dropped_{0};
 };

@@ -1,11 +1,11 @@
-// Counters, gauges and histograms of the data cores, and their text dump in Prometheus' format.
+// Counters, gauges and histograms, and their export in the Prometheus text format.
 //
-// Each data core registers its metrics once at start through its own Scope (label core="0", ...), keeps
-// the references, and increments them with one plain add. Registration takes a mutex and allocates: cold
-// only. A housekeeping thread dumps the Registry at any time, and takes no lock for it: families and series
-// are only ever added, so a core that registers one late never waits for a dump.
+// Each data core (event loop thread) registers its metrics at startup through its own Scope (label core="0",
+// ...), keeps the references, and updates them without locked instructions. Registration takes a mutex and
+// allocates, so keep it off the hot path. Families and series are never removed, which lets another thread
+// export the Registry without a lock. A late registration therefore never waits for an export.
 //
-// Threading: a Counter, Gauge or Histogram has one writing thread; every thread may read.
+// Threading: each cell (Counter, Gauge or Histogram) has one writing thread, and any thread may read it.
 // Ownership: the Registry owns all cells; references stay valid for its lifetime.
 #pragma once
 
@@ -30,7 +30,7 @@ namespace esc::obs {
 class Counter {
  public:
   void add(std::uint64_t n = 1) {
-    // One writer, so a load and a store suffice: no locked instruction.
+    // There is only one writer, so a load and a store suffice and avoid a locked instruction.
     value_.store(value_.load(std::memory_order_relaxed) + n, std::memory_order_relaxed);
   }
   [[nodiscard]] std::uint64_t value() const { return value_.load(std::memory_order_relaxed); }
@@ -39,12 +39,12 @@ class Counter {
   std::atomic<std::uint64_t> value_{0};
 };
 
-// A level that goes up and down.
+// A value that can increase and decrease.
 class Gauge {
  public:
   void set(std::int64_t value) { value_.store(value, std::memory_order_relaxed); }
-  // Nothing is known: the series is left out of the dump until the next set(). Sums and alarms over the other
-  // series stay right, as no stand-in value would leave them.
+  // Marks the value as unknown, which omits the series from the export until the next set(). A placeholder
+  // value would distort sums and alerts.
   static constexpr std::int64_t kUnknown = INT64_MIN;
   void set_unknown() { set(kUnknown); }
   void add(std::int64_t n) { set(value() + n); }
@@ -57,7 +57,7 @@ class Gauge {
 using Label = std::pair<std::string, std::string>;
 using Labels = std::vector<Label>;
 
-// How integers are printed: Prometheus wants base units.
+// Selects the conversion on export, because Prometheus expects base units.
 enum class Unit : std::uint8_t { none, nanoseconds_as_seconds };
 
 // The metrics of one writing thread. Cells of different scopes never share a cache line.
@@ -72,8 +72,9 @@ class Scope {
   Counter& counter(std::string_view name, std::string_view help, const Labels& labels = {},
                    Unit unit = Unit::none);
   Gauge& gauge(std::string_view name, std::string_view help, const Labels& labels = {});
-  // Dumped as a histogram (bounds 1, 2.5, 5 per power of ten: of seconds from 10 microseconds to 10, else
-  // from 1 to 10 million; a bound is exact to 0.8 %) plus the gauge <name>_max, the largest since the start.
+  // Registers a histogram. Its exported buckets have the bounds 1, 2.5 and 5 per power of ten, accurate to
+  // 0.8 %. They range from 10 microseconds to 10 seconds for durations, and otherwise from 1 to 10 million.
+  // The gauge <name>_max reports the largest value since startup.
   Histogram& histogram(std::string_view name, std::string_view help, Unit unit, const Labels& labels = {});
 
  private:
@@ -87,12 +88,12 @@ class Scope {
   Labels common_;
 };
 
-// Grows at its end, under somebody's mutex; walked without it. Nodes have a `next` of their own and stay
-// where they are.
+// An append-only list. Writers hold an external mutex, and readers traverse the list without it. Node must
+// have an atomic `next` pointer. Nodes never move.
 template <class Node>
 class GrowingList {
  public:
-  // A node that nobody sees before publish(); one at a time.
+  // Creates a node that is invisible to readers until publish(). Only one node may be unpublished at a time.
   [[nodiscard]] Node& make() { return nodes_.emplace_back(); }
   void publish(Node& node) {
     std::atomic<const Node*>& link = last_ == nullptr ? first_ : last_->next;
@@ -117,17 +118,17 @@ class Registry {
   Registry(const Registry&) = delete;
   Registry& operator=(const Registry&) = delete;
 
-  // A new scope whose metrics all carry `common` labels.
+  // Creates a scope whose metrics all carry the `common` labels.
   [[nodiscard]] Scope& scope(Labels common = {});
 
   // Appends every metric in Prometheus' text exposition format 0.0.4, families in order of their first
   // registration, each family's lines together. Any thread; no lock.
   void write_prometheus(std::string& out) const;
 
-  // Sum of a counter over all scopes and labels; 0 when unknown. For tests and tools.
+  // Returns the sum of a counter over all scopes and labels, or 0 if it does not exist. For tests and tools.
   [[nodiscard]] std::uint64_t counter_total(std::string_view name) const;
-  // The highest value of a gauge over all scopes, of the series that have this label; kUnknown without any.
-  // Any thread; no lock.
+  // Returns the maximum of a gauge over the series with this label in all scopes, or Gauge::kUnknown if there
+  // is none. Any thread may call it, and it takes no lock.
   [[nodiscard]] std::int64_t gauge_max(std::string_view name, const Label& label = {}) const;
   // Adds a histogram over all scopes and labels to `total`. Any thread; no lock.
   void add_histogram(std::string_view name, Histogram& total) const;
@@ -155,7 +156,7 @@ class Registry {
 
   static void write_series(std::string& out, const Family& family, const Series& series);
 
-  std::mutex mutex_;  // of registration: guards everything below but the walk through families_
+  std::mutex mutex_;  // guards the members below during registration; readers traverse families_ without it
   std::deque<std::unique_ptr<Scope>> scopes_;
   GrowingList<Family> families_;
   std::unordered_map<std::string_view, Family*> by_name_;

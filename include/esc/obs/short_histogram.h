@@ -1,5 +1,5 @@
-// A histogram in few numbers, which a node can send: eight steps for each power of two, so that percentiles
-// are at most 13 % above the true ones.
+// A coarse histogram that is small enough to send in a status response. It has eight buckets per power of
+// two, so percentiles are at most 13 % above the true values.
 #pragma once
 
 #include <array>
@@ -12,11 +12,12 @@
 namespace esc::obs {
 
 inline constexpr std::size_t kShortSteps = Histogram::kBucketCount / 16;
-using ShortHistogram = std::array<std::int64_t, kShortSteps>;  // how many are within each step
+using ShortHistogram = std::array<std::int64_t, kShortSteps>;  // sample count per bucket
 
 void add_to(ShortHistogram& total, const Histogram& more);
 
-// Of what has come between two looks, which may lack the steps at their ends; -1: nothing has.
+// Returns a percentile of the samples recorded between two snapshots, or -1 if there are none. Either
+// snapshot may omit trailing empty buckets.
 [[nodiscard]] std::int64_t percentile_between(std::span<const std::int64_t> before,
                                               std::span<const std::int64_t> now, double percent);
 

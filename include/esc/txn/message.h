@@ -1,12 +1,16 @@
-// What Raft groups tell each other about transactions (docs/formats/peer.md). A message goes to whoever leads
-// its group. It may be lost, late or doubled: who needs an answer asks again.
+// The messages that Raft groups exchange about transactions (docs/formats/peer.md). A message goes to the
+// current leader of the destination Raft group. It may be lost, delayed or duplicated, so a sender that needs
+// a response retries.
 //
-//   the group that has a share             the group that coordinates
-//     join ------------------------------->  "this producer writes here"
-//          <------------------------ joined  the coordinator's log says so
-//          <-------------------------- over  that transaction is not open: abort the share
-//          <--------------------------- end  the decision, with its number
-//     confirm ---------------------------->  the share's log has it
+// A transaction branch consists of the records and offsets that a transaction writes in one Raft group, which
+// is called a participant.
+//
+//   participant            coordinator
+//     join ----------------->           registers the branch
+//          <----------------- joined    the registration is committed
+//          <----------------- over      the transaction is not open, so the branch must abort
+//          <----------------- end       the numbered decision to commit or abort
+//     confirm -------------->           the participant's Raft log has the decision
 #pragma once
 
 #include <cstdint>
@@ -23,16 +27,17 @@ namespace esc::txn {
 
 inline constexpr FeatureLevel kSince{3};
 inline constexpr Nanos kAskAgainAfter = 100 * kMillisecond;
-// A request that meets the end of the transaction before waits this long for it.
+// The longest time that a request waits for the previous transaction to finish.
 inline constexpr Nanos kTimeout = 2 * kSecond;
 
-// A producer id is the number of the group that gave it, and a count.
+// The low bits of a producer id are a counter. The high bits identify the Raft group that issued the id.
 inline constexpr std::uint32_t kProducerCountBits = 40;
 [[nodiscard]] constexpr RaftGroupId coordinator_of(std::int64_t producer) {
   return RaftGroupId(static_cast<std::uint32_t>(static_cast<std::uint64_t>(producer) >> kProducerCountBits));
 }
 
-// Stands for a transactional id in other groups: who may use one id cannot write in the name of another.
+// Returns the hash that represents a transactional id in other Raft groups. It prevents a client that is
+// authorized for one id from writing in a transaction of another id.
 [[nodiscard]] inline dedup::Id hash_of(std::string_view id) {
   return dedup::make_id({}, as_bytes(id));
 }
@@ -44,37 +49,39 @@ struct Owner {
   static void describe(auto& fields, auto& self) { fields(self.producer, self.epoch); }
 };
 
-// Who writes records or offsets in a transaction.
+// The producer that writes records or offsets in a transaction.
 struct Writer {
   Owner owner;
-  dedup::Id id;                 // hash_of() its transactional id
-  bool second_version = false;  // KIP-890: it has not told the coordinator, and each transaction has an epoch
+  dedup::Id id;  // hash_of() its transactional id
+  // True for transaction version 2 (KIP-890), in which the producer does not register partitions with the
+  // coordinator and each transaction has its own epoch.
+  bool second_version = false;
   [[nodiscard]] bool is(const Writer& other) const { return owner == other.owner && id == other.id; }
   static void describe(auto& fields, auto& self) {
     fields(self.owner, self.id.high, self.id.low, self.second_version);
   }
 };
 
-// Values are stored, and are the protocol: never renumber.
+// The values are stored on disk and sent between nodes. Never renumber them.
 enum class Verdict : std::uint8_t { none = 0, abort = 1, commit = 2 };
 
 struct Message {
-  // `abort` is an operator's, and has only the owner.
+  // `abort` is an operator's request to abort a transaction. It carries only writer.owner.
   enum class Kind : std::uint8_t { join = 1, joined = 2, over = 3, end = 4, confirm = 5, abort = 6 };
   static constexpr std::size_t kPartitionsMax = 512;
 
   Kind kind = Kind::join;
-  RaftGroupId group;  // that has the share
+  RaftGroupId group;  // the participant
   Writer writer;
-  // end, confirm: counts the ends of the coordinator. join: the last one that the group had when the share
-  // began.
+  // In end and confirm, the coordinator's sequence number of the decision. In join, the last such number that
+  // the participant had when the branch began.
   std::uint64_t number = 0;
-  Index branch{0};  // join, joined, over: the entry with which it began
-  Term term{0};     // join, joined, over: which join, of which leader
+  Index branch{0};  // in join, joined and over, the Raft log index at which the branch began
+  Term term{0};     // the participant's term; with `question`, it matches joined or over to a join
   std::uint64_t question = 0;
-  Verdict verdict = Verdict::none;               // end
-  wire::ErrorCode code = wire::ErrorCode::none;  // over: what the producer is told
-  std::vector<PartitionId> partitions{};         // join: for those who ask what is open
+  Verdict verdict = Verdict::none;               // end only
+  wire::ErrorCode code = wire::ErrorCode::none;  // over only; the error for the producer
+  std::vector<PartitionId> partitions{};         // join only; reported by DescribeTransactions
 
   [[nodiscard]] bool is_for_coordinator() const {
     return kind == Kind::join || kind == Kind::confirm || kind == Kind::abort;

@@ -1,3 +1,4 @@
+// Settings of the transaction coordinator.
 #pragma once
 
 #include <cstdint>
@@ -7,22 +8,23 @@
 
 namespace esc::txn {
 
-// Bugs planted on purpose, so that the simulator can show that its checkers find them. Never set in service.
+// Bugs that the simulator injects to show that its checkers detect them. Never set in production.
 enum class InjectedBug : std::uint8_t {
   none,
-  end_before_commit,    // answers EndTxn when the decision is proposed
-  ends_not_resent,      // a new leader takes every end for confirmed
-  old_epoch_joins,      // a share of an epoch that is over joins the next transaction
-  over_instead_of_end,  // a share whose end is on its way is told to abort
-  late_end_taken,       // EndTxn counts from whatever connection
-  init_before_done,     // a new owner is answered while groups lack the last end
-  add_before_done,      // so is the next transaction of the same epoch
+  end_before_commit,    // responds to EndTxn before the decision is committed
+  ends_not_resent,      // a new leader assumes that all participants have confirmed every decision
+  old_epoch_joins,      // a transaction branch of an old epoch joins the next transaction
+  over_instead_of_end,  // aborts a transaction branch whose decision is still in transit
+  late_end_taken,       // accepts EndTxn from an outdated connection
+  init_before_done,     // responds to InitProducerId before all participants have the last decision
+  add_before_done,      // starts an epoch's next transaction before all participants have the last decision
 };
 
 struct Options {
   std::int32_t timeout_max_ms = 3'600'000;
-  std::int64_t id_expiration_ms = 604'800'000;  // after its last use
-  std::uint64_t state_bytes_max = 32 * kMiB;    // of one Raft group; above it idle ids go early, oldest first
+  std::int64_t id_expiration_ms = 604'800'000;  // a transactional id expires this long after its last use
+  // The size limit per Raft group. Above it, idle transactional ids expire early, oldest first.
+  std::uint64_t state_bytes_max = 32 * kMiB;
   BugInjection<InjectedBug> injected_bug;
 };
 

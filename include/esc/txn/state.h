@@ -1,5 +1,6 @@
-// Transactional ids as the log of their Raft group knows them: the same on every member. A command is all
-// that is known of one id (docs/formats/transactions.md). Applying is idempotent per log index.
+// The replicated state of the transactional ids of one Raft group, which is equal on every replica. A command
+// holds the complete record of one id (docs/formats/transactions.md). Applying a command is idempotent per
+// log index.
 //
 // Threading: one core.
 #pragma once
@@ -18,7 +19,7 @@
 
 namespace esc::txn {
 
-// A decision that some groups may not have yet.
+// A decision to commit or abort that some participating Raft groups may not have received yet.
 struct End {
   std::uint64_t number = 0;
   Owner owner;
@@ -31,14 +32,14 @@ struct End {
 
 struct Record {
   std::string id;
-  Owner owner;  // no producer: the id is forgotten
+  Owner owner;  // current producer id and epoch; a record without a producer id deletes the transactional id
   std::int32_t timeout_ms = 0;
-  // Who may repeat its last request, and how that transaction ended.
+  // The previous producer id and epoch, which may retry its last request, and the outcome of its transaction.
   Owner previous;
   Verdict verdict = Verdict::none;
-  bool imposed = false;             // by a timeout or an operator: `previous` has yet to hear of it
-  std::vector<RaftGroupId> groups;  // of the open transaction, ascending; empty: none is open
-  WallMs started_ms = -1;           // of that, or of the last one
+  bool imposed = false;             // a timeout or an operator aborted it, and `previous` is not yet notified
+  std::vector<RaftGroupId> groups;  // participants of the open transaction, sorted; empty if none is open
+  WallMs started_ms = -1;           // start of the open transaction, or else of the last one
   std::vector<End> ends;
 
   [[nodiscard]] bool open() const { return !groups.empty(); }
@@ -48,33 +49,35 @@ struct Record {
   }
 };
 
-// `ends`: how many the coordinator has numbered.
+// Encodes the record as a command. `ends` is the number of the coordinator's latest decision.
 [[nodiscard]] std::vector<std::byte> encode_command(const Record& record, std::uint64_t ends);
 
 class State {
  public:
   struct Stored {
     Record record;
-    Index index;  // of its last command
+    Index index;  // Raft log index of the id's last command
     WallMs used_ms = 0;
     static void describe(auto& fields, auto& self) { fields(self.record, self.index, self.used_ms); }
   };
 
-  // An empty command changes nothing. False: one of a later release, nothing was done.
+  // Applies a command. An empty command has no effect. Returns false and changes nothing if the command comes
+  // from a later release.
   bool apply(Index index, WallMs timestamp, ByteView command);
-  // Nothing when no command has come yet.
+  // Appends the state to `out`. Appends nothing if no command has been applied.
   void save(std::vector<std::byte>& out) const;
-  // As state records: see MapSaver. load() takes their values in the order of their keys.
+  // Starts an incremental save as state records (see MapSaver). load() expects their values concatenated in
+  // key order.
   void begin_saving(StateRecords& out, bool everything);
   [[nodiscard]] bool save_some();
   [[nodiscard]] Status load(ByteView state);
 
   [[nodiscard]] const Record* find(std::string_view id) const;
   [[nodiscard]] const Record* find(std::int64_t producer) const;
-  // The one that was left alone longest comes first.
+  // Returns all ids, least recently used first.
   [[nodiscard]] const std::map<Index, Stored>& by_use() const { return by_use_; }
   [[nodiscard]] std::uint64_t ends() const { return ends_; }
-  // About: what limits are held against.
+  // Returns the estimated memory use, which is compared with the size limit.
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
  private:

@@ -1,7 +1,6 @@
-// The APIs this server speaks, in one table: their keys, versions and, in the broker, handlers. It is the
-// single source for ApiVersions, for the header version of every request and response, and for the range a
-// decoder accepts. Source: the message definitions of Apache Kafka
-// (clients/src/main/resources/common/message).
+// The table of supported APIs with their keys and versions. It determines the ApiVersions response, the
+// header version of every message, the versions that the decoders accept, and the broker's handlers. Source:
+// the message definitions of Apache Kafka (clients/src/main/resources/common/message).
 #pragma once
 
 #include <array>
@@ -12,12 +11,12 @@
 
 namespace esc::wire {
 
-// A row is name, Kafka's name, key, min, max, flexible_from, min_advertised: see ApiInfo. Ordered by key;
-// those from 20000 on are not Kafka's but our own, and never advertised. The broker handles each with
-// handle_<name>.
+// The columns are name, Kafka's name, key, min, max, flexible_from and min_advertised (see ApiInfo). Rows are
+// sorted by key. Keys from 20000 are private APIs of this project and are never advertised. The broker
+// handles each API in handle_<name>.
 //
-// Produce advertises 0 although 0-2 are refused: librdkafka 2.0 turns compression off when the minimum is
-// above 2. JoinGroup keeps 0 for the same kind of reason.
+// Produce advertises version 0 although versions 0-2 are rejected, because librdkafka 2.0 disables
+// compression if the minimum is above 2. JoinGroup keeps version 0 for a similar reason.
 //
 // clang-format off
 #define ESC_APIS(api)                                                                                \
@@ -90,23 +89,23 @@ namespace esc::wire {
 enum class ApiKey : std::int16_t { ESC_APIS(ESC_API_KEY) };
 #undef ESC_API_KEY
 
-// Of APIs without flexible versions.
+// The flexible_from value of an API that has no flexible version.
 inline constexpr std::int16_t kNeverFlexible = std::numeric_limits<std::int16_t>::max();
 
 struct ApiInfo {
   ApiKey key;
   std::string_view name;
-  std::int16_t min;             // lowest version the codecs speak
-  std::int16_t max;             // highest
+  std::int16_t min;             // lowest supported version
+  std::int16_t max;             // highest supported version
   std::int16_t flexible_from;   // first flexible version (KIP-482)
-  std::int16_t min_advertised;  // what ApiVersions says; may be lower than min, see Produce
+  std::int16_t min_advertised;  // lowest version listed in ApiVersions; below `min` for Produce
 
   [[nodiscard]] constexpr bool supports(std::int16_t version) const {
     return version >= min && version <= max;
   }
   [[nodiscard]] constexpr bool flexible(std::int16_t version) const { return version >= flexible_from; }
-  // Header versions: requests v1 or v2, responses v0 or v1. The ApiVersions response header is always v0, so
-  // that a client can read the answer to a version the server does not know (KIP-511).
+  // Request headers are v1 or v2, and response headers v0 or v1. The ApiVersions response header is always
+  // v0, so that a client can read it even if the server does not support the request's version (KIP-511).
   [[nodiscard]] constexpr int request_header_version(std::int16_t version) const {
     return flexible(version) ? 2 : 1;
   }
@@ -119,14 +118,14 @@ struct ApiInfo {
 inline constexpr std::array kApis = {ESC_APIS(ESC_API_INFO)};
 #undef ESC_API_INFO
 
-// The entry of a key that came off the wire; null when this server does not know it.
+// Returns the entry for a received API key, or null if the key is unknown.
 [[nodiscard]] constexpr const ApiInfo* find_api(std::int16_t key) {
   for (const ApiInfo& api : kApis) {
     if (static_cast<std::int16_t>(api.key) == key) return &api;
   }
   return nullptr;
 }
-// The entry of a key that is known to be in the table.
+// Returns the entry for a key that must be in the table.
 [[nodiscard]] constexpr const ApiInfo& api_info(ApiKey key) {
   return *find_api(static_cast<std::int16_t>(key));
 }

@@ -1,9 +1,10 @@
-// Encoding and decoding of message bodies (without size prefix and header; message.h adds those).
+// Encodes and decodes Kafka message bodies. message.h adds the size prefix and the header.
 //
-// decode() is safe on any bytes: array counts are checked against the bytes that remain before anything is
-// allocated, every length is bounded, trailing bytes are an error in a response and ignored in a request.
-// Both are defined for the request and response struct of every API in api.h (explicitly instantiated in
-// src/wire). No allocation besides the arena, no exceptions, no state.
+// decode() is safe on untrusted input. It bounds every length and checks array counts against the remaining
+// bytes before it allocates. Trailing bytes are an error in a response and are ignored in a request.
+//
+// src/wire instantiates both functions for the request and response of every API in api.h. They are
+// stateless, throw no exceptions and allocate only from the arena.
 #pragma once
 
 #include <cstddef>
@@ -17,12 +18,15 @@
 
 namespace esc::wire {
 
-// code: torn (bytes end too early), corruption (impossible length, null where none may be, trailing bytes),
-// too_large (arena exhausted, frame over its limit), unsupported (version or API key).
+// The reason why decoding failed. `code` is one of:
+//   torn         the input is truncated
+//   corruption   an invalid length, a null in a non-nullable field, or trailing bytes
+//   too_large    the arena is exhausted, or the message exceeds its size limit
+//   unsupported  an unknown version or API key
 struct DecodeError {
   Errc code = Errc::ok;
   const char* reason = "";   // static text
-  std::size_t position = 0;  // where in the input
+  std::size_t position = 0;  // byte offset in the input
 };
 template <class T>
 using Decoded = std::expected<T, DecodeError>;
@@ -30,7 +34,7 @@ using Decoded = std::expected<T, DecodeError>;
 template <class Message>
 [[nodiscard]] Decoded<Message> decode(ByteView body, std::int16_t version, Arena& arena);
 
-// Appends the body. Fails (sticky, in the writer) when the buffer is too small or the version unsupported.
+// Appends the body. Sets writer.overflowed() if the buffer is too small or the version is unsupported.
 template <class Message>
 void encode(Writer& writer, const Message& message, std::int16_t version);
 

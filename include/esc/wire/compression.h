@@ -1,5 +1,6 @@
-// Compression of record batches: gzip, snappy, lz4 and zstd. Not for the data path: the broker stores batches
-// as they come, unless their topic has a codec of its own. The codec libraries allocate.
+// Compression of record batches with gzip, snappy, lz4 and zstd. The codec libraries allocate, so these
+// functions are not for the hot path. The broker stores batches as received unless the topic specifies a
+// codec.
 #pragma once
 
 #include <cstddef>
@@ -13,16 +14,16 @@
 
 namespace esc::wire {
 
-// A codec, and how hard it tries: the numbers of Kafka's compression.*.level.
+// A codec and its level, with the values of Kafka's compression.*.level settings.
 struct CompressionSettings {
   static constexpr int kGzipLevel = -1;
   static constexpr int kLz4Level = 9;
   static constexpr int kZstdLevel = 3;
 
   Codec codec = Codec::none;
-  int level = 0;  // not of snappy
+  int level = 0;  // ignored for snappy
 
-  // With the level that it has unless told otherwise.
+  // Returns the codec with its default level.
   [[nodiscard]] static constexpr CompressionSettings usual(Codec codec) {
     switch (codec) {
       case Codec::gzip: return {codec, kGzipLevel};
@@ -33,11 +34,12 @@ struct CompressionSettings {
   }
 };
 
-// Both write at most out.size() bytes and return the part of `out` they filled. too_large: it did not fit
-// (this bounds decompression bombs). corruption: not the codec's format. Codec::none copies.
+// compress() and decompress() return the filled part of `out`. They fail with too_large if the result does
+// not fit, which limits decompression bombs, and with corruption if the input is malformed. Codec::none
+// copies the input.
 //
-// Snappy is written with the block framing of Java clients (xerial) and read with or without it; lz4 is the
-// frame format with independent blocks, as Java requires.
+// Snappy is written with the block framing of Java clients (xerial) and is read with or without it. lz4 uses
+// the frame format with independent blocks, as Java requires.
 [[nodiscard]] std::expected<ByteView, Errc> compress(const CompressionSettings& compression, ByteView from,
                                                      ByteSpan out);
 [[nodiscard]] inline std::expected<ByteView, Errc> compress(Codec codec, ByteView from, ByteSpan out) {
@@ -45,27 +47,28 @@ struct CompressionSettings {
 }
 [[nodiscard]] std::expected<ByteView, Errc> decompress(Codec codec, ByteView from, ByteSpan out);
 
-// Room that compress() is sure to be content with.
+// Returns an output size that is always sufficient for compress().
 [[nodiscard]] std::size_t compressed_bytes_max(Codec codec, std::size_t bytes);
 
-// The batch with its own records, which are given uncompressed, in another codec: header, new length, new
-// CRC. `out` has kBatchHeaderBytes and compressed_bytes_max() of the records.
+// Writes the batch with another codec and updates its length and CRC. `records` holds the batch's
+// uncompressed records. `out` needs kBatchHeaderBytes plus compressed_bytes_max() of the records.
 [[nodiscard]] std::expected<ByteView, Errc> compress_batch_into(const CompressionSettings& compression,
                                                                 BatchView batch, ByteView records,
                                                                 ByteSpan out);
-// Rewrites a whole uncompressed batch as a compressed one: header, new length, new CRC.
+// Writes a compressed copy of an uncompressed batch, with updated length and CRC.
 [[nodiscard]] std::expected<ByteView, Errc> compress_batch(Codec codec, BatchView batch, ByteSpan out);
-// The records of a batch, ready for a RecordIterator: the payload itself when it is not compressed, else
-// decompressed into `scratch`.
+// Returns the uncompressed records of a batch for a RecordIterator. A compressed batch is decompressed into
+// `scratch`; otherwise the result is the payload itself.
 [[nodiscard]] std::expected<ByteView, Errc> batch_records(BatchView batch, ByteSpan scratch);
 
-// The records of one batch after another, for those who look into many. Memory: what the largest compressed
-// batch so far needed, at most kBytesMax unless the caller allows more.
+// Decompresses successive batches into a reusable buffer. The buffer grows to fit the largest batch so far,
+// up to kBytesMax unless the caller allows more.
 class PlainRecords {
  public:
   static constexpr std::size_t kBytesMax = 16 * kMiB;
 
-  // Valid until the next call, and as long as the batch. too_large: more than `bytes_max`. corruption.
+  // Returns the uncompressed records. They are valid until the next call and no longer than the batch. Fails
+  // with too_large if they decompress to more than `bytes_max`, and with corruption if decompression fails.
   [[nodiscard]] std::expected<ByteView, Errc> of(BatchView batch, std::size_t bytes_max = kBytesMax);
   [[nodiscard]] std::size_t bytes_held() const { return buffer_.size(); }
 

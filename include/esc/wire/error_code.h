@@ -109,7 +109,7 @@ enum class ErrorCode : std::int16_t {
   rebootstrap_required = 129,
 };
 
-// Kafka's upper-case name ("CORRUPT_MESSAGE"); "UNKNOWN" for values without a name here.
+// Returns Kafka's name, such as "CORRUPT_MESSAGE", or "UNKNOWN" for a value that is not listed here.
 [[nodiscard]] std::string_view to_string(ErrorCode code);
 
 }  // namespace esc::wire

@@ -1,7 +1,7 @@
-// Event ids in record batches: finding them, and taking records out of a batch whose ids have been seen
-// before.
+// Reads event ids from record batches and removes duplicate records. An event id is a value that the producer
+// puts in a record's key or header, and by which the broker deduplicates records.
 //
-// Pure. Records are given uncompressed: PlainRecords of compression.h makes them so.
+// All functions take uncompressed records; see PlainRecords in compression.h.
 #pragma once
 
 #include <cstdint>
@@ -17,15 +17,15 @@ namespace esc::wire {
 
 // Where a topic's records carry their id.
 struct EventIdRule {
-  bool key = false;         // the record's key...
-  std::string_view header;  // ...or the first header of this name
+  bool key = false;         // if true, the record key is the id
+  std::string_view header;  // otherwise the id is the first header with this name
 };
 
-// The id's bytes: nothing without the header or key, and when it is null or empty. Walks all headers. False:
-// they are malformed.
+// Sets `id` to the record's event id, or to nullopt if the id is missing, null or empty. Scans all headers
+// and returns false if they are malformed.
 [[nodiscard]] bool read_event_id(const Record& record, const EventIdRule& rule, NullableBytes& id);
 
-// check_records(), which calls f(record number, id) for every record.
+// Runs check_records() and also calls f(record index, event id) for every record.
 template <class F>
 BatchVerdict check_event_ids(BatchView batch, ByteView records, const ProduceBatchLimits& limits,
                              const EventIdRule& rule, F&& f) {
@@ -37,11 +37,13 @@ BatchVerdict check_event_ids(BatchView batch, ByteView records, const ProduceBat
   });
 }
 
-// The batch without the records whose `drop` is true; at least one must remain. Offsets of the rest are dense
-// again, count, last offset delta, largest timestamp, length and CRC follow; everything else, the producer's
-// sequence too, stays. Compressed with the codec it had: `plain` then takes the uncompressed records and is
-// at least as large as `records`. `out` has kBatchHeaderBytes more than compressed_bytes_max() of that.
-// Errors: corruption; too_large when a buffer is too small.
+// remove_records() returns the batch without the records whose `drop` flag is true. At least one record must
+// remain. It renumbers the offsets consecutively and updates the count, last offset delta, maximum timestamp,
+// length and CRC. All other fields, including the producer sequence and the codec, are unchanged.
+//
+// For a compressed batch, `plain` is scratch space at least as large as `records`. `out` needs
+// kBatchHeaderBytes plus compressed_bytes_max() of that size. The errors are corruption, and too_large if a
+// buffer is too small.
 struct RewriteBuffers {
   ByteSpan plain;
   ByteSpan out;

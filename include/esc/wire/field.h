@@ -1,11 +1,12 @@
-// How a message describes itself to the codecs.
+// Field descriptions, from which the Kafka message codecs are generated.
 //
-// Every message struct has one static template
+// Every message struct has a static template that lists its fields in wire order:
 //     describe(auto& field, auto& self) { field("name", self.name, {.since = 3}); ... }
-// that lists its fields in wire order; the encoder, the decoder, the size bound of the decoder and the test
-// printer all run it. Fields a version does not carry keep their default when decoded and are left out when
-// encoded. Structs with tagged fields (KIP-482) also have describe_tagged, which prepends the tag, in
-// ascending order; a tagged field at its default value is not sent, and unknown tags are skipped.
+//
+// The encoder, the decoder, the minimum-size calculation and the test printer all call it. A field that a
+// version lacks keeps its default when decoded and is omitted when encoded. A struct with tagged fields
+// (KIP-482) also has describe_tagged, which lists them in ascending order with the tag as the first argument.
+// A tagged field with its default value is not sent, and unknown tags are skipped.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +16,8 @@ namespace esc::wire {
 
 inline constexpr std::int16_t kNever = std::numeric_limits<std::int16_t>::max();
 
-// Versions are inclusive. A null in a version before nullable_since is refused by the decoder and written as
-// an empty value by the encoder.
+// The inclusive range of versions that have a field. In versions before nullable_since, the decoder rejects a
+// null and the encoder writes it as an empty value.
 struct Field {
   std::int16_t since = 0;
   std::int16_t until = kNever;

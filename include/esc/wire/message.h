@@ -1,9 +1,9 @@
-// Whole messages on a connection: int32 size, header, body.
+// Framing of Kafka requests and responses. A frame is one message with its int32 size, header and body.
 //
 //   request   size | api key, version, correlation id, client id (always int16 length) [tagged fields] | body
 //   response  size | correlation id [tagged fields] | body
 //
-// The size does not count itself. Header versions come from kApis.
+// The size excludes its own four bytes. Header versions come from kApis.
 #pragma once
 
 #include <cstddef>
@@ -19,12 +19,12 @@ namespace esc::wire {
 inline constexpr std::size_t kSizePrefixBytes = 4;
 inline constexpr std::int32_t kRequestBytesMin = 8;  // api key, version, correlation id
 
-// The message size that the first four bytes of a frame announce. Refused below `bytes_min` and above
-// `bytes_max`: close the connection, since the stream cannot be trusted any further.
+// Returns the message size from the four-byte prefix. Fails if it is below `bytes_min` or above `bytes_max`.
+// The caller must then close the connection, because the rest of the stream cannot be trusted.
 [[nodiscard]] Decoded<std::uint32_t> frame_size(ByteView prefix, std::uint32_t bytes_max,
                                                 std::int32_t bytes_min = kRequestBytesMin);
 
-// What all requests begin with, of whatever API.
+// The header fields that the requests of all APIs share.
 struct RequestHead {
   std::int16_t key = -1;
   std::int16_t version = 0;
@@ -39,35 +39,36 @@ struct Request {
   std::int32_t correlation_id = 0;
   NullableString client_id{};
   ByteView body{};
-  // False: the key is known but not this version. ApiVersions is then answered with a v0 body and error
-  // unsupported_version; any other API closes the connection. The body must not be decoded.
+  // False if the API is known but this version is not. The body must then not be decoded. For ApiVersions the
+  // broker responds with a v0 body and UNSUPPORTED_VERSION (35); for other APIs it closes the connection.
   bool version_supported = false;
 };
 
-// `frame` is the message without its size prefix. An unknown API key is Errc::unsupported.
+// Parses a request header. `frame` excludes the size prefix. Fails with Errc::unsupported for an unknown API
+// key.
 [[nodiscard]] Decoded<Request> parse_request(ByteView frame);
 
 struct Response {
   std::int32_t correlation_id = 0;
   ByteView body{};
 };
-// For clients, who know which request they sent. `frame` is without the size prefix.
+// Parses a response header, given the key and version of the request. `frame` excludes the size prefix.
 [[nodiscard]] Decoded<Response> parse_response(ByteView frame, ApiKey key, std::int16_t version);
 
-// A message being written: begin_*, encode the body, end_message. Messages may follow one another in one
-// writer.
+// Marks the start of a message in a Writer. Call begin_request() or begin_response(), encode the body, and
+// then call end_message(). One writer can hold several messages.
 struct MessageMark {
-  std::byte* size_at = nullptr;  // null: the writer has no room
+  std::byte* size_at = nullptr;  // location of the size prefix; null if the writer has overflowed
   std::size_t start_bytes = 0;
 };
 [[nodiscard]] MessageMark begin_response(Writer& writer, ApiKey key, std::int16_t version,
                                          std::int32_t correlation_id);
 [[nodiscard]] MessageMark begin_request(Writer& writer, ApiKey key, std::int16_t version,
                                         std::int32_t correlation_id, NullableString client_id);
-// Fills in the size; an outlet then has the whole message.
+// Fills in the size prefix and flushes the message to the writer's Outlet, if it has one.
 void end_message(Writer& writer, MessageMark mark);
 
-// A complete framed message. Check writer.overflowed() afterwards.
+// Writes a complete framed message. Check writer.overflowed() afterward.
 template <class Message>
 void encode_response(Writer& writer, const Message& message, std::int16_t version,
                      std::int32_t correlation_id) {

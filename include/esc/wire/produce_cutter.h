@@ -1,7 +1,7 @@
-// A produce request that is too long to be held as a whole, read while it arrives: the fields between the
-// record batches are decoded here, the batches themselves are the caller's.
+// An incremental parser for Produce requests that are too large to buffer. It decodes the fields between the
+// record batches as they arrive, and the caller consumes the batches.
 //
-// Pure. Memory: for the fields of one step that the end of a fragment cuts. Errors: as decode().
+// Memory: it buffers only the fields of a step that spans input fragments. Errors: the same as for decode().
 #pragma once
 
 #include <cstdint>
@@ -13,18 +13,18 @@
 
 namespace esc::wire {
 
-// What has been read so far. Texts live until the next step.
+// The fields parsed so far. Strings are valid until the next step.
 struct ProduceFields {
   Request header{};
   NullableString transactional_id{};
   std::int16_t acks = 0;
   std::int32_t timeout_ms = 0;
   std::uint32_t topics = 0;
-  // Of the topic at hand: a name, or since version 13 an id.
+  // The current topic, identified by name or, from version 13, by id.
   String topic{};
   Uuid topic_id{};
   std::uint32_t partitions = 0;
-  // Of the partition at hand.
+  // The current partition.
   std::int32_t index = 0;
   std::uint32_t record_bytes = 0;
 };
@@ -32,15 +32,15 @@ struct ProduceFields {
 class ProduceCutter {
  public:
   enum class Step : std::uint8_t {
-    more,       // everything was taken, and the next step is not complete
-    request,    // the fields of the request
-    topic,      // those of a topic
-    partition,  // those of a partition; the next record_bytes of the stream are its batch, and the caller's
-    end,        // of the request; what follows in its frame means nothing
+    more,       // all input was consumed, and the next step needs more
+    request,    // the request-level fields are available
+    topic,      // the fields of a topic are available
+    partition,  // the fields of a partition are available; the caller must consume the next record_bytes
+    end,        // the request is complete; any trailing bytes are ignored
     failed      // see error()
   };
 
-  // Reads on, and takes from the front of `bytes` what it has used.
+  // Parses the next step and removes the consumed bytes from the front of `bytes`.
   [[nodiscard]] Step next(ByteView& bytes);
   [[nodiscard]] const ProduceFields& fields() const { return state_.fields; }
   [[nodiscard]] const DecodeError& error() const { return error_; }
@@ -59,7 +59,7 @@ class ProduceCutter {
   [[nodiscard]] static Step read_on(Source& source, State& state);
 
   State state_;
-  std::vector<std::byte> cut_;  // a step whose rest has not come, or whose texts lie here
+  std::vector<std::byte> cut_;  // buffers a step that spans fragments; its strings point here
   bool cut_is_read_ = false;
   DecodeError error_;
 };

@@ -1,5 +1,6 @@
-// Record batch v2 (magic 2), read and stamped in place.
-// Source: https://kafka.apache.org/documentation/#recordbatch, KIP-98, and the broker's LogValidator.
+// Reads, validates, updates in place and builds Kafka record batches of format v2 (magic 2). Sources:
+// https://kafka.apache.org/documentation/#recordbatch, KIP-98, and Kafka's LogValidator. The layout by byte
+// offset is:
 //
 //   0 baseOffset i64 | 8 batchLength i32, counts what follows it | 12 partitionLeaderEpoch i32 | 16 magic i8
 //   17 crc u32, CRC-32C of 21..end | 21 attributes i16 | 23 lastOffsetDelta i32 | 27 baseTimestamp i64
@@ -22,7 +23,7 @@
 namespace esc::wire {
 
 inline constexpr std::size_t kBatchHeaderBytes = 61;
-inline constexpr std::size_t kBatchLengthEnd = 12;  // baseOffset and batchLength: not counted by batchLength
+inline constexpr std::size_t kBatchLengthEnd = 12;  // leading bytes that batchLength does not count
 inline constexpr std::size_t kBatchCrcFrom = 21;
 inline constexpr std::int8_t kBatchMagic = 2;
 inline constexpr std::int64_t kNoTimestamp = -1;
@@ -42,9 +43,9 @@ class BatchView {
  public:
   BatchView() = default;
 
-  // The first batch of `bytes`; more bytes may follow. torn: fewer bytes than the header or the announced
-  // length (normal at the end of a fetch response). corruption: batchLength below a header. unsupported:
-  // magic.
+  // Returns the first batch in `bytes`. Fails with torn if the batch is truncated (normal at the end of a
+  // fetch response), with corruption if batchLength is too small for a header, and with unsupported if the
+  // magic is not 2.
   [[nodiscard]] static std::expected<BatchView, Errc> parse(ByteView bytes);
 
   [[nodiscard]] ByteView bytes() const { return bytes_; }
@@ -64,7 +65,7 @@ class BatchView {
   [[nodiscard]] std::int32_t record_count() const { return load_be<std::int32_t>(at(57)); }
   [[nodiscard]] ByteView payload() const { return bytes_.subspan(kBatchHeaderBytes); }
 
-  // Values 5-7 are no codec; validate_produce_batch refuses them.
+  // The values 5-7 are not valid codecs, and validate_produce_batch() rejects them.
   [[nodiscard]] Codec codec() const { return static_cast<Codec>(attributes() & kAttributeCodecMask); }
   [[nodiscard]] bool log_append_time() const { return (attributes() & kAttributeLogAppendTime) != 0; }
   [[nodiscard]] bool transactional() const { return (attributes() & kAttributeTransactional) != 0; }
@@ -82,13 +83,13 @@ class BatchView {
   ByteView bytes_;
 };
 
-// Walks the batches of a run of bytes, such as a fetch response. Ends at the first incomplete batch (torn:
-// the server may cut the last one) or at damage.
+// Iterates over consecutive batches, such as those of a fetch response. It stops at the first corrupt or
+// incomplete batch (the server may truncate the last one).
 class BatchIterator {
  public:
   explicit BatchIterator(ByteView bytes) : rest_(bytes) {}
   [[nodiscard]] std::optional<BatchView> next();
-  // ok after a clean end; torn or corruption otherwise.
+  // Returns ok if all bytes were consumed, and otherwise torn or corruption.
   [[nodiscard]] Errc end_reason() const { return end_reason_; }
   [[nodiscard]] ByteView rest() const { return rest_; }
 
@@ -109,15 +110,15 @@ struct Record {
   NullableBytes value{};
   std::int32_t header_count = 0;
   ByteView headers{};     // encoded; see HeaderIterator
-  std::size_t bytes = 0;  // of the whole record, encoded
+  std::size_t bytes = 0;  // encoded size of the whole record
 };
 
-// Walks the uncompressed records of a batch: payload() when the codec is none, else the decompressed bytes.
-// Bounded and safe on any bytes.
+// Iterates over the uncompressed records of a batch. Pass payload() if the codec is none, and otherwise the
+// decompressed bytes. It is safe on untrusted input.
 class RecordIterator {
  public:
   RecordIterator(ByteView records, std::int32_t record_count) : rest_(records), left_(record_count) {}
-  // nullopt at the end and at damage; failed() tells which.
+  // Returns nullopt at the end or at a malformed record. failed() distinguishes the two.
   [[nodiscard]] std::optional<Record> next();
   // True when a record is malformed, or when bytes remain after the last record.
   [[nodiscard]] bool failed() const { return failed_; }
@@ -151,39 +152,41 @@ struct ProduceBatchLimits {
   std::int64_t timestamp_after_max_ms = std::numeric_limits<std::int64_t>::max();
   bool log_append_time = false;  // message.timestamp.type
   bool compacted = false;        // every record needs a key
-  // Of one record in a compressed batch (max.decompressed.message.bytes).
+  // The size limit for one record in a compressed batch (max.decompressed.message.bytes).
   std::size_t decompressed_record_bytes_max = std::numeric_limits<std::size_t>::max();
   bool transactions_supported = false;
-  bool verify_crc = true;      // false when the caller fuses the CRC with its copy
-  bool verify_records = true;  // check_records() when they are not compressed; else the caller may
+  bool verify_crc = true;      // false if the caller computes the CRC while it copies the batch
+  bool verify_records = true;  // run check_records() on uncompressed batches; the caller checks others
 };
 
 struct BatchVerdict {
   ErrorCode code = ErrorCode::none;
   const char* reason = "";         // static text, for the error message of the response
-  std::int32_t record_index = -1;  // when one record is to blame
-  // The largest of all records, where these were looked at: producers write what they like into the header.
+  std::int32_t record_index = -1;  // index of the invalid record; -1 if the error is not specific to one
+  // The largest record timestamp, set only if the records were scanned. The value that the producer wrote in
+  // the batch header may be wrong.
   std::optional<std::int64_t> max_timestamp{};
   [[nodiscard]] bool ok() const { return code == ErrorCode::none; }
 };
 
-// Everything a leader checks about the records of one partition of a produce request before appending them.
-// On success `records` is exactly one batch, readable with BatchView::parse.
+// Validates the records of one partition in a Produce request before the leader appends them. On success
+// `records` is exactly one batch, readable with BatchView::parse.
 [[nodiscard]] BatchVerdict validate_produce_batch(NullableBytes records, const ProduceBatchLimits& limits);
 
-// Stamping in place. `batch` is one whole, valid batch. Base offset and leader epoch lie outside the CRC;
-// times lie inside, so the CRC is computed anew.
+// These functions overwrite header fields of one complete, valid batch. The CRC does not cover the base
+// offset or the leader epoch. It covers the timestamps, so setting one recomputes it.
 void stamp_base_offset(ByteSpan batch, std::int64_t base_offset);
 void stamp_leader_epoch(ByteSpan batch, std::int32_t leader_epoch);
 void stamp_log_append_time(ByteSpan batch, WallMs now_ms);
-// Nothing to do when the batch says so already.
+// Does nothing if the header already has this value.
 void stamp_max_timestamp(ByteSpan batch, std::int64_t max_timestamp);
 void stamp_crc(ByteSpan batch);
 
 // Kafka's signed VARINT and VARLONG (zigzag), as records use them. Writers need up to 10 bytes at `to`.
 [[nodiscard]] std::size_t varint_bytes(std::int64_t value);
 std::byte* put_varint(std::byte* to, std::int64_t value);
-// Consumes from `bytes`; nullopt when it ends early or is longer than the type allows.
+// These functions consume a value from `bytes`. They return nullopt if it is truncated or too long for the
+// type.
 [[nodiscard]] std::optional<std::int32_t> take_varint(ByteView& bytes);
 [[nodiscard]] std::optional<std::int64_t> take_varlong(ByteView& bytes);
 
@@ -202,11 +205,11 @@ struct BatchOptions {
 class BatchBuilder {
  public:
   explicit BatchBuilder(ByteSpan buffer, const BatchOptions& options = {});
-  // False, and nothing changes, when the record does not fit.
+  // Appends a record. Returns false and changes nothing if it does not fit.
   [[nodiscard]] bool append(std::int64_t timestamp_ms, NullableBytes key, NullableBytes value,
                             std::span<const Header> headers = {});
-  // Writes the header and the CRC. Empty when there is no record. The builder may be appended to and finished
-  // again.
+  // Writes the header and the CRC and returns the batch, or an empty view if there are no records. The caller
+  // may append more records and call finish() again.
   [[nodiscard]] ByteView finish();
   void reset(const BatchOptions& options);
   [[nodiscard]] std::int32_t record_count() const { return record_count_; }

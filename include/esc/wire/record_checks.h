@@ -1,7 +1,7 @@
-// The checks of single records that a partition leader makes, in one walk with whatever else the caller
-// wants of each record. validate_produce_batch() makes them with nothing else.
+// Validation of the individual records in a produced batch. A callback lets the caller inspect each record in
+// the same pass.
 //
-// Pure. Records are given uncompressed: PlainRecords of compression.h makes them so.
+// All functions take uncompressed records; see PlainRecords in compression.h.
 #pragma once
 
 #include <algorithm>
@@ -11,14 +11,15 @@
 
 namespace esc::wire {
 
-// Against the limits' clock; not when the topic stamps LogAppendTime.
+// Returns true if the timestamp is within the allowed range around limits.now_ms, or if the topic uses
+// LogAppendTime.
 [[nodiscard]] bool timestamp_accepted(std::int64_t timestamp, const ProduceBatchLimits& limits);
 
-// Walks all headers. False: they are malformed.
+// Scans all headers and returns false if one is malformed.
 [[nodiscard]] bool headers_well_formed(const Record& record);
 
-// Calls read_headers(record number, record) -> bool for every record that is sound so far; false: its headers
-// are malformed.
+// Validates every record. For each record that passes the other checks it calls read_headers(record index,
+// record), which must return false if the headers are malformed.
 template <class F>
 BatchVerdict check_records(BatchView batch, ByteView records, const ProduceBatchLimits& limits,
                            F&& read_headers) {
@@ -43,8 +44,8 @@ BatchVerdict check_records(BatchView batch, ByteView records, const ProduceBatch
   if (iterator.failed()) return {ErrorCode::invalid_record, "malformed record", index};
   return {.max_timestamp = max_timestamp};
 }
-// Of a compacted topic's batch that was refused: all records without a key, for clients that leave them out
-// and send the others again; at most `max`.
+// Returns the indexes of up to `max` records without a key. The broker reports them when a compacted topic
+// rejects a batch, so that the client can resend the other records.
 [[nodiscard]] inline std::vector<std::int32_t> records_without_key(BatchView batch, ByteView records,
                                                                    std::size_t max) {
   std::vector<std::int32_t> found;
@@ -56,7 +57,7 @@ BatchVerdict check_records(BatchView batch, ByteView records, const ProduceBatch
   }
   return found;
 }
-// Wants nothing else.
+// Validates every record and its headers, without a callback.
 [[nodiscard]] BatchVerdict check_records(BatchView batch, ByteView records, const ProduceBatchLimits& limits);
 
 }  // namespace esc::wire

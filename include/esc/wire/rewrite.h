@@ -1,7 +1,7 @@
-// Taking records out of a stored batch whose offsets have meaning already (log compaction). Everything that
-// stays keeps its offset and its timestamp.
+// Removes records from a stored batch for log compaction. The remaining records keep their offsets and
+// timestamps.
 //
-// Pure. Records are given uncompressed: batch_records() of compression.h makes them so.
+// Records must be passed uncompressed; see batch_records() in compression.h.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,8 @@
 
 namespace esc::wire {
 
-// KIP-534: the base timestamp of the batch is the time from which its tombstones may be removed.
+// If this attribute is set, the batch's base timestamp is the time from which its tombstones may be removed
+// (KIP-534).
 inline constexpr std::int16_t kAttributeDeleteHorizon = 0x40;
 
 [[nodiscard]] inline std::optional<WallMs> delete_horizon(BatchView batch) {
@@ -26,26 +27,28 @@ inline constexpr std::int16_t kAttributeDeleteHorizon = 0x40;
 }
 
 struct BatchRewrite {
-  // What the result covers; all records that are kept lie within.
+  // The offset range of the new batch, which must include all remaining records.
   std::int64_t base_offset = 0;
   std::int64_t last_offset = 0;
   std::optional<WallMs> delete_horizon;
 };
 
-// The batch with the records whose `keep` is not 0; at least one must be. Codec, producer, sequence and
-// leader epoch stay. Errors: corruption; too_large when a buffer is smaller than rewrite_plain_bytes() says
-// (`plain`, only used when the batch is compressed), or than kBatchHeaderBytes and compressed_bytes_max() of
-// that (`out`).
+// Returns a batch with the records whose `keep` flag is nonzero; there must be at least one. The codec,
+// producer, sequence and leader epoch are unchanged.
+//
+// For a compressed batch, buffers.plain needs rewrite_plain_bytes(). buffers.out needs kBatchHeaderBytes plus
+// compressed_bytes_max() of that size. The errors are corruption, and too_large if a buffer is too small.
 [[nodiscard]] std::expected<ByteView, Errc> rewrite_batch(BatchView batch, ByteView records,
                                                           std::span<const std::uint8_t> keep,
                                                           const BatchRewrite& rewrite,
                                                           const RewriteBuffers& buffers);
 [[nodiscard]] std::size_t rewrite_plain_bytes(std::size_t record_bytes, std::size_t record_count);
 
-// The batch goes on, without records, to `last_offset`, which is not before its own end.
+// Extends the batch's offset range to `last_offset` without adding records. The range must not shrink.
 void stretch_batch(ByteSpan batch, std::int64_t last_offset);
 void clear_transactional(ByteSpan batch);
-// A header that stands for the offsets from `base_offset` to the end of `batch`, with its epoch and time.
+// Writes a batch without records that covers the offsets from `base_offset` to the end of `batch`, and has
+// the same leader epoch and timestamp.
 void write_empty_batch(std::span<std::byte, kBatchHeaderBytes> out, BatchView batch,
                        std::int64_t base_offset);
 

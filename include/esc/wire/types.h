@@ -1,9 +1,9 @@
-// The value types of Kafka messages, as our structs hold them.
+// The C++ types for the fields of Kafka messages.
 //
-// Strings, bytes and records of a decoded message point into the bytes it was decoded from; arrays point
-// into the arena given to the decoder. A message is therefore a cheap view: copy it freely, keep it no
-// longer than both. To encode, point the fields at anything that lives until the encoder returns
-// (gathered records: until the bytes are sent).
+// Strings, bytes and records of a decoded message point into the input, and arrays point into the decoder's
+// arena. A message is therefore a cheap view that must not outlive either. When encoding, the referenced data
+// must stay valid until the encoder returns. Records that the Writer does not copy must stay valid until they
+// are sent.
 #pragma once
 
 #include <array>
@@ -18,7 +18,7 @@
 
 namespace esc::wire {
 
-// Null is always std::nullopt, whatever the type and the version's way to spell it.
+// Null is always std::nullopt, regardless of its wire encoding.
 using String = std::string_view;
 using NullableString = std::optional<std::string_view>;
 using Bytes = ByteView;
@@ -34,9 +34,9 @@ struct Uuid {
   friend auto operator<=>(const Uuid&, const Uuid&) = default;
 };
 
-// Record batches of a fetch response: either one run of bytes, or several pieces that together form it
-// (tail frames and segment blocks). When `pieces` is not empty it wins and `bytes` is ignored.
-// A decoder always fills `bytes`.
+// The record batches of a fetch response, either contiguous in `bytes` or scattered in `pieces` (buffers of
+// the tail cache and segment blocks). If `pieces` is not empty, `bytes` is ignored. A decoder always fills
+// `bytes`.
 struct Records {
   ByteView bytes{};
   std::span<const ByteView> pieces{};

@@ -1,7 +1,7 @@
-// Whether compressed records can be unpacked to their end, however long they are unpacked.
+// Checks that the payload of a compressed batch decompresses completely, without keeping the output. It is
+// for batches that are too large to decompress in memory; use compression.h for the others.
 //
-// Pure. Memory: a small window, and what the codec's library needs. For batches whose records are too many to
-// be held; others are unpacked and read (compression.h).
+// Memory: a small window, plus the allocations of the codec library.
 #pragma once
 
 #include "esc/wire/record_batch.h"

@@ -1,9 +1,9 @@
-// The byte sink of the encoders. Either everything lands in one buffer of the caller's, or an Outlet takes
-// the message piece by piece: then there is no limit to its length, and large byte runs (the records of a
-// fetch response) stay where they are until a gathered send picks them up.
+// The output stream of the encoders. A Writer either fills one buffer that the caller owns, or passes the
+// message to an Outlet in pieces. With an Outlet, no single buffer limits the length, and large byte ranges
+// (the records of a fetch response) are sent by gather I/O without a copy.
 //
-// Overflow is sticky: a writer that ran out of room ignores further writes and says so in overflowed();
-// the caller checks once, at the end. Threading: single owner. No allocation.
+// After an overflow the writer ignores further writes, so the caller checks overflowed() once, at the end.
+// Threading: single owner. No allocation.
 #pragma once
 
 #include <algorithm>
@@ -16,13 +16,14 @@
 
 namespace esc::wire {
 
-// Takes a message that is longer than any one buffer.
+// Supplies buffers to a Writer and collects the pieces of its message.
 class Outlet {
  public:
-  // A buffer of at least `bytes` to write on in; empty: there is none, and the message fails.
+  // Returns a new buffer of at least `bytes`. If none is available it returns an empty span, and encoding
+  // fails.
   [[nodiscard]] virtual ByteSpan next_buffer(std::size_t bytes) = 0;
-  // The message goes on with these bytes: written into such a buffer, or lying elsewhere until it is sent.
-  // False: they cannot be noted, and the message fails.
+  // Appends a piece, which is either part of such a buffer or external memory that stays valid until it is
+  // sent. If it returns false, encoding fails.
   [[nodiscard]] virtual bool add_piece(ByteView piece) = 0;
 
  protected:
@@ -31,10 +32,10 @@ class Outlet {
 
 class Writer {
  public:
-  // Everything lands in `buffer`.
+  // Writes the whole message into `buffer`.
   explicit Writer(ByteSpan buffer) : buffer_(buffer) {}
-  // Complete after flush(). Byte runs of others are copied when they are shorter than `gather_from_bytes`,
-  // because an iovec entry costs more than a short memcpy.
+  // Writes to an outlet, which has the complete message after flush(). External ranges shorter than
+  // `gather_from_bytes` are copied, because an iovec entry costs more than a short memcpy.
   explicit Writer(Outlet& outlet, std::size_t gather_from_bytes = 1)
       : outlet_(&outlet), gather_from_bytes_(std::max<std::size_t>(gather_from_bytes, 1)) {}
 
@@ -57,23 +58,23 @@ class Writer {
     }
     put_byte(static_cast<std::uint8_t>(value));
   }
-  // Bytes that need not be copied; they must outlive the send.
+  // Appends bytes, without copying them if possible. They must stay valid until they are sent.
   void put_external(ByteView bytes) {
     if (outlet_ == nullptr || bytes.size() < gather_from_bytes_) return put_bytes(bytes);
     flush();
     if (!overflowed_ && !outlet_->add_piece(bytes)) return fail();
     bytes_before_ += bytes.size();
   }
-  // Room for a number that is known later; null when there is none.
+  // Reserves space for a value that is filled in later. Returns null on overflow.
   [[nodiscard]] std::byte* put_later(std::size_t bytes) { return claim(bytes); }
-  // Marks the message as impossible to encode (a string longer than its length field can say).
+  // Marks the encoding as failed, for example because a string is too long for its length field.
   void fail() {
     overflowed_ = true;
     outlet_ = nullptr;
     buffer_ = {};
     used_ = flushed_ = 0;
   }
-  // Gives the outlet what it has not been given yet.
+  // Passes all pending bytes to the outlet.
   void flush() {
     if (outlet_ == nullptr || used_ == flushed_) return;
     const ByteView piece = buffer_.subspan(flushed_, used_ - flushed_);
@@ -82,9 +83,9 @@ class Writer {
   }
 
   [[nodiscard]] bool overflowed() const { return overflowed_; }
-  // Of the whole message.
+  // Returns the size of everything written, including external pieces.
   [[nodiscard]] std::size_t total_bytes() const { return bytes_before_ + used_; }
-  // Without an outlet: the message.
+  // Returns the encoded bytes of a writer that has no outlet.
   [[nodiscard]] ByteView written() const { return buffer_.first(used_); }
 
  private:
@@ -107,8 +108,8 @@ class Writer {
   }
 
   ByteSpan buffer_;
-  std::size_t used_ = 0;     // of the buffer
-  std::size_t flushed_ = 0;  // of that
+  std::size_t used_ = 0;     // bytes written to buffer_
+  std::size_t flushed_ = 0;  // bytes of buffer_ already passed to the outlet
   std::size_t bytes_before_ = 0;
   Outlet* outlet_ = nullptr;
   std::size_t gather_from_bytes_ = 1;

@@ -1,4 +1,4 @@
-// What DescribeAcls and DeleteAcls look for.
+// The ACL filter in DescribeAcls and DeleteAcls requests.
 #pragma once
 
 #include "esc/wire/field.h"

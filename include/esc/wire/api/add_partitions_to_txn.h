@@ -1,4 +1,4 @@
-// AddPartitionsToTxn (key 24), versions 0-3. Later ones are spoken only between Kafka's brokers.
+// AddPartitionsToTxn (key 24), versions 0-3. Kafka uses later versions only between brokers.
 #pragma once
 
 #include "esc/wire/api.h"

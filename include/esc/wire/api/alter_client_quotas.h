@@ -14,7 +14,7 @@ struct AlterClientQuotasRequest {
 
   struct Entity {
     String entity_type{};
-    NullableString entity_name{};  // null: the default
+    NullableString entity_name{};  // null for the default entity
 
     static void describe(auto& field, auto& self) {
       field("entity_type", self.entity_type);
@@ -24,7 +24,7 @@ struct AlterClientQuotasRequest {
   struct Op {
     String key{};
     double value = 0;
-    bool remove = false;  // the value does not count
+    bool remove = false;  // if true, `value` is ignored
 
     static void describe(auto& field, auto& self) {
       field("key", self.key);

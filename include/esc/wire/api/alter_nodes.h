@@ -1,6 +1,6 @@
-// AlterNodes (key 20003), version 0: our own, for esctl node. Changes the nodes of the cluster; answered by
-// the controller when the change is committed and known to every core there. What follows from it goes on by
-// itself.
+// AlterNodes (key 20003), version 0, is a private API with which `esctl node` changes the cluster membership.
+// The controller responds when the change is committed and visible on all its cores. The Raft groups are then
+// reconfigured in the background.
 #pragma once
 
 #include "esc/wire/api.h"
@@ -18,7 +18,7 @@ struct AlterNodesRequest {
 
   std::int8_t action = kAdd;
   std::int32_t node_id = 0;
-  String host{};  // for clients; this and what follows only to add
+  String host{};  // address for clients; this and the following fields are used only to add a node
   std::int32_t port = 0;
   String peer_host{};
   std::int32_t peer_port = 0;

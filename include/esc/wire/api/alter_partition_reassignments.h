@@ -14,7 +14,7 @@ struct AlterPartitionReassignmentsRequest {
 
   struct Partition {
     std::int32_t partition_index = 0;
-    NullableArray<std::int32_t> replicas{};  // null: cancel
+    NullableArray<std::int32_t> replicas{};  // null cancels the reassignment
 
     static void describe(auto& field, auto& self) {
       field("partition_index", self.partition_index);

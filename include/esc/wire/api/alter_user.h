@@ -1,5 +1,5 @@
-// AlterUser (key 20007), version 0: our own, for esctl user. Creates, changes or deletes a user; answered
-// when that is committed and known to every core of the node that is asked.
+// AlterUser (key 20007), version 0, is a private API with which `esctl user` creates, changes or deletes a
+// user. The node responds when the change is committed and visible on all its cores.
 #pragma once
 
 #include "esc/wire/api.h"
@@ -12,16 +12,17 @@ namespace esc::wire {
 struct AlterUserRequest {
   static constexpr ApiKey kApi = ApiKey::alter_user;
   static constexpr bool kIsRequest = true;
-  static constexpr std::int8_t kCreate = 1;  // refused where the user exists
-  static constexpr std::int8_t kChange = 2;  // refused where there is none
-  static constexpr std::int8_t kDelete = 3;  // as well; what follows the action is ignored
+  static constexpr std::int8_t kCreate = 1;  // fails if the user exists
+  static constexpr std::int8_t kChange = 2;  // fails if the user does not exist
+  // fails if the user does not exist; ignores fields after `action`
+  static constexpr std::int8_t kDelete = 3;
   static constexpr std::int8_t kLogOut = 4;  // ends `session`, and ignores the other fields
   static constexpr std::int8_t kAsItIs = -1;
-  // Added to kCreate or kChange if the request changes groups, so that an older node rejects it. A new
-  // version would not work, because nodes do not advertise the versions of their own APIs.
+  // Added to kCreate or kChange if the request changes user groups, so that an older node rejects it. A new
+  // version would not work, because nodes do not advertise the versions of private APIs.
   static constexpr std::int8_t kWithGroups = 16;
 
-  // The password as its client has salted it, like Kafka's AlterUserScramCredentials.
+  // A password that the client has salted, as in Kafka's AlterUserScramCredentials.
   struct Upsertion {
     std::int8_t mechanism = 0;  // 1 SCRAM-SHA-256, 2 SCRAM-SHA-512
     std::int32_t iterations = 0;
@@ -38,11 +39,12 @@ struct AlterUserRequest {
 
   String name{};
   std::int8_t action = 0;
-  std::int8_t administrator = kAsItIs;  // 0 no, 1 yes; of a new user kAsItIs is no
+  std::int8_t administrator = kAsItIs;  // 0 no, 1 yes; kAsItIs means no for a new user
   std::int8_t locked = kAsItIs;
   Array<Upsertion> upsertions{};
-  Array<std::int8_t> deletions{};  // mechanisms
-  // So long the passwords that are replaced count as well. The new ones need their salt and iterations.
+  Array<std::int8_t> deletions{};  // mechanisms whose credentials are deleted
+  // How long the replaced passwords remain valid. The new passwords must then reuse their salt and iteration
+  // count.
   std::int64_t former_ms = 0;
   std::int64_t session = 0;  // a console session is identified by its expiry time
   Array<String> groups_removed{};

@@ -15,7 +15,7 @@ struct ApiVersionsRequest {
 
   String client_software_name{};
   String client_software_version{};
-  // Whom the client means to reach (KIP-1242); null and -1: it does not know.
+  // The cluster and node that the client intends to reach (KIP-1242), or null and -1 if unknown.
   NullableString cluster_id{};
   std::int32_t node_id = -1;
 
@@ -27,7 +27,8 @@ struct ApiVersionsRequest {
   }
 };
 
-// True when text matches [a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])? (KIP-511); else answer invalid_request.
+// Returns true if the text matches [a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])? (KIP-511). Otherwise the broker
+// responds with INVALID_REQUEST (42).
 [[nodiscard]] bool valid_client_software(String text);
 
 struct ApiVersionsResponse {
@@ -89,8 +90,8 @@ struct ApiVersionsResponse {
   }
 };
 
-// The advertised ranges of the APIs the caller implements, in the order given. Empty when the arena is
-// exhausted or nothing is implemented.
+// Returns the advertised version ranges of the `implemented` APIs, in the given order. The result is empty if
+// the arena is exhausted or no API is given.
 [[nodiscard]] Array<ApiVersionsResponse::ApiVersion> advertised_versions(std::span<const ApiKey> implemented,
                                                                          Arena& arena);
 

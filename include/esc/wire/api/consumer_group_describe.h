@@ -52,9 +52,9 @@ struct ConsumerGroupDescribeResponse {
     String client_host{};
     Array<String> subscribed_topic_names{};
     NullableString subscribed_topic_regex{};
-    Assignment assignment{};         // what the member may have
-    Assignment target_assignment{};  // what it shall have
-    std::int8_t member_type = -1;    // 0: speaks the classic protocol, 1: does not, -1: unknown
+    Assignment assignment{};  // the current assignment
+    Assignment target_assignment{};
+    std::int8_t member_type = -1;  // 0 classic protocol, 1 consumer protocol, -1 unknown
 
     static void describe(auto& field, auto& self) {
       field("member_id", self.member_id);
@@ -79,7 +79,7 @@ struct ConsumerGroupDescribeResponse {
     std::int32_t assignment_epoch = 0;
     String assignor_name{};
     Array<Member> members{};
-    std::int32_t authorized_operations = std::numeric_limits<std::int32_t>::min();  // not asked for
+    std::int32_t authorized_operations = std::numeric_limits<std::int32_t>::min();  // not requested
 
     static void describe(auto& field, auto& self) {
       field("error_code", self.error_code);

@@ -1,5 +1,5 @@
-// ConsumerGroupHeartbeat (key 68), versions 0-1: joining, staying in and leaving a group whose coordinator
-// assigns the partitions (KIP-848).
+// ConsumerGroupHeartbeat (key 68), versions 0-1. Members use it to join, stay in and leave a KIP-848 consumer
+// group.
 #pragma once
 
 #include <optional>
@@ -25,17 +25,17 @@ struct ConsumerGroupHeartbeatRequest {
     }
   };
 
-  // Null, and -1 of the timeout: as before.
+  // A null field or a timeout of -1 means unchanged since the last heartbeat.
   String group_id{};
   String member_id{};
-  std::int32_t member_epoch = 0;  // 0 joins, -1 leaves, -2: a static member that will come back
+  std::int32_t member_epoch = 0;  // 0 to join, -1 to leave, -2 for a static member that leaves temporarily
   NullableString instance_id{};
   NullableString rack_id{};
   std::int32_t rebalance_timeout_ms = -1;
   NullableArray<String> subscribed_topic_names{};
   NullableString subscribed_topic_regex{};
   NullableString server_assignor{};
-  NullableArray<TopicPartitions> topic_partitions{};  // that the member owns
+  NullableArray<TopicPartitions> topic_partitions{};  // partitions that the member owns
 
   static void describe(auto& field, auto& self) {
     field("group_id", self.group_id);
@@ -77,7 +77,7 @@ struct ConsumerGroupHeartbeatResponse {
   NullableString member_id{};
   std::int32_t member_epoch = 0;
   std::int32_t heartbeat_interval_ms = 0;
-  std::optional<HeartbeatAssignment> assignment{};  // null: as before
+  std::optional<HeartbeatAssignment> assignment{};  // null if unchanged
 
   static void describe(auto& field, auto& self) {
     field("throttle_time_ms", self.throttle_time_ms);

@@ -1,5 +1,5 @@
-// Parts that Produce and Fetch share (KIP-951): who leads a partition that the client asked the wrong node
-// for.
+// Leader hints in Produce and Fetch responses (KIP-951). They name a partition's leader when the client has
+// sent its request to another node.
 #pragma once
 
 #include "esc/wire/field.h"

@@ -14,7 +14,7 @@ struct DeleteRecordsRequest {
 
   struct Partition {
     std::int32_t partition_index = 0;
-    std::int64_t offset = 0;  // records below it go; -1: all up to the high watermark
+    std::int64_t offset = 0;  // records below this offset are deleted; -1 means the high watermark
 
     static void describe(auto& field, auto& self) {
       field("partition_index", self.partition_index);

@@ -20,8 +20,8 @@ struct DescribeClientsResponse {
   static constexpr ApiKey kApi = ApiKey::describe_clients;
   static constexpr bool kIsRequest = false;
 
-  // All connections that agree in the five strings. The client chooses its id and software, which can
-  // therefore hold any bytes.
+  // A summary of all connections for which the five strings below are equal. The client chooses its id and
+  // software strings, so they can contain any bytes.
   struct Client {
     String host{};
     String client_id{};

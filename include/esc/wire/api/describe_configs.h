@@ -15,7 +15,7 @@ struct DescribeConfigsRequest {
   struct Resource {
     std::int8_t resource_type = 0;  // 2 topic, 4 broker
     String resource_name{};
-    NullableArray<String> configuration_keys{};  // null: all
+    NullableArray<String> configuration_keys{};  // null selects all keys
 
     static void describe(auto& field, auto& self) {
       field("resource_type", self.resource_type);

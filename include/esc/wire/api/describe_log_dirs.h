@@ -22,7 +22,7 @@ struct DescribeLogDirsRequest {
     }
   };
 
-  NullableArray<Topic> topics{};  // null: all
+  NullableArray<Topic> topics{};  // null selects all topics
 
   static void describe(auto& field, auto& self) { field("topics", self.topics, {.nullable_since = 0}); }
 };

@@ -1,5 +1,5 @@
-// DescribeNodes (key 20002), version 0: our own, for esctl. The nodes of the cluster as the one that is asked
-// knows them, with those that Metadata leaves out because they are gone.
+// DescribeNodes (key 20002), version 0, is a private API for esctl. It lists all cluster nodes that the
+// responding node knows, including unreachable ones, which Metadata omits.
 #pragma once
 
 #include "esc/wire/api.h"
@@ -22,13 +22,13 @@ struct DescribeNodesResponse {
 
   struct Node {
     std::int32_t node_id = 0;
-    String host{};  // for clients
+    String host{};  // address for clients
     std::int32_t port = 0;
-    String peer_host{};  // for the other nodes; empty: a single node
+    String peer_host{};  // address for other nodes; empty for a standalone node
     std::int32_t peer_port = 0;
     String rack{};
-    bool gone = false;     // the node that is asked has had no link to it for a while
-    bool leaving = false;  // it is being removed
+    bool gone = false;     // the responding node has had no connection to it for some time
+    bool leaving = false;  // the node is being decommissioned
 
     static void describe(auto& field, auto& self) {
       field("node_id", self.node_id);
@@ -43,8 +43,8 @@ struct DescribeNodesResponse {
   };
 
   ErrorCode error_code = ErrorCode::none;
-  std::int32_t node_id = 0;  // who answers
-  bool recorded = false;     // group 0's log has the nodes; otherwise they are those of the configuration
+  std::int32_t node_id = 0;  // the responding node
+  bool recorded = false;     // true if the list comes from Raft group 0, false if from the configuration file
   Array<Node> nodes{};       // ascending by id
 
   static void describe(auto& field, auto& self) {

@@ -37,7 +37,7 @@ struct DescribeProducersResponse {
     std::int32_t last_sequence = -1;
     std::int64_t last_timestamp = -1;
     std::int32_t coordinator_epoch = 0;
-    std::int64_t current_txn_start_offset = -1;  // -1: none
+    std::int64_t current_txn_start_offset = -1;  // -1 if no transaction is open
 
     static void describe(auto& field, auto& self) {
       field("producer_id", self.producer_id);

@@ -1,5 +1,5 @@
-// DescribeRefusals (key 20008), version 0: our own, for the console. Who lacked which right lately, as the
-// node that is asked has seen it.
+// DescribeRefusals (key 20008), version 0, is a private API for the web console. It lists the recent
+// authorization denials on the responding node.
 #pragma once
 
 #include "esc/wire/api.h"
@@ -20,16 +20,16 @@ struct DescribeRefusalsResponse {
   static constexpr ApiKey kApi = ApiKey::describe_refusals;
   static constexpr bool kIsRequest = false;
 
-  // Numbers are those of rules, as CreateAcls has them.
+  // Operations and resource types have the same numeric values as in CreateAcls.
   struct Denial {
     String principal{};
     String host{};
     std::int8_t operation = 0;
     std::int8_t resource_type = 0;
     String resource_name{};
-    bool rejected = false;  // no: it was done all the same, as kafka.rights only observes
+    bool rejected = false;  // false if the request was allowed because kafka.authorization only observes
     std::int64_t times = 0;
-    std::int64_t last_ms = 0;  // wall clock
+    std::int64_t last_ms = 0;  // wall-clock time of the latest denial
     bool list_only = false;    // tagged; the request would succeed, but its response would omit something
 
     static void describe(auto& field, auto& self) {

@@ -9,7 +9,7 @@
 
 namespace esc::wire {
 
-// The next partition of a description that comes in parts.
+// The first partition of the next page in a paginated response.
 struct TopicCursor {
   String topic_name{};
   std::int32_t partition_index = 0;
@@ -32,7 +32,7 @@ struct DescribeTopicPartitionsRequest {
 
   Array<Topic> topics{};
   std::int32_t response_partition_limit = 2'000;
-  std::optional<TopicCursor> cursor{};  // where to go on
+  std::optional<TopicCursor> cursor{};  // next_cursor of the previous page
 
   static void describe(auto& field, auto& self) {
     field("topics", self.topics);
@@ -88,7 +88,7 @@ struct DescribeTopicPartitionsResponse {
 
   std::int32_t throttle_time_ms = 0;
   Array<Topic> topics{};
-  std::optional<TopicCursor> next_cursor{};  // null: that was all
+  std::optional<TopicCursor> next_cursor{};  // null on the last page
 
   static void describe(auto& field, auto& self) {
     field("throttle_time_ms", self.throttle_time_ms);

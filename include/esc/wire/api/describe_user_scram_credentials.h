@@ -18,7 +18,7 @@ struct DescribeUserScramCredentialsRequest {
     static void describe(auto& field, auto& self) { field("name", self.name); }
   };
 
-  NullableArray<UserName> users{};  // null or empty: all
+  NullableArray<UserName> users{};  // null or empty selects all users
 
   static void describe(auto& field, auto& self) { field("users", self.users, {.nullable_since = 0}); }
 };

@@ -1,5 +1,5 @@
-// DescribeUsers (key 20006), version 0: our own, for esctl user. Who may log in, as the node that is asked
-// knows it. Nothing tells a password.
+// DescribeUsers (key 20006), version 0, is a private API for `esctl user`. It lists the users that the
+// responding node knows, and reveals no passwords.
 #pragma once
 
 #include "esc/wire/api.h"
@@ -13,7 +13,7 @@ struct DescribeUsersRequest {
   static constexpr ApiKey kApi = ApiKey::describe_users;
   static constexpr bool kIsRequest = true;
 
-  NullableArray<String> users{};  // null: all
+  NullableArray<String> users{};  // null selects all users
 
   static void describe(auto& field, auto& self) { field("users", self.users, {.nullable_since = 0}); }
 };
@@ -25,7 +25,7 @@ struct DescribeUsersResponse {
   struct Credential {
     std::int8_t mechanism = 0;  // 1 SCRAM-SHA-256, 2 SCRAM-SHA-512
     std::int32_t iterations = 0;
-    Bytes salt{};  // no secret: whoever begins a login is told
+    Bytes salt{};  // not secret, because SCRAM sends it before the client has authenticated
 
     static void describe(auto& field, auto& self) {
       field("mechanism", self.mechanism);
@@ -34,15 +34,16 @@ struct DescribeUsersResponse {
     }
   };
   struct User {
-    ErrorCode error_code = ErrorCode::none;  // resource_not_found: there is no such user
+    ErrorCode error_code = ErrorCode::none;  // RESOURCE_NOT_FOUND (91) if the user does not exist
     String name{};
-    bool administrator = false;  // by its own role, or through a group
+    bool administrator = false;  // by its own role, or through a user group
     bool locked = false;
-    Array<Credential> credentials{};  // none: the user cannot log in
-    // Another one after each change of the passwords, and the same on all nodes; only of users who were
-    // named.
+    Array<Credential> credentials{};  // empty if the user has no password
+    // A fingerprint that changes with every password change and is equal on all nodes. It is set only for
+    // users that the request names.
     Bytes mark{};
-    Array<std::int64_t> ended_sessions{};  // see AlterUser; only for users that an administrator has named
+    // console sessions ended by AlterUser; set only if an administrator requests the user by name
+    Array<std::int64_t> ended_sessions{};
     Array<String> groups{};
 
     static void describe(auto& field, auto& self) {
@@ -61,7 +62,7 @@ struct DescribeUsersResponse {
 
   ErrorCode error_code = ErrorCode::none;
   String error_message{};
-  Array<User> users{};  // all: ascending by name; otherwise as they were asked for
+  Array<User> users{};  // in request order, or sorted by name if all users were requested
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);

@@ -22,8 +22,8 @@ struct ElectLeadersRequest {
     }
   };
 
-  std::int8_t election_type = 0;            // 0: the preferred leader; 1: any, at the price of records
-  NullableArray<Topic> topic_partitions{};  // null: all
+  std::int8_t election_type = 0;            // 0 preferred, 1 unclean
+  NullableArray<Topic> topic_partitions{};  // null selects all partitions
   std::int32_t timeout_ms = 60'000;
 
   static void describe(auto& field, auto& self) {

@@ -31,7 +31,7 @@ struct EndTxnResponse {
 
   std::int32_t throttle_time_ms = 0;
   ErrorCode error_code = ErrorCode::none;
-  std::int64_t producer_id = -1;  // of the next transaction
+  std::int64_t producer_id = -1;  // for the next transaction
   std::int16_t producer_epoch = -1;
 
   static void describe(auto& field, auto& self) {

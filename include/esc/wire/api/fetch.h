@@ -1,4 +1,5 @@
-// Fetch (key 1), versions 4-18. Fetch sessions (KIP-227) are carried, not interpreted.
+// Fetch (key 1), versions 4-18. The codec handles the fetch session fields (KIP-227) without interpreting
+// them.
 #pragma once
 
 #include <limits>
@@ -22,7 +23,7 @@ struct FetchRequest {
     std::int32_t last_fetched_epoch = -1;
     std::int64_t log_start_offset = -1;
     std::int32_t partition_max_bytes = 0;
-    // Tagged; followers of Kafka's own.
+    // Tagged; only Apache Kafka's follower replicas use this.
     Uuid replica_directory_id{};
     std::int64_t high_watermark = std::numeric_limits<std::int64_t>::max();
 
@@ -137,7 +138,7 @@ struct FetchResponse {
     LeaderIdAndEpoch current_leader{};  // tagged
     NullableArray<AbortedTransaction> aborted_transactions{};
     std::int32_t preferred_read_replica = -1;
-    Records records{};  // not copied by a gathering Writer
+    Records records{};  // a Writer with an Outlet sends these without copying
 
     static void describe(auto& field, auto& self) {
       field("partition_index", self.partition_index);

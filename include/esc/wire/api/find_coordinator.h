@@ -13,7 +13,7 @@ struct FindCoordinatorRequest {
   static constexpr bool kIsRequest = true;
 
   String key{};                      // up to v3
-  std::int8_t key_type = 0;          // 0 group, 1 transaction, 2 share group
+  std::int8_t key_type = 0;          // 0 consumer group, 1 transaction, 2 share group
   Array<String> coordinator_keys{};  // from v4
 
   static void describe(auto& field, auto& self) {

@@ -1,5 +1,5 @@
-// GroupLag (key 20001), version 0: our own, for esctl. How far a consumer group is behind, as its
-// coordinator's node knows it.
+// GroupLag (key 20001), version 0, is a private API for esctl. It reports a consumer group's lag as seen by
+// the node of its coordinator.
 #pragma once
 
 #include "esc/wire/api.h"
@@ -27,11 +27,11 @@ struct GroupLagResponse {
     String topic{};
     std::int32_t partition_index = 0;
     std::int64_t committed_offset = -1;
-    std::int64_t committed_ms = -1;  // when, log time
+    std::int64_t committed_ms = -1;  // log time of the offset commit
     std::int64_t log_start_offset = -1;
     std::int64_t log_end_offset = -1;  // one past the last committed record
-    std::int64_t lag_events = -1;      // -1: unknown
-    std::int64_t lag_ms = -1;          // since the first record not consumed was written; -1: unknown
+    std::int64_t lag_events = -1;      // lag in records; -1 if unknown
+    std::int64_t lag_ms = -1;          // age of the first unconsumed record; -1 if unknown
 
     static void describe(auto& field, auto& self) {
       field("error_code", self.error_code);
@@ -49,7 +49,7 @@ struct GroupLagResponse {
   ErrorCode error_code = ErrorCode::none;
   std::int32_t generation_id = 0;
   String group_state{};
-  Array<Partition> partitions{};  // committed or assigned to a member, by topic and partition
+  Array<Partition> partitions{};  // those with a committed offset or an owner, sorted by topic and index
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);

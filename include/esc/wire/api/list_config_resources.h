@@ -12,7 +12,7 @@ struct ListConfigResourcesRequest {
   static constexpr ApiKey kApi = ApiKey::list_config_resources;
   static constexpr bool kIsRequest = true;
 
-  Array<std::int8_t> resource_types{};  // empty: all
+  Array<std::int8_t> resource_types{};  // empty selects all types
 
   static void describe(auto& field, auto& self) {
     field("resource_types", self.resource_types, {.since = 1});

@@ -12,8 +12,8 @@ struct ListGroupsRequest {
   static constexpr ApiKey kApi = ApiKey::list_groups;
   static constexpr bool kIsRequest = true;
 
-  Array<String> states_filter{};  // empty: all
-  Array<String> types_filter{};   // empty: all
+  Array<String> states_filter{};  // empty selects all states
+  Array<String> types_filter{};   // empty selects all types
 
   static void describe(auto& field, auto& self) {
     field("states_filter", self.states_filter, {.since = 4});

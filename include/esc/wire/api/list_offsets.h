@@ -11,9 +11,10 @@ namespace esc::wire {
 // Special timestamps of a ListOffsets request.
 inline constexpr std::int64_t kLatestTimestamp = -1;
 inline constexpr std::int64_t kEarliestTimestamp = -2;
-inline constexpr std::int64_t kEarliestLocalTimestamp = -4;  // v8 and later (KIP-405): all is local here
+inline constexpr std::int64_t kEarliestLocalTimestamp = -4;  // v8 and later (KIP-405); all data is local
 inline constexpr std::int64_t kMaxTimestamp = -3;            // v7 and later (KIP-734)
-// Tiered storage asks for -5 and -6, the newest record there and the first that is not: there are none.
+// -5 and -6 request the latest record in tiered storage and the first record pending upload. This server has
+// no tiered storage, so neither exists.
 inline constexpr std::int64_t kSpecialTimestampMin = -6;
 
 struct ListOffsetsRequest {

@@ -23,7 +23,7 @@ struct ListPartitionReassignmentsRequest {
   };
 
   std::int32_t timeout_ms = 60'000;
-  NullableArray<Topic> topics{};  // null: all
+  NullableArray<Topic> topics{};  // null selects all topics
 
   static void describe(auto& field, auto& self) {
     field("timeout_ms", self.timeout_ms);

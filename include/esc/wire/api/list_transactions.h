@@ -14,7 +14,7 @@ struct ListTransactionsRequest {
 
   Array<String> state_filters{};
   Array<std::int64_t> producer_id_filters{};
-  std::int64_t duration_filter = -1;  // ms; below 0: all
+  std::int64_t duration_filter = -1;  // in milliseconds; a negative value disables the filter
   NullableString transactional_id_pattern{};
 
   static void describe(auto& field, auto& self) {

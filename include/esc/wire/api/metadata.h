@@ -10,7 +10,7 @@
 
 namespace esc::wire {
 
-// "Not asked for" in the authorized-operations bit fields (KIP-430).
+// The value of an authorized-operations field that the client did not request (KIP-430).
 inline constexpr std::int32_t kNoAuthorizedOperations = std::numeric_limits<std::int32_t>::min();
 
 struct MetadataRequest {
@@ -27,7 +27,8 @@ struct MetadataRequest {
     }
   };
 
-  // v0: an empty array asks for all topics. v1 and later: null asks for all, empty for none.
+  // In v0 an empty array selects all topics. From v1, null selects all topics and an empty array selects
+  // none.
   NullableArray<Topic> topics{};
   bool allow_auto_topic_creation = true;
   bool include_cluster_authorized_operations = false;
@@ -99,7 +100,7 @@ struct MetadataResponse {
   std::int32_t throttle_time_ms = 0;
   Array<Broker> brokers{};
   NullableString cluster_id{};
-  std::int32_t controller_id = -1;  // must be one of `brokers`, or clients keep asking
+  std::int32_t controller_id = -1;  // must be one of `brokers`, or clients keep retrying
   Array<Topic> topics{};
   std::int32_t cluster_authorized_operations = kNoAuthorizedOperations;
   ErrorCode error_code = ErrorCode::none;

@@ -1,5 +1,6 @@
-// NodeStatus (key 20000), version 0: what one node knows of itself and its groups. Not Kafka's: keys from
-// 20000 on are this project's own, framed and encoded like the others, never advertised. For esctl and tests.
+// NodeStatus (key 20000), version 0, reports the state of one node and its Raft groups to esctl and tests.
+// Keys from 20000 are private APIs of this project. They are encoded like Kafka's APIs but are never
+// advertised.
 #pragma once
 
 #include <array>
@@ -13,10 +14,10 @@
 
 namespace esc::wire {
 
-// What nodes say of themselves is half of a cluster's status. The other half are events that are committed
-// here.
+// The topic for canaries. A canary is a test record that a status check commits to verify that a Raft group
+// accepts writes.
 inline constexpr std::string_view kCanaryTopic = "__esctl_canary";
-// With which that topic is made: there is a partition for each group, and an event is kept for an hour.
+// The settings of the canary topic, which has one partition per Raft group and retains records for an hour.
 inline constexpr std::array<std::pair<std::string_view, std::string_view>, 2> kCanarySettings = {
     {{"retention.ms", "3600000"}, {"segment.bytes", "1048576"}}};
 
@@ -24,8 +25,8 @@ struct NodeStatusRequest {
   static constexpr ApiKey kApi = ApiKey::node_status;
   static constexpr bool kIsRequest = true;
 
-  // The node commits an event in those of these groups that it leads, and answers when that is done, or has
-  // taken too long. Release 0.2.0 does not know this, and writes none.
+  // The node commits a canary in each of these Raft groups that it leads, and responds after the commits or a
+  // timeout. Release 0.2.0 ignores this field.
   Array<std::int32_t> canary_groups{};
   std::int32_t canary_ms = 0;
 
@@ -43,13 +44,14 @@ struct NodeStatusResponse {
   struct Peer {
     std::int32_t node_id = 0;
     std::int8_t state = 0;              // raft::ProgressState: 0 probe, 1 replicate, 2 snapshot, 3 regressed
-    std::int64_t match_index = 0;       // durable there
-    std::int64_t received_index = 0;    // arrived there
-    std::int64_t last_contact_ms = -1;  // since it was heard from; -1: not in this term
-    // How long ago it had everything that the leader had then; -1: not said (release 0.2.0).
+    std::int64_t match_index = 0;       // last index that is durable on the follower
+    std::int64_t received_index = 0;    // last index that the follower has received
+    std::int64_t last_contact_ms = -1;  // time since its last message; -1 if there was none in this term
+    // The time since the follower was last caught up with the leader, or -1 if not reported (release 0.2.0).
     std::int64_t behind_ms = -1;
 
-    // False until the follower has confirmed a position to this leader: match_index is then only a default.
+    // Returns false until the follower has confirmed a position to this leader. Until then match_index is
+    // only a default.
     [[nodiscard]] bool position_known() const { return match_index > 0 || state != 0; }
 
     static void describe(auto& field, auto& self) {
@@ -64,8 +66,8 @@ struct NodeStatusResponse {
     }
   };
 
-  // What keeps a group from storing more on a node.
-  static constexpr std::int8_t kDiskUnknown = -1;  // release 0.2.0 does not say, and neither whom it reaches
+  // The values of Group::disk, which show whether the disk prevents a replica from storing more data.
+  static constexpr std::int8_t kDiskUnknown = -1;  // release 0.2.0 reports neither `disk` nor `linked`
   static constexpr std::int8_t kDiskFine = 0;
   static constexpr std::int8_t kDiskFull = 1;
   static constexpr std::int8_t kDiskHangs = 2;
@@ -73,29 +75,29 @@ struct NodeStatusResponse {
   struct Group {
     std::int32_t group_id = 0;
     std::int8_t role = 0;  // raft::Role: 0 follower, 1 pre-candidate, 2 candidate, 3 leader
-    bool serving = false;  // leads and may assign offsets
+    bool serving = false;  // the replica is the leader and may assign offsets
     std::int64_t term = 0;
-    std::int32_t leader_id = -1;  // as known here; -1: nobody
+    std::int32_t leader_id = -1;  // -1 if this node knows no leader
     std::int64_t commit_index = 0;
     std::int64_t last_index = 0;
     std::int64_t durable_index = 0;
     std::int64_t applied_index = 0;
     std::int32_t partitions = 0;
     std::int64_t records = 0;              // sum of the partitions' high watermarks
-    std::int64_t elected_ms = -1;          // since a new leader was last heard of here; -1: never
-    std::int32_t previous_leader_id = -1;  // before that one; -1: none since this node started
-    Array<Peer> peers{};                   // of the leader
-    Array<std::int32_t> voters{};          // in force here
-    Array<std::int32_t> learners{};        // get the log, do not vote
+    std::int64_t elected_ms = -1;          // time since this node last saw a leader change; -1 if it saw none
+    std::int32_t previous_leader_id = -1;  // -1 if there was none since this node started
+    Array<Peer> peers{};                   // follower progress; only the leader reports it
+    Array<std::int32_t> voters{};          // from this replica's current Raft configuration
+    Array<std::int32_t> learners{};        // non-voting replicas
     std::int8_t disk = kDiskUnknown;
-    Array<std::int32_t> linked{};           // nodes that there is a link to
-    std::int32_t preferred_leader_id = -1;  // who shall lead when it can; -1: not said (release 0.2.0)
-    // Of the event that was asked for: how long it took, or was waited for; -1: none was, or not said
-    // (release 0.2.0).
+    Array<std::int32_t> linked{};           // nodes to which this replica has a connection
+    std::int32_t preferred_leader_id = -1;  // -1 if not reported (release 0.2.0)
+    // The time until the canary was committed or the wait ended. It is -1 if there was no canary or the node
+    // does not report it (release 0.2.0).
     std::int64_t canary_us = -1;
-    ErrorCode canary_error = ErrorCode::none;  // not_leader_or_follower: another node has to be asked
-    String canary_message{};                   // for people, beside that; may be empty
-    std::int32_t topic_partitions = -1;        // see `topics`
+    ErrorCode canary_error = ErrorCode::none;  // after NOT_LEADER_OR_FOLLOWER (6), try another node
+    String canary_message{};                   // readable details of canary_error; may be empty
+    std::int32_t topic_partitions = -1;  // this Raft group's partitions of the topics counted in `topics`
 
     static void describe(auto& field, auto& self) {
       field("group_id", self.group_id);
@@ -128,10 +130,10 @@ struct NodeStatusResponse {
 
   // A file system that the node uses.
   struct Disk {
-    String directory{};  // of the configuration
+    String directory{};  // the path as configured
     std::int64_t total_bytes = 0;
     std::int64_t free_bytes = 0;
-    std::int64_t total_inodes = 0;  // 0: not reported, or the file system has no fixed number
+    std::int64_t total_inodes = 0;  // 0 if not reported, or if the file system has no fixed number
     std::int64_t free_inodes = 0;
 
     static void describe(auto& field, auto& self) {
@@ -145,14 +147,14 @@ struct NodeStatusResponse {
     }
   };
 
-  // A limit that rejects clients, or soon will.
+  // A resource limit that is reached or nearly reached.
   struct Limit {
     String name{};
     std::int64_t used = 0;
     std::int64_t maximum = 0;
     String largest{};        // the largest user, such as "topic orders"; may be empty
     bool rejecting = false;  // it has rejected a request in the last five minutes
-    String rejected{};       // the subject of the last one; may be empty
+    String rejected{};       // the subject of the last rejection; may be empty
 
     static void describe(auto& field, auto& self) {
       field("name", self.name);
@@ -178,30 +180,34 @@ struct NodeStatusResponse {
   ErrorCode error_code = ErrorCode::none;
   std::int32_t node_id = 0;
   String cluster_id{};
-  String version{};  // of the build
+  String version{};  // software version
   std::int64_t uptime_ms = 0;
   std::int32_t cores = 0;
   Array<Group> groups{};  // ascending by id
-  // Since the start, over all cores; -1: not said (release 0.1.0), or unknown.
-  std::int64_t log_writes = -1;  // durable writes of the logs
+  // Totals over all cores since startup. A value is -1 if it is unknown or not reported (release 0.1.0).
+  std::int64_t log_writes = -1;  // durable WAL writes
   std::int64_t log_write_us = -1;
-  std::int64_t produces = -1;  // answered produce requests
+  std::int64_t produces = -1;  // completed Produce requests
   std::int64_t produce_us = -1;
-  std::int64_t disk_bytes = -1;  // of the file system with the data
+  std::int64_t disk_bytes = -1;  // size of the file system that holds the data
   std::int64_t disk_free_bytes = -1;
-  std::int32_t secrets = 0;             // of the cluster, that the node takes; 0: not said (release 0.2.0)
-  std::int32_t open_addresses = 0;      // where whoever reaches the node from elsewhere may do what he likes
-  std::int32_t cluster_groups = -1;     // that the cluster has; more than above: they wait for the next start
-  std::int64_t wall_ms = 0;             // this node's clock; 0: not said (release 0.2.0)
-  Array<Disk> disks{};                  // the one with the data first; none: not said, or unknown
-  std::int64_t certificate_end_ms = 0;  // by the wall clock: of the one in [tls]; 0: not said, or none
-  // How many produce requests took how long since the start, as obs::ShortHistogram has it; none: not said.
+  std::int32_t secrets = 0;  // number of accepted cluster secrets; 0 if not reported (release 0.2.0)
+  // number of addresses that give remote clients access without authentication
+  std::int32_t open_addresses = 0;
+  // The cluster's number of Raft groups. If it exceeds groups.size(), the node opens the others at its next
+  // start.
+  std::int32_t cluster_groups = -1;
+  std::int64_t wall_ms = 0;  // this node's clock; 0 if not reported (release 0.2.0)
+  Array<Disk> disks{};       // the data file system comes first; empty if unknown or not reported
+  // wall-clock expiration of the [tls] certificate; 0 if absent or not reported
+  std::int64_t certificate_end_ms = 0;
+  // Produce latencies since startup, as the buckets of an obs::ShortHistogram. Empty if not reported.
   Array<std::int64_t> produce_waits{};
-  // Of the cluster, without the canaries': also for whom Metadata shows fewer. -1: not said (release 0.2.0),
-  // or not known.
+  // The number of topics in the cluster, excluding the canary topic but including topics that Metadata hides
+  // from this client. It is -1 if unknown or not reported (release 0.2.0).
   std::int32_t topics = -1;
-  Array<Limit> limits{};            // those that are at least 80 % used, or are rejecting
-  String datagram_path{};           // tuning.net.lane; empty: off, or not reported
+  Array<Limit> limits{};   // limits that are at least 80 % used or are rejecting requests
+  String datagram_path{};  // tuning.net.datagram_path (replication over UDP); empty if off or not reported
   std::int32_t datagram_links = 0;  // links to other nodes that use the datagram path now
   Array<ListenerCertificate> listener_certificates{};
 

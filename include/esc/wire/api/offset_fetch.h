@@ -34,8 +34,8 @@ struct OffsetFetchRequest {
   };
   struct Group {
     String group_id{};
-    NullableString member_id{};      // null: no member asks
-    std::int32_t member_epoch = -1;  // of a group whose partitions the coordinator assigns
+    NullableString member_id{};      // null if the client is not a member
+    std::int32_t member_epoch = -1;  // used only in KIP-848 consumer groups
     NullableArray<GroupTopic> topics{};
 
     static void describe(auto& field, auto& self) {
@@ -47,7 +47,7 @@ struct OffsetFetchRequest {
   };
 
   String group_id{};              // up to v7
-  NullableArray<Topic> topics{};  // up to v7; null from v2: all topics of the group
+  NullableArray<Topic> topics{};  // up to v7; from v2, null selects all topics of the consumer group
   Array<Group> groups{};          // from v8
   bool require_stable = false;
 

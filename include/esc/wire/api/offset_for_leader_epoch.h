@@ -15,8 +15,8 @@ struct OffsetForLeaderEpochRequest {
 
   struct Partition {
     std::int32_t partition = 0;
-    std::int32_t current_leader_epoch = -1;  // as the client believes; -1: it does not say
-    std::int32_t leader_epoch = 0;           // whose end is asked for
+    std::int32_t current_leader_epoch = -1;  // the epoch that the client knows; -1 if not provided
+    std::int32_t leader_epoch = 0;           // the epoch whose end offset is requested
 
     static void describe(auto& field, auto& self) {
       field("partition", self.partition);
@@ -34,7 +34,7 @@ struct OffsetForLeaderEpochRequest {
     }
   };
 
-  std::int32_t replica_id = -2;  // a client
+  std::int32_t replica_id = -2;  // the default denotes a client, not a replica
   Array<Topic> topics{};
 
   static void describe(auto& field, auto& self) {

@@ -9,7 +9,7 @@
 
 namespace esc::wire {
 
-// Topics are named by their ids from here on (KIP-516).
+// The first version that identifies topics by id (KIP-516).
 inline constexpr std::int16_t kProduceTopicIdsSince = 13;
 
 struct ProduceRequest {

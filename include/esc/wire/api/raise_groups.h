@@ -1,5 +1,6 @@
-// RaiseGroups (key 20005), version 0: our own, for esctl cluster groups. The cluster gets more Raft groups:
-// the answer comes when that is committed, whichever node is asked. Each node opens them at its next start.
+// RaiseGroups (key 20005), version 0, is a private API with which `esctl cluster raft-groups` increases the
+// number of Raft groups. Any node accepts it and responds when the change is committed. Each node opens the
+// new Raft groups at its next start.
 #pragma once
 
 #include "esc/wire/api.h"
@@ -13,7 +14,7 @@ struct RaiseGroupsRequest {
   static constexpr ApiKey kApi = ApiKey::raise_groups;
   static constexpr bool kIsRequest = true;
 
-  std::int32_t groups = 0;  // so many from now on
+  std::int32_t groups = 0;  // the new total number of Raft groups
 
   static void describe(auto& field, auto& self) { field("groups", self.groups); }
 };

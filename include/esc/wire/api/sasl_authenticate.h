@@ -12,7 +12,7 @@ struct SaslAuthenticateRequest {
   static constexpr ApiKey kApi = ApiKey::sasl_authenticate;
   static constexpr bool kIsRequest = true;
 
-  Bytes auth_bytes{};  // as the mechanism has it
+  Bytes auth_bytes{};  // the mechanism-specific SASL message
 
   static void describe(auto& field, auto& self) { field("auth_bytes", self.auth_bytes); }
 };
@@ -24,7 +24,7 @@ struct SaslAuthenticateResponse {
   ErrorCode error_code = ErrorCode::none;
   NullableString error_message{};
   Bytes auth_bytes{};
-  std::int64_t session_lifetime_ms = 0;  // then the client has to log in again; 0: never
+  std::int64_t session_lifetime_ms = 0;  // time until the client must reauthenticate; 0 means never
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);

@@ -22,7 +22,7 @@ struct SaslHandshakeResponse {
   static constexpr bool kIsRequest = false;
 
   ErrorCode error_code = ErrorCode::none;
-  Array<String> mechanisms{};  // those of the server
+  Array<String> mechanisms{};  // mechanisms that the server offers
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);

@@ -14,9 +14,9 @@ struct UpdateFeaturesRequest {
 
   struct Update {
     String feature{};
-    std::int16_t max_version_level = 0;  // below 1: none
+    std::int16_t max_version_level = 0;  // a value below 1 disables the feature
     bool allow_downgrade = false;
-    std::int8_t upgrade_type = 1;  // 1: only up; 2: down as well; 3: down at any price
+    std::int8_t upgrade_type = 1;  // 1 upgrade only, 2 safe downgrade, 3 unsafe downgrade
 
     static void describe(auto& field, auto& self) {
       field("feature", self.feature);

@@ -1,7 +1,7 @@
-// Upgrade (key 20004), version 0: our own, for esctl cluster upgrade. The level of the cluster
-// (esc/base/feature_level.h), and what its nodes can do as far as the one that is asked knows. With
-// `finalize` the controller raises the level, and answers when that is committed and known to every core
-// there.
+// Upgrade (key 20004), version 0, is a private API for `esctl cluster upgrade`. It reports the cluster's
+// feature level (esc/base/feature_level.h) and the highest level that each node is known to support. With
+// `finalize`, the controller raises the feature level and responds when the change is committed and visible
+// on all its cores.
 #pragma once
 
 #include "esc/wire/api.h"
@@ -26,8 +26,8 @@ struct UpgradeResponse {
 
   struct Node {
     std::int32_t node_id = 0;
-    std::int16_t level_max = 0;  // 0: not known
-    std::int64_t seen_ms = 0;    // how long ago that was so
+    std::int16_t level_max = 0;  // highest feature level that the node supports; 0 if unknown
+    std::int64_t seen_ms = 0;    // age of that information
 
     static void describe(auto& field, auto& self) {
       field("node_id", self.node_id);
@@ -38,10 +38,10 @@ struct UpgradeResponse {
 
   ErrorCode error_code = ErrorCode::none;
   String error_message{};
-  std::int16_t level = 0;      // of the cluster
-  std::int16_t level_max = 0;  // what the release of the node that answers can do
+  std::int16_t level = 0;      // the cluster's current feature level
+  std::int16_t level_max = 0;  // highest feature level that the responding node supports
   Array<Node> nodes{};         // ascending by id
-  Array<String> brings{};      // what the cluster gets with that level and does not have yet
+  Array<String> brings{};      // features that raising the level to level_max would enable
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);

@@ -24,7 +24,7 @@ struct WriteTxnMarkersRequest {
   struct Marker {
     std::int64_t producer_id = 0;
     std::int16_t producer_epoch = 0;
-    bool transaction_result = false;  // true: commit
+    bool transaction_result = false;  // true to commit, false to abort
     Array<Topic> topics{};
     std::int32_t coordinator_epoch = 0;
     std::int8_t transaction_version = 0;
