@@ -3,7 +3,7 @@
 
   pack_console.py OUTPUT DEPFILE SOURCES
 
-Without Node.js, or when its packages cannot be had, the server is built all the same, with a page that says why there is no console.
+If Node.js or its packages are unavailable, the build still succeeds and embeds a page that explains why the console is missing.
 """
 
 import gzip
@@ -29,7 +29,7 @@ the program <code>esctl</code>. To include the console, install <code>nodejs</co
 
 
 class NoConsole(Exception):
-    """Why it cannot be built here."""
+    """The console cannot be built; the message gives the reason."""
 
 
 def run(*command: str, cwd: Path) -> str:
@@ -48,7 +48,7 @@ def sources(directory: Path) -> list[Path]:
 
 
 def build(directory: Path, work: Path) -> Path:
-    """The folder with the finished files. The packages are installed once for each lock file."""
+    """Returns the directory with the built files. The packages are installed once for each lock file."""
     if shutil.which("node") is None or shutil.which("npm") is None:
         raise NoConsole("Node.js or npm was not found at build time.")
     version = run("node", "--version", cwd=directory).strip()
@@ -72,7 +72,7 @@ def build(directory: Path, work: Path) -> Path:
 
 
 def files(directory: Path, work: Path) -> dict[str, tuple[str, bytes]]:
-    """Path -> type and content."""
+    """Maps each path to its media type and content."""
     try:
         built = build(directory, work)
     except NoConsole as why:
