@@ -7,10 +7,9 @@
 namespace esc::replica {
 namespace {
 
-// Version 1 knows no nodes; it is still written as long as there are none. So is version 2 as long as nobody
-// has chosen who leads, or changed the number of groups or settings of nodes and groups, and version 3 as
-// long as there are neither users nor rules nor quotas. Version 5 adds the origins of credentials, the
-// groups of users, and logouts.
+// The catalog is saved in the lowest version that can represent it. Version 2 adds nodes. Version 3 adds
+// leader preferences, the Raft group count and dynamic settings. Version 4 adds users, ACLs and quotas.
+// Version 5 adds credential origins, user groups and logouts.
 constexpr std::uint32_t kStateVersion = 1;
 constexpr std::uint32_t kStateVersionWithNodes = 2;
 constexpr std::uint32_t kStateVersionOfLevel2 = 3;

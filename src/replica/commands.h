@@ -1,6 +1,5 @@
-// The bodies of a group's own commands in its log: docs/formats/wal.md. Private to the group.
-//
-// Pure. A decoder returns nothing when the bytes make no sense.
+// Encodes and decodes the Raft log commands that this module applies itself (docs/formats/wal.md). Decoders
+// return nullopt for malformed input.
 #pragma once
 
 #include <optional>
@@ -13,7 +12,7 @@
 
 namespace esc::replica {
 
-// Ids that a leader may give to producers.
+// A range of producer ids reserved by a leader.
 struct ProducerIdBlock {
   std::uint64_t first = 0;
   std::uint32_t count = 0;

@@ -8,16 +8,16 @@ namespace esc::replica {
 namespace {
 
 constexpr Nanos kHandoverMax = 2 * kSecond;
-// Others have had their chance to be elected by then.
+// How long an unfit node waits for another node to be elected before it stands itself.
 constexpr Nanos kFullLeadsAfter = kSecond;
-// How many entries the preferred node may lack when it is asked to lead.
+// The maximum lag of the preferred node at a leadership transfer.
 constexpr std::uint64_t kEntriesBehindMax = 1024;
 
 }  // namespace
 
 void Leadership::change(const raft::LeadershipChange& change) {
   RaftGroupContext& context = parts_.context;
-  // Also a leader whose no-op is not committed yet has an open frame and followers to forget about.
+  // Even a leader with an uncommitted no-op has an open frame and queued sends to discard.
   if (change.stepped_down || (parts_.leading && !change.is_leader)) lose();
   if (change.is_leader) {
     noop_term_ = change.term;
@@ -53,7 +53,7 @@ void Leadership::lose() {
   parts_.proposals.lose_leadership();
   parts_.derived_state.lose_leadership();
   parts_.participant.lose_leadership();
-  // Uncommitted batches hold no offsets except at a leader.
+  // Only a leader assigns offsets to uncommitted batches.
   if (!context.is_injected(InjectedBug::offsets_kept_at_step_down))
     parts_.tail_cache.take_back(std::max(parts_.machine.next_serial(), parts_.ring.entry_front()));
   parts_.log.drop_open();
@@ -74,7 +74,7 @@ void Leadership::set_preferred(NodeId node) {
   hurry();
 }
 
-// Leaders spread over the nodes: group g prefers the (g mod n)-th voter, unless somebody has chosen.
+// By default, Raft group g prefers voter g mod n, which spreads the leaders over the nodes.
 NodeId Leadership::preferred() const {
   const raft::Configuration& members = parts_.log.core().configuration();
   const bool chosen = members.is_voter(preferred_) && stays(preferred_);
@@ -101,7 +101,7 @@ void Leadership::balance(Nanos now) {
     balance_at_ = 0;
     hurried_ = hurried_ && wanted != options.node;
   } else if (balance_at_ == 0 && !hurried_) {
-    // Not all groups at once.
+    // Stagger the transfers of different Raft groups.
     balance_at_ =
         now + std::max(options.rebalance_after, balance_pause_) + options.id.value() * (kSecond / 4);
     balance_index_ = core.commit_index();
@@ -116,7 +116,7 @@ void Leadership::balance(Nanos now) {
 }
 
 void Leadership::transfer_ended(bool done) {
-  // While it lasts no proposal is taken: a node that does not want to lead is not asked often.
+  // A transfer blocks proposals, so back off after a failed one.
   constexpr Nanos kPauseMax = 300 * kSecond;
   const Nanos longer = 2 * std::max(parts_.context.options.rebalance_after, balance_pause_);
   balance_pause_ = done ? 0 : std::min(kPauseMax, longer);
@@ -126,8 +126,8 @@ void Leadership::evaluate_fitness(Nanos now) {
   const RaftGroupContext& context = parts_.context;
   const bool full = parts_.segments.disk_full() || parts_.log.disk_is_short();
   const bool needed = now - parts_.peers->leader_heard_at() >= kFullLeadsAfter;
-  // Who is to leave the cluster may still be elected, and hands over at once: it may be the only one that has
-  // all that the others need.
+  // A node being decommissioned stays electable, because it may be the only one with all entries. It
+  // transfers leadership immediately.
   parts_.log.set_electable(((!full && catalog_current_) || needed) && parts_.membership->is_meant() &&
                            !parts_.snapshots.fetching() && parts_.log.has_room_to_lead());
   if (!full) {
@@ -135,7 +135,7 @@ void Leadership::evaluate_fitness(Nanos now) {
   } else if (full_since_ == 0) {
     full_since_ = now;
   } else if (parts_.leading && !handing_over() && now - full_since_ >= context.options.timeouts.disk_stall) {
-    full_since_ = now;  // when nobody takes over, try again after as long
+    full_since_ = now;  // retry after the same delay if the transfer fails
     if (parts_.log.transfer_leadership(NodeId(0))) {
       context.logger.warn("leadership_offered", {{"group", context.options.id}, {"why", "the disk is full"}});
     }
@@ -146,7 +146,7 @@ void Leadership::begin_handover() {
   if (handing_over()) return;
   handover_deadline_ = parts_.context.now + kHandoverMax;
   if (parts_.context.failed || !parts_.log.core().is_leader()) return;
-  // Nobody to take over.
+  // Finish immediately if no member can take over.
   if (!parts_.log.transfer_leadership(NodeId(0))) handover_deadline_ = parts_.context.now;
 }
 

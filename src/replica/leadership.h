@@ -1,10 +1,10 @@
-// Who leads the group, and who should: a leader hands over to the node whose turn it is, and when its disk is
-// full. Private to the group.
+// Handles leadership changes. The leader transfers leadership to the preferred leader, and also gives it up
+// when its disk is full.
 //
-// A leader may assign offsets once the first entry of its term is committed: only then does it know
-// everything that anybody was told is committed.
+// A new leader may assign offsets only after the first entry of its term is committed, because only then has
+// it applied every acknowledged write.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include "esc/base/ids.h"
@@ -21,24 +21,25 @@ class Leadership {
 
   void change(const raft::LeadershipChange& change);
   void committed(Index index);
-  // What was not proposed is given up; what was may still be committed by the next leader, or truncated.
+  // Steps down and discards entries that were not yet proposed. The next leader commits or truncates the
+  // rest.
   void lose();
 
-  // --- who should ------------------------------------------------------------------------------------
+  // --- leader placement ---
 
-  // See Group::set_preferred_leader.
+  // See RaftGroup::set_preferred_leader().
   void set_preferred(NodeId node);
   [[nodiscard]] NodeId preferred() const;
   void hurry() { hurried_ = true; }
-  // See Group::set_catalog_current. Others are elected first, for a while.
+  // See RaftGroup::set_catalog_current().
   void set_catalog_current(bool current);
   void balance(Nanos now);
   void transfer_ended(bool done);
-  // A node whose disk is full does not lead as long as somebody else does: producers would be refused. When
-  // nobody else can it does, or nothing could be deleted any more.
+  // Updates whether this node may stand for election. A node with a full disk avoids leadership because it
+  // would reject producers. It still leads if no other node can, so that data can be deleted.
   void evaluate_fitness(Nanos now);
 
-  // --- the end of the process ---------------------------------------------------------------------------
+  // --- shutdown ---
 
   void begin_handover();
   [[nodiscard]] bool handing_over() const { return handover_deadline_ != 0; }
@@ -49,15 +50,15 @@ class Leadership {
 
   RaftGroupParts& parts_;
   Term noop_term_;
-  Index noop_index_;  // it leads when this is committed
+  Index noop_index_;  // this node starts serving as leader when this entry commits
   bool catalog_current_ = true;
   Nanos handover_deadline_ = 0;
-  NodeId preferred_;  // 0: nobody has said
+  NodeId preferred_;  // 0 if no preference is set
   bool hurried_ = false;
   Nanos balance_at_ = 0;
-  Index balance_index_;      // the preferred node must have this entry on its disk by then
+  Index balance_index_;      // the preferred node must have this entry on disk by balance_at_
   Nanos balance_pause_ = 0;  // doubles when the preferred node does not take over
-  Nanos full_since_ = 0;     // the disk, 0: it is not
+  Nanos full_since_ = 0;     // when the disk became full, or 0 if it is not full
 };
 
 }  // namespace esc::replica

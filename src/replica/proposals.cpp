@@ -13,7 +13,7 @@ namespace esc::replica {
 Errc Proposals::accepting() const {
   if (const Errc code = rejection(); code != Errc::ok) return code;
   if (group_.segments.disk_full()) return Errc::no_space;
-  // At its own limit the log waits for the checkpoint that makes room.
+  // A WAL at its size limit is only busy if a checkpoint will free space.
   if (group_.log.disk_is_short())
     return checkpointer_.makes_room(group_.context.now) ? Errc::busy : Errc::no_space;
   return Errc::ok;
@@ -51,7 +51,7 @@ std::expected<Appended, Errc> Proposals::append_batch(Partition& partition, Byte
     if (answer) answer->branch = *branch;
     return answer;
   }
-  if (sifted->batch.data() != batch.data()) max_timestamp.reset();  // that of what is left is in its header
+  if (sifted->batch.data() != batch.data()) max_timestamp.reset();  // the rewritten header is correct
   const auto serial = write(partition, *sifted, ids, max_timestamp);
   if (!serial) {
     group_.derived_state.ids().take_back(partition, ids);
@@ -72,7 +72,7 @@ std::expected<Appended, Errc> Proposals::append_batch(Partition& partition, Byte
   return Appended{record.index, record.base_offset, false, sifted->duplicates, append_time, *branch};
 }
 
-// An event whose id is in another open transaction is a duplicate only if that one commits.
+// A record whose event id is in another open transaction is a duplicate only if that transaction commits.
 Errc Proposals::waits_for_transaction(const Partition& partition, const BatchIds& ids,
                                       const txn::Writer* writer) const {
   if (writer != nullptr && group_.participant.holds_up(*writer)) return Errc::timeout;
@@ -86,8 +86,9 @@ Errc Proposals::waits_for_transaction(const Partition& partition, const BatchIds
   return std::ranges::any_of(ids.ids, is_anothers) ? Errc::already_exists : Errc::ok;
 }
 
-// Of a producer that the partition does not know any sequence is taken, but not in a transaction that would
-// then lack a batch, or have one twice: its epoch begins at 0, or the producer was forgotten on the way.
+// An unknown producer may normally start at any sequence number. In a transaction, that could lose or
+// duplicate a batch. Reject the batch if its epoch must start at 0 or if the producer was evicted
+// mid-transaction.
 std::expected<Index, Errc> Proposals::enter(const txn::Writer& writer, const ProducerBatch& batch,
                                             const BatchIds& ids) {
   const bool in_the_middle = (writer.second_version && batch.batch.first_sequence != 0) ||
@@ -98,7 +99,7 @@ std::expected<Index, Errc> Proposals::enter(const txn::Writer& writer, const Pro
   return group_.participant.enter(writer);
 }
 
-// A producer stamps its records with its own clock.
+// Uses the producer's timestamps as an independent check of the local clock.
 void Proposals::confirm_clock(const Partition& partition, ByteView batch,
                               std::optional<WallMs> max_timestamp) {
   if (!group_.context.clock.doubts() || partition.log_append_time()) return;
@@ -113,7 +114,7 @@ std::expected<std::optional<Appended>, Errc> Proposals::respond_to_repeated(cons
     case Errc::ok: return std::nullopt;
     case Errc::busy: return std::unexpected(Errc::busy);
     case Errc::already_exists: {
-      // The original counts only while its share is open.
+      // The original is valid only while its transaction branch is open.
       const Index branch = writer != nullptr ? group_.participant.branch_of(*writer) : Index(0);
       if (writer != nullptr && (branch == Index(0) || verdict.original->index < branch))
         return std::unexpected(Errc::stale_epoch);
@@ -128,8 +129,8 @@ std::expected<std::optional<Appended>, Errc> Proposals::respond_to_repeated(cons
   }
 }
 
-// Every record is a duplicate. An idempotent producer's sequence advances all the same, or its next batch
-// would be out of order.
+// Handles a batch that contains only duplicates. An idempotent producer's sequence must still advance, or its
+// next batch would be out of order.
 std::expected<Appended, Errc> Proposals::respond_to_dropped(Partition& partition,
                                                             const DeduplicatedBatch& sifted,
                                                             const ProducerBatch* sequenced) {

@@ -1,7 +1,7 @@
-// What a leader takes into the group's log: batches of producers, and commands. Private to the group; what
-// the functions promise stands at those of the same name in Group.
+// Validates batches and commands on the leader and appends them to the Raft log. The RaftGroup functions of
+// the same names document the contracts.
 //
-// Threading: the group's core. Nothing is allocated per batch.
+// Threading: the Raft group's CPU core. Nothing is allocated per batch.
 #pragma once
 
 #include <expected>
@@ -26,7 +26,7 @@ class Proposals {
                                                            const BatchIds& ids,
                                                            std::optional<WallMs> max_timestamp,
                                                            const txn::Writer* writer);
-  // ok: it does not.
+  // Returns ok unless the batch must wait for another transaction to end.
   [[nodiscard]] Errc waits_for_transaction(const Partition& partition, const BatchIds& ids,
                                            const txn::Writer* writer) const;
   [[nodiscard]] std::expected<Index, Errc> append_command(logfmt::EntryKind kind, PartitionId partition,
@@ -39,7 +39,7 @@ class Proposals {
  private:
   [[nodiscard]] Errc rejection() const;
   void confirm_clock(const Partition& partition, ByteView batch, std::optional<WallMs> max_timestamp);
-  // Nothing: the batch is the next one of its producer.
+  // Returns the original's position for a retried batch, or nullopt if the batch is next in sequence.
   [[nodiscard]] std::expected<std::optional<Appended>, Errc> respond_to_repeated(const ProducerBatch& batch,
                                                                                  const txn::Writer* writer);
   [[nodiscard]] std::expected<Index, Errc> enter(const txn::Writer& writer, const ProducerBatch& batch,
@@ -47,14 +47,14 @@ class Proposals {
   [[nodiscard]] std::expected<Appended, Errc> respond_to_dropped(Partition& partition,
                                                                  const DeduplicatedBatch& sifted,
                                                                  const ProducerBatch* sequenced);
-  // Returns the number of the entry's record in the ring.
+  // Returns the entry's serial number in the ring.
   [[nodiscard]] std::expected<std::uint64_t, Errc> write(Partition& partition,
                                                          const DeduplicatedBatch& sifted, const BatchIds& ids,
                                                          std::optional<WallMs> max_timestamp);
 
   RaftGroupState& group_;
   Checkpointer& checkpointer_;
-  FeatureLevel level_proposed_;  // by this leader; 0: none
+  FeatureLevel level_proposed_;  // the feature level that this leader has proposed, or 0
 };
 
 }  // namespace esc::replica

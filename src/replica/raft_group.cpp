@@ -12,7 +12,7 @@
 namespace esc::replica {
 namespace {
 
-// What was found damaged before the process began anew.
+// Quarantines data that was marked as damaged before the restart.
 Status quarantine_damaged(io::Files& files, obs::LogSource log, const RaftGroupOptions& options) {
   auto moved = quarantine_if_marked(files, options.data_directory, options.wal.directory);
   if (!moved) return std::unexpected(std::move(moved.error()));
@@ -47,11 +47,10 @@ Result<std::unique_ptr<RaftGroup>> RaftGroup::open(io::Env env, obs::LogSource l
   auto parts = std::make_unique<RaftGroupParts>(env, log, options, listener, owner);
   Status status = Recovery(*parts, pump).run();
   if (status) return std::unique_ptr<RaftGroup>(new RaftGroup(std::move(parts)));
-  // Who is to go on without the others has nobody to learn from. (Who joined a cluster names no voters.)
+  // Forced reconfiguration leaves no peer to resynchronize from. (A joined node lists peers but no voters.)
   if (status.error().code == Errc::corruption && options.peers.size() >= 2 &&
       !reconfiguration_is_requested(env.files, options.data_directory)) {
-    // Peers have what is damaged here. What has been replayed so far has gone up to the floors above: they
-    // begin anew, too, and then nothing of it is left.
+    // The peers have intact copies. The upper layers restart too, which discards the state replayed so far.
     if (Status marked = mark_damaged(env.files, options.data_directory, status.error().message); !marked) {
       status.error().message += "; the quarantine marker could not be written: " + marked.error().message;
     } else {
@@ -64,8 +63,7 @@ Result<std::unique_ptr<RaftGroup>> RaftGroup::open(io::Env env, obs::LogSource l
 RaftGroup::RaftGroup(std::unique_ptr<RaftGroupParts> parts) : parts_(std::move(parts)) {}
 RaftGroup::~RaftGroup() = default;
 
-// --- a turn
-// ---------------------------------------------------------------------------------------------------
+// --- event loop ---
 
 std::uint32_t RaftGroup::do_work(Nanos now) {
   RaftGroupParts& parts = *parts_;
@@ -107,7 +105,7 @@ Nanos RaftGroup::next_deadline() const {
   return deadline;
 }
 
-// Whatever can still become durable here does; what was not proposed is given up.
+// Proposed entries are still written. Entries that cannot be proposed are discarded.
 void RaftGroup::begin_shutdown() {
   if (parts_->context.shutting_down) return;
   if (!parts_->log.seal()) parts_->leadership.lose();
@@ -125,18 +123,17 @@ bool RaftGroup::stopped() const {
   if (!parts.context.shutting_down || parts.ring.has_queued() || !parts.log.wal().idle() ||
       parts.segments.writing() || !parts.checkpointer.idle())
     return false;
-  // The log on disk has what a full disk has no room for: the next start replays it.
+  // Data that did not fit on the full disk is still in the WAL, and the next start replays it.
   if (parts.segments.disk_full() || parts.checkpointer.disk_full()) return true;
-  // In the middle of a snapshot the old checkpoint stays: the files are ahead of the log. A log that is kept
-  // whole is replayed.
+  // There is no final checkpoint during a snapshot fetch (the files are ahead of the Raft log) or with
+  // keep_whole_log().
   const Index last = std::min(parts.commit, parts.log.core().durable_index());
   const bool checkpointed =
       parts.snapshots.holds_state() || parts.checkpointer.held() || parts.checkpointer.covered() == last;
   return parts.segments.idle() && checkpointed;
 }
 
-// --- proposals
-// ------------------------------------------------------------------------------------------------
+// --- proposals ---
 
 Errc RaftGroup::accepting() const {
   return parts_->proposals.accepting();
@@ -217,8 +214,7 @@ void RaftGroup::confirm_leadership(CommitWaiter& waiter) {
   parts_->waiters.confirm_leadership(waiter);
 }
 
-// --- members
-// --------------------------------------------------------------------------------------------------
+// --- members ---
 
 void RaftGroup::accept(const peer::Hello& hello, io::AcceptedSocket socket) {
   ESC_ASSERT(parts_->peers != nullptr);
@@ -279,8 +275,7 @@ bool RaftGroup::handed_over() const {
   return parts_->leadership.handed_over();
 }
 
-// --- reading
-// --------------------------------------------------------------------------------------------------
+// --- reading ---
 
 Partition* RaftGroup::find(PartitionId id) const {
   return parts_->partitions.find(id);
@@ -354,8 +349,7 @@ void RaftGroup::report_damage(std::string_view what) {
   parts_->context.report_damage(what);
 }
 
-// --- how it is
-// ------------------------------------------------------------------------------------------------
+// --- status ---
 
 RaftGroupId RaftGroup::id() const {
   return parts_->context.options.id;

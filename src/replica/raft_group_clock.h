@@ -1,22 +1,21 @@
-// The time by which a group forgets: old records, event ids, producers, committed offsets, deleted keys. A
-// wall clock that is days wrong, even for a minute, must not cost what is fresh.
+// Derives two clocks for a Raft group from the wall clocks of its nodes (docs/decisions/0038).
 //
-// In a cluster the time moves when a majority of the clocks has moved: on to what they have all reached, back
-// to what none of them has passed. A jump must have lasted for half a minute, back for an hour: machines
-// without a battery begin in 1970, and everything would be old when their clocks are set. After a start the
-// first majority that agrees is believed at once, so that nothing new is remembered by an old time; and who
-// knows no time yet goes by that of a member that does.
+// The expiry clock, time(), expires records, event ids, producers, committed offsets and tombstones. A
+// briefly wrong wall clock must not delete recent data. In a cluster, the expiry clock therefore moves
+// forward only to a time that a majority has reached, and backward only to a time that a majority has not
+// passed. A forward step must persist for 30 seconds. A backward step must persist for an hour, because
+// machines without a clock battery boot in 1970, and new data would look old once their clocks are set. After
+// startup, the first majority that agrees is accepted immediately, so that new data does not get a stale
+// time. A node that has no time yet adopts another member's.
 //
-// A node that is alone needs two clocks that agree: its own and a producer's, or its own and the time that
-// the group has gone by so far. A difference that nobody confirms is believed when it has lasted for an hour,
-// but not by a node that only hears no majority.
+// A standalone node trusts its clock if it agrees with a producer's timestamp or with the expiry clock. It
+// accepts an unconfirmed step after an hour. A cluster node that cannot reach a majority never does.
 //
-// What time it is now is another question: who stamps an event, or judges the stamp of one, goes by the
-// median of the clocks that are heard, also in the minute in which all of them are set. A node alone has its
-// own.
+// The timestamp clock, heard(), assigns and validates record timestamps. It is the median of the connected
+// nodes' clocks and follows a step without delay. A standalone node uses its own clock.
 //
-// Pure. Threading: one core. Clocks are kept as their distance from the monotonic one, which only changes
-// when somebody sets the clock (or the machine slept).
+// Each clock is stored as its offset ("distance") from the monotonic clock. The offset changes only when the
+// clock is set or the machine is suspended. Threading: one CPU core; no I/O.
 #pragma once
 
 #include <algorithm>
@@ -30,31 +29,31 @@ namespace esc::replica {
 
 class RaftGroupClock {
  public:
-  static constexpr WallMs kStepMs = 10'000;  // as clocks are corrected, and producers are late
+  static constexpr WallMs kStepMs = 10'000;  // tolerance for clock corrections and producer delays
   static constexpr Nanos kBelievedAfter = 3600 * kSecond;
-  static constexpr WallMs kEarliestMs = 1'690'000'000'000;  // no clock is right that is before July 2023
+  static constexpr WallMs kEarliestMs = 1'690'000'000'000;  // July 2023; any earlier reading is wrong
 
   [[nodiscard]] WallMs time(Nanos now) const { return distance_ + now / kMillisecond; }
-  // Where the clocks that are heard stand now, as their distance from the monotonic one. Nothing: this node's
-  // own is the only one there is.
+  // Returns the timestamp clock's offset from the monotonic clock, or nullopt if only the local clock is
+  // known.
   [[nodiscard]] std::optional<WallMs> heard() const { return heard_; }
-  // What the next start may go by; 0: it is only this node's own clock so far.
+  // Returns the time to persist for the next start, or 0 if it is based only on the unconfirmed local clock.
   [[nodiscard]] WallMs known_time(Nanos now) const { return sure_ ? time(now) : 0; }
-  // This node's clock was put aside since the last reading that agreed: it is ahead by so much (or behind).
-  // Nobody says so before a majority has been heard: a node that was off is ahead of its log.
+  // Returns how far the local clock is ahead of the expiry clock (negative if behind), or 0 if they agree.
+  // Also returns 0 until a majority has reported, because a restarted node is always ahead of its Raft log.
   [[nodiscard]] WallMs ahead_ms() const { return ahead_ms_; }
 
-  // A word from a producer would help.
+  // Returns true if a clock step is waiting for confirm().
   [[nodiscard]] bool doubts() const { return doubted_.has_value(); }
 
-  // The newest time in the group's log, after a start.
+  // Initializes the clock at startup from the newest time in the Raft log.
   void begin(WallMs newest, Nanos now) {
     if (newest <= 0) return;
     go_by(newest - now / kMillisecond);
     sure_ = true;
   }
-  // Another member's clock, and the time that it goes by; 0 when it does not know. Its last word counts, as
-  // long as there is a link to it: one that is off cannot correct it.
+  // Records a member's wall clock and expiry clock (`group_time`, 0 if unknown). Call forget() when the
+  // member disconnects, because it can then no longer correct its reading.
   void hear(NodeId node, WallMs time, WallMs group_time, Nanos now) {
     if (!sure_) begin(group_time, now);
     const WallMs distance = time - now / kMillisecond;
@@ -68,11 +67,11 @@ class RaftGroupClock {
   void forget(NodeId node) {
     std::erase_if(others_, [node](const Other& other) { return other.node == node; });
   }
-  // A producer says that it is `time` now, or was a little earlier. Negative: it does not say.
+  // Accepts a pending clock step if a producer's timestamp agrees with it. Ignores a negative `time`.
   void confirm(WallMs time, Nanos now) {
     if (doubted_ && time >= 0 && near(time - now / kMillisecond, *doubted_)) go_by(*doubted_);
   }
-  // This node's own clock, every now and then. `voters` are all of the group, this node among them or not.
+  // Processes a periodic reading of the local clock. `voters` lists all voters and need not include `self`.
   void read(WallMs wall_ms, Nanos now, const auto& voters, NodeId self) {
     const WallMs own = wall_ms - now / kMillisecond;
     const bool alone = voters.size() == 1 && voters[0] == self;
@@ -100,7 +99,7 @@ class RaftGroupClock {
   }
 
  private:
-  static constexpr Nanos kAgreedAfter = 30 * kSecond;  // links to nodes that are off have ended by then
+  static constexpr Nanos kAgreedAfter = 30 * kSecond;  // long enough to disconnect dead nodes
 
   static bool near(WallMs a, WallMs b) { return std::max(a, b) - std::min(a, b) <= kStepMs; }
   void go_by(WallMs distance) {
@@ -108,9 +107,9 @@ class RaftGroupClock {
     known_ = true;
     doubted_.reset();
   }
-  // Fewer than a majority change nothing: their links may come back at once. Nor does this node's own clock,
-  // as long as it is the only one and others are to come: a blank disk knows no voters. Of an even number two
-  // are in the middle: the one that goes on from where the time was is right.
+  // Updates the median. Keeps the old value while fewer than a majority are connected, because peers may
+  // reconnect soon, and while a new replica knows no peers yet. With an even number of clocks, uses the
+  // middle one that is closer to the previous value.
   void listen(WallMs own, bool alone, std::size_t needed) {
     if (alone && others_.empty()) return heard_.reset();
     if (others_.empty() || others_.size() + 1 < needed) return;
@@ -129,7 +128,7 @@ class RaftGroupClock {
     WallMs reached = 0;
     WallMs not_passed = 0;
   };
-  // Nothing when too few are known.
+  // Returns nullopt if fewer than a majority of the clocks are known.
   [[nodiscard]] std::optional<Span> majority_of(WallMs own, const auto& voters, NodeId self) const {
     std::vector<WallMs> distances;
     for (const NodeId voter : voters) {
@@ -151,9 +150,9 @@ class RaftGroupClock {
   std::optional<WallMs> heard_;
   WallMs distance_ = 0;
   bool known_ = false;
-  bool sure_ = false;      // it is not only this node's own clock, as long as nobody else has been heard
+  bool sure_ = false;      // the time is based on more than the unconfirmed local clock
   bool settled_ = false;   // a majority has agreed since the start
-  bool compared_ = false;  // a majority has been heard since the start
+  bool compared_ = false;  // a majority has reported since the start
   std::optional<WallMs> doubted_;
   Nanos doubted_since_ = 0;
   WallMs ahead_ms_ = 0;

@@ -1,6 +1,6 @@
-// What every part of a group knows: who it is, what surrounds it, and how it is. Private to the group.
+// The options, environment, status flags and callbacks that all components of a Raft group share.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <functional>
@@ -30,30 +30,30 @@ struct RaftGroupContext {
   RaftGroupStats stats{};
   RaftGroupClock clock{};
   SuspectStamps suspect_stamps{options.peers.empty()};
-  Nanos now = 0;                            // when the turn began
-  FeatureLevel level = kFeatureLevelFirst;  // what may be written to the log and the files; see StateMachine
-  bool recovering = false;                  // what is committed is replayed from the disk
+  Nanos now = 0;                            // start of the current event loop iteration
+  FeatureLevel level = kFeatureLevelFirst;  // determines the formats written; set by StateMachine
+  bool recovering = false;                  // the WAL is being replayed
   bool shutting_down = false;               // no more proposals
   bool failed = false;                      // nothing is acknowledged any more
-  // What the group goes by when it forgets or deletes, and what its log says.
+  // Returns the time used for expiry and for Raft log entries.
   [[nodiscard]] WallMs time() const {
     return is_injected(InjectedBug::own_clock_expires) ? env.clock.wall_ms() : clock.time(env.clock.now());
   }
-  // What time it is, for stamps.
+  // Returns the time used for record timestamps.
   [[nodiscard]] WallMs present() const {
     const auto heard = is_injected(InjectedBug::own_clock_stamps) ? std::nullopt : clock.heard();
     return heard ? *heard + env.clock.now() / kMillisecond : env.clock.wall_ms();
   }
-  // Called before an entry changes what the partition remembers, or deletes it.
+  // Must be called before an entry changes or deletes the partition's PartitionMemory.
   void memory_changes(Partition& partition) const {
     if (before_memory_changes) before_memory_changes(partition);
   }
   std::function<void(Partition&)> before_memory_changes{};  // set while a checkpoint saves the state
-  // Unrecoverable: the group fails. `what` names cause and fix.
+  // Stops the replica after an unrecoverable error. `what` gives the cause and the fix.
   std::function<void(const std::string& what)> fail{};
-  // See Group::report_damage.
+  // See RaftGroup::report_damage().
   std::function<void(std::string_view what)> report_damage{};
-  // The data here are marked as damaged, and the group ends: whoever opens it next puts them aside.
+  // Marks the data as damaged and stops the replica. The next RaftGroup::open() quarantines the data.
   std::function<void(const std::string& what)> leave_damaged{};
 };
 

@@ -43,8 +43,7 @@ void RaftGroupParts::report_damage(std::string_view what) {
   if (repair != nullptr && !context.failed) repair->found(what);
 }
 
-// The mark blocks this core: everything here ends with it, in the same turn, before anybody can be told
-// anything else.
+// Writes the marker synchronously, so that the replica stops before it can send another message.
 void RaftGroupParts::leave_damaged(const std::string& what) {
   if (Status marked = mark_damaged(context.env.files, context.options.data_directory, what); !marked) {
     return fail(what + "; the quarantine marker could not be written: " + marked.error().message);
@@ -73,7 +72,7 @@ void RaftGroupParts::on_configuration(const raft::ConfigurationEntry& entry) {
                        {"index", entry.index},
                        {"voters", std::string_view(voters).substr(voters.empty() ? 0 : 1)},
                        {"learners", std::string_view(learners).substr(learners.empty() ? 0 : 1)}});
-  // Not only at the end of the turn: an election may begin before.
+  // Do this now, because an election could start before the event loop iteration ends.
   if (membership != nullptr && !membership->is_meant()) log.set_electable(false);
 }
 

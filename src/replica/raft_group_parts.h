@@ -1,10 +1,10 @@
-// What a group consists of: its state, and the parts that work on it. Only those that pass on what happens
-// (machine, leadership, checkpointer, peers, recovery) get all of them. Private to the group.
+// The implementation of RaftGroup: its state and the components that operate on it. Only the coordinating
+// components (machine, leadership, checkpointer, peers, recovery) have access to the whole struct.
 //
-//   proposals --> log --> machine --> segments, memories, waiters
+//   proposals --> log --> machine --> segments, derived_state, waiters
 //                  ^----- peers, leadership, membership, admission, snapshots, repair
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <memory>
@@ -35,7 +35,7 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
   RaftGroupParts(const RaftGroupParts&) = delete;
   RaftGroupParts& operator=(const RaftGroupParts&) = delete;
 
-  // Committed batches go to their files.
+  // Starts writing committed batches to segment files.
   std::uint32_t write_segments();
 
   StateMachine machine;
@@ -47,7 +47,7 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
   Compactor compactor;
   Snapshots snapshots;
   Timekeeper timekeeper;
-  // Null in a group of one; `peers` and `source` also while it is recovered.
+  // These are null on a standalone node. `peers` and `source` are also null during recovery.
   std::unique_ptr<Membership> membership;
   std::unique_ptr<Admission> admission;
   std::unique_ptr<Repair> repair;
@@ -60,7 +60,7 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
   void report_damage(std::string_view what);
   void leave_damaged(const std::string& what);
 
-  // What the core of the log wants done.
+  // ReplicatedLog::Owner callbacks, which handle the effects of raft::Core.
   void send(const raft::Message& message) override;
   void on_leadership(const raft::LeadershipChange& change) override { leadership.change(change); }
   void on_configuration(const raft::ConfigurationEntry& entry) override;

@@ -1,7 +1,7 @@
-// What a group is, apart from what works on it: its memory, its files, its log, and how far it has got. A
-// part takes this, and names the few other parts that it needs. Private to the group.
+// The state of a replica: its frame ring, partitions, Raft log and commit index. Most components receive this
+// struct and references to the few other components that they need.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include "log/replicated_log.h"
@@ -28,10 +28,10 @@ struct RaftGroupState {
   ReplicatedLog log;
   LeaderBranches participant;
 
-  // StateMachine moves these.
-  Index commit{0};         // everything up to here is carried out
-  WallMs upgraded_ms = 0;  // when the log got a level above 1, by the clock of its leader then
-  // Leadership says so: this node may assign offsets.
+  // StateMachine updates these two fields.
+  Index commit{0};         // the last applied index
+  WallMs upgraded_ms = 0;  // the leader's time when the feature level first exceeded 1
+  // True while this node may assign offsets. Set by Leadership.
   bool leading = false;
 };
 

@@ -14,8 +14,8 @@ Status Recovery::run() {
   const Nanos started = context.now = context.env.clock.now();
   const std::string& directory = context.options.data_directory;
   if (Status status = context.env.files.make_directories(directory + "/partitions"); !status) return status;
-  // A kill between the checkpoint's rename and its directory sync leaves a checkpoint that we see and a power
-  // cut takes back: make it durable before the WAL is recycled on its word.
+  // After a crash between rename and directory sync, the checkpoint is visible but not durable. Sync it
+  // before the WAL that it covers is recycled.
   if (Status status = context.env.files.sync_directory(directory); !status) return status;
   if (Status status = load_checkpoint(); !status) return status;
 
@@ -24,8 +24,7 @@ Status Recovery::run() {
   last_index_ = checkpoint_.through;
   wal::RecoveryReport report;
   if (Status status = open_log(report); !status) return status;
-  // Known to be committed when it was written; the rest waits for the leader's word (a sole voter's own
-  // no-op).
+  // Apply only entries recorded as committed. The rest wait for the leader, or for a sole voter's own no-op.
   const bool all = context.is_injected(InjectedBug::replay_applies_uncommitted);
   if (Status status = commit(all ? last_index_ : std::min(report.commit, last_index_)); !status)
     return status;
@@ -75,7 +74,7 @@ Status Recovery::load_checkpoint() {
   parts_.partitions.highest_id().learn(checkpoint_.partition_max);
   parts_.partitions.highest_id().checkpointed(checkpoint_.through);
   if (Status status = context.listener.load_metadata(group, checkpoint_.metadata); !status)
-    return fail(Errc::unsupported, std::move(status.error().message));  // the checksum is right
+    return fail(Errc::unsupported, std::move(status.error().message));  // the checksum was valid
   for (const CheckpointPartition& record : checkpoint_.partitions) {
     const auto partition = parts_.partitions.open(record.identity, record.state);
     if (!partition) return std::unexpected(partition.error());
@@ -86,8 +85,7 @@ Status Recovery::load_checkpoint() {
   return parts_.derived_state.ids().load_files();
 }
 
-// --- the log
-// --------------------------------------------------------------------------------------------------
+// --- WAL replay ---
 
 Status Recovery::open_log(wal::RecoveryReport& report) {
   const RaftGroupContext& context = parts_.context;
@@ -166,7 +164,7 @@ Status Recovery::replay(const logfmt::EntryView& entry, Term term) {
   return {};
 }
 
-// What was held when the process ended is held again: a reserve that is kept in service is not kept here.
+// Replay must fit everything that the ring held before the restart, so it may use the reserved space.
 Status Recovery::make_room_for(const logfmt::EntryView& entry, bool& apart) {
   const FrameRing& ring = parts_.ring;
   ReplicatedLog& log = parts_.log;
@@ -197,7 +195,7 @@ Status Recovery::make_room_for(const logfmt::EntryView& entry, bool& apart) {
   return {};
 }
 
-// Lets segment writes finish and drops what is settled by them.
+// Waits for segment writes and reclaims the frames that they settle.
 Status Recovery::make_room() {
   RaftGroupContext& context = parts_.context;
   const auto failed = [] {
@@ -224,7 +222,7 @@ Status Recovery::commit(Index index) {
   return {};
 }
 
-// A later leader has replaced what follows; none of it was committed.
+// Removes uncommitted entries that a later leader replaced.
 void Recovery::truncate(Index from) {
   from = std::max(from, checkpoint_.through.next());
   parts_.ring.truncate(from);
@@ -233,7 +231,7 @@ void Recovery::truncate(Index from) {
   last_index_ = from.prev();
 }
 
-// A snapshot has replaced the log.
+// Discards the replayed entries because a snapshot replaced them.
 void Recovery::discard() {
   parts_.ring.truncate(parts_.commit.next());
   runs_.clear();
@@ -241,10 +239,9 @@ void Recovery::discard() {
   last_index_ = checkpoint_.through;
 }
 
-// --- the members
-// ----------------------------------------------------------------------------------------------
+// --- membership ---
 
-// Whose data these are.
+// Establishes the identity (incarnation) of the local data.
 Status Recovery::open_membership(const wal::RecoveryReport& report) {
   RaftGroupContext& context = parts_.context;
   if (context.options.peers.empty()) return check_never_member();
@@ -265,7 +262,7 @@ Status Recovery::open_membership(const wal::RecoveryReport& report) {
        .term = std::max(report.hard_state.term, checkpoint_.through_term)});
 }
 
-// A member that forgets the others would be a majority of its own.
+// Rejects starting a former cluster member without peers, because it would form its own majority.
 Status Recovery::check_never_member() const {
   const RaftGroupContext& context = parts_.context;
   const auto exists = context.env.files.exists(context.options.data_directory + "/incarnation");
@@ -293,7 +290,7 @@ void Recovery::start_core(const wal::RecoveryReport& report) {
   if (const ForcedReconfiguration reconfiguration =
           parts_.membership != nullptr ? parts_.membership->reconfiguration() : ForcedReconfiguration();
       reconfiguration.state == ForcedReconfiguration::State::taken) {
-    // Members that the log named before count no more.
+    // A forced reconfiguration overrides all earlier configuration entries.
     while (!configurations.empty() && configurations.front().index <= reconfiguration.through)
       configurations = configurations.subspan(1);
     if (checkpoint_.through <= reconfiguration.through) restored.configuration = parts_.membership->base();
@@ -304,7 +301,8 @@ void Recovery::start_core(const wal::RecoveryReport& report) {
   parts_.log.start(restored);
 }
 
-// Before the first entry. A member that came later learns from the log or a snapshot who the others are.
+// Returns the configuration before the first entry. A node that joined later gets the members from the Raft
+// log or a snapshot instead.
 raft::Configuration Recovery::initial_members() const {
   const RaftGroupContext& context = parts_.context;
   if (parts_.membership != nullptr && !context.is_injected(InjectedBug::blank_disk_is_member))
@@ -315,8 +313,9 @@ raft::Configuration Recovery::initial_members() const {
   return alone;
 }
 
-// Nobody else can make room here by a word on what is committed: room for the first entry of a term is made
-// now. Others wait for it as they run, since they may have given their last room to another's first entry.
+// A sole voter has no leader whose commit index could free ring space, so recovery must make room for its
+// no-op. Other replicas wait for space at run time, because another leader's no-op may have used the last of
+// it.
 bool Recovery::votes_alone() const {
   const raft::Configuration& members = parts_.log.core().configurations().in_force_at(parts_.commit);
   return members.voters.size() == 1 && members.voters[0] == parts_.context.options.node;
@@ -326,7 +325,7 @@ void Recovery::open_links() {
   if (parts_.context.options.peers.empty()) return;
   parts_.peers = std::make_unique<Peers>(parts_);
   parts_.source = std::make_unique<SnapshotSource>(parts_, parts_.checkpointer, parts_.peers);
-  // Before the first tick, which may begin a term.
+  // This must precede the first tick, which may start an election.
   parts_.leadership.evaluate_fitness(parts_.context.env.clock.now());
 }
 

@@ -1,7 +1,7 @@
-// Opening a group: the checkpoint, then every later frame of the log on disk through the same ring and state
-// machine that serve. Private to the group.
+// Recovers a replica at startup. It loads the checkpoint and replays the rest of the WAL through the same
+// frame ring and state machine as in normal operation.
 //
-// Blocking. Threading: the group's core.
+// Threading: blocks the Raft group's CPU core.
 #pragma once
 
 #include <functional>
@@ -13,7 +13,7 @@ namespace esc::replica {
 
 class Recovery {
  public:
-  // `pump` runs the core's loop once, so that what the replay has begun can finish.
+  // `pump` runs one event loop iteration, so that I/O started by the replay can finish.
   Recovery(RaftGroupParts& parts, const std::function<void()>& pump) : parts_(parts), pump_(pump) {}
 
   [[nodiscard]] Status run();
@@ -39,12 +39,12 @@ class Recovery {
   RaftGroupParts& parts_;
   const std::function<void()>& pump_;
   Checkpoint checkpoint_;
-  // Of the log, as far as it has been replayed.
+  // These describe the part of the Raft log replayed so far.
   std::vector<raft::TermRun> runs_;
   std::vector<raft::ConfigurationEntry> configurations_;
   Index last_index_;
   std::uint64_t entries_ = 0;
-  WallMs newest_time_ = 0;  // of an entry, whether the checkpoint covers it or not
+  WallMs newest_time_ = 0;  // newest entry timestamp, including entries that the checkpoint covers
 };
 
 }  // namespace esc::replica

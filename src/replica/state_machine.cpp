@@ -18,7 +18,7 @@ void StateMachine::advance(Index index) {
   parts_.commit = index;
   ++parts_.context.stats.commits;
   parts_.log.set_commit(index);
-  // What was superseded may have been reclaimed before anything behind it was committed.
+  // Superseded entries may be reclaimed before any later entry commits.
   next_serial_ = std::max(next_serial_, parts_.ring.entry_front());
   while (next_serial_ < parts_.ring.entry_back()) {
     const EntryRecord& record = parts_.ring.entry(next_serial_);
@@ -27,7 +27,7 @@ void StateMachine::advance(Index index) {
     if (!record.superseded) apply_change(serial);
     if (parts_.context.failed) return;
   }
-  // For the core: batches are visible, their bytes are in the ring or the files.
+  // Batches count as applied once they are readable from the ring or the files.
   parts_.log.applied(index);
   parts_.leadership.committed(index);
   parts_.waiters.committed(index);
@@ -65,7 +65,7 @@ void StateMachine::apply_change(std::uint64_t serial) {
     case logfmt::EntryKind::partition_create: create_partition(record.index, partition, body); break;
     case logfmt::EntryKind::partition_delete: delete_partition(partition, parts_.commit); break;
     case logfmt::EntryKind::coordinator:
-      // The leader's clock when it appended the entry: the only time that state may depend on.
+      // Replicated state may depend only on the entry's timestamp, never on the local clock.
       known = listener.on_coordinator(group, record.index, header_of(record).timestamp_ms, body);
       break;
     case logfmt::EntryKind::transactional_id:
@@ -81,8 +81,8 @@ void StateMachine::apply_change(std::uint64_t serial) {
 
 void StateMachine::commit_batch(std::uint64_t serial) {
   EntryRecord& record = parts_.ring.entry(serial);
-  if (record.settled) return;  // of a deleted partition
-  // Readers wait at a leader only, whose batches have their partition.
+  if (record.settled) return;  // the partition was deleted
+  // Fetches wait only on the leader, where record.partition is already set.
   const Offset stable = record.partition != nullptr ? record.partition->last_stable_offset() : Offset(0);
   Status status = parts_.derived_state.remember_batch(record);
   if (status && record.partition == nullptr) status = take_offsets(serial);
@@ -105,8 +105,8 @@ void StateMachine::commit_branch(const EntryRecord& record) {
   parts_.participant.committed(entry);
 }
 
-// A leader's batch has its offsets since it was appended; everywhere else they are taken now, when the
-// partition is sure to exist.
+// Adds a batch to its partition at commit, when the partition is known to exist. The leader does this at
+// append.
 Status StateMachine::take_offsets(std::uint64_t serial) {
   const EntryRecord& record = parts_.ring.entry(serial);
   Partition* const partition = parts_.partitions.find(record.partition_id);
@@ -144,7 +144,7 @@ void StateMachine::create_partition(Index index, PartitionId id, ByteView body) 
   const auto identity = decode_identity(id, body);
   ESC_ASSERT_MSG(identity.has_value(), "a committed partition_create entry cannot be decoded");
   if (!parts_.partitions.highest_id().raise(id, index)) return;
-  // A checkpoint may name what was created a little later.
+  // A checkpoint may include partitions created after its index.
   if (parts_.partitions.find(id) == nullptr) create_partition(*identity);
 }
 
@@ -165,7 +165,7 @@ void StateMachine::delete_partition(PartitionId id, Index at) {
   parts_.derived_state.branches().forget(*partition);
   parts_.derived_state.producers().forget(id);
   parts_.segments.drop(partition->backlog());
-  // What is not committed yet need not be written.
+  // Uncommitted batches no longer need to be written.
   parts_.tail_cache.dissolve(*partition, [this](std::uint64_t serial) {
     if (serial >= next_serial_) parts_.ring.settle(serial);
   });
@@ -179,14 +179,13 @@ void StateMachine::move_log_start(PartitionId id, ByteView body) {
   const auto start = decode_log_start(body);
   if (partition == nullptr || !start) return;
   parts_.expiry.log_start_committed(id);
-  // Nothing stays, on every member alike, however far its files have got: their last segment can go, too.
+  // If all records are deleted, every member rolls at this offset, so the last segment can be removed too.
   if (*start == partition->high_watermark() && parts_.context.level >= kLevelOfQuietExpiry)
     partition->log().begin_segment(*start);
   partition->set_log_start(*start);
 }
 
-// Everything before this entry ends below the high watermark, on every member alike, however far its files
-// have got.
+// Uses the high watermark because, unlike the end of the files, it is the same on every member at this entry.
 void StateMachine::set_rolling(PartitionId id, ByteView body) {
   Partition* const partition = parts_.partitions.find(id);
   const auto rules = decode_rolling(body);

@@ -1,10 +1,10 @@
-// Carries out the committed entries of a group's log, in their order: batches become visible to readers,
-// commands change the set of partitions, what they remember, and the state of the floors above. Private to
-// the group.
+// Applies committed Raft log entries in order. Batches become visible to consumers. Commands change the set
+// of partitions, their derived state or the state of the RaftGroupObserver.
 //
-// While a snapshot is being fetched the files are ahead of the log, and commits wait for its end.
+// During a snapshot fetch, the files are ahead of the Raft log, so entries are applied only after the fetch
+// ends.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include "esc/replica/frame_ring.h"
@@ -18,18 +18,18 @@ class StateMachine {
  public:
   explicit StateMachine(RaftGroupParts& parts) : parts_(parts) {}
 
-  // The first entry of the ring that is not committed.
+  // Returns the serial number of the first uncommitted entry in the ring.
   [[nodiscard]] std::uint64_t next_serial() const { return next_serial_; }
-  // What the release that began the log could do; 1 when that is not known (any more).
+  // See RaftGroup::begun_at().
   [[nodiscard]] FeatureLevel begun_at() const { return begun_at_; }
 
   void advance(Index index);
-  // What was committed while a snapshot was fetched.
+  // Applies the entries that were committed during a snapshot fetch.
   void go_on();
 
   void adopt_level(FeatureLevel level, WallMs at_ms);
   void create_partition(const PartitionIdentity& identity);
-  // `at`: the files go once a checkpoint covers this entry.
+  // Deletes the partition. Its files are removed once a checkpoint covers index `at`.
   void delete_partition(PartitionId id, Index at);
 
  private:
@@ -42,7 +42,7 @@ class StateMachine {
   void set_rolling(PartitionId id, ByteView body);
 
   RaftGroupParts& parts_;
-  Index held_commit_{0};  // committed while a snapshot is being fetched
+  Index held_commit_{0};  // commit index deferred during a snapshot fetch
   std::uint64_t next_serial_ = 0;
   FeatureLevel begun_at_ = kFeatureLevelFirst;
 };

@@ -1,7 +1,7 @@
-// Finds the batches whose timestamps may come from a wrong clock of a single node. Retention must not take
-// such a batch for old. See docs/decisions/0038.
+// Identifies batches whose timestamps may come from a standalone node's wrong clock, so that retention does
+// not delete them early (docs/decisions/0038).
 //
-// Pure. Threading: the group's core.
+// Threading: the Raft group's CPU core; no I/O.
 #pragma once
 
 #include <algorithm>
@@ -16,15 +16,16 @@ class SuspectStamps {
  public:
   explicit SuspectStamps(bool single_node) : replayed_through_(single_node ? INT64_MAX : -1) {}
 
-  // Called at each reading of the clock. `log_ms` is the time of the group's log.
+  // Records the result of a clock reading. `log_ms` is the Raft log time.
   void note(WallMs log_ms, bool clock_is_wrong) {
     const WallMs until = log_ms + kMarginMs;
     wrong_through_ = clock_is_wrong ? until : std::min(wrong_through_, until);
     replayed_through_ = std::min(replayed_through_, log_ms);
   }
 
-  // The time from which a batch ages; -1: from its greatest timestamp. The earlier process may have crashed
-  // before it saved its verdict, so a replayed batch is suspect if it is much older than its log entry.
+  // Returns the time from which retention measures the batch's age, or -1 to use its maximum timestamp. A
+  // replayed batch is suspect if it is much older than its entry, because the previous process may have
+  // crashed before it recorded that the clock was wrong.
   [[nodiscard]] WallMs append_time(WallMs stamp_ms, WallMs entry_ms, FeatureLevel level) const {
     const bool replayed_old = entry_ms <= replayed_through_ && stamp_ms >= 0 && stamp_ms < entry_ms - kLateMs;
     if (replayed_old || entry_ms <= wrong_through_) return level >= kLevelOfUnknownAge ? kUnknown : entry_ms;

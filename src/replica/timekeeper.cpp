@@ -15,7 +15,7 @@ namespace {
 
 constexpr Nanos kLookEvery = 100 * kMillisecond;
 constexpr Nanos kReportEvery = 10 * kSecond;
-constexpr WallMs kSetMs = 1000;  // somebody has set the clock: it is not only corrected
+constexpr WallMs kSetMs = 1000;  // a larger change means that the clock was set, not slewed
 
 }  // namespace
 
@@ -46,7 +46,7 @@ std::uint32_t Timekeeper::do_work(Nanos now) {
 void Timekeeper::protect_records(WallMs wall_ms, Nanos now) {
   RaftGroupContext& context = group_.context;
   const WallMs log_ms = context.clock.time(now);
-  const WallMs uptime_ms = context.env.clock.since_boot() / kMillisecond;  // a suspend is real age
+  const WallMs uptime_ms = context.env.clock.since_boot() / kMillisecond;  // includes time suspended
   const std::optional<WallMs> boot_ms = std::exchange(boot_ms_, wall_ms - uptime_ms);
   const WallMs step_ms = boot_ms ? wall_ms - std::max(*boot_ms + uptime_ms, log_ms) : 0;
   const bool stepped = step_ms > RaftGroupClock::kStepMs;
@@ -88,7 +88,7 @@ void Timekeeper::on_report(NodeId from, ByteView payload) {
   next_look_ = 0;
 }
 
-// Once per node: every node has group 0.
+// Logs a clock difference only in Raft group 0, so that it appears once per node.
 void Timekeeper::report(WallMs ahead_ms) {
   RaftGroupContext& context = group_.context;
   const bool alone = peers_ == nullptr;

@@ -1,6 +1,6 @@
-// Keeps the group's clock: reads this node's own, and tells the other members of it. Private to the group.
+// Updates the RaftGroupClock from the local clock and exchanges clock readings with the other members.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <memory>
@@ -24,9 +24,9 @@ class Timekeeper {
 
   std::uint32_t do_work(Nanos now);
   void on_link_up(NodeId peer) { to_report_.push_back(peer); }
-  // Another member's clock.
+  // Handles another member's clock reading.
   void on_report(NodeId from, ByteView payload);
-  // Whether the group's time is good enough to start the age of records whose append time is unknown.
+  // Returns true if the expiry clock is reliable enough to replace unknown append times.
   [[nodiscard]] bool time_is_settled() const { return settled_; }
 
  private:
@@ -36,12 +36,12 @@ class Timekeeper {
 
   RaftGroupState& group_;
   Checkpointer& checkpointer_;
-  const std::unique_ptr<Peers>& peers_;  // null until the group is recovered, and in a group of one
+  const std::unique_ptr<Peers>& peers_;  // null during recovery and on a standalone node
   std::vector<NodeId> to_report_;
   Nanos next_look_ = 0;
   Nanos report_again_at_ = 0;
-  WallMs reported_ = 0;  // as a distance from the monotonic clock
-  bool began_ = false;   // the clock has been looked at since the start
+  WallMs reported_ = 0;  // last reading sent, as an offset from the monotonic clock
+  bool began_ = false;   // the clock has been read since startup
   bool differs_ = false;
   bool settled_ = false;
   std::optional<WallMs> boot_ms_;  // when the machine booted, by the last reading of the clock

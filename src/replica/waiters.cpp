@@ -38,7 +38,8 @@ void Waiters::confirm_leadership(CommitWaiter& waiter) {
   if (reads_asked_.empty()) ask();
 }
 
-// One request at a time: who comes meanwhile waits for the next one, whose heartbeats are sent after it came.
+// Only one request is in flight. A later waiter needs heartbeats sent after it arrived, so it joins the next
+// one.
 void Waiters::ask() {
   while (!reads_waiting_.empty()) reads_asked_.push_back(reads_waiting_.pop_front());
   const auto asked = group_.log.read_index(++request_);
@@ -46,7 +47,7 @@ void Waiters::ask() {
 }
 
 void Waiters::respond(const raft::ReadResult& answer) {
-  if (answer.request != request_) return;  // failed with the leadership it was asked under
+  if (answer.request != request_) return;  // the request already failed at step-down
   IntrusiveList<CommitWaiter> answered;
   while (!reads_asked_.empty()) answered.push_back(reads_asked_.pop_front());
   ESC_ASSERT(answer.code != Errc::ok || answer.index <= group_.commit);

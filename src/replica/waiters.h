@@ -1,6 +1,6 @@
-// Who waits for the commit of entries, and who for proof that this node still leads. Private to the group.
+// Tracks the callers that wait for a commit or for leadership confirmation (ReadIndex).
 //
-// Threading: the group's core. Memory: none, the waiters are linked.
+// Threading: the Raft group's CPU core. Memory: the lists are intrusive and do not allocate.
 #pragma once
 
 #include <cstdint>
@@ -16,13 +16,13 @@ class Waiters {
  public:
   explicit Waiters(RaftGroupState& group) : group_(group) {}
 
-  // See Group::wait_committed.
+  // See RaftGroup::wait_committed().
   void wait_committed(CommitWaiter& waiter);
   void committed(Index index);
-  // See Group::confirm_leadership.
+  // See RaftGroup::confirm_leadership().
   void confirm_leadership(CommitWaiter& waiter);
   void respond(const raft::ReadResult& answer);
-  // All of them.
+  // Completes all waiters with `code`.
   void fail(Errc code);
 
  private:
@@ -30,7 +30,7 @@ class Waiters {
 
   RaftGroupState& group_;
   IntrusiveList<CommitWaiter> commits_;
-  // Reads: those the core was asked for, as one request, and those that come with the next one.
+  // The waiters of the ReadIndex request in flight, and those queued for the next request.
   IntrusiveList<CommitWaiter> reads_asked_;
   IntrusiveList<CommitWaiter> reads_waiting_;
   std::uint64_t request_ = 0;

@@ -7,25 +7,25 @@
 
 namespace esc::replica {
 
-// Where a batch has its place in the log of a leader.
+// The result of RaftGroup::append_batch(): the position of the batch in the Raft log and in its partition.
 struct Appended {
   Index index;
   Offset base_offset;
-  // Nothing was appended: the answer is that of the original (of an idempotent producer's batch, or of the
-  // first record).
+  // True if the whole batch was a duplicate and no record was appended. `base_offset` then refers to the
+  // original batch (idempotent producer) or to the original of the first record (event ids).
   bool duplicate = false;
-  std::uint32_t dropped = 0;  // records whose event ids were seen before
-  WallMs append_time = -1;    // what the records were stamped with, where the topic says so
-  Index branch{0};            // of a transaction: see Participant::standing
+  std::uint32_t dropped = 0;  // number of records dropped because of duplicate event ids
+  WallMs append_time = -1;    // the assigned timestamp if the topic uses LogAppendTime, otherwise -1
+  Index branch{0};            // entry that began the transaction branch, or 0; see Participant::standing()
 };
 
-// An idempotent producer, as a partition remembers it.
+// The state of one idempotent producer in a partition.
 struct ProducerInfo {
   std::int64_t id = -1;
   std::int16_t epoch = -1;
   std::int32_t last_sequence = -1;
-  WallMs last_time = -1;  // of the log
-  Offset open_since{-1};  // the first record of its open transaction
+  WallMs last_time = -1;  // Raft log time of the producer's last batch
+  Offset open_since{-1};  // first offset of the producer's open transaction, or -1 if there is none
 };
 
 }  // namespace esc::replica

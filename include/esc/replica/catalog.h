@@ -1,11 +1,12 @@
-// Topics and nodes of the cluster: the replicated metadata of group 0, as a deterministic function of its
-// log.
+// The catalog is the cluster's replicated metadata: topics, nodes, dynamic settings, users, ACLs and quotas.
+// It is built deterministically from the log of Raft group 0.
 //
-// Group 0's core applies each committed command; every other core applies the same commands to its own
-// copy, so lookups on the data path share nothing. Applying is idempotent per log index.
+// The CPU core that runs Raft group 0 applies each committed command. Every other core applies the same
+// commands to its own copy, so lookups on the data path share no memory. Applying a log index twice has no
+// effect.
 //
-// Threading: one core per instance. Errors: commands are validated before they are proposed; a committed
-// command that does not decode is one of a later release.
+// Threading: each instance belongs to one CPU core. Errors: commands are validated before they are proposed,
+// so a committed command that cannot be decoded comes from a later release.
 #pragma once
 
 #include <map>
@@ -19,24 +20,24 @@
 
 namespace esc::replica {
 
-// What one command has changed.
+// Describes which parts of the catalog a command changed.
 struct CatalogChange {
-  std::string topic;  // empty: no topic
+  std::string topic;  // the changed topic, or empty if no topic changed
   bool removed = false;
   std::vector<PartitionAssignment> removed_partitions;
   bool nodes = false;
   bool node_settings = false;
   bool leader_preferences = false;
   bool users = false;
-  std::set<std::string, std::less<>> principals{};  // whose rules, or user, are others
+  std::set<std::string, std::less<>> principals{};  // principals whose ACLs or user account changed
   bool quotas = false;
-  bool unknown = false;  // a command of a later release: the state is of no use any more
+  bool unknown = false;  // the command comes from a later release, so this catalog is no longer usable
 };
 
 class Catalog {
  public:
-  // Applies a committed command; ignored when `index` has been applied already, or when it lost a race
-  // (a second creation of the same name, a deletion of what is gone).
+  // Applies a committed command. Ignores it if `index` was already applied or if it conflicts with an earlier
+  // command, for example by creating a topic that exists or deleting one that does not.
   CatalogChange apply(Index index, ByteView command);
 
   void save(std::vector<std::byte>& out) const;
@@ -45,30 +46,30 @@ class Catalog {
   [[nodiscard]] const Topic* find(std::string_view name) const;
   [[nodiscard]] const Topic* find(const TopicId& id) const;
   [[nodiscard]] const std::map<std::string, Topic, std::less<>>& topics() const { return topics_; }
-  // Without nodes as long as nobody has changed those of the configuration.
+  // Returns the node list. It is empty while the cluster still uses the nodes of the configuration file.
   [[nodiscard]] const NodeList& nodes() const { return nodes_; }
-  // Of those that have any.
+  // Returns the dynamic settings of each owner that has any.
   [[nodiscard]] const std::map<SettingsOwner, Settings>& settings() const { return settings_; }
   [[nodiscard]] const Settings& settings_of(const SettingsOwner& owner) const;
-  // Ascending by group; only of those for which somebody has chosen.
+  // Returns the explicitly set leader preferences, sorted by Raft group id.
   [[nodiscard]] const std::vector<LeaderPreference>& leader_preferences() const {
     return leader_preferences_;
   }
   [[nodiscard]] const RaftGroupCount& groups() const { return groups_; }
   [[nodiscard]] const std::map<std::string, User, std::less<>>& users() const { return users_; }
-  // Null: there is none.
+  // Returns null if the user does not exist.
   [[nodiscard]] const User* find_user(std::string_view name) const;
   [[nodiscard]] const Logouts& logouts_of(std::string_view user) const;
   [[nodiscard]] const std::map<std::string, Logouts, std::less<>>& logouts() const { return logouts_; }
-  // What users may do; by principal, so that what counts for one of them is soon found.
+  // ACLs, indexed by principal for fast lookup.
   using Acls = std::map<std::string, std::set<auth::Acl>, std::less<>>;
   [[nodiscard]] const Acls& rules() const { return rules_; }
   [[nodiscard]] const std::set<auth::Acl>& rules_of(std::string_view principal) const;
   [[nodiscard]] std::size_t acl_count() const { return acl_count_; }
-  // How much clients may take from each node.
+  // Client quotas. Each limit applies per node.
   using Quotas = std::map<QuotaEntity, QuotaValues>;
   [[nodiscard]] const Quotas& quotas() const { return quotas_; }
-  // No partition is in a group from this one on.
+  // Returns an exclusive upper bound on the ids of the Raft groups that contain partitions.
   [[nodiscard]] RaftGroupId groups_used() const { return groups_used_; }
   [[nodiscard]] Index applied() const { return applied_; }
   [[nodiscard]] PartitionId next_partition_id() const { return next_partition_id_; }
@@ -89,7 +90,7 @@ class Catalog {
   CatalogChange apply_change(SetQuota command);
   CatalogChange apply_change(SetUserOfLevel4 command);
   CatalogChange apply_change(SetLogouts command);
-  // Null: it has been deleted.
+  // Returns the topic, or null if it was deleted.
   [[nodiscard]] Topic* known(const TopicId& id);
   void add(Topic topic);
   void note(const PartitionAssignment& assignment);

@@ -1,5 +1,6 @@
-// The commands that change the catalog: a type for each, with its fields in the order of their bytes
-// (docs/formats/catalog.md). Catalog::apply() carries them out.
+// The commands that change the catalog (the cluster's replicated metadata), and the types that they carry.
+// Catalog::apply() applies them. Each describe() lists a type's fields in serialization order
+// (docs/formats/catalog.md).
 #pragma once
 
 #include <algorithm>
@@ -37,18 +38,18 @@ struct Topic {
   }
 };
 
-// Whose settings are kept beside those of topics.
+// Identifies the node or consumer group to which dynamic settings belong.
 struct SettingsOwner {
-  static constexpr std::int8_t kNode = 4;  // by its id; without a name: all nodes
+  static constexpr std::int8_t kNode = 4;  // `name` is a node id, or empty for all nodes
   static constexpr std::int8_t kGroup = 32;
 
-  std::int8_t type = 0;  // Kafka's numbers
+  std::int8_t type = 0;  // Kafka's config resource type
   std::string name;
   auto operator<=>(const SettingsOwner&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.type, self.name); }
 };
 
-// The nodes of a group, in the order in which they shall lead it, as somebody has chosen.
+// The nodes of a Raft group in the order of preference for leadership, as set by an administrator.
 struct LeaderPreference {
   RaftGroupId group;
   std::vector<NodeId> nodes;
@@ -56,11 +57,11 @@ struct LeaderPreference {
   static void describe(auto& fields, auto& self) { fields(self.group, self.nodes); }
 };
 
-// How many Raft groups the cluster has. Those that came after its foundation have no consumer groups: a
-// consumer group stays where it is, for ever.
+// The number of Raft groups in the cluster. Raft groups added after bootstrap host no consumer groups,
+// because a consumer group never moves to another Raft group.
 struct RaftGroupCount {
-  std::uint32_t groups = 0;  // 0: nobody has changed the number, and every node knows it from its own files
-  std::uint32_t later = 0;   // of these
+  std::uint32_t groups = 0;  // 0 if the number never changed; each node then reads it from its own files
+  std::uint32_t later = 0;   // how many of the Raft groups were added after bootstrap
   bool operator==(const RaftGroupCount&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.groups, self.later); }
 };
@@ -72,16 +73,16 @@ enum class CredentialOrigin : std::uint8_t {
   separate = 2,
 };
 
-// Who may log in. A user without credentials exists, and cannot.
+// A user account. A user without credentials cannot authenticate.
 struct User {
   std::string name{};
   bool administrator = false;  // may change users
   bool locked = false;
-  std::vector<auth::Credential> credentials{};   // one for each mechanism at most
-  std::vector<auth::FormerCredential> former{};  // likewise
-  // These two are not part of the layout of level 3 below.
+  std::vector<auth::Credential> credentials{};   // at most one per SASL mechanism
+  std::vector<auth::FormerCredential> former{};  // previous credentials, at most one per mechanism
+  // describe() omits the next two fields because it defines the layout of feature level 3.
   CredentialOrigin origin = CredentialOrigin::unrecorded;
-  std::vector<std::string> groups{};  // names, ascending
+  std::vector<std::string> groups{};  // sorted names of user groups
   bool operator==(const User&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.name, self.administrator, self.locked, self.credentials, self.former);
@@ -100,14 +101,14 @@ struct Logouts {
   static void describe(auto& fields, auto& self) { fields(self.generation, self.sessions); }
 };
 
-// Whom a quota is for: a user, a client id, both, or an address. What is named with an empty name stands for
-// all that have no quota of their own.
+// The target of a quota: a user, a client id, both, or an IP address. An empty name denotes the default for
+// all entities of that type that have no quota of their own.
 struct QuotaEntity {
   static constexpr std::uint8_t kUser = 1;
   static constexpr std::uint8_t kClient = 2;
   static constexpr std::uint8_t kAddress = 4;
 
-  std::uint8_t named = 0;  // which of these
+  std::uint8_t named = 0;  // bit mask of the constants above; selects the fields that apply
   std::string user{};
   std::string client{};
   std::string address{};
@@ -115,7 +116,7 @@ struct QuotaEntity {
   static void describe(auto& fields, auto& self) { fields(self.named, self.user, self.client, self.address); }
 };
 
-// By Kafka's names, ascending. All are above zero.
+// Pairs of a Kafka quota key and a positive limit, sorted by key.
 using QuotaValues = std::vector<std::pair<std::string, double>>;
 
 // --- commands ---------------------------------------------------------------------------------------------
@@ -136,71 +137,72 @@ struct AddPartitions {
   static void describe(auto& fields, auto& self) { fields(self.topic, self.added); }
 };
 
-// The whole of a topic's configuration from now on.
+// Replaces all configuration overrides of a topic.
 struct SetOverrides {
   TopicId topic{};
   Settings overrides;
   static void describe(auto& fields, auto& self) { fields(self.topic, self.overrides); }
 };
 
-// All nodes from now on.
+// Replaces the node list.
 struct SetNodes {
   NodeList nodes;
   static void describe(auto& fields, auto& self) { fields(self.nodes); }
 };
 
-// Of one group from now on. Since level 2.
+// Replaces the leader preference of one Raft group. Requires feature level 2.
 struct SetLeaderPreference {
   LeaderPreference order;
   static void describe(auto& fields, auto& self) { fields(self.order); }
 };
 
-// All settings of the owner from now on. Since level 2.
+// Replaces all dynamic settings of the owner. Requires feature level 2.
 struct SetSettings {
   SettingsOwner owner;
   Settings settings;
   static void describe(auto& fields, auto& self) { fields(self.owner, self.settings); }
 };
 
-// Since level 2.
+// Requires feature level 2.
 struct SetRaftGroupCount {
   RaftGroupCount count;
   static void describe(auto& fields, auto& self) { fields(self.count); }
 };
 
-// The whole user from now on. Since level 3.
+// Creates or replaces a user. Requires feature level 3.
 struct SetUser {
   User user;
   static void describe(auto& fields, auto& self) { fields(self.user); }
 };
 
-// Since level 3.
+// Requires feature level 3.
 struct DeleteUser {
   std::string name;
   static void describe(auto& fields, auto& self) { fields(self.name); }
 };
 
-// Many at once, so that nobody sees some changed and others not. Since level 3.
+// Removes and adds ACLs atomically. Requires feature level 3.
 struct ChangeAcls {
-  std::vector<auth::Acl> removed;  // first
+  std::vector<auth::Acl> removed;  // applied before `added`
   std::vector<auth::Acl> added;
   static void describe(auto& fields, auto& self) { fields(self.removed, self.added); }
 };
 
-// All quotas of the entity from now on; none: it has no more. Since level 3.
+// Replaces all quotas of the entity, or removes them if `values` is empty. Requires feature level 3.
 struct SetQuota {
   QuotaEntity entity;
   QuotaValues values;
   static void describe(auto& fields, auto& self) { fields(self.entity, self.values); }
 };
 
-// Replaces SetUser from level 4 on.
+// Used instead of SetUser at feature level 4 and above.
 struct SetUserOfLevel4 {
   User user;
   static void describe(auto& fields, auto& self) { fields(self.user, self.user.origin, self.user.groups); }
 };
 
-// Replaces all logouts of a local user or of a token's user, and drops obsolete entries. Since level 4.
+// Replaces all logouts of a local or token-authenticated user, and drops obsolete entries. Requires feature
+// level 4.
 struct SetLogouts {
   std::string user;
   Logouts logouts;
@@ -208,13 +210,13 @@ struct SetLogouts {
   static void describe(auto& fields, auto& self) { fields(self.user, self.logouts, self.expired_before); }
 };
 
-// The first byte of a command is its place here, from 1 on: new ones come last.
+// The first byte of an encoded command is its 1-based position in this list, so add new commands at the end.
 using CatalogCommand = std::variant<CreateTopic, DeleteTopic, AddPartitions, SetOverrides, SetNodes,
                                     SetLeaderPreference, SetSettings, SetRaftGroupCount, SetUser, DeleteUser,
                                     ChangeAcls, SetQuota, SetUserOfLevel4, SetLogouts>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
-// Nothing: a command of a later release.
+// Returns nullopt if the command cannot be decoded, which means that a later release wrote it.
 [[nodiscard]] std::optional<CatalogCommand> decode_catalog_command(ByteView bytes);
 
 }  // namespace esc::replica

@@ -6,12 +6,14 @@
 
 namespace esc::replica {
 
-// Waits until the entries named by Group::expect() are committed. Owned by the waiter; linked from
-// wait_committed() until `done`, which gets ok; not_leader when leadership was lost since the first of them
-// was appended (the outcome is unknown); io_error when the group failed.
+// A callback that runs when the entries registered with RaftGroup::expect() are committed. The caller owns
+// the object and must keep it alive from RaftGroup::wait_committed() until `done` runs. `done` receives:
+//   ok          The entries are committed.
+//   not_leader  Leadership was lost after the first entry was appended. The outcome is unknown.
+//   io_error    The replica has failed.
 struct CommitWaiter : ListNode<CommitWaiter> {
-  Index index;  // the last of them; 0: none as yet
-  Term term;    // in which the first was appended: in another one, other entries may have their places
+  Index index;  // the last expected entry, or 0 if there is none yet
+  Term term;    // term of the first expected entry; a later term may reuse the indexes for other entries
   void (*done)(CommitWaiter&, Errc) = nullptr;
   void* context = nullptr;
 };

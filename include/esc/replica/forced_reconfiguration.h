@@ -1,9 +1,10 @@
-// A stopped node's data of a group, made the group's only member from the next start on: for when a majority
-// of the members has lost its disks for good (docs/decisions/0024). What only the others had is given up.
+// Forced reconfiguration makes the replica of a stopped node the only member of its Raft group at the next
+// start. It recovers a cluster in which a majority of the members have permanently lost their data
+// (docs/decisions/0024). Entries that only the other members had are lost.
 //
-// Threading: offline tools; blocking. Errors: invalid_argument when the data are not a voter's, corruption
-// when they are damaged, else what reading and writing give; sentences with the paths. Nothing is changed
-// then.
+// Threading: the functions block and are meant for offline tools. Errors: invalid_argument if the replica is
+// not a voter, corruption if its data is damaged, or an I/O error. Messages include the paths. A failed call
+// changes nothing.
 #pragma once
 
 #include <string>
@@ -16,28 +17,29 @@
 namespace esc::replica {
 
 struct ReplicaLocation {
-  std::string data_directory;  // of the group
-  wal::Options wal;            // directory and identity of its log, as the node opens it
-  bool came_later = false;     // after the cluster's foundation: it may not have begun anywhere
+  std::string data_directory;  // the Raft group's directory
+  wal::Options wal;            // the WAL options that the node uses (directory and identity)
+  bool came_later = false;     // the Raft group was added after cluster bootstrap and may never have started
 };
 
 struct ReconfigurationReport {
-  Index last_index;  // of the log, as recovery will find it
+  Index last_index;  // the last index that recovery will find in the Raft log
   Term last_term;
-  Index commit;         // known to be committed; more may be
-  std::string voters;   // "1, 2, 3": who they were, as far as this node had heard
-  bool wanted = false;  // asked for already
-  bool blank = false;   // a group that came later, and has not begun here: there is no seat to take
+  Index commit;         // the highest index known to be committed; the actual one may be higher
+  std::string voters;   // the last voters known to this node, formatted as "1, 2, 3"
+  bool wanted = false;  // forced reconfiguration was already requested
+  bool blank = false;   // an added Raft group never started on this node; nothing to reconfigure
 };
 
-// Changes nothing. Of two survivors the one with the higher last term, then index, has more.
+// Reports the state of the replica without changing it. To find the most up-to-date surviving replica,
+// compare `last_term` first and then `last_index`.
 [[nodiscard]] Result<ReconfigurationReport> inspect_reconfiguration(io::Files& files,
                                                                     const ReplicaLocation& place);
 
-// Durable when it returns. The same again changes nothing more.
+// Durably requests forced reconfiguration at the next start. The call is idempotent.
 [[nodiscard]] Status request_reconfiguration(io::Files& files, const ReplicaLocation& place);
 
-// Whether the next start is to take it.
+// Returns true if the next start will perform a forced reconfiguration.
 [[nodiscard]] bool reconfiguration_is_requested(io::Files& files, const std::string& data_directory);
 
 }  // namespace esc::replica

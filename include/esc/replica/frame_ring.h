@@ -1,18 +1,19 @@
-// The memory of a group's newest frames: a byte ring in log order, and a record for every entry in it.
+// A ring buffer that holds the newest frames of a Raft group in log order. A frame is a run of Raft log
+// entries that is written to the WAL as one unit. An EntryRecord describes each entry in the ring.
 //
-// A frame is filled in place (one copy of each batch), written to the WAL from here, served to tail
-// readers from here, and reclaimed, oldest first, once everything in it is durable and settled: in the
-// segment files, or carried out. The ring is therefore both the write buffer and the read cache of the log's
-// tail.
+// The ring is both the WAL's write buffer and the read cache for recent batches, so each batch is copied into
+// it only once. Frames are reclaimed oldest first, once they are durable and all their entries are settled.
+// An entry is settled when its batch is in a segment file or its command has been applied.
 //
 //   reclaimed | durable, settled | durable, not settled | writing | queued | open | free
 //             ^front                                                              ^back
 //
-// An entry that is longer than a frame of the ring gets a frame apart: with memory of its own, in the order
-// of the others, given back as soon as it is reclaimed.
+// An entry that exceeds the maximum frame size gets a heap-allocated frame (called "apart" in identifiers).
+// That frame keeps its position in log order, and its memory is freed when it is reclaimed.
 //
-// Threading: one core. Memory: the block is the caller's, kBlockBytes-aligned; descriptors are allocated once
-// at construction. A full ring is back-pressure: allocate() returns null.
+// Threading: one CPU core. Memory: the caller owns the buffer, which must be aligned to kBlockBytes. The
+// constructor allocates all descriptors. When the ring is full, allocate() returns a null entry as
+// backpressure.
 #pragma once
 
 #include <cstdint>
@@ -36,26 +37,26 @@ class Partition;
 
 inline constexpr std::uint64_t kNoEntry = UINT64_MAX;
 
-// One entry in the ring. Entries are numbered consecutively by `serial` (not the Raft index:
-// numbering restarts with the process); slot = serial modulo capacity.
+// The descriptor of one entry in the ring. Entries have consecutive serial numbers which, unlike Raft
+// indexes, restart with the process. A descriptor's slot is its serial number modulo the capacity.
 struct EntryRecord {
   Index index;
   const std::byte* body = nullptr;
-  std::uint32_t body_bytes = 0;  // of the batch, when ids of its records follow
-  std::uint32_t ids_bytes = 0;   // these, and the padding before them
+  std::uint32_t body_bytes = 0;  // excludes the event ids that may follow a batch
+  std::uint32_t ids_bytes = 0;   // size of those event ids, including the padding before them
   logfmt::EntryKind kind = logfmt::EntryKind::none;
-  bool settled = false;     // written to a segment, or a command carried out; or superseded
-  bool superseded = false;  // truncated by a new leader: not part of the log any more
+  bool settled = false;     // the entry was written to a segment, applied or superseded
+  bool superseded = false;  // a new leader truncated the entry from the Raft log
   PartitionId partition_id;
-  Partition* partition = nullptr;  // of a batch that holds its offsets; null once the partition is deleted
+  Partition* partition = nullptr;  // set while the batch has offsets in the partition; null after deletion
   Offset base_offset;
   Offset last_offset;
   WallMs max_timestamp = 0;
-  std::uint64_t newer = kNoEntry;  // next entry of the same partition
-  std::uint64_t older = kNoEntry;  // previous one, kNoEntry when reclaimed or none
+  std::uint64_t newer = kNoEntry;  // serial number of the partition's next entry
+  std::uint64_t older = kNoEntry;  // serial number of its previous entry, if still in the ring
 };
 
-// The header before its body.
+// Returns the entry's header, which precedes its body in memory.
 [[nodiscard]] inline logfmt::EntryHeader header_of(const EntryRecord& record) {
   logfmt::EntryHeader header;
   std::memcpy(&header, record.body - logfmt::kEntryHeaderBytes, sizeof header);
@@ -69,10 +70,10 @@ struct FreeApart {
 };
 
 struct Frame : wal::FrameWrite {
-  raft::WriteMark mark;              // handed to the core when the frame is durable
-  bool proposed = false;             // the core knows its entries; false in a leader's open frame
-  std::uint64_t position = 0;        // logical, modulo the ring's size
-  std::uint32_t bytes_reserved = 0;  // from position; 0 of a frame apart
+  raft::WriteMark mark;              // passed to raft::Core when the frame is durable
+  bool proposed = false;             // raft::Core has the entries; false for a leader's open frame
+  std::uint64_t position = 0;        // logical byte position; the buffer offset is this modulo the ring size
+  std::uint32_t bytes_reserved = 0;  // ring bytes occupied from `position`; 0 if heap-allocated
   std::unique_ptr<std::byte, FreeApart> apart;
   std::uint64_t apart_bytes = 0;
   FrameState state = FrameState::open;
@@ -86,40 +87,40 @@ class FrameRing {
   // `frame_bytes_max` bounds one frame, header and padding included.
   FrameRing(ByteSpan memory, std::uint32_t frame_bytes_max);
 
-  // False when a frame is open and the body does not fit in it: seal first.
+  // Returns false if a frame is open and the body does not fit in it. The caller must then seal() first.
   [[nodiscard]] bool open_has_room(std::uint32_t body_bytes) const {
     if (!open_) return true;
     const Frame& current = frames_[(frame_back_ - 1) & frame_mask_];
     return logfmt::kFrameHeaderBytes + current.payload_bytes + logfmt::entry_bytes(body_bytes) <=
            current.bytes_reserved;
   }
-  // Room for one entry in the open frame (opened when there is none), or null when the ring is full.
-  // Requires open_has_room. On success the entry's header and body bytes are the caller's to fill and
-  // `serial` names its record, to be filled too. `reserve_bytes` are kept free for others.
+  // allocate() reserves space for one entry in the open frame, and opens a frame if necessary. It requires
+  // open_has_room() and leaves `reserve_bytes` of the ring free. `entry` is null if the ring is full.
+  // Otherwise the caller writes the header and body at `entry` and fills in the EntryRecord of `serial`.
   struct Allocation {
     std::byte* entry = nullptr;
     std::uint64_t serial = 0;
   };
   [[nodiscard]] Allocation allocate(std::uint32_t body_bytes, std::uint64_t reserve_bytes);
-  // The same in a frame apart, that holds nothing else. Requires that no frame is open. How many there may be
-  // is up to the caller; null: no descriptor is free.
+  // Like allocate(), but puts the entry alone in a heap-allocated frame. No frame may be open, and the caller
+  // must limit the number of such frames. Returns a null entry if no descriptor is free.
   [[nodiscard]] Allocation allocate_apart(std::uint32_t body_bytes);
-  // True when the body would fit an empty frame at all.
+  // Returns true if the body would fit in an empty frame.
   [[nodiscard]] bool fits(std::uint64_t body_bytes) const {
     return logfmt::entry_bytes(body_bytes) + logfmt::kFrameHeaderBytes <= frame_bytes_max_;
   }
 
-  // Whether `entries` of so many payload bytes get into the open frame, unless they need one of their own
-  // (another term), or into a new one behind it.
+  // Returns true if `entries` entries with a total of `payload_bytes` fit in the open frame or in a new one.
+  // Set `own_frame` if they need a new frame because their term differs.
   [[nodiscard]] bool can_take(std::uint64_t payload_bytes, std::uint64_t entries = 1,
                               bool own_frame = false) const;
 
-  // The open frame becomes queued; no-op without one.
+  // Closes the open frame, if there is one, and queues it for writing.
   void seal();
   [[nodiscard]] bool has_open() const { return open_; }
   // Valid while has_open().
   [[nodiscard]] Frame& open_frame() { return frame(frame_back_ - 1); }
-  // The oldest queued frame, or null. mark_writing() moves it on.
+  // Returns the oldest queued frame, or null. mark_writing() removes it from the queue.
   [[nodiscard]] Frame* next_queued();
   [[nodiscard]] bool has_queued() const { return write_next_ != sealed_back(); }
   [[nodiscard]] std::uint32_t queued() const {
@@ -131,29 +132,30 @@ class FrameRing {
   [[nodiscard]] const EntryRecord& entry(std::uint64_t serial) const {
     return entries_[serial & entry_mask_];
   }
-  [[nodiscard]] std::uint64_t entry_front() const { return entry_front_; }  // oldest held
+  [[nodiscard]] std::uint64_t entry_front() const { return entry_front_; }  // oldest serial number
   [[nodiscard]] std::uint64_t entry_back() const { return entry_back_; }    // one past the newest
 
-  // Gives the entry its place in the log. Called once per entry, in order; a step back or a gap begins after
-  // truncate().
+  // Assigns the entry's Raft index. Call it once per entry, in order. Indexes must be consecutive except
+  // after truncate().
   void set_index(std::uint64_t serial, Index index);
-  // Whether the log's entry `index` is in the ring.
+  // Returns true if the entry with this Raft index is in the ring.
   [[nodiscard]] bool holds(Index index) const { return serial_of(index) != kNoEntry; }
 
-  // The entry is settled; its frame may become reclaimable.
+  // Marks the entry as settled, which may make its frame reclaimable.
   void settle(std::uint64_t serial);
 
-  // Entries at and above `from` leave the log: those in the open frame vanish, those in sealed frames stay as
-  // superseded until the frame is reclaimed. None of them is settled.
+  // Truncates the Raft log at `from`, inclusive. Entries in the open frame are removed. Entries in sealed
+  // frames are marked as superseded and remain until the frame is reclaimed. None of them may have been
+  // applied.
   void truncate(Index from);
 
-  // Raw entries of the log from `first` on, which is held, as they lie behind each other in one frame, at
-  // most up to `last`. What follows may lie elsewhere, behind entries that were superseded.
+  // slice() returns encoded entries that are contiguous in one frame, from `first` up to at most `last`.
+  // `first` must be in the ring. The slice ends early at a superseded entry or at the end of the frame.
   struct Slice {
     const std::byte* data = nullptr;
     std::uint32_t bytes = 0;
     std::uint32_t entries = 0;
-    std::uint64_t frame = 0;  // number, for reclaim_one's limit
+    std::uint64_t frame = 0;  // frame number; pass it as the limit of reclaim_one() to pin the frame
   };
   [[nodiscard]] Slice slice(Index first, Index last, std::uint64_t bytes_max = UINT64_MAX) const;
 
@@ -172,24 +174,26 @@ class FrameRing {
     return true;
   }
 
-  // How much of the ring is taken from the oldest frame on that is not settled: of its bytes (headers and
-  // padding included), records or descriptors, whichever is scarcest.
+  // Returns the percentage of the ring in use from the oldest unsettled frame onward. It measures the
+  // scarcest of three resources: bytes (including headers and padding), entry descriptors and frame
+  // descriptors.
   [[nodiscard]] std::uint64_t unsettled_percent();
-  // Records or frame descriptors run out before bytes do (many tiny entries).
+  // Returns true if entry or frame descriptors are running out, which happens with many small entries.
   [[nodiscard]] bool crowded() const {
     return entry_back_ - entry_front_ > entries_.size() - entries_.size() / 8 ||
            frame_back_ - frame_front_ > frames_.size() - frames_.size() / 8;
   }
   [[nodiscard]] std::uint64_t entries_free() const { return entries_.size() - (entry_back_ - entry_front_); }
   [[nodiscard]] std::uint64_t frames_free() const { return frames_.size() - (frame_back_ - frame_front_); }
-  [[nodiscard]] std::uint64_t frame_front() const { return frame_front_; }  // number of the oldest held
+  [[nodiscard]] std::uint64_t frame_front() const { return frame_front_; }  // oldest frame number
   [[nodiscard]] std::uint64_t bytes_free() const { return memory_.size() - (back_ - front_); }
   [[nodiscard]] std::uint64_t capacity() const { return memory_.size(); }
   [[nodiscard]] std::uint32_t frame_bytes_max() const { return frame_bytes_max_; }
-  [[nodiscard]] std::uint64_t apart_bytes() const { return apart_bytes_; }  // of all frames apart
+  [[nodiscard]] std::uint64_t apart_bytes() const { return apart_bytes_; }  // total of heap-allocated frames
 
  private:
-  // Consecutive indexes at consecutive serials, from here to the next run.
+  // A run of entries whose indexes and serial numbers are both consecutive. It ends where the next run
+  // begins.
   struct IndexRun {
     std::uint64_t first_serial = 0;
     Index first_index;
@@ -198,7 +202,7 @@ class FrameRing {
 
   [[nodiscard]] Frame& frame(std::uint64_t number) { return frames_[number & frame_mask_]; }
   [[nodiscard]] const Frame& frame(std::uint64_t number) const { return frames_[number & frame_mask_]; }
-  // The entry that is the log's `index`, or kNoEntry when it is not held here.
+  // Returns the serial number for a Raft index, or kNoEntry if the entry is not in the ring.
   [[nodiscard]] std::uint64_t serial_of(Index index) const;
   [[nodiscard]] std::uint64_t frame_of(std::uint64_t serial) const;
   void pop_open();
@@ -215,7 +219,7 @@ class FrameRing {
   std::uint64_t entry_mask_;
 
   std::uint64_t apart_bytes_ = 0;
-  std::uint64_t front_ = 0;  // logical byte positions, growing
+  std::uint64_t front_ = 0;  // logical byte positions, which do not wrap
   std::uint64_t back_ = 0;
   std::uint64_t frame_front_ = 0;  // frame numbers
   std::uint64_t frame_back_ = 0;

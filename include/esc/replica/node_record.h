@@ -1,5 +1,5 @@
-// The nodes of the cluster, as other nodes and clients find them. Until `esctl node` has changed them for the
-// first time they are those of the configuration file; from then on those of group 0's log.
+// The nodes of the cluster and their addresses. The configuration file defines the list until `esctl node`
+// first changes it. After that, the list comes from the log of Raft group 0.
 #pragma once
 
 #include <cstdint>
@@ -12,12 +12,12 @@ namespace esc::replica {
 
 struct NodeRecord {
   NodeId node{};
-  std::string host{};  // where clients connect to
+  std::string host{};  // address for clients
   std::uint16_t port = 0;
-  std::string peer_host{};  // where the other nodes connect to: numeric
+  std::string peer_host{};  // numeric IP address for other nodes
   std::uint16_t peer_port = 0;
   std::string rack{};
-  bool leaving = false;  // every group takes it out of its members, then the record goes
+  bool leaving = false;  // being decommissioned; the record is deleted once the node has left all Raft groups
   bool operator==(const NodeRecord&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.node, self.host, self.port, self.peer_host, self.peer_port, self.rack, self.leaving);
@@ -26,9 +26,9 @@ struct NodeRecord {
 
 struct NodeList {
   std::vector<NodeRecord> nodes;  // ascending by id
-  std::vector<NodeId> removed;    // ids that were of the cluster once; ascending
+  std::vector<NodeId> removed;    // sorted ids of former nodes
   bool operator==(const NodeList&) const = default;
-  // docs/formats/catalog.md.
+  // Lists the serialized fields (docs/formats/catalog.md).
   static void describe(auto& fields, auto& self) { fields(self.nodes, self.removed); }
 
   [[nodiscard]] const NodeRecord* find(NodeId node) const {
@@ -37,7 +37,8 @@ struct NodeList {
     }
     return nullptr;
   }
-  // As long as the log has no nodes the configured ones are all there are: nobody leaves.
+  // Returns true if the node is listed and is not being decommissioned. Also returns true if the list is
+  // empty, because the cluster then still uses the configured nodes.
   [[nodiscard]] bool stays(NodeId node) const {
     const NodeRecord* const record = find(node);
     return nodes.empty() || (record != nullptr && !record->leaving);

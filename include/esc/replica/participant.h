@@ -1,8 +1,9 @@
-// A group as a participant in transactions, while this node leads it. It takes a transaction's records and
-// offsets at once, and asks the coordinator meanwhile whether they count. The protocol is in
-// src/txn/README.md.
+// The interface through which the leader of a Raft group participates in transactions. A transaction's branch
+// consists of the records and consumer offsets that it writes to one Raft group. The leader appends them
+// immediately and, in parallel, requests confirmation of the branch from the transaction coordinator.
+// src/txn/README.md describes the protocol.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <array>
@@ -19,31 +20,36 @@ class Participant {
  public:
   virtual ~Participant() = default;
 
-  // Whether the producer's transaction before this one has yet to end here.
+  // Returns true if the writer must wait for the producer's previous transaction to end in this Raft group.
   [[nodiscard]] virtual bool holds_up(const txn::Writer& writer) const = 0;
-  // The entry with which the writer's share began, now if need be. timeout: see holds_up(). stale_epoch: a
-  // newer owner writes. no_space: too many transactions are open, or aborted. Else as Group::append_command.
+  // Returns the index of the entry that began the writer's branch, and appends that entry if necessary. Fails
+  // with the errors of RaftGroup::append_command(), or with:
+  //   timeout      holds_up() is true.
+  //   stale_epoch  A newer producer epoch has fenced the writer.
+  //   no_space     There are too many open or aborted transactions.
   [[nodiscard]] virtual std::expected<Index, Errc> enter(const txn::Writer& writer) = 0;
-  // What the coordinator says of that share, once it is committed. none: it belongs to the transaction.
-  // Nothing: no word yet.
+  // Returns the coordinator's response for the branch that began at the committed entry `branch`, or nullopt
+  // if there is no response yet. ErrorCode::none means that the branch belongs to the transaction.
   [[nodiscard]] virtual std::optional<wire::ErrorCode> standing(std::int64_t producer,
                                                                 Index branch) const = 0;
 
-  // From a coordinator. What cannot be done now is dropped: it comes again.
+  // Handles a message from a coordinator. Drops it if it cannot be handled now, because it will be resent.
   virtual void receive(const txn::Message& message) = 0;
-  // For coordinators. Also writes the markers that have found no room so far.
+  // Returns the messages to send to coordinators. Also retries abort markers that did not fit in the Raft
+  // log.
   [[nodiscard]] virtual std::vector<txn::Message> take_messages(Nanos now) = 0;
 
   struct Use {
     std::uint64_t used = 0;
-    std::uint64_t maximum = 0;  // 0: there is no limit
+    std::uint64_t maximum = 0;  // 0 if unlimited
     std::uint64_t rejections = 0;
-    std::int64_t rejected = -1;  // the producer id of the last one
+    std::int64_t rejected = -1;  // producer id of the last rejected request
   };
   using Uses = std::array<Use, 3>;  // open transactions, their event ids, aborted transactions
-  // Resets the rejections.
+  // Returns the usage of each transaction limit and resets the rejection counts.
   [[nodiscard]] virtual Uses take_uses() = 0;
-  // The producer id whose open transaction has the most event ids, and among equals the oldest; -1: none.
+  // Returns the producer id of the open transaction with the most event ids, or -1 if none is open. The
+  // oldest transaction wins a tie.
   [[nodiscard]] virtual std::int64_t largest_open() const = 0;
 };
 

@@ -1,11 +1,13 @@
-// One topic partition as its group sees it: offsets, the tail in memory, the segment files.
+// The local replica of one topic partition: its offsets, its segment files and its tail cache (the newest
+// batches, held in the Raft group's FrameRing). The offset ranges are:
 //
-//   log_start <= ... files ... next_file_offset <= ... tail only ... high_watermark <= ... uncommitted ...
-//   next_offset
+//   [log_start_offset(), log().next_offset())   in segment files
+//   [log().next_offset(), high_watermark())     committed, only in the tail cache
+//   [high_watermark(), next_offset())           uncommitted
 //
-// The tail may also hold batches that are already in the files; a read prefers it.
+// The tail cache may also hold batches that are already in the files. Reads prefer the cache.
 //
-// Threading: one core. Owned by its group's PartitionSet.
+// Threading: one CPU core. The Raft group's PartitionSet owns each partition.
 #pragma once
 
 #include <algorithm>
@@ -30,8 +32,8 @@ namespace esc::replica {
 
 using TopicId = std::array<std::byte, 16>;
 
-// Part of the replicated log. Fixed at creation, but for how segments are rolled: that is as the last command
-// of the log said, and holds for the batches behind it.
+// The replicated properties of a partition. Only the segment rolling limits can change after creation. A
+// change is a Raft log entry and applies to the batches that follow it.
 struct PartitionIdentity {
   PartitionId id;
   TopicId topic_id{};
@@ -47,35 +49,35 @@ struct PartitionIdentity {
   }
 };
 
-// Limits of the topic's configuration; -1 is none.
+// The topic's retention limits. -1 means unlimited.
 struct Retention {
   std::int64_t ms = -1;
   std::int64_t bytes = -1;
   bool operator==(const Retention&) const = default;
 };
 
-// The event ids of a batch on a topic that drops duplicates: one per record, none() for a record without.
-// Empty: the topic does not, or no record has one.
+// The event ids (client-supplied deduplication keys) of a batch, one per record. Id::none() is true for a
+// record without an id. `ids` is empty if the topic does not deduplicate or no record has an id.
 struct BatchIds {
   std::span<const dedup::Id> ids;
   dedup::Limits limits;
 };
 
-// What a partition knows of event ids.
+// The deduplication state of a partition.
 struct PartitionIds {
-  dedup::Window window;    // committed
-  dedup::Pending pending;  // appended by this leader, or in a transaction that is open
-  dedup::Pending
-      undecided;  // the latter, at a leader: with the entry that began the share in an offset's place
+  dedup::Window window;    // committed event ids
+  dedup::Pending pending;  // ids that are uncommitted or belong to an open transaction
+  // On the leader, maps each id of an open transaction to the Raft index that began its transaction branch.
+  dedup::Pending undecided;
 };
 
-// Kafka's isolation levels: who reads up to the high watermark, who up to the last stable offset.
+// Selects consumers by isolation level: read_uncommitted, read_committed or both.
 enum class Readers : std::uint8_t { of_uncommitted = 1, of_committed = 2, all = 3 };
 
-// Somebody waits for committed bytes of a partition (a parked fetch). Owned by the waiter, who unlinks it.
+// A delayed fetch that waits for new data in a partition. The caller owns it and must unlink it.
 struct FetchWaiter : ListNode<FetchWaiter> {
-  // `bytes` have just been committed; or, with code other than ok, the partition is going away. May
-  // unlink this waiter, but no other of the partition.
+  // Called with ok when `bytes` new bytes are committed, or with an error when the partition becomes
+  // unavailable. It may unlink this waiter, but no other waiter of the partition.
   void (*notify)(FetchWaiter&, std::uint64_t bytes, Errc code) = nullptr;
   void* context = nullptr;
   Readers kind = Readers::of_uncommitted;
@@ -88,17 +90,19 @@ struct EpochStart {
   bool operator==(const EpochStart&) const = default;
 };
 
-// The end of a leader epoch (KIP-101): the offset behind its last record. -1: there is no such epoch yet.
+// The end of a leader epoch (KIP-101), which is the offset after its last record. Both fields are -1 if the
+// epoch does not exist yet.
 struct EpochEnd {
   std::int32_t epoch = -1;
   Offset end{-1};
 };
 
-// What a partition remembers beside its records, on every member alike after the same entry.
+// The state that a partition derives from its batches. It is identical on all replicas at the same Raft
+// index.
 struct PartitionMemory {
-  std::unique_ptr<PartitionIds> ids;  // made when the first one comes
-  std::vector<EpochStart> epochs;     // of the committed records, ascending
-  Index through{0};                   // entries up to here have changed it
+  std::unique_ptr<PartitionIds> ids;  // created when the first event id arrives
+  std::vector<EpochStart> epochs;     // leader epochs of the committed records, ascending
+  Index through{0};                   // the last Raft index that this state reflects
   PartitionTransactions transactions;
 
   [[nodiscard]] PartitionIds& event_ids() {
@@ -107,7 +111,7 @@ struct PartitionMemory {
   }
 };
 
-// The newest batches of a partition, in the group's ring: the ends of their chain, see Tails.
+// The ends of the linked list of a partition's batches in the FrameRing. See TailCache.
 struct PartitionTailCache {
   std::uint64_t oldest = kNoEntry;
   std::uint64_t newest = kNoEntry;
@@ -116,15 +120,15 @@ struct PartitionTailCache {
 
 class Partition;
 
-// What of a partition is committed and not in its files yet: a run of its entries in the ring. SegmentWriter
-// keeps it, and links it while it waits for its turn.
+// The committed batches of a partition that are not yet in its segment files. SegmentWriter maintains the
+// backlog and queues it for writing.
 struct SegmentBacklog : ListNode<SegmentBacklog> {
   explicit SegmentBacklog(Partition& owner) : partition(owner) {}
 
   Partition& partition;
-  std::uint64_t first = kNoEntry;  // that is not being written; kNoEntry: none
-  std::uint64_t last = kNoEntry;   // the newest one added
-  std::uint64_t bytes = 0;         // with those being written
+  std::uint64_t first = kNoEntry;  // oldest ring entry that is not being written, or kNoEntry
+  std::uint64_t last = kNoEntry;   // newest ring entry
+  std::uint64_t bytes = 0;         // includes the batches being written
   Nanos waiting_since = 0;
 };
 
@@ -141,17 +145,17 @@ class Partition {
   [[nodiscard]] store::PartitionLog& log() { return *log_; }
   [[nodiscard]] const store::PartitionLog& log() const { return *log_; }
 
-  // The next offset the leader will assign.
+  // Returns the next offset that the leader will assign.
   [[nodiscard]] Offset next_offset() const { return next_offset_; }
-  // One past the last committed record: what consumers may read.
+  // Returns the offset after the last committed record. Consumers may read up to it.
   [[nodiscard]] Offset high_watermark() const { return high_watermark_; }
-  // Every transaction before it is decided: what those may read who read committed ones only.
+  // Returns the offset before which all transactions are decided. read_committed consumers stop there.
   [[nodiscard]] Offset last_stable_offset() const {
     const std::vector<OpenTransaction>& open = memory_.transactions.open;
     if (open.empty()) return high_watermark_;
     return std::min(std::max(open.front().first, log_start_offset()), high_watermark_);
   }
-  // Committed; the files may still have what lies before it.
+  // Returns the committed log start offset. The files may still contain earlier records.
   [[nodiscard]] Offset log_start_offset() const {
     return std::max(log_->log_start_offset(), log_start_wanted_);
   }
@@ -159,20 +163,20 @@ class Partition {
 
   [[nodiscard]] const Retention& retention() const { return retention_; }
   void set_retention(const Retention& retention) { retention_ = retention; }
-  // Nothing: the topic is not compacted.
+  // Returns nullopt if the topic is not compacted.
   [[nodiscard]] const std::optional<store::CompactionRules>& compaction() const { return compaction_; }
   void set_compaction(const std::optional<store::CompactionRules>& rules) { compaction_ = rules; }
-  // The server stamps records with its own time as it appends them (message.timestamp.type).
+  // Sets whether message.timestamp.type is LogAppendTime.
   void set_log_append_time(bool on) { log_append_time_ = on; }
   [[nodiscard]] bool log_append_time() const { return log_append_time_; }
-  // Of the committed records, ascending.
+  // Returns the leader epochs of the committed records in ascending order.
   [[nodiscard]] const std::vector<EpochStart>& epochs() const { return memory_.epochs; }
-  // Of the newest epoch at or below `epoch` that the partition knows. `current` is that of the leader; one
-  // without records so far begins where the records end.
+  // Returns the end of the newest known epoch at or below `epoch`. `current` is the current leader epoch. If
+  // that epoch has no records yet, it begins at the end of the partition log.
   [[nodiscard]] EpochEnd end_of_epoch(std::int32_t epoch, std::int32_t current) const;
   void add_waiter(FetchWaiter& waiter) { waiters_.push_back(waiter); }
 
-  // --- for the parts of its group, which change it as the log says -------------------------------------
+  // --- mutators for the components of the Raft group ---
 
   [[nodiscard]] PartitionMemory& memory() { return memory_; }
   [[nodiscard]] const PartitionMemory& memory() const { return memory_; }
@@ -189,13 +193,13 @@ class Partition {
     });
   }
   void mark_deleted() { deleted_ = true; }
-  // The segments from this offset on end by these rules.
+  // Applies new segment rolling rules from offset `from` onward.
   void set_rolling(Offset from, const store::RollRules& rules) {
     identity_.set_rolling(rules);
     log_->set_rolling(from, rules);
   }
-  // Committed. The files may lag behind the log, above all at a follower: what they do not have yet goes when
-  // they have it, with the next catch_up_with_log_start().
+  // Sets the committed log start offset. The files may not have reached that offset yet, especially on a
+  // follower. A later catch_up_with_log_start() then completes the change.
   void set_log_start(Offset start) {
     log_start_wanted_ = std::max(log_start_wanted_, start);
     catch_up_with_log_start();
@@ -210,7 +214,7 @@ class Partition {
   std::unique_ptr<store::PartitionLog> log_;
   Offset next_offset_{0};
   Offset high_watermark_{0};
-  Offset log_start_wanted_{0};  // committed
+  Offset log_start_wanted_{0};  // the committed log start offset
   Retention retention_;
   std::optional<store::CompactionRules> compaction_;
   bool log_append_time_ = false;

@@ -1,11 +1,12 @@
-// The transactions of one partition, as the committed log has them: which are open, and which were aborted.
-// They are never made from the records again: checkpoints and snapshots carry them.
+// The open and aborted transactions of one partition, according to the committed Raft log. Checkpoints and
+// snapshots store this state. It is never rebuilt from the records.
 //
-// A commit leaves nothing behind. An abort leaves a marker, a batch of its own behind the last record, and a
-// range from the first record to the marker, by which readers leave out what that producer wrote there.
+// A commit leaves neither state nor a marker. An abort appends a marker (a control batch) and records the
+// offset range from the transaction's first record to that marker. Consumers skip the producer's records in
+// that range.
 //
-// Pure. Threading: the group's core. Memory: 32 bytes for each aborted transaction until its marker is
-// deleted or compacted, 24 for each event id of an open one.
+// Threading: the Raft group's CPU core; no I/O. Memory: 32 bytes per aborted transaction until its marker is
+// deleted or compacted, and 24 bytes per event id of an open transaction.
 #pragma once
 
 #include <algorithm>
@@ -28,8 +29,8 @@ struct OpenTransaction {
 
   txn::Owner owner;
   Offset first;
-  bool aborted = false;        // its marker is still to come
-  std::vector<EventId> ids{};  // enter the window when it is committed
+  bool aborted = false;        // aborted, but the marker is not committed yet
+  std::vector<EventId> ids{};  // added to the deduplication window when the transaction commits
   dedup::Limits limits{};
   static void describe(auto& fields, auto& self) {
     fields(self.owner, self.first, self.aborted, self.ids, self.limits.window_ms, self.limits.bytes_max);
@@ -40,19 +41,19 @@ struct AbortedTransaction {
   std::int64_t producer = -1;
   Offset first;
   Offset marker;
-  Offset stable;  // no transaction with a later marker begins before it
+  Offset stable;  // no transaction with a later marker begins before this offset
   static void describe(auto& fields, auto& self) {
     fields(self.producer, self.first, self.marker, self.stable);
   }
 };
 
 struct PartitionTransactions {
-  std::vector<OpenTransaction> open;       // by their first offsets
-  std::deque<AbortedTransaction> aborted;  // by their markers
-  // Behind the last transactional batch that this knows of. After a snapshot that was given up the files may
-  // have more.
+  std::vector<OpenTransaction> open;       // sorted by first offset
+  std::deque<AbortedTransaction> aborted;  // sorted by marker offset
+  // The offset after the last transactional batch that this state reflects. The files may contain later
+  // batches after an abandoned snapshot fetch.
   Offset known_until{0};
-  // Aborted records before it are not listed any more, since compaction has removed them.
+  // Aborted transactions before this offset are no longer listed, because compaction removed their records.
   Offset forgotten_until{0};
 
   [[nodiscard]] OpenTransaction* find_open(std::int64_t producer) {
@@ -60,7 +61,7 @@ struct PartitionTransactions {
         std::ranges::find(open, producer, [](const auto& each) { return each.owner.producer; });
     return found == open.end() ? nullptr : &*found;
   }
-  // visit(const AbortedTransaction&) for those that reach into [from, until).
+  // Calls visit(const AbortedTransaction&) for each aborted transaction that overlaps [from, until).
   template <class F>
   void each_aborted(Offset from, Offset until, F&& visit) const {
     for (auto at = std::ranges::lower_bound(aborted, from, {}, &AbortedTransaction::marker);

@@ -1,13 +1,14 @@
-// One Raft group on one node: the consensus core, its write-ahead log, its links to the other members, and
-// the replicated state machine of its partitions. A single node is a group of one voter; nothing here is
-// special about it.
+// The local replica of one Raft group. It combines the Raft algorithm (raft::Core), the WAL, the connections
+// to the other members and the state machine of the partitions. A single node runs the same code with one
+// voter. Entries are collected into frames, the units of WAL writes, in a ring buffer (frame_ring.h).
 //
-//   append_*() -----------> frame ring --> WAL write --> durable --> core --> committed --> readers, answers
-//   messages of the leader ----^  '--> sends to followers, in parallel      '--> segment files
+//   append_*() -----------> frame ring --> WAL write --> raft::Core --> committed --> consumers, responses
+//   entries from the leader ---^  '--> followers (in parallel)              '--> segment files
 //
-// Threading: one core, which calls do_work() once per loop turn. Memory: the ring's block is given; the data
-// path allocates nothing. Errors: busy (ring full, try again after do_work), no_space (disk full,
-// retriable), not_leader, too_large; io_error once failed(): the process must stop acknowledging and exit.
+// Threading: one CPU core, which calls do_work() once per event loop iteration. Memory: the caller provides
+// the ring's buffer, and the data path does not allocate. Errors: busy (the ring is full; retry after
+// do_work()), no_space (the disk is full; retriable), not_leader and too_large. Once failed() is true, calls
+// return io_error, and the process must stop acknowledging writes and exit.
 #pragma once
 
 #include <expected>
@@ -40,9 +41,10 @@ struct RaftGroupParts;
 
 class RaftGroup final {
  public:
-  // Blocking: recovers from checkpoint and WAL. Damage is an error; in a cluster of three and more it has
-  // then been marked, and owner.on_damaged() was called. `pump` runs the core's loop once, so that
-  // asynchronous operations started by the replay can finish.
+  // Recovers the replica from its checkpoint and WAL, and blocks until done. Fails if the data is damaged. In
+  // a cluster of three or more nodes, it then also marks the data for quarantine and calls
+  // owner.on_damaged(). `pump` must run one event loop iteration, so that I/O started by the replay can
+  // finish.
   [[nodiscard]] static Result<std::unique_ptr<RaftGroup>> open(io::Env env, obs::LogSource log,
                                                                const RaftGroupOptions& options,
                                                                RaftGroupObserver& listener,
@@ -54,165 +56,184 @@ class RaftGroup final {
 
   // --- proposals (leader only) ----------------------------------------------------------------
 
-  // Whether producers are accepted, and if not why (not_leader, no_space, io_error, busy).
+  // Returns ok if batches are accepted now, otherwise not_leader, no_space, io_error or busy.
   [[nodiscard]] Errc accepting() const;
-  // Nothing more of this group can be stored here before there is space, whoever leads.
+  // Returns true if this replica, whether leader or follower, has run out of disk space.
   [[nodiscard]] bool disk_full() const;
-  // Copies one validated record batch into the open frame, stamps offset and leader epoch. An idempotent
-  // producer's batch must follow its last one: else stale_epoch or out_of_order, or, when the log has it
-  // already, the place of the original, whose commit is to be waited for all the same.
-  // With `ids`, one per record, records whose id was seen before are left out; when all were, the answer is
-  // the offset of the first record's original, whose commit is to be waited for likewise. busy: the ring is
-  // full, or ids have to be looked up on disk; the same batch is to be tried again, before any other of
-  // this group with ids.
-  // `max_timestamp` is that of the records, when the caller has looked at them: the header may say anything.
-  // A transactional batch has a `writer`, and the errors of Participant::enter, too. already_exists: another
-  // transaction that is open has one of the ids.
+  // Appends one validated record batch and assigns its offsets and leader epoch.
+  //
+  // An idempotent producer's batch must continue its sequence, or the call fails with stale_epoch or
+  // out_of_order. For a retried batch, the call returns the position of the original.
+  //
+  // `ids` holds one event id per record. Records with known ids are dropped. If all are dropped, the call
+  // returns the offset of the first record's original. The caller must wait for the commit even for
+  // duplicates.
+  //
+  // Pass `max_timestamp` if it was computed from the records, because the batch header may be wrong. Pass
+  // `writer` for a transactional batch, which can also fail like Participant::enter().
+  //
+  // The error already_exists means that another open transaction has one of the ids. The error busy means
+  // that the ring is full or that ids must be read from disk. After busy, retry this batch before any other
+  // batch with ids in this Raft group.
   [[nodiscard]] std::expected<Appended, Errc> append_batch(Partition& partition, ByteView batch,
                                                            const BatchIds& ids = {},
                                                            std::optional<WallMs> max_timestamp = {},
                                                            const txn::Writer* writer = nullptr);
-  // Whether the batch would be refused for a transaction that has yet to end.
+  // Returns true if the batch must wait for another transaction to end.
   [[nodiscard]] bool holds_up(const Partition& partition, const BatchIds& ids,
                               const txn::Writer* writer) const;
   [[nodiscard]] Participant& participant();
-  // A command. Has a reserve in the ring, so that deletes go on when producers are refused.
+  // Appends a command. The ring reserves space for commands, so deletions work while batches are rejected.
   [[nodiscard]] std::expected<Index, Errc> append_command(logfmt::EntryKind kind, PartitionId partition,
                                                           ByteView body);
-  // The waiter waits for this entry, too. Right after it was appended.
+  // Adds `index` to the entries that the waiter waits for. Call it immediately after appending the entry.
   void expect(CommitWaiter& waiter, Index index) const;
-  // Any time later; done runs from do_work, or from this call when the outcome is known already.
+  // Starts waiting, at any time after expect(). `waiter.done` runs from do_work(), or from this call if the
+  // outcome is already known.
   void wait_committed(CommitWaiter& waiter);
-  // A linearizable read (ReadIndex, Raft dissertation 6.4): `waiter.done` runs, from do_work or from this
-  // call, with ok once a majority has answered a heartbeat sent after this call. What is committed here then
-  // is at least what anybody was told is committed before the call. not_leader: it was not so. Costs one
-  // round trip, shared by all who wait, and no disk; nothing with a single voter.
+  // Confirms leadership for a linearizable read (ReadIndex, Raft dissertation 6.4). `waiter.done` receives ok
+  // once a majority has acknowledged a heartbeat sent after this call. The local state then includes every
+  // write acknowledged before the call. It receives not_leader if confirmation fails, and runs from do_work()
+  // or from this call.
+  //
+  // All waiters share one round trip, and there is no disk I/O. A single voter needs no round trip.
   void confirm_leadership(CommitWaiter& waiter);
 
   [[nodiscard]] std::expected<Index, Errc> create_partition(const PartitionIdentity& identity);
   [[nodiscard]] std::expected<Index, Errc> delete_partition(PartitionId id);
-  // The partition's segments end by these rules from this entry of the log on, on every member.
+  // Proposes new segment rolling rules. Every member applies them to the batches after this entry.
   [[nodiscard]] std::expected<Index, Errc> propose_rolling(PartitionId id, const store::RollRules& rules);
-  // Records below `start` (at most the high watermark) may be deleted.
+  // Proposes a new log start offset, which must not exceed the high watermark.
   [[nodiscard]] std::expected<Index, Errc> propose_log_start(PartitionId id, Offset start);
 
-  // What may be written to this group's log and files, see esc/base/feature_level.h. Only rises.
+  // Returns the feature level, which determines the formats that may be written (esc/base/feature_level.h).
+  // It never decreases.
   [[nodiscard]] FeatureLevel level() const;
-  // As the leader: brings the log to this level. Nothing when it has it, or when that is on its way.
+  // Proposes a higher feature level. Does nothing if that level is already reached or proposed.
   void raise_level(FeatureLevel level);
-  // What the release that began this log could do; 1 when that is not known (any more).
+  // Returns the highest feature level supported by the release that created the Raft log, or 1 if unknown.
   [[nodiscard]] FeatureLevel begun_at() const;
-  // Nothing of the log is put into a checkpoint: the next start reads it from its first entry on.
+  // Suspends checkpoints while `keep` is true, so that the next start replays the Raft log from its first
+  // entry.
   void keep_whole_log(bool keep);
 
-  // An id that no producer of the cluster has had. busy: a new block of ids is on its way, try again
-  // after do_work.
+  // Allocates a cluster-wide unique producer id. Returns busy while a new block of ids is being committed;
+  // retry after do_work().
   [[nodiscard]] std::expected<std::int64_t, Errc> take_producer_id();
 
   // --- members -----------------------------------------------------------------------------------
 
-  // A connection that another node opened to this group, after its Hello was read.
+  // Takes over an incoming peer connection whose Hello has been read.
   void accept(const peer::Hello& hello, io::AcceptedSocket socket);
-  // A small message to the floor above on another node, at most once. False: no link, or one before it waits.
+  // Sends a small message to RaftGroupObserver::on_service() on another node, at most once. Returns false if
+  // there is no connection or the previous message is still queued.
   [[nodiscard]] bool send_service(NodeId to, peer::Service service, ByteView payload);
-  // The nodes of the cluster as group 0's log has them, in place of the configured ones: links follow, and
-  // while this node leads, so do the members. No nodes: nothing changes.
+  // Replaces the configured nodes with the node list replicated by Raft group 0. Updates the connections and,
+  // on the leader, the Raft membership. An empty list has no effect.
   void set_nodes(const NodeList& nodes);
-  // Who founds this group, if nobody has: every one of them has to be there (docs/decisions/0017).
+  // Sets the voters that bootstrap this Raft group if it is new. All of them must be up
+  // (docs/decisions/0017).
   void set_initial_voters(const raft::Configuration& members);
-  // Who shall lead, as long as it is a voter that stays; 0: groups take turns. When that changes, the one
-  // that leads hands over as soon as the other has kept up.
+  // Sets the preferred leader. The current leader transfers leadership as soon as that node has caught up. If
+  // `node` is 0, is not a voter or is being decommissioned, leaders are assigned round-robin by Raft group
+  // id.
   void set_preferred_leader(NodeId node);
   [[nodiscard]] NodeId preferred_leader() const;
-  // The same without a change, and without the time that usually passes first.
+  // Transfers leadership to the preferred leader without the usual delay.
   void hurry_balance();
-  // Whether `node` is a member; an uncommitted change counts as not yet made.
+  // Returns true if `node` is a member. An uncommitted membership change counts as not yet made.
   [[nodiscard]] bool may_count(NodeId node) const;
-  // Whether there is a link to this node now.
+  // Returns true if `node` is connected.
   [[nodiscard]] bool linked(NodeId node) const;
-  // What this node can do, as it said when there was a link last; 0: there has not been one since the start.
+  // Returns the highest feature level that `node` advertised on its last connection, or 0 if it has not
+  // connected since startup.
   [[nodiscard]] FeatureLevel level_max(NodeId node) const;
-  // Whether this node's catalog of topics is as new as the cluster's: it serves nobody as a leader before.
-  // True unless somebody says otherwise.
+  // Sets whether this node's catalog (the cluster metadata) is up to date. The default is true. While it is
+  // false, the node cannot serve clients as a leader, so it lets other nodes win elections first.
   void set_catalog_current(bool current);
-  // Counts the starts of a node's data, and that they have gone on since: as far as it may be on this node's
-  // disk of its own, as it is there of another one's. Data with a lower number than somebody has are old.
+  // Returns the start number of `node`, a counter that detects rolled-back data (docs/formats/starts.md). For
+  // this node, it is the highest number that may be on disk. For a peer, it is the number durably recorded
+  // here.
   [[nodiscard]] std::uint64_t newest_start(NodeId node) const;
-  // Hands leadership to the member with the longest log; handed_over() turns true when this node leads no
-  // more, when nobody can take over, or after a bounded time.
+  // Starts transferring leadership to the member with the longest Raft log. handed_over() becomes true when
+  // this node is no longer the leader, when no member can take over, or after a timeout.
   void begin_handover();
   [[nodiscard]] bool handed_over() const;
 
   // --- reading ---------------------------------------------------------------------------------
 
-  // Null when unknown here. Pointers stay valid until the partition is deleted and its reads ended.
+  // Returns the partition, or null if it is unknown. The pointer stays valid until the partition is deleted
+  // and its reads have finished.
   [[nodiscard]] Partition* find(PartitionId id) const;
   [[nodiscard]] const std::vector<Partition*>& partitions() const;
-  // The highest id that was ever created here, also if that partition is deleted.
+  // Returns the highest partition id ever created in this Raft group, including deleted partitions.
   [[nodiscard]] PartitionId partition_max() const;
 
   // Copies whole committed batches from memory, starting with the one that contains `offset`, while they fit
   // `into` and begin before `until`.
   [[nodiscard]] TailCacheRead read_tail_cache(const Partition& partition, Offset offset, ByteSpan into,
                                               Offset until = Offset(INT64_MAX)) const;
-  // Whether `offset` (below the high watermark) can be served by read_tail_cache.
+  // Returns true if read_tail_cache() can serve `offset`, which must be below the high watermark.
   [[nodiscard]] bool in_tail_cache(const Partition& partition, Offset offset) const;
-  // The bytes of those, counted up to `limit`.
+  // Returns the size of the committed batches in memory from `offset` to `until`. Stops counting at `limit`.
   [[nodiscard]] std::uint64_t tail_bytes_from(const Partition& partition, Offset offset, std::uint64_t limit,
                                               Offset until = Offset(INT64_MAX)) const;
-  // Kafka's time lookup in the tail: the first batch that ends at or behind `from` and the log's start, with
-  // a max timestamp >= `timestamp`; null when none.
+  // Returns the first batch in memory whose maximum timestamp is at least `timestamp`, or null. Skips batches
+  // that end before `from` or before the log start offset.
   [[nodiscard]] const EntryRecord* tail_at_time(const Partition& partition, WallMs timestamp,
                                                 Offset from = Offset(0)) const;
-  // Newest timestamp of the committed records, -1 without any.
+  // Returns the highest timestamp of the committed records, or -1 if there are none.
   [[nodiscard]] WallMs max_timestamp(const Partition& partition) const;
-  // Where the records of a leader epoch end.
+  // Returns the end offset of a leader epoch.
   [[nodiscard]] EpochEnd end_of_epoch(const Partition& partition, std::int32_t epoch) const;
-  // How many idempotent producers are remembered, and how many had to be forgotten before their time.
+  // These return the number of tracked idempotent producers and the number evicted before they expired.
   [[nodiscard]] std::uint32_t producers() const;
   [[nodiscard]] std::uint64_t producers_evicted() const;
-  // Of the committed records.
+  // Returns the committed state of the partition's idempotent producers.
   [[nodiscard]] std::vector<ProducerInfo> producers_of(const Partition& partition) const;
-  // Walks all partitions: for metrics.
+  // Collects deduplication metrics by iterating over all partitions.
   [[nodiscard]] EventIdStats event_id_stats() const;
-  // Bytes that were read back fail their checksum; `what` names file and position. In a cluster of three and
-  // more the node then learns the group again when the others can spare it.
+  // Reports a checksum failure in stored data. `what` names the file and position. In a cluster of three or
+  // more nodes, the replica is resynchronized once the other members can continue without it.
   void report_damage(std::string_view what);
-  // Counts asynchronous reads: a deleted partition outlives them.
+  // Call pin() before an asynchronous read and unpin() after it, to keep deleted partitions alive meanwhile.
   void pin();
   void unpin();
 
-  // --- the agent ---------------------------------------------------------------------------------
+  // --- event loop and status ---
 
-  // Submits frames, applies, checkpoints, reclaims. Returns the amount of work done.
+  // Submits WAL writes, applies entries, writes checkpoints and reclaims memory. Returns the amount of work
+  // done.
   std::uint32_t do_work(Nanos now);
-  // do_work must be called again by then even if nothing happens.
+  // Returns the latest time at which do_work() must be called again.
   [[nodiscard]] Nanos next_deadline() const;
 
-  // Clean end: no more proposals, then a last checkpoint. stopped() turns true when all is quiet.
+  // Stops accepting proposals and writes a final checkpoint. stopped() becomes true when all I/O has
+  // finished.
   void begin_shutdown();
   [[nodiscard]] bool stopped() const;
 
   [[nodiscard]] RaftGroupId id() const;
-  // Leads, and has applied the no-op of its term: may assign offsets.
+  // Returns true if this node is the leader and has applied the no-op of its term, so it may assign offsets.
   [[nodiscard]] bool leading() const;
   [[nodiscard]] NodeId leader() const;
   [[nodiscard]] bool failed() const;
   [[nodiscard]] Term term() const;
   [[nodiscard]] Index commit_index() const;
-  // Everything that was committed when the present leader was elected is committed here, too, and what it has
-  // told of since.
+  // Returns true if this replica has committed everything committed before the current term, and has reached
+  // the commit index that the leader last reported.
   [[nodiscard]] bool caught_up() const;
-  // By which the group forgets: a majority's clocks, see raft_group_clock.h.
+  // Returns the time used for retention and expiry. It follows a majority of the node clocks
+  // (raft_group_clock.h).
   [[nodiscard]] WallMs time() const;
   [[nodiscard]] const RaftGroupStats& stats() const;
   [[nodiscard]] const RaftGroupOptions& options() const;
-  // Null in a group of one node.
+  // Returns null on a standalone node.
   [[nodiscard]] const peer::LinkOptions* link_options() const;
   [[nodiscard]] const wal::Log& wal() const;
   [[nodiscard]] const raft::Core& core() const;
   [[nodiscard]] const FrameRing& ring() const;
-  // Of the data here; 0 in a group of one node.
+  // Returns the random id that identifies this replica's data, or 0 on a standalone node.
   [[nodiscard]] raft::Incarnation incarnation() const;
 
  private:

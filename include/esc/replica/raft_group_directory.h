@@ -1,4 +1,4 @@
-// Where the files of a group are, in the data directory of a node and in that of its logs.
+// The name of a Raft group's subdirectory, which is the same in the node's data directory and WAL directory.
 #pragma once
 
 #include <string>

@@ -1,4 +1,7 @@
-// Threading: called on the group's core, from within do_work() and the proposals.
+// The callback interfaces of a RaftGroup.
+//
+// Threading: callbacks run on the Raft group's CPU core, from do_work() and from the functions that propose
+// entries.
 #pragma once
 
 #include <optional>
@@ -16,61 +19,64 @@
 
 namespace esc::replica {
 
-// What a group tells the floor above.
+// Receives committed commands and state changes on behalf of the layer above (the broker).
 class RaftGroupObserver {
  public:
   virtual ~RaftGroupObserver() = default;
-  // A committed command of kind `metadata` (only group 0 carries them), in log order, also on replay. An
-  // error says that this release does not know it: the group fails, nothing is skipped.
+  // Applies a committed `metadata` command, which only Raft group 0 has. Called in log order, also during
+  // replay. An error means that this release does not support the command. The replica then fails instead of
+  // skipping it.
   [[nodiscard]] virtual Status on_metadata(RaftGroupId group, Index index, ByteView command) = 0;
-  // A committed command of kind `coordinator`, of any group; `timestamp` is the leader's when it was
-  // appended. Errors as above.
+  // Applies a committed `coordinator` command of any Raft group. `timestamp` is the time at which the leader
+  // appended it. Errors are handled as for on_metadata().
   [[nodiscard]] virtual Status on_coordinator(RaftGroupId, Index, WallMs /*timestamp*/,
                                               ByteView /*command*/) {
     return {};
   }
-  // The same for a command of kind `transactional_id`.
+  // Like on_coordinator(), for a `transactional_id` command.
   [[nodiscard]] virtual Status on_transactional_id(RaftGroupId, Index, WallMs /*timestamp*/,
                                                    ByteView /*command*/) {
     return {};
   }
-  // A committed entry has ended the producer's transaction in this group.
+  // Called when a committed entry ends the producer's transaction in this Raft group.
   virtual void on_branch_ended(RaftGroupId, Index, WallMs /*timestamp*/, std::int64_t /*producer*/,
                                txn::Verdict) {}
-  // The group's log has this level from here on; also on replay, and when its checkpoint says so.
+  // Called when the Raft group adopts a feature level, also during replay and when it loads a checkpoint.
   virtual void on_level(RaftGroupId, FeatureLevel) {}
-  // Contents for, and from, the group's checkpoint: the state that the calls above have built.
+  // These save the state built by the callbacks above to a checkpoint, and restore it.
   virtual void save_metadata(RaftGroupId group, std::vector<std::byte>& out) = 0;
   [[nodiscard]] virtual Status load_metadata(RaftGroupId group, ByteView state) = 0;
-  // From level 4 on, in place of save_metadata(): writes the state of this moment as records, either all of
-  // it or what changed since the last call. save_some_metadata() follows until it returns true.
+  // Replaces save_metadata() at feature level 4 and above. Starts writing the current state to `out`, either
+  // completely or as the changes since the last call. The Raft group then calls save_some_metadata() until it
+  // returns true.
   virtual void begin_saving_metadata(RaftGroupId, StateRecords& /*out*/, bool /*everything*/) {}
   [[nodiscard]] virtual bool save_some_metadata(RaftGroupId) { return true; }
-  // A partition exists from now on (created, replayed, or loaded), or has been deleted.
+  // Called when a partition is created, recovered or deleted.
   virtual void on_partition(RaftGroupId group, Partition& partition) = 0;
-  // The group leads and has applied its term's no-op: it may assign offsets.
+  // Called when this node is the leader and has applied the no-op of its term, so it may assign offsets.
   virtual void on_leading(RaftGroupId group, Term term) = 0;
-  // The node that leads the group as far as is known here has changed; 0: nobody known. This node itself may
-  // be named before on_leading says that it may assign offsets.
+  // Called when the known leader changes. `leader` is 0 if none is known. If it is this node, the node must
+  // still wait for on_leading() before it assigns offsets.
   virtual void on_leader_changed(RaftGroupId group, NodeId leader, Term term) = 0;
-  // A message of another node's floor above, see send_service().
+  // Delivers a message that another node sent with RaftGroup::send_service().
   virtual void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) = 0;
 };
 
-// What a group tells the core that runs it, and so the node.
+// Receives the notifications that concern the whole node.
 class RaftGroupOwner {
  public:
   virtual ~RaftGroupOwner() = default;
-  // Unrecoverable: stop acknowledging, exit. `what` names cause and fix.
+  // Reports an unrecoverable error. The node must stop acknowledging writes and exit. `what` gives the cause
+  // and the fix.
   virtual void on_failed(RaftGroupId group, const std::string& what) = 0;
-  // The group's data here are damaged, and marked: it is over for this process, without on_failed. The one
-  // that opens the group next puts them aside, and learns everything from the peers.
+  // Called instead of on_failed() when the replica has marked its data as damaged and stopped. The next
+  // RaftGroup::open() quarantines the data, and the replica resynchronizes from its peers.
   virtual void on_damaged(RaftGroupId, const std::string& /*what*/) {}
-  // This node is new here, and the cluster has another number of groups than RaftGroupOptions::groups. True:
-  // the node begins again with as many.
+  // Called on a new node if the cluster's number of Raft groups differs from RaftGroupOptions::groups.
+  // Returns true if the node will restart with the cluster's number.
   [[nodiscard]] virtual bool on_other_group_count(std::uint16_t /*groups*/) { return false; }
-  // Where the clocks of the nodes that are heard stand, as their distance from the monotonic one; nothing:
-  // there is only this node's. Every now and then.
+  // Periodically reports the median wall clock of the connected nodes, as an offset from the monotonic clock.
+  // The value is nullopt if only the local clock is available.
   virtual void on_clocks(RaftGroupId, std::optional<WallMs>) {}
 };
 

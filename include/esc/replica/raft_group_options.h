@@ -1,6 +1,6 @@
-// What a group is given when it is opened: who it is, where its files are, its limits and its peers.
+// The options for RaftGroup::open(): identity, directories, limits and peers.
 //
-// Units: bytes; nanoseconds. The ring's memory stays the caller's.
+// Sizes are in bytes and durations in nanoseconds. The caller owns `ring_memory`.
 #pragma once
 
 #include <string>
@@ -22,54 +22,56 @@ namespace esc::replica {
 struct RaftGroupOptions {
   RaftGroupId id{0};
   NodeId node{1};
-  // Voters of a new group (static bootstrap), afterwards the log says who they are. Empty: only this node,
-  // with `peers` nobody until set_initial_voters(). With `peers` a group waits for all of them (decision
-  // 0017).
+  // The initial voters of a new Raft group. Bootstrap waits for all of them (decision 0017), and the Raft log
+  // defines the membership afterward. If this is empty, a node without `peers` is the only voter, and a node
+  // with `peers` waits for set_initial_voters().
   raft::Configuration members{};
-  // The data directory was created by a node without others: what it holds without an incarnation is whole,
-  // and the node may go on as the first member of a cluster.
+  // True if a standalone node created the data directory. Such data is valid without an incarnation file
+  // (which identifies a replica's data), and the node may become the first member of a cluster.
   bool began_alone = false;
   raft::Timeouts timeouts{};
   std::uint64_t cluster_id = 0;
-  std::string data_directory;  // of this group: checkpoint and partitions
-  wal::Options wal;            // with its directory
-  store::Options store;        // how segments are rolled comes from each partition
+  std::string data_directory;  // holds this Raft group's checkpoint and partitions
+  wal::Options wal;            // includes the WAL directory
+  store::Options store;        // each partition overrides the segment rolling rules
   ByteSpan ring_memory;        // kBlockBytes-aligned
   std::uint32_t frame_bytes_max = 1088 * 1024;
-  // When the disk is busy with one write, the next frame is written beside it once it holds this much.
+  // While a WAL write is in flight, another one starts once this many records are waiting or `batch_delay`
+  // has passed.
   std::uint32_t batch_events_max = 64;
   Nanos batch_delay = kMillisecond;
   Nanos checkpoint_interval = 10 * kSecond;
   std::uint64_t checkpoint_bytes = 64 * kMiB;
-  // About as many bytes of state records are written in one event-loop iteration.
+  // The approximate amount of checkpoint state that one event loop iteration serializes.
   std::uint64_t checkpoint_step_bytes = 32 * kKiB;
   Nanos retention_interval = 30 * kSecond;
-  // What compaction reads, writes and unpacks, and the keys it holds at once (32 bytes each).
+  // Limits on the bytes that compaction reads, writes and decompresses, and on its key map (32 bytes per
+  // key).
   std::uint64_t compaction_bytes_per_second = 16 * kMiB;
   std::uint64_t compaction_memory_bytes = 16 * kMiB;
   std::uint64_t seed = 1;
-  BugInjection<raft::InjectedBug> injected_bug;    // faults on purpose, for the simulator
-  BugInjection<InjectedBug> replica_injected_bug;  // the same, of this floor
-  // What this node can do. Less than the release can: it behaves as an older one, for tests and the
-  // simulator.
+  BugInjection<raft::InjectedBug> injected_bug;    // simulator only: a bug in raft::Core
+  BugInjection<InjectedBug> replica_injected_bug;  // simulator only: a bug in this module
+  // The highest feature level that this node supports. Tests and the simulator lower it to emulate an older
+  // release.
   FeatureLevel level_max = kFeatureLevelMax;
-  // Where the other nodes are; may name more than the group's members.
+  // The addresses of the other nodes, which need not all be members of the Raft group.
   std::vector<peer::PeerAddress> peers;
-  std::uint16_t groups = 0;  // that the cluster began with, the same for all its nodes. 0: any number
+  std::uint16_t groups = 0;  // initial number of Raft groups, equal on all nodes; 0 accepts any number
   std::string cluster_name;
   std::string cluster_secret;
-  std::string previous_cluster_secret;  // accepted, too; empty: none
+  std::string previous_cluster_secret;  // also accepted, unless empty
   peer::DatagramSetup datagram_path;
-  // A follower that lags is fed from the WAL as long as that holds at most this much for it.
+  // The leader retains up to this much WAL for lagging followers. A follower further behind needs a snapshot.
   std::uint64_t retain_bytes = 256 * kMiB;
-  // A group whose leader is not the preferred one (by group number, so that leaders spread) hands over once
-  // the preferred node has kept up for this long. 0: never.
+  // Leadership moves to the preferred leader once that node has kept up for this long. 0 disables
+  // rebalancing.
   Nanos rebalance_after = 5 * kSecond;
-  std::uint64_t recovery_bytes_per_second = 128 * kMiB;  // of a snapshot, beside the traffic of clients
-  // How often the other nodes are told, durably, that these data have gone on: an older copy is noticed by
-  // it.
+  std::uint64_t recovery_bytes_per_second = 128 * kMiB;  // rate limit for fetching a snapshot
+  // How often the replica increments its durable start number and sends it to its peers. They use it to
+  // detect a rollback to an older copy of the data (docs/formats/starts.md).
   Nanos start_renewal = 60 * kSecond;
-  // Fault injection for tests: the n-th entry frame from now fails with EIO (0: never).
+  // Fault injection for tests. The n-th WAL write of entries fails with EIO. 0 disables the fault.
   std::uint64_t fail_frame_after = 0;
 };
 

@@ -1,4 +1,4 @@
-// Counters of one group, since its start. Threading: the group's core.
+// The counters of one Raft group since startup. Threading: the Raft group's CPU core.
 #pragma once
 
 #include <cstdint>
@@ -23,25 +23,25 @@ struct RaftGroupStats {
   std::uint64_t commits = 0;
   std::uint64_t busy_rejections = 0;
   std::uint64_t segment_writes = 0;
-  std::uint64_t appends_dropped = 0;  // received when the ring was full
+  std::uint64_t appends_dropped = 0;  // AppendEntries messages dropped because the frame ring was full
   std::uint64_t checkpoints = 0;
-  std::uint64_t duplicate_batches = 0;  // of idempotent producers
-  std::uint64_t sequence_errors = 0;    // refused: a gap, or a stale epoch
+  std::uint64_t duplicate_batches = 0;  // retried batches of idempotent producers
+  std::uint64_t sequence_errors = 0;    // batches rejected for a sequence gap or a stale epoch
   std::uint64_t event_ids_looked_up = 0;
-  std::uint64_t event_ids_seen_before = 0;  // their records were dropped
+  std::uint64_t event_ids_seen_before = 0;  // records dropped as duplicates
   Nanos last_checkpoint_duration = 0;
   CompactionStats compaction;
-  std::uint64_t clock_differences = 0;  // times that this node's clock was put aside, see raft_group_clock.h
-  std::uint32_t damage_found = 0;       // reads that met bytes which fail their checksum
-  std::uint32_t quarantined = 0;        // directories of damaged data beside the group's own, at the start
+  std::uint64_t clock_differences = 0;  // how often the local clock diverged (raft_group_clock.h)
+  std::uint32_t damage_found = 0;       // reads that failed a checksum
+  std::uint32_t quarantined = 0;        // quarantined directories found at startup
 };
 
-// Of all partitions.
+// Deduplication statistics, summed over all partitions.
 struct EventIdStats {
-  std::uint64_t ids = 0;  // remembered
+  std::uint64_t ids = 0;  // event ids currently tracked
   std::uint64_t memory_bytes = 0;
-  std::uint64_t expired = 0;  // forgotten at the end of their window...
-  std::uint64_t evicted = 0;  // ...and before it, for dedup.window.bytes
+  std::uint64_t expired = 0;  // ids removed at the end of the deduplication window
+  std::uint64_t evicted = 0;  // ids removed early to stay within dedup.window.bytes
   std::uint64_t file_reads = 0;
 };
 

@@ -11,11 +11,11 @@ namespace esc::replica {
 namespace {
 
 constexpr std::uint64_t kCheckpointMagic = 0x31544b5043435345;  // "ESCCPKT1"
-constexpr std::uint32_t kCheckpointVersion = 6;   // begins with its level, which says what else it has
-constexpr std::uint32_t kVersionUnlevelled = 5;   // level 1
-constexpr std::uint32_t kVersionUntimed = 4;      // without when segments began, and rolling by time
-constexpr std::uint32_t kVersionUncompacted = 3;  // without what compaction leaves
-constexpr std::uint32_t kVersionMin = 2;          // nor the memory of partitions, producer ids, incarnations
+constexpr std::uint32_t kCheckpointVersion = 6;   // starts with the feature level, which selects the fields
+constexpr std::uint32_t kVersionUnlevelled = 5;   // feature level 1
+constexpr std::uint32_t kVersionUntimed = 4;      // lacks segment start times and time-based rolling
+constexpr std::uint32_t kVersionUncompacted = 3;  // also lacks compaction state
+constexpr std::uint32_t kVersionMin = 2;          // also lacks derived state, producer ids and incarnations
 constexpr std::size_t kPrefixBytes = 16;
 constexpr std::size_t kPartitionBytesMin = 16 + 4 + 4 + 8 + 4 + 8 + 8 + 4;
 
@@ -102,7 +102,7 @@ bool decode_members(ByteReader& reader, bool incarnations, raft::Configuration& 
     const NodeId node(reader.number<std::uint32_t>());
     const raft::Incarnation incarnation(incarnations ? reader.number<std::uint64_t>() : 0);
     if (node == NodeId(0) || (!out.empty() && node <= out.back())) return false;
-    if (into.contains(node)) return false;  // voter and learner
+    if (into.contains(node)) return false;  // listed as both voter and learner
     out.push_back(node);
     into.set_incarnation(node, incarnation);
   }
@@ -178,7 +178,7 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
   ByteWriter writer(out);
   writer.number(kCheckpointMagic);
   writer.number(checkpoint.level > kFeatureLevelFirst ? kCheckpointVersion : kVersionUnlevelled);
-  writer.number(std::uint32_t{0});  // body bytes, below
+  writer.number(std::uint32_t{0});  // body size, filled in below
   if (checkpoint.level > kFeatureLevelFirst) {
     writer.number(checkpoint.level.value());
     writer.number(checkpoint.upgraded_ms);
@@ -254,7 +254,7 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Fe
     for (std::uint32_t i = 0; i < partitions; ++i)
       checkpoint.partitions.push_back(decode_partition(reader, version, checkpoint.level));
   }
-  // Builds between the releases have written level 2 without it.
+  // Some development builds wrote feature level 2 without this field.
   if (checkpoint.level > kFeatureLevelFirst && !reader.at_end())
     checkpoint.log_ms = reader.number<std::int64_t>();
   if (checkpoint.level >= txn::kSince && !reader.at_end()) {
@@ -286,8 +286,8 @@ bool log_continues(const Checkpoint& checkpoint, const wal::RecoveryReport& repo
 
 Status check_log(const Checkpoint& checkpoint, const wal::RecoveryReport& report,
                  const std::string& wal_directory) {
-  // A log at work has a frame, whatever the checkpoint covers. Release 0.1.0 left a new one when it refused
-  // to start without the log.
+  // A WAL that was in use always has a frame. Release 0.1.0 left an empty WAL behind when it failed to start
+  // because the WAL was missing.
   if (!report.created && report.last_lsn == Lsn(0) && checkpoint.through > Index(0))
     return fail(Errc::invalid_argument, wal::log_is_gone(wal_directory, checkpoint.through));
   if (report.last_index != Index(0) && report.last_index < checkpoint.through) {

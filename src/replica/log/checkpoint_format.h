@@ -1,7 +1,8 @@
-// The checkpoint file of a group: everything up to `through` that the WAL may then forget.
+// The format of a Raft group's checkpoint file. A checkpoint stores the state up to the Raft index `through`,
+// so that the WAL up to that index can be recycled.
 //
-// One little-endian blob, written to a temporary name and renamed (docs/formats/checkpoint.md):
-//   magic u64, version u32, body bytes u32, body, CRC-32C of all before
+// The file is little-endian and is replaced by renaming (docs/formats/checkpoint.md):
+//   magic u64, version u32, body size u32, body, CRC-32C of all preceding bytes
 #pragma once
 
 #include <optional>
@@ -21,75 +22,75 @@ namespace esc::replica {
 struct CheckpointPartition {
   PartitionIdentity identity;
   store::PartitionState state;
-  // What the partition remembers of its entries beside their records, as of `memory_through`: an entry at or
-  // below that index does not change it again when it is replayed.
+  // `memory` is the partition's encoded DerivedState as of the index `memory_through`. Replaying an entry at
+  // or below that index does not change it.
   Index memory_through;
   std::vector<std::byte> memory;
 };
 
 inline constexpr FeatureLevel kLevelOfStateRecords{4};
 
-// The state records of a checkpoint: the start of a state file, and then a tail in the checkpoint file.
+// Locates a checkpoint's state records (key-value pairs). They consist of the first `file_bytes` of a state
+// file, followed by `tail`, which is stored in the checkpoint file.
 struct SavedState {
-  std::uint64_t generation = 0;  // in the name of the file
-  std::uint64_t file_bytes = 0;  // 0: there is no file
+  std::uint64_t generation = 0;  // part of the state file's name
+  std::uint64_t file_bytes = 0;  // 0 if there is no state file
   std::uint32_t file_crc = 0;
-  Index through{0};                   // the memory of partitions is as of this entry, or a later one
-  std::uint64_t oldest_producer = 0;  // producers with a lower serial number are forgotten
+  Index through{0};                   // the partitions' derived state reflects at least this index
+  std::uint64_t oldest_producer = 0;  // producers with a lower serial number were evicted or expired
   std::vector<std::byte> tail{};
 };
 
 struct Checkpoint {
-  // Says what the file has. At level 1 it is one that release 0.1.0 reads; what a later level brings is
-  // written and read where `level` has it.
+  // Determines which fields the file contains. Release 0.1.0 can read files of feature level 1.
   FeatureLevel level = kFeatureLevelFirst;
-  WallMs upgraded_ms = 0;  // when the log got a level above 1
+  WallMs upgraded_ms = 0;  // when the feature level first exceeded 1
   RaftGroupId group;
   Index through;
   Term through_term;
   raft::Configuration configuration;  // in force at `through`
-  // The state came from another member: the log that lies beside it may be older, or another one, until it is
-  // reset.
+  // True if the checkpoint came from a snapshot. The local WAL may be older or divergent until it is reset.
   bool installed = false;
-  PartitionId partition_max{0};     // highest ever created in this group: ids are not used again
-  std::uint64_t producer_ids = 0;   // handed out so far by this group
-  std::vector<std::byte> metadata;  // of the listener
+  PartitionId partition_max{0};     // highest id ever created in this Raft group; ids are not reused
+  std::uint64_t producer_ids = 0;   // number of producer ids that this Raft group has reserved
+  std::vector<std::byte> metadata;  // the state of the RaftGroupObserver
   std::vector<CheckpointPartition> partitions;
-  WallMs log_ms = 0;  // the time of the group's log when this was written; 0: not known, as at level 1
-  std::vector<std::byte> branches{};  // of transactions, see Shares; from level 3 on
-  SavedState state{};  // from level 4 on, the file has this in place of `metadata` and `partitions`
+  WallMs log_ms = 0;                  // Raft log time of the checkpoint; 0 if unknown, as at feature level 1
+  std::vector<std::byte> branches{};  // the state of Branches; since feature level 3
+  SavedState state{};                 // replaces `metadata` and `partitions` on disk since feature level 4
 };
 
 // Appends to `out`.
 void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out);
-// `path` is for the message only. unsupported: a newer release wrote it, of a level above `level_max`. From
-// level 4 on, expand_state() has to follow.
+// Decodes a checkpoint file. `path` appears only in error messages. Fails with unsupported if the file's
+// feature level exceeds `level_max`. At feature level 4 and above, call expand_state() afterward.
 [[nodiscard]] Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path,
                                                    FeatureLevel level_max = kFeatureLevelMax);
-// The size of the checkpoint file at the start of `bytes`, at most all of them.
+// Returns the size of the checkpoint file at the start of `bytes`, capped at bytes.size().
 [[nodiscard]] std::size_t checkpoint_size(ByteView bytes);
 [[nodiscard]] std::unexpected<Error> damaged_checkpoint(const std::string& path, const std::string& what);
-// Also reads the state file beside it. Nothing when there is no checkpoint file. Blocking.
+// Reads the checkpoint file and its state file with blocking I/O. Returns nullopt if there is no checkpoint.
 [[nodiscard]] Result<std::optional<Checkpoint>> read_checkpoint(io::Files& files, const std::string& path,
                                                                 FeatureLevel level_max = kFeatureLevelMax);
 
-// Values of state records. The segments of a partition have records of their own.
+// These encode and decode the values of state records. Each segment has its own record.
 void encode_partition_value(const CheckpointPartition& partition, std::vector<std::byte>& out);
 [[nodiscard]] CheckpointPartition decode_partition_value(ByteReader& reader);
 void encode_segment_value(const store::PartitionState::Segment& segment, std::vector<std::byte>& out);
 [[nodiscard]] store::PartitionState::Segment decode_segment_value(ByteReader& reader);
 
-// Whether the log that was found beside the checkpoint goes on from it. Not so when a crash came between a
-// snapshot's checkpoint and the reset of the log that it replaces, unless the log has the snapshot's last
-// entry or goes on right behind it.
+// Returns true if the WAL continues from the checkpoint. It may not if the node crashed between installing a
+// snapshot and resetting the WAL. Such a WAL is usable only if it contains the snapshot's last entry or
+// starts directly after it.
 [[nodiscard]] bool log_continues(const Checkpoint& checkpoint, const wal::RecoveryReport& report);
-// Whether a log that goes on from the checkpoint reaches as far: else one of the two is missing, or old.
+// Checks that the WAL and the checkpoint leave no gap. A failure means that one of them is missing or
+// outdated.
 [[nodiscard]] Status check_log(const Checkpoint& checkpoint, const wal::RecoveryReport& report,
                                const std::string& wal_directory);
 
-// Also the body of a `configuration` entry: voters, then learners, each u32 count and per member node u32 and
-// incarnation u64. No voters: not known yet (the checkpoint of a member that came late). Decoding reads from
-// `reader`; nothing when it makes no sense.
+// These encode and decode a membership configuration for checkpoints and `configuration` entries. Voters
+// precede learners. Each list is a u32 count followed by a u32 node id and a u64 incarnation per member. A
+// node that has just joined may know no voters yet. Decoding returns nullopt for malformed input.
 void encode_configuration(const raft::Configuration& configuration, ByteWriter& writer);
 [[nodiscard]] std::optional<raft::Configuration> decode_configuration(ByteReader& reader,
                                                                       bool incarnations = true);

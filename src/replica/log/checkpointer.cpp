@@ -9,9 +9,9 @@ namespace esc::replica {
 namespace {
 
 constexpr Nanos kRetryAfter = kSecond;
-constexpr Nanos kDeletedAfter = kSecond;  // somebody may be waiting for the space
-// That the next checkpoint may be longer than this one and still be written to a full disk: without it
-// nothing that is deleted would free any space.
+constexpr Nanos kDeletedAfter = kSecond;  // checkpoint soon after a deletion, to free its space
+// Extra space reserved so that a slightly larger checkpoint still fits on a full disk. Deletions free space
+// only after a checkpoint.
 constexpr std::uint64_t kSpareBytes = 64 * kKiB;
 constexpr std::size_t kReleasesPerIteration = 512;
 
@@ -49,7 +49,7 @@ bool Checkpointer::makes_room(Nanos now) {
   return !idle() || !parts_.segments.idle() || due(now);
 }
 
-// Up to here everything committed is in the files, or carried out.
+// Returns the index up to which all entries are in segment files or applied.
 Index Checkpointer::settled() {
   settled_cursor_ = std::max(settled_cursor_, parts_.ring.entry_front());
   for (; settled_cursor_ < parts_.machine.next_serial(); ++settled_cursor_) {
@@ -59,8 +59,7 @@ Index Checkpointer::settled() {
   return parts_.commit;
 }
 
-// Committed may be more than durable here (a majority of others has it); the WAL must not be recycled beyond
-// what it has itself.
+// A majority may commit entries that are not yet durable locally. A checkpoint must not cover them.
 Index Checkpointer::target() {
   if (parts_.context.is_injected(InjectedBug::checkpoint_past_durable)) return settled();
   return std::min(settled(), parts_.log.core().durable_index());
@@ -120,7 +119,7 @@ void Checkpointer::install(Index index, Term term, const raft::Configuration& co
   sync_some();
 }
 
-// Those that are there now: partitions created meanwhile have nothing below the target.
+// Lists the current partitions. Those created later have no entries at or below the target index.
 void Checkpointer::list_partitions() {
   phase_ = Phase::syncing;
   cursor_ = 0;
@@ -128,7 +127,7 @@ void Checkpointer::list_partitions() {
   checkpoint_.partitions.reserve(listed_.size());
 }
 
-// The partition at the cursor; those deleted meanwhile are passed. Null at the end.
+// Returns the next partition that is not deleted, or null at the end of the list.
 Partition* Checkpointer::partition_to_sync() {
   for (; cursor_ < listed_.size(); ++cursor_) {
     if (cursor_ == checkpoint_.partitions.size()) checkpoint_.partitions.emplace_back();
@@ -149,7 +148,7 @@ std::uint32_t Checkpointer::sync_some() {
     record.identity = partition.identity();
     record.state.segments.clear();
     partition.log().snapshot(record.state);
-    // What the files go on with. Commands behind that are behind `target_`, too, and will be replayed.
+    // Save the rules in effect at the end of the files. Later changes follow `target_` and will be replayed.
     record.identity.set_rolling(partition.log().rolling());
     if (parts_.context.is_injected(InjectedBug::checkpoint_without_sync)) continue;
     sync.busy = true;
@@ -173,7 +172,7 @@ void Checkpointer::on_synced(Errc code) {
   if (code != Errc::ok && code != Errc::not_found && error_ == Errc::ok) error_ = code;
 }
 
-// The state of this moment is the one that the checkpoint has.
+// Captures the current state for the checkpoint.
 void Checkpointer::take_state() {
   checkpoint_.level = parts_.context.level;
   checkpoint_.upgraded_ms = parts_.upgraded_ms;
@@ -222,7 +221,7 @@ void Checkpointer::start_file() {
   phase_ = Phase::file;
   saver_.contents().clear();
   encode_checkpoint(checkpoint_, saver_.contents());
-  // The ids come first: the checkpoint says how many of them there are.
+  // Write the event ids first, because the checkpoint records their count.
   parts_.derived_state.ids().files().write(
       [](void* context, Errc code) {
         auto& self = *static_cast<Checkpointer*>(context);
@@ -247,8 +246,8 @@ void Checkpointer::write_file() {
       this);
 }
 
-// A full disk is waited for. Any other failed write or sync is never retried: the kernel may have dropped
-// the dirty pages, and only the WAL still has the bytes.
+// Only a full disk is retried. After any other failed write or sync, the kernel may have dropped the dirty
+// pages, and only the WAL still has the data.
 void Checkpointer::give_up(Errc code, const char* what, StateSaver::Outcome outcome) {
   if (state_.saving()) state_.end(outcome);
   phase_ = Phase::idle;
@@ -307,8 +306,8 @@ std::uint32_t Checkpointer::release_some() {
   return 1;
 }
 
-// Up to where the log may be recycled. In a cluster the last stretch stays for followers that lag a little,
-// at a leader as much as they need, within a limit; whoever lags more gets a snapshot.
+// Returns the index up to which the WAL may be recycled. A cluster node keeps one extra checkpoint interval
+// for lagging followers. The leader keeps all that they need, up to `retain_bytes`.
 Index Checkpointer::releasable() const {
   if (parts_.peers == nullptr || parts_.log.disk_is_short()) return covered_;
   const raft::Core& core = parts_.log.core();
@@ -317,7 +316,7 @@ Index Checkpointer::releasable() const {
     for (const raft::Progress& peer : core.peers()) {
       if (peer.state != raft::ProgressState::regressed) released = std::min(released, peer.match);
     }
-    // Those that a snapshot is bringing this far need it as well.
+    // A member that is fetching a snapshot needs the entries after it.
     released = std::min(released, parts_.source->holds());
   }
   return std::max(released, core.log().snapshot_index());

@@ -1,10 +1,13 @@
-// Makes the segment files durable from time to time, so that the WAL can be recycled. Private to the group.
+// Periodically syncs the segment files and writes a checkpoint, so that the WAL can be recycled. The phases
+// are:
+//   syncing    fdatasync each changed partition
+//   saving     write the state records (feature level 4 and above)
+//   file       atomically replace the checkpoint file
+//   releasing  remove the files that the checkpoint no longer references
 //
-//   idle -> syncing (fdatasync per changed partition) -> saving (state records, from level 4 on) -> file
-//   (temporary file, sync, rename, sync of the directory) -> releasing (what it no longer names) -> idle
-//
-// It covers what was in the files when it began, and hurries nobody to write what was not (decision 0026).
-// The partition states it records may be ahead of the recorded index: replay skips what the files have.
+// A checkpoint covers the batches that were in the files when it began, and does not force segment writes
+// (decision 0026). The saved partition states may be ahead of its index, so replay skips batches that are
+// already in the files.
 #pragma once
 
 #include <array>
@@ -27,23 +30,23 @@ class Checkpointer {
   std::uint32_t do_work(Nanos now);
   [[nodiscard]] bool idle() const { return phase_ == Phase::idle && saver_.idle() && state_.idle(); }
   [[nodiscard]] StateSaver& state() { return state_; }
-  // The last one could not be written for want of space.
+  // Returns true if the last checkpoint failed because the disk was full.
   [[nodiscard]] bool disk_full() const { return disk_full_; }
-  // The newest checkpoint has everything up to here.
+  // Returns the last index that the newest checkpoint covers.
   [[nodiscard]] Index covered() const { return covered_; }
-  // Compaction has replaced files: the old ones go when a checkpoint names the new ones.
+  // Requests a checkpoint even without new entries, for example to release files that compaction replaced.
   void files_changed() { files_changed_ = true; }
-  // The state now in the files is a snapshot at `index`: makes it durable, then Snapshots::installed.
-  // Only when idle().
+  // Checkpoints a fetched snapshot at `index`, then calls Snapshots::installed(). Requires idle().
   void install(Index index, Term term, const raft::Configuration& configuration);
-  // Until told otherwise none begins.
+  // Suspends or resumes checkpoints.
   void hold(bool held) { held_ = held; }
   [[nodiscard]] bool held() const { return held_; }
-  // A file that the next checkpoint does not name.
+  // Schedules an event id file for removal after the next checkpoint.
   void forget(const ForgottenIds& ids) { forgotten_.push_back(ids); }
-  // A checkpoint is under way or about to begin, or waits for what is being written; the log gets room by it.
+  // Returns true if WAL space will be freed by a checkpoint that is running, due or waiting for segment
+  // writes.
   [[nodiscard]] bool makes_room(Nanos now);
-  // After recovery: what the newest checkpoint file covers.
+  // Sets the index covered by the checkpoint that recovery loaded.
   void recovered(Index covered, Nanos now);
 
   static constexpr std::string_view kFileName = "checkpoint";
@@ -79,11 +82,11 @@ class Checkpointer {
   RaftGroupParts& parts_;
   Phase phase_ = Phase::idle;
   Index covered_{0};
-  Index covered_before_{0};  // by the checkpoint before the newest
+  Index covered_before_{0};  // index covered by the previous checkpoint
   bool held_ = false;
   bool files_changed_ = false;
   bool disk_full_ = false;
-  std::uint64_t log_bytes_ = 0;  // written when the newest one began
+  std::uint64_t log_bytes_ = 0;  // WAL bytes written when the newest checkpoint began
   Index target_;
   Term target_term_;
   bool installing_ = false;
@@ -91,13 +94,13 @@ class Checkpointer {
   Nanos started_ = 0;
   Nanos retry_at_ = 0;
   std::uint64_t settled_cursor_ = 0;  // entries before it are settled
-  // As they were at the start. One that is deleted meanwhile is buried only after a later checkpoint.
+  // The partitions at the start of the checkpoint. A deleted partition stays alive until a later checkpoint.
   std::vector<Partition*> listed_;
-  std::size_t cursor_ = 0;  // next of them to sync, or to release
+  std::size_t cursor_ = 0;  // next position in listed_ to sync or release
   std::uint32_t syncs_in_flight_ = 0;
   Errc error_ = Errc::ok;
   std::array<Sync, 8> syncs_;
-  std::vector<ForgottenIds> forgotten_;  // files that the coming checkpoint does not name
+  std::vector<ForgottenIds> forgotten_;  // files to remove after the next checkpoint
   Checkpoint checkpoint_;                // reused, keeps its capacity
   FileSaver saver_;
   StateSaver state_;

@@ -41,7 +41,7 @@ void FileSaver::submit(Step step) {
       op_.kind = io::DiskOp::Kind::write;
       op_.buffer = contents_;
       break;
-    case Step::truncate:  // what a process that died has left may be longer
+    case Step::truncate:  // a leftover temporary file may be longer
       op_.kind = io::DiskOp::Kind::truncate;
       op_.length = contents_.size();
       break;
@@ -67,8 +67,8 @@ void FileSaver::submit(Step step) {
   disk_.submit(op_);
 }
 
-// Enough for a file as long as this one is better than nothing. Without any, the next save needs space of its
-// own.
+// Reserving is best effort and falls back to the current file size. If that fails, the next save needs free
+// space.
 void FileSaver::on_reserve_step_done() {
   if (step_ == Step::reserve_open && op_.error == Errc::ok) {
     file_ = op_.file;

@@ -1,8 +1,9 @@
-// Writes a whole file atomically without blocking its core: temporary name, sync, rename, sync of the
-// directory. One at a time. A file under the temporary name is what a process that died has left, or space
-// that is kept for the next time.
+// Replaces a file atomically and asynchronously. It writes a temporary file, syncs it, renames it and syncs
+// the directory. An existing temporary file is either left over from a crash or reserves space for the next
+// save.
 //
-// Threading: one core. Errors: the first one, at the end; a failed write or sync is not retried here.
+// Threading: one CPU core, one save at a time. Errors: the callback receives the first error. Nothing is
+// retried.
 #pragma once
 
 #include <string>
@@ -34,15 +35,16 @@ class FileSaver {
   };
 
   [[nodiscard]] bool idle() const { return !busy_; }
-  // What save() writes, to be put here before; keeps its capacity. Only when idle().
+  // Returns the reusable buffer that save() writes. Requires idle().
   [[nodiscard]] std::vector<std::byte>& contents() { return contents_; }
-  // Only when idle(). `done` runs from the loop; after success the file has the new contents for good.
+  // Starts a save. Requires idle(). `done` runs from the event loop, and ok means that the new contents are
+  // durable.
   void save(const std::string& directory, std::string_view name, void (*done)(void* context, Errc),
             void* context);
-  // Keeps so much space for the next file of this name, as far as there is any: then it can be saved on a
-  // full disk, too. Only when idle(), after a save().
+  // Preallocates up to `bytes`, so that the next save succeeds on a full disk. Requires idle() and a previous
+  // save().
   void reserve(std::uint64_t bytes);
-  // The last one taken; after a failure the one at which it was given up.
+  // Returns the last step performed, or the step at which the save failed.
   [[nodiscard]] Step step() const { return step_; }
 
  private:

@@ -7,8 +7,8 @@
 namespace esc::replica {
 namespace {
 
-// The ring counts as full for lack of records when entries are smaller than this on average. Records take
-// memory, too: a large ring has fewer for its size.
+// Returns the number of entry descriptors. A small ring has one per 512 bytes, and a large ring has one per
+// KiB to save memory. With smaller entries, descriptors run out before bytes do.
 std::uint64_t entry_records(std::uint64_t ring_bytes) {
   const std::uint64_t records = std::max(ring_bytes / 1024, std::min<std::uint64_t>(ring_bytes / 512, 65536));
   return std::bit_ceil(std::max<std::uint64_t>(records, 64));
@@ -28,14 +28,13 @@ FrameRing::FrameRing(ByteSpan memory, std::uint32_t frame_bytes_max)
   ESC_ASSERT(is_aligned(reinterpret_cast<std::uintptr_t>(memory.data()), kBlockBytes));
 }
 
-// Opens a frame at the back. It reserves as much as may be used and gives the rest back when sealed.
+// Opens a frame with the largest possible size. seal() releases the unused part.
 bool FrameRing::open_new(std::uint64_t bytes_needed, std::uint64_t reserve_bytes) {
   ESC_ASSERT(!open_);
   if (frame_back_ - frame_front_ == frames_.size()) return false;
   const std::uint64_t offset = back_ % memory_.size();
   const std::uint64_t until_end = memory_.size() - offset;
-  // A remainder at the end that would make a small frame is skipped, too: many small frames mean many
-  // flushes.
+  // Also skip a small remainder at the end of the buffer, because small frames cause more flushes.
   const std::uint64_t useful =
       std::max(bytes_needed, std::min<std::uint64_t>(frame_bytes_max_, memory_.size() / 32));
   std::uint64_t skipped = until_end < useful ? until_end : 0;
@@ -46,7 +45,7 @@ bool FrameRing::open_new(std::uint64_t bytes_needed, std::uint64_t reserve_bytes
   const std::uint64_t room =
       std::min({contiguous, bytes_free() - skipped - reserve_bytes, std::uint64_t{frame_bytes_max_}});
   Frame& opened = frame(frame_back_);
-  // Bytes skipped at the physical end belong to the frame before; when there is none, to nobody.
+  // Skipped bytes count toward the previous frame, if there is one.
   if (skipped != 0) {
     if (frame_front_ == frame_back_) {
       front_ += skipped;
@@ -73,7 +72,7 @@ bool FrameRing::can_take(std::uint64_t payload_bytes, std::uint64_t entries, boo
     const Frame& current = frames_[(frame_back_ - 1) & frame_mask_];
     const std::uint64_t used = logfmt::kFrameHeaderBytes + current.payload_bytes;
     if (!own_frame && used + payload_bytes <= current.bytes_reserved) return true;
-    // Sealed, it gives back the rest.
+    // Sealing will release the frame's unused space.
     back = current.position + (current.apart == nullptr ? align_up(used, kBlockBytes) : 0);
   }
   if (frames_free() == 0) return false;
@@ -146,7 +145,7 @@ Frame* FrameRing::next_queued() {
 
 void FrameRing::mark_writing(Frame& frame) {
   ESC_ASSERT(&frame == next_queued() && frame.state == FrameState::queued);
-  // All of it was superseded while it waited: nothing to write.
+  // An empty frame was entirely superseded while queued and needs no write.
   frame.state = frame.payload_bytes == 0 ? FrameState::durable : FrameState::writing;
   ++write_next_;
 }
@@ -154,7 +153,7 @@ void FrameRing::mark_writing(Frame& frame) {
 void FrameRing::set_index(std::uint64_t serial, Index index) {
   entry(serial).index = index;
   if (!runs_.empty() && runs_.back().first_index + (serial - runs_.back().first_serial) == index) return;
-  // Runs of what has been reclaimed are forgotten; so is the oldest of very many.
+  // Drop the runs of reclaimed entries, and the oldest run if the list is full.
   while (runs_.size() > 1 && (runs_[1].first_serial <= entry_front_ || runs_.full())) runs_.erase_at(0);
   runs_.push_back({serial, index});
 }
@@ -163,7 +162,7 @@ std::uint64_t FrameRing::serial_of(Index index) const {
   for (std::size_t i = runs_.size(); i-- > 0;) {
     const IndexRun& run = runs_[i];
     if (index < run.first_index) continue;
-    // A newer run that starts lower has superseded the rest of this one; it would have been found first.
+    // The search goes from newest to oldest, so a run that supersedes this one would have matched first.
     const std::uint64_t serial = run.first_serial + (index - run.first_index);
     const std::uint64_t end = i + 1 < runs_.size() ? runs_[i + 1].first_serial : entry_back_;
     if (serial < entry_front_ || serial >= end || entry(serial).superseded) return kNoEntry;
@@ -199,7 +198,7 @@ void FrameRing::settle(std::uint64_t serial) {
 std::uint64_t FrameRing::unsettled_percent() {
   unsettled_front_ = std::max(unsettled_front_, frame_front_);
   while (unsettled_front_ < sealed_back() && frame(unsettled_front_).unsettled == 0) ++unsettled_front_;
-  unsettled_front_ = std::min(unsettled_front_, frame_back_);  // an open frame may have vanished
+  unsettled_front_ = std::min(unsettled_front_, frame_back_);  // the open frame may be gone
   if (unsettled_front_ == frame_back_) return 0;
   const Frame& oldest = frame(unsettled_front_);
   return std::max({(back_ - oldest.position) * 100 / memory_.size(),
@@ -207,7 +206,7 @@ std::uint64_t FrameRing::unsettled_percent() {
                    (frame_back_ - unsettled_front_) * 100 / frames_.size()});
 }
 
-// The newest entry leaves the open frame; the last one takes the frame with it.
+// Removes the newest entry from the open frame, and removes the frame if it becomes empty.
 void FrameRing::pop_open() {
   Frame& current = open_frame();
   const EntryRecord& record = entry(entry_back_ - 1);
@@ -237,10 +236,10 @@ void FrameRing::truncate(Index from) {
       pop_open();
     } else {
       record.superseded = true;
-      if (!record.settled) settle(at);  // of a deleted partition: it is already
+      if (!record.settled) settle(at);  // already settled if its partition was deleted
       Frame& holder = frame(frame_of(at));
       if (holder.state != FrameState::queued) continue;
-      // Not written yet: what is left of it will be.
+      // The frame is not written yet, so shorten it.
       holder.payload_bytes = static_cast<std::uint32_t>(record.body - holder.frame) -
                              logfmt::kEntryHeaderBytes - logfmt::kFrameHeaderBytes;
       holder.last_index = record.index.prev();

@@ -1,5 +1,5 @@
-// Whether this release can read what another one has written. What it cannot is never skipped: the node stops
-// with the sentence made here, at once and at each start, until the newer release runs.
+// Detects Raft log entries that require a newer release. The node never skips such an entry. It stops with
+// the message built here, and does so at every start until it is upgraded.
 #pragma once
 
 #include <string>
@@ -10,12 +10,12 @@
 
 namespace esc::replica {
 
-// `level_max`: what this node can do.
+// Returns true if a node that supports feature levels up to `level_max` can read the entry.
 [[nodiscard]] bool readable(const logfmt::EntryView& entry, FeatureLevel level_max);
-// Why not.
+// Returns the error message for an unreadable entry.
 [[nodiscard]] std::string rejection_of(const logfmt::EntryView& entry, RaftGroupId group,
                                        FeatureLevel level_max);
-// `what` has a level that this node cannot do.
+// Returns the error message for `what`, which has an unsupported feature level.
 [[nodiscard]] std::string rejection_of_level(const std::string& what, FeatureLevel level,
                                              FeatureLevel level_max);
 

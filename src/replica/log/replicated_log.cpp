@@ -1,4 +1,4 @@
-// Entries into frames, frames to the disk, and what the disk says of them to the core.
+// The part of ReplicatedLog that builds frames, writes them to the WAL and manages ring space.
 #include "replicated_log.h"
 
 #include <algorithm>
@@ -10,21 +10,21 @@
 namespace esc::replica {
 namespace {
 
-// That producers leave free for commands.
+// The number of frames that batches must leave free for commands.
 constexpr std::uint64_t kReservedFrames = 1;
-// Records of the ring that stay free when others' entries are taken.
+// Descriptors that a follower keeps free when it accepts entries.
 constexpr std::uint64_t kEntriesSpare = 64;
 constexpr std::uint64_t kFramesSpare = 8;
-// Records that a leader leaves to the first entries of terms to come.
+// Descriptors that a leader keeps free for the no-ops of future terms.
 constexpr std::uint64_t kTermsSpare = 4;
 
-// Whether the entries may use the last room: without them nothing that fills the memory can be committed, or
-// deleted.
+// Returns true if the entries may use the ring's reserve, because they are needed to commit or delete the
+// data that fills it.
 bool frees_room(ByteView payload) {
   logfmt::EntryReader reader(payload);
   while (const auto entry = reader.next()) {
     switch (entry->header.kind) {
-      case logfmt::EntryKind::noop:  // of a new leader
+      case logfmt::EntryKind::noop:  // a new leader's first entry
       case logfmt::EntryKind::configuration:
       case logfmt::EntryKind::partition_delete:
       case logfmt::EntryKind::log_start: break;
@@ -36,8 +36,7 @@ bool frees_room(ByteView payload) {
 
 }  // namespace
 
-// --- a leader's entries
-// -------------------------------------------------------------------------------------
+// --- appending on the leader ---
 
 std::expected<Index, Errc> ReplicatedLog::append(logfmt::EntryKind kind, PartitionId partition,
                                                  ByteView body) {
@@ -48,7 +47,7 @@ std::expected<Index, Errc> ReplicatedLog::append(logfmt::EntryKind kind, Partiti
   return finish(*allocation, kind, partition, bytes);
 }
 
-// Release 0.1.0 reads no frame that is longer than those of its own ring.
+// Oversized entries need feature level 2, because release 0.1.0 cannot read frames above its frame size.
 bool ReplicatedLog::takes(std::uint64_t body_bytes) const {
   return ring_.fits(body_bytes) ||
          (context_.level >= FeatureLevel(2) && logfmt::entry_bytes(body_bytes) <= logfmt::kPayloadBytesMax);
@@ -63,7 +62,7 @@ std::expected<FrameRing::Allocation, Errc> ReplicatedLog::allocate(std::uint32_t
   if (!ring_.fits(body_bytes)) return allocate_apart(body_bytes);
   if (!ring_.open_has_room(body_bytes) && !seal()) return std::unexpected(Errc::busy);
   const std::uint64_t reserve = whom == For::producers ? kReservedFrames * ring_.frame_bytes_max() : 0;
-  // A new frame gets room for all that may come while the disk is busy, at the expense of the tail cache.
+  // Evict cached frames, so that a new frame can grow to full size while the disk is busy.
   if (!ring_.has_open() || ring_.crowded()) reclaim(reserve + 2 * std::uint64_t{ring_.frame_bytes_max()});
   const bool opens = !ring_.has_open();
   const FrameRing::Allocation allocation = ring_.allocate(body_bytes, reserve);
@@ -97,7 +96,7 @@ Index ReplicatedLog::finish(const FrameRing::Allocation& allocation, logfmt::Ent
   return fill(allocation, kind, partition, body_bytes, core_->last_index() + ring_.open_frame().entries);
 }
 
-// Header, padding and record of an entry that has its body.
+// Writes the header, padding and EntryRecord of an entry whose body is in place.
 Index ReplicatedLog::fill(const FrameRing::Allocation& allocation, logfmt::EntryKind kind,
                           PartitionId partition, std::uint32_t body_bytes, Index index) {
   logfmt::EntryHeader header;
@@ -121,13 +120,13 @@ Index ReplicatedLog::fill(const FrameRing::Allocation& allocation, logfmt::Entry
 bool ReplicatedLog::seal() {
   if (!ring_.has_open()) return true;
   Frame& frame = ring_.open_frame();
-  if (frame.proposed) {  // received from a leader: the core knows it
+  if (frame.proposed) {  // raft::Core already has these entries
     ring_.seal();
     return true;
   }
   ESC_ASSERT(effects_.has_room());
   const auto first = core_->propose({.count = frame.entries, .bytes = frame.payload_bytes}, effects_);
-  // The ring holds fewer frames and bytes than the core's limits: only a handover refuses.
+  // The ring is smaller than the limits of raft::Core, so only a leadership transfer causes a rejection.
   if (!first) {
     ESC_ASSERT(first.error() == Errc::busy);
     return false;
@@ -149,14 +148,13 @@ void ReplicatedLog::drop_open() {
     ring_.truncate(ring_.entry(ring_.open_frame().first_serial).index);
 }
 
-// --- to the disk
-// --------------------------------------------------------------------------------------------
+// --- WAL writes ---
 
 std::uint32_t ReplicatedLog::do_disk_work(Nanos now) {
-  // At the end nothing new is begun, except the segment that frames still wait for.
+  // During shutdown, prepare a WAL segment only if writes are waiting for it.
   const bool needed = !context_.shutting_down || writing();
   const std::uint32_t work = needed ? wal_->do_work(now) : 0;
-  if (wal_->failed()) {  // also a new segment: without one nothing could ever be acknowledged again
+  if (wal_->failed()) {  // fatal, because no write can be acknowledged without a new segment
     context_.fail("preparing a segment of the write-ahead log in " + context_.options.wal.directory +
                   " failed; " + std::string(wal::remedy(wal_->failure())));
   }
@@ -172,11 +170,11 @@ std::uint32_t ReplicatedLog::submit(Nanos now) {
       if (!seal()) return work;
       continue;
     }
-    // A mark promises its hard state, too: nothing overtakes one that waits.
+    // A frame's mark implies that its hard state is durable, so frames must wait for a queued hard state.
     if (hard_state_waiting_) return work;
     if (!wal_->can_write(logfmt::frame_bytes(frame->payload_bytes))) return work;
     ring_.mark_writing(*frame);
-    // A snapshot has overtaken it: the log now begins behind these entries.
+    // Skip a frame that a snapshot has made obsolete.
     if (frame->last_index <= reset_mark_.index) frame->state = FrameState::durable;
     if (frame->state == FrameState::durable) continue;
     frame->done = &ReplicatedLog::on_frame_written;
@@ -193,7 +191,7 @@ std::uint32_t ReplicatedLog::submit(Nanos now) {
 }
 
 bool ReplicatedLog::open_frame_is_due(Nanos now) const {
-  // An idle disk never waits; beside a write in flight a second one must be worth it.
+  // Write immediately if the disk is idle. A concurrent write waits for a size or time threshold.
   if (wal_->in_flight() == 0) return true;
   return open_events_ >= context_.options.batch_events_max ||
          now - open_since_ >= context_.options.batch_delay;
@@ -202,9 +200,8 @@ bool ReplicatedLog::open_frame_is_due(Nanos now) const {
 Nanos ReplicatedLog::next_deadline() const {
   const Nanos now = context_.now;
   const Nanos core_deadline = std::max(core_->next_deadline(), now + kMillisecond);
-  // With every write slot taken, or behind frames that wait for theirs, a completion wakes us; a deadline in
-  // the past would make the core spin, and keep the kernel from finishing those very writes. What is due and
-  // still open now waits for the end of a handover.
+  // If writes are blocked, a completion wakes the event loop. A deadline in the past would make it spin and
+  // delay those writes in the kernel. An overdue open frame is waiting for a leadership transfer to end.
   if (!ring_.has_open() || ring_.has_queued() || !wal_->can_write(kBlockBytes)) return core_deadline;
   const Nanos due = open_since_ + context_.options.batch_delay;
   return std::min(core_deadline, due < now ? now + kMillisecond : due);
@@ -251,8 +248,8 @@ void ReplicatedLog::on_hard_state_saved(void* context, Errc code) {
   auto& log = *static_cast<ReplicatedLog*>(context);
   if (log.context_.failed) return;
   if (code != Errc::ok) return log.fail_write("saving term and vote", code);
-  // Of term and vote only. It may have overtaken entries: those of queued frames, and those that the core
-  // handed out together with it. Their frames have marks of their own.
+  // Report only term and vote as durable. Earlier entries may still be unwritten, and their frames have their
+  // own marks.
   raft::WriteMark mark = log.hard_state_saving_->mark;
   mark.index = Index(0);
   log.hard_state_saving_.reset();
@@ -275,10 +272,9 @@ void ReplicatedLog::release_through(Index index) {
   core_->compacted(index);
 }
 
-// --- memory
-// -------------------------------------------------------------------------------------------------
+// --- ring space ---
 
-// Room for all of it now: the core takes a message as a whole.
+// All entries must fit, because raft::Core accepts a message as a whole.
 bool ReplicatedLog::room_for(ByteView entries, std::uint32_t count, Term term) {
   if (count == 1 && entries.size() + logfmt::kFrameHeaderBytes > ring_.frame_bytes_max())
     return has_room_apart(entries.size()) && ring_.entries_free() > kEntriesSpare &&
@@ -293,29 +289,30 @@ bool ReplicatedLog::room_for(ByteView entries, std::uint32_t count, Term term) {
   return fits || has_room_beside(entries.size(), count);
 }
 
-// What fills the ring may be committed by these very entries only: a leader that has fallen in between has
-// left more than the others hold. Then the last room counts, and entries that find none get frames apart.
+// After leader changes, the ring may be full of entries that can commit only if the new entries are accepted.
+// The new entries may then use the reserve or heap-allocated frames.
 bool ReplicatedLog::has_room_beside(std::uint64_t bytes, std::uint32_t count) const {
   if (!is_stuck() || ring_.entries_free() <= count) return false;
   if (has_bytes_for(bytes)) return true;
-  // Each entry that lies apart has a frame of its own.
+  // Each heap-allocated entry needs its own frame descriptor.
   if (ring_.frames_free() <= count) return false;
   return ring_.can_take(bytes, count, true) || ring_.apart_bytes() + bytes <= ring_.capacity();
 }
 
-// However the entries fall into frames.
+// Returns true if `bytes` fit regardless of how the entries are split into frames.
 bool ReplicatedLog::has_bytes_for(std::uint64_t bytes) const {
   return ring_.bytes_free() >= bytes + 2 * std::uint64_t{ring_.frame_bytes_max()} &&
          ring_.frames_free() >= kFramesSpare;
 }
 
-// Nothing leaves the ring before more is committed.
+// Returns true if no frame can be reclaimed until the commit index advances.
 bool ReplicatedLog::is_stuck() const {
   return ring_.entry_front() != ring_.entry_back() &&
          ring_.entry(ring_.entry_front()).index > core_->commit_index();
 }
 
-// A leader that hears nobody has the longest log afterwards, and may be the only one who can be elected.
+// An isolated leader ends up with the longest Raft log and may be the only electable node, so it must keep
+// room for another no-op.
 bool ReplicatedLog::leaves_room_to_lead() {
   const auto leaves = [this] { return std::min(ring_.entries_free(), ring_.frames_free()) > kTermsSpare; };
   if (leaves()) return true;
@@ -323,14 +320,14 @@ bool ReplicatedLog::leaves_room_to_lead() {
   return leaves() || !is_stuck();
 }
 
-// The entry that begins a term may lie apart, too.
+// Only descriptors are needed, because the no-op can use a heap-allocated frame.
 bool ReplicatedLog::has_room_to_lead() {
   const auto can_take = [this] { return ring_.entries_free() > 0 && ring_.frames_free() > 0; };
   if (!can_take()) reclaim(2 * kBlockBytes, 1, 1);
   return can_take();
 }
 
-// It takes none of the ring's bytes, but a record for its frame and its entry.
+// A heap-allocated frame uses no ring bytes, but needs a frame descriptor and an entry descriptor.
 bool ReplicatedLog::has_room_apart(std::uint64_t entry_bytes) {
   reclaim_apart();
   if (ring_.entries_free() <= kEntriesSpare || ring_.frames_free() <= kFramesSpare)

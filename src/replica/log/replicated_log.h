@@ -1,14 +1,14 @@
-// A group's log on this node: the frames in memory, the write-ahead log on disk, and the consensus core that
-// says which entries there are. Private to the group.
+// The local Raft log. It connects the in-memory frames (runs of entries, see FrameRing), the WAL and
+// raft::Core.
 //
-//   append() -> open frame -> seal() -> write-ahead log -> durable -> core -> Owner::on_commit()
-//   receive() ----^              '----> senders read the same frames
+//   append() -> open frame -> seal() -> WAL -> durable -> raft::Core -> Owner::on_commit()
+//   receive() ----^              '----> PeerSender reads the same frames
 //
-// Nothing here knows what entries mean. What the core wants done elsewhere goes to the owner, in an order
-// that matters; the owner may call back.
+// This class does not apply entries. It passes the remaining effects of raft::Core to the Owner in a fixed
+// order. The Owner may call back into this class.
 //
-// Threading: the group's core. Memory: the ring's. Errors: a failed write is final, see
-// RaftGroupContext::fail.
+// Threading: the Raft group's CPU core. Memory: entries live in the ring. Errors: a failed write is fatal
+// (RaftGroupContext::fail).
 #pragma once
 
 #include <expected>
@@ -38,9 +38,9 @@ class ReplicatedLog {
     virtual void on_contradiction(const raft::Contradiction& contradiction) = 0;
     virtual void on_snapshot_wanted(const raft::SnapshotRequest& request) = 0;
     virtual void on_read_response(const raft::ReadResult& answer) = 0;
-    // Up to where entries are carried out.
+    // Returns the last applied index.
     [[nodiscard]] virtual Index was_applied() const = 0;
-    // The oldest frame that a send still reads, UINT64_MAX when none.
+    // Returns the oldest frame in use by a send, or UINT64_MAX if there is none.
     [[nodiscard]] virtual std::uint64_t pinned_frame() const = 0;
   };
 
@@ -51,35 +51,38 @@ class ReplicatedLog {
   [[nodiscard]] const wal::Log& wal() const { return *wal_; }
   [[nodiscard]] Term term() const { return core_->term(); }
 
-  // --- a leader's entries --------------------------------------------------------------------------
+  // --- appending on the leader ---
 
-  // Whether an entry can be as long.
+  // Returns true if an entry of this size is allowed.
   [[nodiscard]] bool takes(std::uint64_t body_bytes) const;
-  // Room for an entry of the open frame, whose body is the caller's to fill before finish(). Producers leave
-  // some for commands, so that deletes can free space when producers are refused. busy: the ring is full.
+  // allocate() reserves an entry in the open frame, or returns busy if the ring is full. The caller writes
+  // the body and calls finish(). For::producers leaves a reserve, so that deletions work while batches are
+  // rejected.
   enum class For : std::uint8_t { commands, producers };
   [[nodiscard]] std::expected<FrameRing::Allocation, Errc> allocate(std::uint32_t body_bytes, For whom);
   Index finish(const FrameRing::Allocation& allocation, logfmt::EntryKind kind, PartitionId partition,
                std::uint32_t body_bytes);
   [[nodiscard]] std::expected<Index, Errc> append(logfmt::EntryKind kind, PartitionId partition,
                                                   ByteView body);
-  // The last entry holds so many events: the open frame is worth a write of its own sooner.
+  // Counts appended records toward the threshold that triggers a write of the open frame.
   void count_events(std::uint32_t events) { open_events_ += events; }
-  // The open frame becomes a proposal: one per frame, so that messages to peers end where frames end. False:
-  // the core takes none at the moment, since leadership is being handed over.
+  // Closes the open frame and proposes it as one unit, so that messages to peers end at frame boundaries.
+  // Returns false if a leadership transfer blocks proposals.
   bool seal();
-  // What was not proposed is given up.
+  // Discards the open frame unless it has been proposed.
   void drop_open();
 
-  // --- the core -------------------------------------------------------------------------------------
+  // --- inputs to raft::Core ---
 
   void tick(Nanos now);
-  // `payload`: the entries of an AppendEntries, well-formed, for which there is room.
+  // Handles a Raft message. `payload` holds the entries of an AppendEntries. The caller must have validated
+  // them and checked room_for().
   void receive(const raft::Message& message, ByteView payload);
   void peer_connected(NodeId peer);
   void peer_unreachable(NodeId peer);
   [[nodiscard]] std::expected<Index, Errc> change_members(const raft::ConfigurationChange& change);
-  // 0: to whoever has the longest log. False: there is nobody.
+  // Transfers leadership to `to`, or to the most up-to-date member if `to` is 0. Returns false if there is no
+  // candidate.
   bool transfer_leadership(NodeId to);
   [[nodiscard]] std::expected<void, Errc> read_index(std::uint64_t request);
   void set_electable(bool electable) { core_->set_electable(electable); }
@@ -87,50 +90,52 @@ class ReplicatedLog {
     if (core_ != nullptr) core_->applied(index);
   }
   void snapshot_ended(const raft::SnapshotDone& done);
-  // Its members before the first entry: the cluster begins.
+  // Bootstraps the Raft group with its initial members.
   void found(const raft::Configuration& members);
 
-  // --- memory ----------------------------------------------------------------------------------------
+  // --- ring space ---
 
-  // Whether the entries of a message, of one term, can be taken now, after dropping what nobody needs.
+  // Returns true if a message's entries, all of `term`, fit in the ring. Reclaims frames if necessary.
   [[nodiscard]] bool room_for(ByteView entries, std::uint32_t count, Term term);
-  // Whoever wins an election writes an entry at once, in a frame of its own.
+  // Returns true if the ring has room for the no-op that a new leader must append immediately.
   [[nodiscard]] bool has_room_to_lead();
-  // Drops the oldest frames until what is wanted is free, or the next one is still needed.
+  // Drops the oldest frames until the requested space is free or the next frame is still needed.
   void reclaim(std::uint64_t bytes_wanted, std::uint64_t entries_wanted = 0, std::uint64_t frames_wanted = 0);
-  // The memory of frames apart is needed elsewhere, whatever the ring has left.
+  // Reclaims heap-allocated frames even if the ring has free space.
   void reclaim_apart();
-  // Of entries that are longer than a frame of the ring, two have room at any time, or as many as fill it.
+  // Returns true if another heap-allocated frame is allowed. The limit is two such frames or the ring's size,
+  // whichever is larger.
   [[nodiscard]] bool has_room_apart(std::uint64_t entry_bytes);
 
-  // --- the disk ---------------------------------------------------------------------------------------
+  // --- WAL writes ---
 
-  // Background work of the log on disk, then submit().
+  // Runs the WAL's background work. Call submit() afterward to write frames.
   std::uint32_t do_disk_work(Nanos now);
   std::uint32_t submit(Nanos now);
   [[nodiscard]] Nanos next_deadline() const;
-  // A frame or a hard state is on its way to the disk.
+  // Returns true if a frame is queued or the hard state is being saved.
   [[nodiscard]] bool writing() const { return ring_.has_queued() || hard_state_saving_.has_value(); }
-  // The disk has forgotten a log that a snapshot has replaced, or is about to.
+  // Returns true while the WAL is being reset after a snapshot.
   [[nodiscard]] bool resetting() const { return resetting_; }
   [[nodiscard]] std::uint64_t bytes_written() const { return bytes_written_; }
   [[nodiscard]] bool disk_is_short() const { return wal_->space() == wal::Space::low; }
   void set_commit(Index index) {
     if (wal_ != nullptr) wal_->set_commit(index);
   }
-  // A checkpoint covers everything up to `index`.
+  // Releases the entries up to `index`, which a checkpoint covers.
   void release_through(Index index);
-  // For what has left the memory. Reading changes nothing.
+  // Returns the WAL for reading entries that have left the ring.
   [[nodiscard]] wal::Log& reader() { return *wal_; }
 
   // --- recovery -----------------------------------------------------------------------------------------
 
   void open(std::unique_ptr<wal::Log> wal) { wal_ = std::move(wal); }
   void start(const raft::Restored& restored);
-  // An entry of the disk, as it was; apart when it is that long, or the ring is smaller than it was.
+  // Copies a WAL entry into the ring. `apart` selects a heap-allocated frame, which is needed if the entry is
+  // oversized or the ring has been made smaller.
   void replay(const logfmt::EntryView& entry, Term term, bool apart);
   void end_replayed_frame();
-  // What is on disk is older than the checkpoint: the log goes on behind that.
+  // Resets a WAL that is older than the checkpoint, so that it continues after `index`.
   void begin_behind(Index index, Term term);
 
  private:
@@ -173,10 +178,10 @@ class ReplicatedLog {
   std::unique_ptr<raft::Core> core_;
   raft::Effects effects_;
   bool core_has_more_ = false;
-  Nanos open_since_ = 0;  // the open frame
+  Nanos open_since_ = 0;  // when the open frame was opened
   std::uint32_t open_events_ = 0;
   std::uint64_t bytes_written_ = 0;
-  // One save at a time; a newer hard state meanwhile waits, and replaces one that waits.
+  // Only one hard state is saved at a time. The newest one waits and replaces any older one that is waiting.
   std::optional<PendingHardState> hard_state_saving_;
   std::optional<PendingHardState> hard_state_waiting_;
   raft::WriteMark reset_mark_;

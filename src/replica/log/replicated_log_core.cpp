@@ -1,4 +1,4 @@
-// The consensus core: what it is told, and what it wants done.
+// The part of ReplicatedLog that passes inputs to raft::Core and executes its effects.
 #include <algorithm>
 #include <cstring>
 
@@ -24,7 +24,7 @@ void ReplicatedLog::found(const raft::Configuration& members) {
   owner_.on_configuration({Index(0), members});
 }
 
-// When room for messages runs out, the rest comes with another tick of the same time.
+// If the message buffer fills up, another tick with the same time produces the remaining messages.
 void ReplicatedLog::tick(Nanos now) {
   do {
     core_->tick(now, effects_);
@@ -51,7 +51,7 @@ void ReplicatedLog::peer_unreachable(NodeId peer) {
 }
 
 std::expected<Index, Errc> ReplicatedLog::change_members(const raft::ConfigurationChange& change) {
-  // The open frame has given out the indexes that it will have.
+  // Propose the open frame first, because its entries already have indexes.
   if (!seal() || !has_room_to_lead()) return std::unexpected(Errc::busy);
   const auto index = core_->propose_configuration(change, effects_);
   if (index) handle_effects();
@@ -75,8 +75,8 @@ void ReplicatedLog::snapshot_ended(const raft::SnapshotDone& done) {
   handle_effects();
 }
 
-// Carries out what the core asked for. The few fields that matter are taken out first: what follows may
-// re-enter the core, and copying all of Effects would cost more than the core itself.
+// Executes the effects of raft::Core. Callbacks may re-enter it, so the needed fields are copied first.
+// Copying all of Effects would cost more than the Raft step itself.
 void ReplicatedLog::handle_effects(ByteView received) {
   for (const raft::Message& message : effects_.messages) owner_.send(message);
   const auto hard_state = effects_.hard_state;
@@ -94,13 +94,13 @@ void ReplicatedLog::handle_effects(ByteView received) {
     if (write.kind != raft::EntryKind::proposal) writes.push_back(write);
   }
   const auto configuration = effects_.configuration;
-  // Readers ask for one at a time; the array has room for many, and is not copied in every turn.
+  // Waiters issues one read at a time, so there is no need to copy the array.
   ESC_ASSERT(effects_.reads.size() <= 1);
   const std::optional<raft::ReadResult> read =
       effects_.reads.empty() ? std::nullopt : std::optional(effects_.reads[0]);
   effects_.clear();
 
-  // Whoever waits must hear that leadership is lost before entries of another leader are committed.
+  // Waiters must receive not_leader before another leader's entries commit.
   if (leadership) owner_.on_leadership(*leadership);
   if (hard_state) save_hard_state({*hard_state, *mark});
   if (configuration) owner_.on_configuration(*configuration);
@@ -129,18 +129,18 @@ void ReplicatedLog::write(const raft::LogWrite& write, const raft::WriteMark& ma
   ESC_UNREACHABLE("unknown kind of WAL write");
 }
 
-// An entry that the core itself has appended, in a frame of its own.
+// Writes an entry created by raft::Core (a no-op or a configuration) in a new frame.
 void ReplicatedLog::write_own(const raft::LogWrite& write, const raft::WriteMark& mark,
                               logfmt::EntryKind kind, ByteView body) {
   ESC_ASSERT(write.first == write.last);
-  if (ring_.has_open()) {  // entries of the leader before
+  if (ring_.has_open()) {  // entries of the previous leader
     ESC_ASSERT(ring_.open_frame().proposed);
     ring_.seal();
   }
   reclaim(2 * std::uint64_t{ring_.frame_bytes_max()});
   const auto bytes = static_cast<std::uint32_t>(body.size());
   FrameRing::Allocation allocation = ring_.allocate(bytes, 0);
-  // What is not committed fills the ring.
+  // The ring may be full of uncommitted entries.
   if (allocation.entry == nullptr) allocation = ring_.allocate_apart(bytes);
   ESC_ASSERT_MSG(allocation.entry != nullptr, "no space for the first entry of a term");
   std::copy(body.begin(), body.end(), allocation.entry + logfmt::kEntryHeaderBytes);
@@ -153,8 +153,7 @@ void ReplicatedLog::write_own(const raft::LogWrite& write, const raft::WriteMark
   frame.first_index = frame.last_index = write.first;
 }
 
-// Entries of the leader. Whoever received them has made sure that they are well-formed and that there is
-// room.
+// Appends entries from the leader. Peers has already validated them and checked for space.
 void ReplicatedLog::write_received(const raft::LogWrite& write, const raft::WriteMark& mark,
                                    ByteView received) {
   if (write.truncate_from != Index(0)) {
@@ -175,7 +174,7 @@ void ReplicatedLog::write_received(const raft::LogWrite& write, const raft::Writ
   ESC_ASSERT(appended == write.last);
 }
 
-// One entry of another node, or of the disk, into the open frame, or apart.
+// Copies a received or replayed entry into the open frame or a heap-allocated frame.
 void ReplicatedLog::copy_entry(const logfmt::EntryView& entry, Term term, const raft::WriteMark& mark,
                                bool apart) {
   apart = apart || !ring_.fits(entry.header.size);
@@ -208,20 +207,19 @@ void ReplicatedLog::copy_entry(const logfmt::EntryView& entry, Term term, const 
   frame.term = term;
   if (frame.entries == 1) frame.first_index = index;
   frame.last_index = index;
-  // Good for what the frame holds so far, should it be sealed before the rest arrives.
+  // Keep the mark current, because the frame may be sealed before the remaining entries are copied.
   frame.mark = {mark.hard_state, index, term, mark.epoch};
 }
 
-// After a snapshot: what the ring still holds beyond what is carried out is void, and so is the whole log on
-// disk.
+// Discards the ring's unapplied entries and the whole WAL after a snapshot.
 void ReplicatedLog::reset(const raft::LogWrite& write, const raft::WriteMark& mark) {
   const Index from = owner_.was_applied().next();
   ring_.truncate(from);
   wal_->discard_from(from);
-  // What comes next begins a frame of its own: the log on disk goes on behind the snapshot.
+  // Entries after the snapshot must start a new frame.
   if (ring_.has_open()) ring_.seal();
   reset_mark_ = mark;
-  // It overtakes a hard state that waits for an earlier one to be saved, and says nothing about it.
+  // The reset overtakes a queued hard state, so it must not report that state as durable.
   if (hard_state_waiting_) reset_mark_.hard_state = {};
   resetting_ = true;
   wal_->reset(write.last, write.term, &ReplicatedLog::on_reset_saved, this);
@@ -237,14 +235,13 @@ void ReplicatedLog::on_reset_saved(void* context, Errc code) {
   log.handle_effects();
 }
 
-// --- recovery
-// -----------------------------------------------------------------------------------------------
+// --- recovery ---
 
 void ReplicatedLog::replay(const logfmt::EntryView& entry, Term term, bool apart) {
   copy_entry(entry, term, {}, apart);
 }
 
-// What was copied from the disk is durable already.
+// Marks the frame as durable without writing it, because it came from the WAL.
 void ReplicatedLog::end_replayed_frame() {
   if (!ring_.has_open()) return;
   ring_.seal();

@@ -47,7 +47,7 @@ void StateFile::submit(io::DiskOp::Kind kind) {
 void StateFile::on_done() {
   using Kind = io::DiskOp::Kind;
   busy_ = false;
-  // The owner waits for a full disk, so any other error takes precedence.
+  // no_space is retriable, so any other error takes precedence.
   const bool first = error_ == Errc::ok || error_ == Errc::no_space;
   if (op_.kind != Kind::remove && op_.error != Errc::ok && first) error_ = op_.error;
   if (op_.kind == Kind::open && op_.error == Errc::ok) {

@@ -1,7 +1,7 @@
-// Appends to the state files of a group and removes them, without blocking its core. The owner starts one
-// operation at a time and polls idle().
+// Asynchronously appends to and removes state files, which hold the records of incremental checkpoints. The
+// owner starts one operation at a time and polls idle().
 //
-// Threading: one core.
+// Threading: one CPU core.
 #pragma once
 
 #include <string>
@@ -21,14 +21,14 @@ class StateFile {
   [[nodiscard]] bool idle() const { return !busy_; }
   [[nodiscard]] bool is_open() const { return file_.valid(); }
   [[nodiscard]] bool has_error() const { return error_ != Errc::ok; }
-  // The first error since the last call.
+  // Returns the first error since the last call.
   [[nodiscard]] Errc take_error() { return std::exchange(error_, Errc::ok); }
 
-  // Takes the bytes and leaves `bytes` empty. The file stays open until close().
+  // Writes `bytes` at `offset` and leaves the vector empty. The file stays open until close().
   void append(std::uint64_t generation, std::uint64_t offset, std::vector<std::byte>& bytes);
   // Makes the appended bytes and the name of the file durable.
   void close();
-  // Ignores errors: the next start removes a file that stays behind.
+  // Removes a file. Errors are ignored because the next start removes leftover files.
   void remove(std::uint64_t generation);
 
  private:

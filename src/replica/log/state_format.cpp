@@ -28,7 +28,7 @@ bool read_state_records(ByteView bytes, StateTables& tables) {
   return true;
 }
 
-// Each part of the metadata is the values of its table in the order of their keys, the header first.
+// Builds each metadata section by concatenating its table's values in key order, header first.
 void expand_metadata(const StateTables& tables, std::vector<std::byte>& metadata) {
   const auto parts = std::span(tables).first(std::to_underlying(StateTable::transactional_ids) + 1);
   if (std::ranges::all_of(parts, &StateValues::empty)) return;
@@ -41,7 +41,7 @@ void expand_metadata(const StateTables& tables, std::vector<std::byte>& metadata
   }
 }
 
-// Calls visit(value) for the keys of one partition. Keys of other partitions may be those of deleted ones.
+// Calls visit(value) for each key of one partition. The table may also contain keys of deleted partitions.
 void each_of_partition(const StateValues& values, PartitionId partition, const auto& visit) {
   const StateKey first = state_key(partition);
   const std::string_view prefix = as_text(first).substr(0, sizeof(std::uint32_t));

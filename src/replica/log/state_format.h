@@ -1,6 +1,5 @@
-// The state records of a checkpoint from feature level 4 on: docs/formats/checkpoint.md.
-//
-// Pure.
+// The format of state records, the key-value pairs in which checkpoints store state at feature level 4 and
+// above (docs/formats/checkpoint.md).
 #pragma once
 
 #include <array>
@@ -11,7 +10,7 @@
 
 namespace esc::replica {
 
-// Sections of a partition's memory. The values are on disk.
+// The sections of a partition's encoded derived state. These values are stored on disk.
 enum class Section : std::uint8_t {
   producers = 1,
   duplicates = 2,
@@ -20,7 +19,7 @@ enum class Section : std::uint8_t {
   aborted = 5
 };
 
-// `body()` appends to `out`.
+// Writes a length-prefixed section. `body()` must append the contents to `out`.
 void write_section(std::vector<std::byte>& out, Section kind, auto&& body) {
   ByteWriter writer(out);
   writer.number(static_cast<std::uint8_t>(kind));
@@ -42,8 +41,8 @@ using StateKey = std::array<std::byte, 12>;
 [[nodiscard]] std::string state_file_path(const std::string& directory, std::uint64_t generation);
 inline constexpr std::string_view kStateFilePrefix = "state-";
 
-// Fills the metadata and the partitions of a decoded checkpoint from its state records. `file` is the start
-// of its state file. `path` is for the message.
+// Fills in the metadata and partitions of a decoded checkpoint from its state records. `file` holds the
+// contents of its state file. `path` appears only in error messages.
 [[nodiscard]] Status expand_state(Checkpoint& checkpoint, ByteView file, const std::string& path);
 
 }  // namespace esc::replica

@@ -9,7 +9,7 @@
 namespace esc::replica {
 namespace {
 
-// Comparing a partition with its saved record takes as long as writing so many bytes, mostly in cache misses.
+// The cost of comparing a partition with its saved record (mostly cache misses), expressed in bytes written.
 constexpr std::uint64_t kPartitionCost = 256;
 constexpr std::uint64_t kSegmentCost = 4;
 constexpr std::ptrdiff_t kAbortedPerRecord = 256;
@@ -69,13 +69,13 @@ void StateSaver::begin(Checkpoint& checkpoint, std::span<Partition* const> parti
   context.listener.begin_saving_metadata(context.options.id, records_, everything_);
 }
 
-// A checkpoint that has begun still names the partition. The next one erases it.
+// A checkpoint in progress still includes the partition. The next one erases it.
 void StateSaver::before_deleting(Partition& partition) {
   group_.context.memory_changes(partition);
   if (group_.context.level >= kLevelOfStateRecords) deleted_.push_back(partition.id());
 }
 
-// After an error the walk still goes to its end, so that the owners of the state need no way to cancel it.
+// The iteration continues after an error, so that the owners of the state need no cancellation logic.
 std::uint32_t StateSaver::do_work() {
   if (!file_.idle()) return 0;
   if (const Errc code = file_.take_error();
@@ -96,7 +96,7 @@ std::uint32_t StateSaver::do_work() {
   return 1;
 }
 
-// A few records wait in the checkpoint file instead, so a small or quiet group syncs no further file.
+// A small amount of records stays in the checkpoint file, which saves a sync for small or idle Raft groups.
 void StateSaver::flush() {
   std::vector<std::byte>& bytes = records_.bytes();
   if (error_ != Errc::ok) bytes.clear();

@@ -1,11 +1,11 @@
-// Saves the state of a group for a checkpoint, from feature level 4 on. Private to the group.
-// docs/decisions/0044-incremental-checkpoints.md has the reasons.
+// Saves a Raft group's state incrementally for a checkpoint at feature level 4 and above
+// (docs/decisions/0044-incremental-checkpoints.md).
 //
-// It saves the state as of begin(), a bounded amount in each event-loop iteration, while the group goes on
-// committing: whatever is about to change is saved first. Records of what has changed since the previous
-// checkpoint go to the end of the state file. When that has doubled, all state goes to a new file.
+// It saves the state as of begin(), a bounded amount per event loop iteration. Commits continue meanwhile, so
+// each item is saved before it changes. Changes since the previous checkpoint are appended to the state file
+// as key-value records. When the file has doubled in size, the full state is written to a new file.
 //
-// Threading: the group's core. Memory: the last saved record and segment list of each partition.
+// Threading: the Raft group's CPU core. Memory: the last saved record and segment list of each partition.
 #pragma once
 
 #include <span>
@@ -21,29 +21,33 @@ struct RaftGroupState;
 
 class StateSaver {
  public:
-  // `forgotten` receives the files of event ids that the saved state no longer names.
+  // `forgotten` receives the event id files that the saved state no longer references.
   StateSaver(RaftGroupState& group, std::vector<ForgottenIds>& forgotten);
 
-  // Blocking: takes over from the checkpoint that recovery has read, and removes other state files.
+  // Continues from the recovered checkpoint and removes other state files. Blocks.
   [[nodiscard]] Status recovered(const SavedState& state);
-  // The next checkpoint saves everything: a snapshot replaces the state, or the state file is damaged.
+  // Makes the next checkpoint save the full state. This is needed after a snapshot or if the state file is
+  // damaged.
   void forget_changes() { tracks_changes_ = false; }
 
-  // The coming checkpoint has this partition at `position` of its list.
+  // Records the partition's position in the list of the upcoming checkpoint.
   void listed(PartitionId id, std::size_t position) { saved(id).position = position; }
-  // `partitions[i]` belongs to `checkpoint.partitions[i]`, which has its synced segments. On a full disk
-  // all state goes into the checkpoint file, for which space is reserved.
+  // Starts saving. `checkpoint.partitions[i]` must list the synced segments of `partitions[i]`. On a full
+  // disk, all state goes into the checkpoint file, for which space is reserved.
   void begin(Checkpoint& checkpoint, std::span<Partition* const> partitions, bool disk_full);
   std::uint32_t do_work();
-  // The records are durable, and `checkpoint.state` names them, unless there is an error().
+  // Returns true when saving has ended. If error() is ok, the records are saved and `checkpoint.state`
+  // locates them.
   [[nodiscard]] bool done() const { return done_ && file_.idle() && !file_.is_open() && !file_.has_error(); }
   [[nodiscard]] Errc error() const { return error_; }
-  // What became of the checkpoint file. unknown: a restart may find the old one or the new one.
+  // The result of writing the checkpoint file. After `unknown`, a restart may find either the old or the new
+  // file.
   enum class Outcome : std::uint8_t { written, not_written, unknown };
-  // Removes the state file that is no longer needed. Only when done().
+  // Removes the state file that is no longer needed. Requires done().
   void end(Outcome outcome);
   [[nodiscard]] bool saving() const { return checkpoint_ != nullptr; }
-  // A checkpoint file that has all state is at most so much longer than the newest one.
+  // Returns the state file's size, which bounds the extra space needed to put all state in the checkpoint
+  // file.
   [[nodiscard]] std::uint64_t file_bytes() const { return durable_.file_bytes; }
   [[nodiscard]] bool idle() const { return checkpoint_ == nullptr && file_.idle(); }
 
@@ -51,12 +55,12 @@ class StateSaver {
 
  private:
   struct SavedPartition {
-    std::vector<std::byte> record;  // empty: the state records do not have this partition
+    std::vector<std::byte> record;  // empty if the partition has not been saved
     std::vector<store::PartitionState::Segment> segments;
-    Offset aborted_from{0};   // the state records have the aborted transactions with an earlier marker
-    Offset aborted_until{0};  // this checkpoint adds those up to here
-    std::uint64_t round = 0;  // in which the record was saved last
-    std::size_t position = SIZE_MAX;  // in the list of the checkpoint, if it is there
+    Offset aborted_from{0};           // aborted transactions with an earlier marker are already saved
+    Offset aborted_until{0};          // this checkpoint saves the markers up to this offset
+    std::uint64_t round = 0;          // the round_ in which the record was last saved
+    std::size_t position = SIZE_MAX;  // position in the checkpoint's partition list, if listed
   };
 
   [[nodiscard]] SavedPartition& saved(PartitionId id);
@@ -69,13 +73,13 @@ class StateSaver {
   RaftGroupState& group_;
   std::vector<ForgottenIds>& forgotten_;
   StateFile file_;
-  StateRecords records_;  // those that are not in the file
-  SavedState durable_;    // as the newest checkpoint file names it, without the tail
+  StateRecords records_;  // records not yet written to the state file
+  SavedState durable_;    // the newest checkpoint's state, without its tail
   std::uint64_t newest_generation_ = 0;
   std::uint64_t bytes_after_rewrite_ = 0;
   bool tracks_changes_ = false;
   std::vector<SavedPartition> saved_;  // by partition id
-  std::vector<PartitionId> deleted_;   // since the last begin()
+  std::vector<PartitionId> deleted_;   // partitions deleted since the last begin()
   std::vector<std::byte> encoded_;
 
   // The checkpoint that is in progress.

@@ -14,8 +14,8 @@ namespace {
 constexpr Nanos kCheckEvery = 20 * kMillisecond;
 constexpr Nanos kReplaceAgainAfter = kSecond;
 constexpr Nanos kHandOverAgainAfter = kSecond;
-constexpr Nanos kAskAfter = 300 * kMillisecond;  // a leader that knows has handed over by then
-constexpr Nanos kHeartbeats = 3;  // whoever has answered none of the last ones is not counted on
+constexpr Nanos kAskAfter = 300 * kMillisecond;  // time for a departing leader to step down by itself
+constexpr Nanos kHeartbeats = 3;                 // a peer counts as down after this many missed heartbeats
 
 }  // namespace
 
@@ -27,7 +27,7 @@ std::uint32_t Admission::do_work(Nanos now) {
   if (group_.context.is_injected(InjectedBug::blank_disk_is_member)) return 0;
   const raft::Core& core = group_.log.core();
   if (core.configurations().current_index() > core.commit_index() || core.configurations().full()) return 0;
-  // Who is new must not be fed from what is void.
+  // A new member must not receive entries from before a forced reconfiguration.
   if (core.log().snapshot_index() < membership_->void_before()) return 0;
   if (dismiss(now)) return 1;
   for (const peer::PeerAddress& peer : group_.context.options.peers) {
@@ -119,7 +119,8 @@ bool Admission::evaluate(NodeId node, Nanos now) {
   return propose({raft::ChangeKind::promote, node, {}}, "the node has caught up", "the node becomes a voter");
 }
 
-// Data of another history would contradict the log that they get, or worse, not contradict it.
+// Rejects data from an unrelated history, which would conflict with this Raft log or, worse, appear to match
+// it.
 bool Admission::may_be_taken_in(NodeId node) {
   if (!membership_->heard(node)) return false;
   if (!membership_->is_foreign(node)) return true;
@@ -152,7 +153,7 @@ bool Admission::propose(const raft::ConfigurationChange& change, std::string_vie
   return true;
 }
 
-// Whether a majority of the voters that remain without `node` is heard from, this node included.
+// Returns true if a majority of the voters other than `node` is reachable, counting this node.
 bool Admission::majority_without(NodeId node, Nanos now) const {
   const raft::Core& core = group_.log.core();
   const raft::Configuration& members = core.configuration();
@@ -172,7 +173,7 @@ bool Admission::majority_without(NodeId node, Nanos now) const {
   return alive >= remaining / 2 + 1;
 }
 
-// It has, durably, all that was committed without it: everything up to the change that made it a learner.
+// Returns true if the learner has durably stored all entries up to the latest membership change.
 bool Admission::caught_up(NodeId node) const {
   const raft::Core& core = group_.log.core();
   const auto peer = std::ranges::find(core.peers(), node, &raft::Progress::node);

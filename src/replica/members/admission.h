@@ -1,15 +1,17 @@
-// The leader's side of membership: configured nodes whose data are new are taken in, one change at a time.
-// Private to the group.
+// Proposes the membership changes that add, replace and remove nodes.
 //
-//   seen under another incarnation -> learner under the new one (its old self votes no more) -> fed from the
-//   log or by snapshot -> has what was committed before it came -> voter
+// When a node connects with a new incarnation (the random id of its data), the leader makes it a learner, and
+// its old incarnation loses its vote. The learner catches up from the Raft log or a snapshot and is then
+// promoted to voter.
 //
-// A node that is to leave (nodes of group 0's log) is taken out; when it leads, it hands over first. It may
-// not know: group 0 takes it out as any other group does, and may do so before it hears that the list with
-// its departure is committed. So followers ask such a leader to hand over to them.
+// The leader also removes nodes that are being decommissioned. If it is such a node itself, it first
+// transfers leadership. Raft group 0 may remove a node before that node receives the new node list, so
+// followers also request a transfer from a departing leader.
 //
-// A change waits until the one before is committed, the leader's term has committed something, and a majority
-// of the voters that it leaves is heard from. Threading: the group's core.
+// A change waits until the previous change and an entry of the current term are committed, and a majority of
+// the remaining voters is reachable.
+//
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <memory>
@@ -35,12 +37,12 @@ class Admission {
   std::uint32_t do_work(Nanos now);
 
  private:
-  // Members that are no nodes of the cluster any more. Whether something was done.
+  // Removes a member that is leaving the cluster. Returns true if it took any action.
   bool dismiss(Nanos now);
   bool yield_leadership(Nanos now);
-  // A follower's part.
+  // On a follower, requests leadership from a departing leader.
   std::uint32_t ask_to_lead(Nanos now);
-  // Whether something was proposed: one change at a time.
+  // Proposes the next membership change for `node`, if one is needed. Returns true if it proposed one.
   bool evaluate(NodeId node, Nanos now);
   [[nodiscard]] bool may_be_taken_in(NodeId node);
   bool propose(const raft::ConfigurationChange& change, std::string_view cause, std::string_view next);
@@ -52,10 +54,10 @@ class Admission {
   const std::unique_ptr<Membership>& membership_;
   const std::unique_ptr<Peers>& peers_;
   Nanos next_check_ = 0;
-  NodeId replaced_last_;  // not again at once: two processes may claim one id
+  NodeId replaced_last_;  // limits the rate of replacements, because two processes may claim one node id
   Nanos replaced_at_ = 0;
   Nanos yield_leadership_at_ = 0;
-  Nanos ask_at_ = 0;  // 0: whoever leads stays
+  Nanos ask_at_ = 0;  // when to request leadership; 0 if the leader is not departing
   obs::LogLimiter wait_limiter_{.burst = 1, .interval = 10 * kSecond};
 };
 

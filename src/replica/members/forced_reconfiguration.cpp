@@ -11,7 +11,7 @@
 namespace esc::replica {
 namespace {
 
-// Where the data end, and who the members are: of each the last one counts.
+// The end of the stored Raft log and its configurations. The last configuration is in effect.
 struct LogEnd {
   Index last_index;
   Term last_term;
@@ -34,7 +34,7 @@ std::string rejection(const ReplicaLocation& place, const std::string& why) {
   return "Raft group " + std::to_string(place.wal.group.value()) + " in " + place.data_directory + ": " + why;
 }
 
-// Entries that a later frame supersedes have gone when this one comes.
+// Adds the frame's configuration entries after dropping those that the frame supersedes.
 void add_members(const wal::RecoveredFrame& frame, Index after, LogEnd& end) {
   while (end.members.size() > 1 && end.members.back().index >= frame.first_index) end.members.pop_back();
   logfmt::EntryReader reader(frame.payload);
@@ -46,7 +46,7 @@ void add_members(const wal::RecoveredFrame& frame, Index after, LogEnd& end) {
   }
 }
 
-// The same way that recovery goes.
+// Reads the checkpoint and the WAL in the same way as recovery.
 Result<LogEnd> read_end(io::Files& files, const ReplicaLocation& place,
                         const raft::Configuration& initial_voters) {
   auto found = read_checkpoint(files, Checkpointer::path(place.data_directory));
@@ -99,7 +99,7 @@ Result<ReconfigurationReport> inspect_reconfiguration(io::Files& files, const Re
   if (!end) return std::unexpected(end.error());
   if (place.came_later && !file->bootstrapped && end->last_index == Index(0))
     return ReconfigurationReport{.voters = {}, .blank = true};
-  // A seat taken since then has voided what the log says.
+  // A completed forced reconfiguration overrides older configuration entries.
   const bool taken = file->reconfiguration.state == ForcedReconfiguration::State::taken &&
                      end->members.back().index <= file->reconfiguration.through;
   const raft::Configuration& members = taken ? file->pledged : end->members.back().configuration;

@@ -1,9 +1,6 @@
-// The file `incarnation` of a group's directory: which life of this node's data it holds, and what the node
-// has promised when the cluster was founded (docs/formats/incarnation.md). Private to the group.
-//
-// Little-endian: magic u64, version u32, incarnation u64, flags u8 (1 founded, 2 lost, 4 seat wanted, 8 seat
-// taken), members (as in a configuration entry; empty: nothing promised), only with a seat taken: through u64
-// and term u64, CRC-32C of all before. Version 2 when one of the last two flags is set, 1 otherwise.
+// The `incarnation` file in a Raft group's directory. It stores the incarnation, a random id that
+// distinguishes this replica's data from other data under the same node id. It also stores the state of
+// bootstrap and forced reconfiguration. docs/formats/incarnation.md describes the layout.
 #pragma once
 
 #include <string>
@@ -16,31 +13,32 @@
 
 namespace esc::replica {
 
-// These data alone are the group, whatever the log says up to `through`: they grew from a node that was
-// alone, or an operator has given up the other members (docs/decisions/0024).
+// Makes this replica the only member of its Raft group. This happens when a standalone node becomes a
+// cluster, or when an operator abandons the other members (docs/decisions/0024).
 struct ForcedReconfiguration {
   enum class State : std::uint8_t { none, wanted, taken };
-  State state = State::none;  // wanted: from the next start on
-  Index through{};            // configurations of the log up to here are void
-  Term term{};                // the group has had at least this one
+  State state = State::none;  // `wanted` takes effect at the next start; `taken` means done
+  Index through{};            // configuration entries up to this index are ignored
+  Term term{};                // the Raft group's minimum term
 };
 
 struct IncarnationFile {
   raft::Incarnation incarnation;
-  // The first members, if this node has promised to be one of exactly these. Once in an incarnation.
+  // The initial members with which this node has promised to bootstrap, if any. An incarnation promises only
+  // once.
   raft::Configuration pledged;
-  bool lost = false;          // there were data here before: may join a cluster, never found one
-  bool bootstrapped = false;  // all of them have promised: this is the configuration before the first entry
-  ForcedReconfiguration reconfiguration{};  // taken: `pledged` is this node alone
+  bool lost = false;          // the node had data before, so it may join a cluster but never bootstrap one
+  bool bootstrapped = false;  // all members have promised, so `pledged` is the initial configuration
+  ForcedReconfiguration reconfiguration{};  // once taken, `pledged` contains only this node
 };
 
-// Never 0.
+// Returns a random nonzero incarnation.
 [[nodiscard]] raft::Incarnation draw_incarnation(Prng& prng);
 
 inline constexpr std::uint64_t kIncarnationFileBytesMax = 4096;
 
 void encode_incarnation_file(const IncarnationFile& file, std::vector<std::byte>& out);
-// `path` is for the message only.
+// `path` appears only in error messages.
 [[nodiscard]] Result<IncarnationFile> decode_incarnation_file(ByteView bytes, const std::string& path);
 
 }  // namespace esc::replica

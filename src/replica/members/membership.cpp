@@ -12,15 +12,15 @@ namespace esc::replica {
 namespace {
 
 constexpr std::string_view kIncarnationFile = "incarnation";
-constexpr Nanos kFirstWord = 2 * kSecond;  // nobody looks before that
+constexpr Nanos kFirstWord = 2 * kSecond;  // delay before the node first logs that it is waiting
 constexpr Nanos kNextWord = 10 * kSecond;
 constexpr Nanos kSilence = kSecond;
 constexpr Nanos kRemindEvery = 50 * kMillisecond;
-// Terms that members who were given up may have gone through meanwhile, times a lot: an entry of theirs and
-// one of the group that goes on without them never have the same index and term.
+// Forced reconfiguration skips far more terms than the abandoned members can have used, so that their entries
+// never have the same index and term as new ones.
 constexpr std::uint64_t kTermsSkipped = 1 << 20;
 
-// Answers promise something in the sender's name; requests come from who needs such promises.
+// Responses count toward a quorum, so their sender's incarnation must be checked. Requests do not.
 bool is_response(const raft::Message& message) {
   return std::holds_alternative<raft::AppendReply>(message.payload) ||
          std::holds_alternative<raft::HeartbeatReply>(message.payload) ||
@@ -34,7 +34,7 @@ bool is_from_leader(const raft::Message& message) {
          std::holds_alternative<raft::InstallSnapshot>(message.payload);
 }
 
-// Of a group that has been served before.
+// Returns true if the state proves that the Raft group was already bootstrapped.
 bool knows_history(MemberStatus::State state) {
   return state == MemberStatus::State::member || state == MemberStatus::State::lost;
 }
@@ -127,8 +127,7 @@ Status Membership::open(const Found& found) {
                      : " is missing. The file identifies the cluster member that owns this directory") +
             "; restore it from a backup, or resynchronize this replica from its peers");
   }
-  // Nothing is here that anybody could have relied on. Votes of a log that is gone are forgotten: whoever
-  // cast them is not this node any more.
+  // No member can depend on this empty replica. Any earlier votes belong to the previous incarnation.
   file_.lost = found.quarantined || *exists;
   file_.incarnation = draw_incarnation(group_.context.env.prng);
   group_.context.logger.info("group_incarnation",
@@ -188,7 +187,7 @@ raft::Configuration Membership::base() const {
   return file_.bootstrapped ? file_.pledged : raft::Configuration{};
 }
 
-// --- what the others say ----------------------------------------------------------------------------------
+// --- status exchange ---
 
 Membership::State Membership::state() const {
   const raft::Core& core = group_.log.core();
@@ -197,7 +196,7 @@ Membership::State Membership::state() const {
   return file_.pledged.voters.empty() ? State::blank : State::pledged;
 }
 
-// The configured voters with their incarnations; empty as long as one of them has not spoken.
+// Returns the configured voters with their incarnations, or an empty configuration until all have reported.
 raft::Configuration Membership::view() const {
   const raft::Configuration& configured = group_.context.options.members;
   raft::Configuration members;
@@ -282,7 +281,7 @@ void Membership::compare_starts(const Peer& peer) {
         "with the newest copy"}});
 }
 
-// A disk that is not mounted looks like a new one, and learning everything again may fill the disk below.
+// An unmounted volume looks like a new disk, and resynchronizing could fill the underlying file system.
 void Membership::report_missing_data(const Peer& peer) {
   const RaftGroupOptions& options = group_.context.options;
   const raft::Incarnation known = peer.status.members.incarnation_of(options.node);
@@ -305,8 +304,8 @@ void Membership::distrust(NodeId peer) {
   if (Peer* const known = find(peer)) known->to_report = true;
 }
 
-// What these data once had may have counted for a majority: until another node leads they are all there is to
-// learn from, and they count for nothing.
+// Quarantines rolled-back data, but only once a leader exists. Until then, this may be the only surviving
+// copy, so the replica keeps it without participating.
 std::uint32_t Membership::leave_old_data() {
   const bool leads = group_.log.core().is_leader();
   if (known_newer_by_ == NodeId(0) || (!led_without_us_ && !leads)) return 0;
@@ -324,7 +323,8 @@ std::uint32_t Membership::leave_old_data() {
   return 1;
 }
 
-// Whether every other one of `members` has said the same: sees the same, or has pledged itself to them.
+// Returns true if every other voter has reported the same `members`, or has promised them if `pledged` is
+// set.
 bool Membership::all_agree(const raft::Configuration& members, bool pledged) const {
   return std::ranges::all_of(members.voters, [&](NodeId voter) {
     if (voter == group_.context.options.node) return true;
@@ -400,11 +400,11 @@ std::uint32_t Membership::notify() {
   return work;
 }
 
-// --- messages of the core ---------------------------------------------------------------------------------
+// --- filtering Raft messages ---
 
 bool Membership::admits(const raft::Message& message) {
   if (group_.context.is_injected(InjectedBug::blank_disk_is_member)) return true;
-  // Its first words on a link say whether the data here are what it remembers.
+  // Wait for the peer's status, which reveals whether the local data was rolled back.
   if (!heard(message.from)) return false;
   if (known_newer_by_ != NodeId(0)) {
     led_without_us_ = led_without_us_ || is_from_leader(message);
@@ -413,17 +413,16 @@ bool Membership::admits(const raft::Message& message) {
   const raft::Core& core = group_.log.core();
   const bool is_injected = group_.context.is_injected(InjectedBug::incarnation_ignored);
   const raft::Incarnation sender(links_->incarnation(message.from));
-  // Only members count. (A request is Raft's usual business whoever asks: its sender needs a majority of
-  // members all the same.)
+  // Accept responses only from members. Requests are safe, because their sender still needs a majority.
   if (is_response(message)) return is_injected || core.configuration().incarnation_of(message.from) == sender;
   if (state() == State::pledged) {
-    // A member's word: the cluster has been founded. It comes again when that is on disk.
+    // A Raft request proves that bootstrap is complete. Persist that first; the sender will retry.
     if (saver_.idle()) save(file_.pledged, true);
     return false;
   }
-  // Being founded: the same.
+  // Also drop messages while the bootstrap state is being saved.
   if (!saver_.idle()) return false;
-  // A vote names a node. What was given to one incarnation is not repeated to another.
+  // A vote stores only a node id, so do not grant it again to another incarnation of that node.
   const auto* request = std::get_if<raft::VoteRequest>(&message.payload);
   const bool given = request != nullptr && !request->pre_vote && message.term == core.term() &&
                      core.hard_state().vote == message.from;
@@ -460,23 +459,22 @@ void Membership::remind(NodeId node) {
   if (peer != nullptr && group_.context.now - peer->reported_at >= kRemindEvery) peer->to_report = true;
 }
 
-// --- time -------------------------------------------------------------------------------------------------
+// --- periodic work ---
 
 std::uint32_t Membership::do_work(Nanos now) {
-  // Without a leader, and nothing to say to anybody: a connection to a process that is gone is noticed only
-  // by sending, and it is in the way of the new one.
+  // Keep sending while there is no leader. Only a send detects a dead connection, which blocks a new one.
   if (!group_.log.core().is_leader() && now - heard_at_ > kSilence && now >= report_again_at_) {
     report_again_at_ = now + kSilence;
     notify_all();
   }
-  // Nor does a leader say anything to who is no member.
+  // For the same reason, the leader sends its status to nonmembers, which receive no heartbeats.
   if (group_.log.core().is_leader() && now >= report_again_at_) {
     report_again_at_ = now + kSilence;
     for (Peer& peer : peers_)
       peer.to_report = peer.to_report || !group_.log.core().configuration().contains(peer.node);
   }
   if (starts_.take_renewal()) notify_all();
-  // A machine that was set back with its memory must not make up alone for what it has forgotten.
+  // Renew only while a peer is connected, or a VM restored from a snapshot could hide its rollback.
   const bool heard = known_newer_by_ == NodeId(0) && std::ranges::any_of(peers_, &Peer::heard);
   const std::uint32_t work = leave_old_data() + starts_.do_work(now, heard) + notify();
   if (group_.context.failed) return work;
@@ -493,19 +491,19 @@ std::uint32_t Membership::do_work(Nanos now) {
   return work;
 }
 
-// A majority of the voters, as far as they have spoken, has nothing any more.
+// Returns true if a majority of the voters is known to have lost its data.
 bool Membership::majority_lost() const {
   const auto lost = std::ranges::count_if(
       peers_, [](const Peer& peer) { return peer.heard && peer.status.state == State::lost; });
   const std::size_t all = static_cast<std::size_t>(lost) + (state() == State::lost ? 1 : 0);
-  // Who joins knows no voters before it is taken in.
+  // A joining node knows no voters until it is admitted.
   const raft::Configuration& known = group_.log.core().configuration();
   const std::size_t voters =
       known.voters.empty() ? group_.context.options.members.voters.size() : known.voters.size();
   return voters > 0 && 2 * all > voters;
 }
 
-// A majority of the voters has data of another history than this node's.
+// Returns true if a majority of the voters has data from an unrelated history.
 bool Membership::majority_foreign() const {
   const auto& voters = group_.log.core().configuration().voters;
   const auto foreign =

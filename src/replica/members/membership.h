@@ -1,26 +1,26 @@
-// Who of this node's data is a member, and who of the others: incarnations (docs/decisions/0017). Private to
-// the group, of a cluster only.
+// Verifies the identity of members and bootstraps new Raft groups (docs/decisions/0017). Used only in a
+// cluster.
 //
-// A directory gets a random incarnation when it is created, and configurations name members with theirs. So a
-// blank disk under an old id is nobody: it was never told of, its answers are not counted, and messages for
-// its predecessor do not reach it.
+// Each replica directory gets a random id, its incarnation, when it is created. A configuration identifies
+// members by node id and incarnation. An empty disk under an old node id is therefore not a member. Its
+// responses do not count, and it receives no messages meant for its predecessor.
 //
-// The first members of a new cluster are found by the members-to-be themselves. Each waits until every
-// configured voter says that it is blank and sees the same incarnations as this node; then it promises,
-// durably and only once, to be one of exactly these (`pledged`); when all have promised the cluster is
-// founded. Two nodes can thus never found with different members, whichever disks are replaced meanwhile.
-// Everybody else waits for a message of a leader or candidate: those speak to members only.
+// To bootstrap, each node waits until every configured voter reports that it is empty (`blank`) and sees the
+// same incarnations. The node then promises, durably and only once, to bootstrap with exactly these members
+// (`pledged`). Bootstrap completes when all have promised. Two nodes thus never bootstrap with different
+// members, even if disks are replaced meanwhile. Any other node waits for a Raft request, which leaders and
+// candidates send only to members.
 //
-// Who has put damaged data aside (`lost`) takes part in no founding: it would be one that forgets.
+//   blank --all agree--> pledged --all pledged, or a Raft request--> member
+//     '-----------------------a Raft request--------------------------^
 //
-// Members also tell each other which starts of their data they remember (starts.h). Data that are older than
-// those that another member knows say nothing to anybody: as soon as somebody leads without them they are put
-// aside.
+// A node that has quarantined its data (`lost`) never bootstraps, because that would discard the existing
+// history.
 //
-//   blank --all see the same--> pledged --all pledged, or a member's word--> member
-//     '--------------------a member's word------------------------------------^
+// Members also exchange start numbers to detect rolled-back data (starts.h). A rolled-back replica stops
+// participating, and quarantines its data once another node leads.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <memory>
@@ -39,14 +39,17 @@ namespace esc::replica {
 struct RaftGroupState;
 class Peers;
 
-// What a node tells the others about itself, as a service message.
+// The status that a node sends to its peers in a service message.
 struct MemberStatus {
   enum class State : std::uint8_t { blank, pledged, member, lost };
   State state = State::blank;
-  // blank: the configured voters and their incarnations, empty until all are known; pledged: to whom;
-  // member: in force there; lost: nothing, it waits to be taken in.
+  // The meaning depends on `state`:
+  //   blank    the configured voters and their incarnations, or empty until all are known
+  //   pledged  the promised members
+  //   member   the sender's current configuration
+  //   lost     empty
   raft::Configuration members;
-  // From kLevelOfStarts on: those of the sender's data, and the newest of the receiver's that it remembers.
+  // The sender's starts, and the newest start that it has recorded for the receiver. Requires kLevelOfStarts.
   std::vector<Start> starts{};
   Start remembered{};
 };
@@ -59,74 +62,74 @@ class Membership {
   Membership(RaftGroupState& group, const std::unique_ptr<Peers>& peers);
 
   struct Found {
-    bool blank = false;        // neither log nor checkpoint hold anything
-    bool log_created = false;  // the directory of the log held none
-    bool quarantined = false;  // other data of the group lie beside it
-    bool anonymous = false;    // no configuration in log and checkpoint names an incarnation
-    Index last_index;          // of the log
-    Term term;                 // the latest one heard of
+    bool blank = false;        // the WAL and the checkpoint are empty
+    bool log_created = false;  // no WAL existed before this start
+    bool quarantined = false;  // a quarantined directory of this Raft group exists
+    bool anonymous = false;    // no stored configuration contains an incarnation
+    Index last_index;          // last index of the Raft log
+    Term term;                 // highest known term
   };
-  // Blocking, once, when the log is open. corruption: the file is damaged; invalid_argument: the data are not
-  // known to be anybody's.
+  // Loads or creates the incarnation file with blocking I/O. Call it once, after opening the WAL. Fails with
+  // corruption if the file is damaged, and with invalid_argument if the data's identity is unknown.
   [[nodiscard]] Status open(const Found& found);
   [[nodiscard]] raft::Incarnation incarnation() const { return file_.incarnation; }
-  // They hold something of the group, or are about to.
+  // Returns true if the replica has bootstrapped or has any Raft state.
   [[nodiscard]] bool is_member() const { return state() == State::member; }
-  // The configuration means these data. It does not when they came with a snapshot from before the disk was
-  // replaced: the vote in it is that of the data that are gone.
+  // Returns false if the configuration lists another incarnation of this node. This happens after installing
+  // a snapshot from before a disk replacement, in which the vote belongs to the old data.
   [[nodiscard]] bool is_meant() const;
-  // The configuration before the first entry; without voters when it is not known here.
+  // Returns the initial configuration, which has no voters if it is unknown.
   [[nodiscard]] raft::Configuration base() const;
   [[nodiscard]] const ForcedReconfiguration& reconfiguration() const { return file_.reconfiguration; }
-  // What log and checkpoints before this index say of the members counts no more: nobody gets any of it, only
-  // a checkpoint from here on.
+  // Returns the first index after a forced reconfiguration, or 0. Earlier entries and checkpoints contain
+  // invalid configurations and must not be sent to peers.
   [[nodiscard]] Index void_before() const {
     return file_.reconfiguration.state == ForcedReconfiguration::State::taken
                ? file_.reconfiguration.through.next()
                : Index(0);
   }
-  // The peer has said what its data are. Nobody is taken in before.
+  // Returns true if the peer has sent its status, which is required for admission.
   [[nodiscard]] bool heard(NodeId peer) const;
-  // The node no longer has what it had acknowledged: it is told so.
+  // Records that the peer lost acknowledged data, and notifies it.
   void distrust(NodeId peer);
   // See Starts::newest_number.
   [[nodiscard]] std::uint64_t newest_start(NodeId node) const { return starts_.newest_number(node); }
-  // Its data are of a group that has no member in common with this one: another history. It must not get
-  // this one's log on top of them.
+  // Returns true if the peer's configuration has no member in common with the local one. Its data then has an
+  // unrelated history, and this Raft log must not be appended to it.
   [[nodiscard]] bool is_foreign(NodeId peer) const;
 
-  // Those of the group's options: more or fewer than before.
+  // Updates the peer list after RaftGroupOptions::peers has changed.
   void set_peers();
 
-  // See Group::set_initial_voters.
+  // See RaftGroup::set_initial_voters().
   void set_initial_voters(const raft::Configuration& members);
 
   void on_link_up(NodeId peer);
   void on_link_down(NodeId peer);
   void on_status(NodeId from, ByteView payload);
-  // Whether a message of the link to its sender may reach the core.
+  // Returns true if an incoming message may be passed to raft::Core.
   [[nodiscard]] bool admits(const raft::Message& message);
-  // The core has seen it.
+  // Called after raft::Core has processed the message.
   void seen(const raft::Message& message);
-  // Whether a message of the core is for who is at the other end of the link.
+  // Returns true if an outgoing message is meant for the incarnation that is connected.
   [[nodiscard]] bool is_for_peer(const raft::Message& message) const;
-  // A message was for another incarnation than the link's. Something else is said instead: either it is the
-  // link that is old, and only what is sent finds out; or the node has a new disk, and may like to know.
+  // Sends the local status in place of a message meant for another incarnation. The send either detects a
+  // dead connection or informs a node that has a new disk.
   void remind(NodeId peer);
 
   std::uint32_t do_work(Nanos now);
-  // Nothing of ours is on its way to the disk.
+  // Returns true if no file is being written.
   [[nodiscard]] bool idle() const { return saver_.idle() && starts_.idle(); }
 
  private:
-  // These data become the only member, under a new incarnation.
+  // Makes this replica the only member, with a new incarnation.
   [[nodiscard]] Status apply_reconfiguration(const std::string& path, const Found& found);
   [[nodiscard]] Status write(const std::string& path) const;
 
   using State = MemberStatus::State;
   struct Peer {
     NodeId node;
-    bool heard = false;  // on the link that is up now
+    bool heard = false;  // `status` was received on the current connection
     MemberStatus status;
     bool to_report = false;
     Nanos reported_at = 0;
@@ -158,12 +161,12 @@ class Membership {
   FileSaver saver_;
   Starts starts_;
   bool missing_reported_ = false;
-  NodeId known_newer_by_;  // another member remembers newer data of this node; 0: nobody does
+  NodeId known_newer_by_;  // a member that has seen newer data of this node, or 0
   bool led_without_us_ = false;
   std::vector<Peer> peers_;
-  Nanos heard_at_ = 0;  // a leader
+  Nanos heard_at_ = 0;  // time of the last message from a leader
   Nanos report_again_at_ = 0;
-  raft::Incarnation voted_for_;  // to whom the vote of the term went, as far as this process knows
+  raft::Incarnation voted_for_;  // the incarnation that received this term's vote; not persisted
   Nanos waiting_since_ = 0;
   Nanos log_waiting_at_ = 0;
 };

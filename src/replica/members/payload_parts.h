@@ -1,9 +1,7 @@
-// Entries that are longer than a message between nodes: their bytes go ahead in parts, the message that tells
-// of them follows without any. So heartbeats and votes never wait for a long send.
+// Reassembles entries that exceed the peer message size. PeerSender sends their bytes in parts, followed by
+// an AppendEntries without a payload, so that heartbeats and votes never wait for a long send.
 //
-// PeerSender sends the parts, this puts them together. Private to the group.
-//
-// Threading: the group's core. Memory: what is on its way, freed when it is taken.
+// Threading: the Raft group's CPU core. Memory: one payload, freed once it is consumed.
 #pragma once
 
 #include <array>
@@ -17,15 +15,15 @@
 
 namespace esc::replica {
 
-inline constexpr std::uint16_t kPayloadPart = 9;  // of peer::Service::kind, see snapshot_messages.h
+inline constexpr std::uint16_t kPayloadPart = 9;  // a peer::Service::kind; see snapshot_messages.h
 inline constexpr std::size_t kPayloadPartBytes = 512 * kKiB;
 
-// In front of the bytes of each part.
+// The header that precedes each part.
 struct PartHeader {
   static constexpr std::size_t kBytes = 16;
 
-  Index first{};            // entry of the payload
-  std::uint32_t total = 0;  // bytes of the payload
+  Index first{};            // index of the payload's first entry
+  std::uint32_t total = 0;  // size of the whole payload
   std::uint32_t offset = 0;
 };
 void encode(const PartHeader& header, std::span<std::byte, PartHeader::kBytes> into);
@@ -33,9 +31,10 @@ void encode(const PartHeader& header, std::span<std::byte, PartHeader::kBytes> i
 class PayloadParts {
  public:
   void add(NodeId from, ByteView part);
-  // What came ahead of this message; empty: not all of it, or something else.
+  // Returns the payload for `append`, or an empty view if the parts are incomplete or belong to another
+  // message.
   [[nodiscard]] ByteView of(NodeId from, const raft::AppendEntries& append) const;
-  // Its message was taken, or will not come.
+  // Frees the payload.
   void drop() { bytes_ = {}; }
 
  private:

@@ -8,9 +8,9 @@
 namespace esc::replica {
 namespace {
 
-constexpr std::uint64_t kSendBytesMax = 1 * kMiB;  // of one gathered send; one frame may go beyond
+constexpr std::uint64_t kSendBytesMax = 1 * kMiB;  // per vectored send; the last frame may exceed it
 
-// As many as fit, at least one; `count` is how many there are.
+// Returns the leading entries that fit in `bytes_max`, but at least one, and updates `count` to match.
 ByteView first_entries(ByteView entries, std::uint64_t bytes_max, std::uint32_t& count) {
   if (entries.size() <= bytes_max) return entries;
   logfmt::EntryReader reader(entries);
@@ -25,7 +25,7 @@ ByteView first_entries(ByteView entries, std::uint64_t bytes_max, std::uint32_t&
 void PeerSender::queue(const raft::Message& message) {
   const auto* append = std::get_if<raft::AppendEntries>(&message.payload);
   if (append != nullptr && append->count > 0) {
-    // The core takes for lost what takes long.
+    // raft::Core resends slow messages. Ignore a resend of the entry that is being sent in parts.
     const bool on_its_way =
         !long_.entries.empty() &&
         std::get<raft::AppendEntries>(long_.message.payload).prev_index == append->prev_index;
@@ -70,7 +70,7 @@ std::uint32_t PeerSender::flush(peer::Links& links, const FrameRing& ring, wal::
   pieces_.clear();
   bytes_ = 0;
   pinned_frame_ = UINT64_MAX;
-  // The first words on a link: whatever comes before them is not listened to.
+  // Send the member status first, because the peer ignores Raft messages until it has that.
   const bool introduces = service_slot_ == Slot::waiting && service_.kind == kMemberStatus;
   if (introduces) add_service();
   for (; !control_.empty() && !outgoing_.full(); control_.pop()) add(control_.front(), pieces_.size());
@@ -106,8 +106,8 @@ void PeerSender::add_service() {
   service_slot_ = Slot::sending;
 }
 
-// Puts the entries of the oldest waiting AppendEntries beside it, as many as are at hand and fit. A message
-// that is only partly served stays in front, shortened. False: nothing more can be added to this send.
+// Adds the available entries of the oldest queued AppendEntries to the send. Any remainder stays at the front
+// of the queue. Returns false if nothing more can be added.
 bool PeerSender::add_append(const FrameRing& ring, wal::Log& wal) {
   raft::Message& message = appends_.front();
   auto& append = std::get<raft::AppendEntries>(message.payload);
@@ -148,7 +148,7 @@ bool PeerSender::add_append(const FrameRing& ring, wal::Log& wal) {
       if (wal.has(first)) {
         read_wal(wal, first, last);
       } else {
-        appends_.pop();  // the core will find out that the peer needs a snapshot
+        appends_.pop();  // raft::Core will detect that the peer needs a snapshot
       }
     }
     return false;
@@ -158,7 +158,7 @@ bool PeerSender::add_append(const FrameRing& ring, wal::Log& wal) {
   return more;
 }
 
-// The first entries of the oldest waiting AppendEntries, as a message of their own.
+// Splits the first `count` entries off the oldest queued AppendEntries and returns them as a message.
 raft::Message PeerSender::take_entries(std::uint32_t count, std::uint64_t bytes) {
   auto& append = std::get<raft::AppendEntries>(appends_.front().payload);
   raft::Message part = appends_.front();
@@ -215,7 +215,7 @@ void PeerSender::read_wal(wal::Log& wal, Index first, Index last) {
   wal.read(read_);
 }
 
-// After a failure the core's heartbeats find the peer where it was, and ask again.
+// After a failed read, heartbeats reveal that the peer has not advanced, and raft::Core resends.
 void PeerSender::on_read(wal::EntryRead& read, Errc code) {
   auto& self = *static_cast<PeerSender*>(read.context);
   self.catch_up_ = code == Errc::ok ? CatchUp::ready : CatchUp::idle;

@@ -1,12 +1,12 @@
-// What waits to be sent to one peer, and what is on its way: at most one gathered send. Private to the group.
+// Queues and sends the messages for one peer, with at most one vectored send in flight.
 //
-// Messages without entries overtake those with entries, so that heartbeats and votes never wait for a disk.
-// Entries are sent straight from the ring's frames, which stay pinned meanwhile; what has left the ring is
-// read from the WAL first. Those that are longer than a message go ahead of it in parts, one with each send.
-// Full queues drop messages: the core repeats what matters.
+// Messages without entries have priority, so heartbeats and votes never wait for the disk. Entries are sent
+// directly from the frame ring, whose frames stay pinned during the send. Older entries are read from the
+// WAL. An entry that exceeds the message size is sent in parts, one per send. A full queue drops messages,
+// and Raft retries them.
 //
-// Threading: the group's core. Memory: fixed, but for the catch-up buffer, made when a peer first lags, and
-// as large as the longest entry only while that is sent.
+// Threading: the Raft group's CPU core. Memory: fixed, except for the WAL read buffer. That buffer is
+// allocated when the peer first lags, and grows temporarily for an oversized entry.
 #pragma once
 
 #include <algorithm>
@@ -33,9 +33,10 @@ class PeerSender {
 
   [[nodiscard]] NodeId peer() const { return peer_; }
   void queue(const raft::Message& message);
-  // Copies a message of the floors above. False: the one before has not left yet (or too large a payload).
+  // Queues a copy of a service (non-Raft) message. Returns false if the previous one is unsent or the payload
+  // is too large.
   [[nodiscard]] bool queue_service(peer::Service service, ByteView payload);
-  // Leadership is lost: entries are not ours to send any more.
+  // Drops the queued entries after leadership is lost.
   void forget_entries() {
     appends_.clear();
     long_ = {};
@@ -47,18 +48,18 @@ class PeerSender {
   // Starts the next send when the link is free. Returns the amount of work done.
   std::uint32_t flush(peer::Links& links, const FrameRing& ring, wal::Log& wal, Nanos now);
 
-  // The oldest frame that a send still reads, UINT64_MAX when none.
+  // Returns the oldest frame in use by a send, or UINT64_MAX if there is none.
   [[nodiscard]] std::uint64_t pinned_frame() const {
     return std::min(in_flight_ ? pinned_frame_ : UINT64_MAX, long_.frame);
   }
   [[nodiscard]] Nanos sent_at() const { return sent_at_; }
-  // Not empty once: why the last read of the WAL failed.
+  // Returns and clears the error of the last WAL read. The string is empty if there was none.
   [[nodiscard]] std::string take_read_error() { return std::exchange(read_error_, {}); }
-  // Whether the last one was about bytes that fail their checksum.
+  // Returns true if the last read error was a checksum failure.
   [[nodiscard]] bool read_damage() const { return read_damage_; }
 
  private:
-  // Oldest first, bounded.
+  // A bounded FIFO queue.
   template <std::size_t Capacity>
   class Queue {
    public:
@@ -79,11 +80,11 @@ class PeerSender {
     raft::Message message;
     ByteView entries;
     std::size_t sent = 0;
-    std::uint64_t frame = UINT64_MAX;  // of the ring; else they are in memory_
+    std::uint64_t frame = UINT64_MAX;  // the pinned frame, or UINT64_MAX if the entries are in memory_
   };
   enum class Slot : std::uint8_t { empty, waiting, sending };
   enum class CatchUp : std::uint8_t { idle, reading, ready, sending };
-  static constexpr std::size_t kMessagesMax = 48;  // of one send
+  static constexpr std::size_t kMessagesMax = 48;  // per send
   static constexpr std::size_t kPiecesMax = 512;
 
   void add_service();
@@ -100,7 +101,7 @@ class PeerSender {
   Queue<128> appends_;
   FixedVector<peer::Outgoing, kMessagesMax> outgoing_;
   FixedVector<struct iovec, kPiecesMax> pieces_;
-  std::uint64_t bytes_ = 0;  // of the send being put together
+  std::uint64_t bytes_ = 0;  // size of the send being assembled
   bool in_flight_ = false;
   std::uint64_t pinned_frame_ = UINT64_MAX;
   Nanos sent_at_ = 0;
@@ -114,10 +115,10 @@ class PeerSender {
 
   CatchUp catch_up_ = CatchUp::idle;
   wal::EntryRead read_;
-  std::uint32_t long_read_bytes_ = 0;  // what the next read needs, when that is more than usual
+  std::uint32_t long_read_bytes_ = 0;  // buffer size for the next read, if above the default
   std::string read_error_;
   bool read_damage_ = false;
-  std::vector<std::byte> memory_;  // aligned inside
+  std::vector<std::byte> memory_;  // WAL read buffer, with slack for alignment
 };
 
 }  // namespace esc::replica

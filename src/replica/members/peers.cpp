@@ -13,10 +13,10 @@
 namespace esc::replica {
 namespace {
 
-// A send that holds frames others need is given up after this long: the peer does not take its bytes.
+// How long a send to a slow peer may pin the oldest frame of a full ring.
 constexpr Nanos kSlowSendWhenCrowded = 100 * kMillisecond;
 
-// Whether the payload is exactly the entries that the message announces, all of them readable here.
+// Returns true if the payload contains exactly the announced entries and this release can read them all.
 bool announces(const raft::AppendEntries& append, ByteView payload, FeatureLevel level_max) {
   logfmt::EntryReader reader(payload);
   std::uint64_t next = append.prev_index.value() + 1;
@@ -29,7 +29,7 @@ bool announces(const raft::AppendEntries& append, ByteView payload, FeatureLevel
   return !reader.malformed() && next == append.prev_index.value() + 1 + append.count;
 }
 
-// The first entry that this node cannot read, as a sentence; empty: it can read all.
+// Returns the error message for the first unreadable entry, or an empty string if there is none.
 std::string unreadable(ByteView payload, RaftGroupId group, FeatureLevel level_max) {
   logfmt::EntryReader reader(payload);
   while (const auto entry = reader.next()) {
@@ -38,7 +38,7 @@ std::string unreadable(ByteView payload, RaftGroupId group, FeatureLevel level_m
   return {};
 }
 
-// The header of a message names members only; their incarnations are in the entry. False: they do not fit.
+// Completes the header's member list with the incarnations in the entry. Returns false if the lists differ.
 bool complete(raft::AppendEntries& append, ByteView payload) {
   logfmt::EntryReader entries(payload);
   const auto entry = entries.next();
@@ -80,8 +80,7 @@ Peers::Peers(RaftGroupParts& parts)
   }
 }
 
-// --- what comes
-// -----------------------------------------------------------------------------------------------
+// --- receiving ---
 
 bool Peers::ending() const {
   return parts_.context.failed || parts_.context.shutting_down;
@@ -93,12 +92,12 @@ void Peers::on_message(const raft::Message& message, ByteView payload) {
   const bool ahead = append != nullptr && append->count > 0 && payload.empty();
   if (!ahead) return take(message, payload);
   payload = long_entries_.of(message.from, *append);
-  if (payload.empty()) return;  // the leader notices, and sends it again
+  if (payload.empty()) return;  // the leader will resend it
   take(message, payload);
   long_entries_.drop();
 }
 
-// Entries that do not fit are dropped; heartbeats tell the leader, who sends them again.
+// Entries that do not fit are dropped. The leader detects this from heartbeats and resends them.
 void Peers::take(const raft::Message& message, ByteView payload) {
   const RaftGroupOptions& options = parts_.context.options;
   const auto* append = std::get_if<raft::AppendEntries>(&message.payload);
@@ -123,8 +122,8 @@ void Peers::take(const raft::Message& message, ByteView payload) {
   parts_.log.receive(completed, payload);
 }
 
-// Of a message whose entries find no room. What they follow may be what fills the memory: to know that it
-// equals the leader's log is to commit it, and only that makes room.
+// Processes only the header of a message whose entries do not fit. The header may commit the earlier entries
+// that fill the ring, which is the only way to free space.
 void Peers::take_head(const raft::Message& message) {
   const auto& append = std::get<raft::AppendEntries>(message.payload);
   if (std::min(append.commit, append.prev_index) <= parts_.log.core().commit_index()) return;
@@ -192,8 +191,7 @@ bool Peers::on_other_group_count(std::uint16_t groups) {
   return parts_.context.owner.on_other_group_count(groups);
 }
 
-// --- what goes
-// ------------------------------------------------------------------------------------------------
+// --- sending ---
 
 void Peers::send(const raft::Message& message) {
   PeerSender* const to = sender(message.to);
@@ -251,7 +249,7 @@ std::uint32_t Peers::do_work(Nanos now) {
   return work + links_->do_work(now);
 }
 
-// Nobody else waits for a peer that does not take its bytes.
+// Disconnects a slow peer before its pinned frames block the Raft group.
 void Peers::drop_slow_link(Nanos now) {
   const FrameRing& ring = parts_.ring;
   if (ring.bytes_free() >= 2 * std::uint64_t{ring.frame_bytes_max()} && !ring.crowded()) return;
@@ -264,11 +262,10 @@ void Peers::drop_slow_link(Nanos now) {
   }
 }
 
-// --- who they are
-// ---------------------------------------------------------------------------------------------
+// --- node list ---
 
-// Senders stay when their node goes: the kernel may still read what they have sent, and ids are few. A node
-// that is not where the cluster remembers it may be where the configuration says: all of them may have moved.
+// A sender is never destroyed, because the kernel may still read its buffers and there are few node ids. The
+// configured address is a fallback for the replicated one, because all nodes may have moved.
 void Peers::add(const peer::PeerAddress& peer) {
   if (sender(peer.node) == nullptr)
     senders_.push_back(std::make_unique<PeerSender>(peer.node, own_message_bytes_max()));
@@ -298,8 +295,8 @@ void Peers::set_nodes(const NodeList& nodes) {
   leader_heard_at_ = parts_.context.now;
 }
 
-// Nodes that the list takes for removed may have been taken in again since, and lead. So everybody whom the
-// configuration names may have a link, until the list is renewed or a leader is heard that it names.
+// A node that the local list shows as removed may have rejoined and become the leader. Allow connections to
+// all configured nodes until the list is updated or a listed node leads.
 void Peers::widen() {
   constexpr Nanos kWidenAfter = 2 * kSecond;
   const Nanos now = parts_.context.now;

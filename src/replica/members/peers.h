@@ -1,7 +1,7 @@
-// The other nodes of the group's cluster: who they are, the links to them, what comes and what goes. Private
-// to the group, of a cluster only.
+// Manages a Raft group's connections to the other nodes, and sends and dispatches its messages. Used only in
+// a cluster.
 //
-// Threading: the group's core. Memory: see PeerSender and peer::Links.
+// Threading: the Raft group's CPU core. Memory: see PeerSender and peer::Links.
 #pragma once
 
 #include <memory>
@@ -22,44 +22,45 @@ class Peers final : private peer::LinkHandler {
  public:
   explicit Peers(RaftGroupParts& parts);
 
-  // --- who they are ----------------------------------------------------------------------------------
+  // --- node list ---
 
-  // See Group::set_nodes. Without nodes: the configured ones.
+  // See RaftGroup::set_nodes(). The configured nodes apply while the list is empty.
   void set_nodes(const NodeList& nodes);
   [[nodiscard]] const NodeList& nodes() const { return nodes_; }
 
-  // --- the links --------------------------------------------------------------------------------------
+  // --- connections ---
 
   void accept(const peer::Hello& hello, io::AcceptedSocket socket) { links_->accept(hello, socket); }
   [[nodiscard]] const peer::LinkOptions& link_options() const { return links_->options(); }
   [[nodiscard]] bool up(NodeId node) const { return links_->up(node); }
-  // Of the data at the other end; 0: not known.
+  // Returns the random id of the peer's data, or 0 if it is unknown.
   [[nodiscard]] raft::Incarnation incarnation(NodeId node) const {
     return raft::Incarnation(links_->incarnation(node));
   }
-  // What the node can do, as it said when there was a link last; 0: there has not been one.
+  // Returns the highest feature level that the node last advertised, or 0 if it has never connected.
   [[nodiscard]] FeatureLevel level_max(NodeId node) const { return FeatureLevel(links_->version_max(node)); }
   void set_version_min(FeatureLevel level) { links_->set_version_min(level.value()); }
 
   std::uint32_t do_work(Nanos now);
-  // Who hears of no leader may have an old list of nodes, and needs links to others.
+  // Connects to all configured nodes if no leader is known for a while, because the node list may be
+  // outdated.
   void widen();
-  // When a leader was known last; the start counts as one.
+  // Returns the last time at which a leader was known. The initial value is the startup time.
   [[nodiscard]] Nanos leader_heard_at() const { return leader_heard_at_; }
   [[nodiscard]] Nanos next_deadline() const { return links_->next_deadline(); }
   void shutdown() { links_->shutdown(); }
   [[nodiscard]] bool stopped() const { return links_->stopped(); }
 
-  // --- what goes ---------------------------------------------------------------------------------------
+  // --- sending ---
 
   void send(const raft::Message& message);
-  // A small message, at most once; it waits for the link. False: the one before has not left yet.
+  // Queues a small message, which is sent at most once. Returns false if the previous one is unsent.
   [[nodiscard]] bool queue_service(NodeId to, peer::Service service, ByteView payload);
-  // Leadership is lost: entries are not ours to send any more.
+  // Drops the queued entries after leadership is lost.
   void forget_entries();
-  // The oldest frame of the ring that a send still reads, UINT64_MAX when none.
+  // Returns the oldest frame in use by a send, or UINT64_MAX if there is none.
   [[nodiscard]] std::uint64_t pinned_frame() const;
-  // What one message to that node may hold.
+  // Returns the maximum payload size of a message to the node.
   [[nodiscard]] std::uint32_t message_bytes_max(NodeId to) const;
 
  private:
@@ -71,8 +72,7 @@ class Peers final : private peer::LinkHandler {
   void on_link_doubted(NodeId peer) override;
   [[nodiscard]] bool on_other_group_count(std::uint16_t groups) override;
 
-  // Entries of one message that comes: at least the largest frame, and little more: a small ring must have
-  // room for all of it.
+  // Returns the maximum incoming payload size. It must cover the largest frame and still fit in a small ring.
   [[nodiscard]] std::uint32_t own_message_bytes_max() const;
   void add(const peer::PeerAddress& peer);
   [[nodiscard]] PeerSender* sender(NodeId peer);
@@ -87,7 +87,7 @@ class Peers final : private peer::LinkHandler {
   std::unique_ptr<peer::Links> links_;
   std::vector<std::unique_ptr<PeerSender>> senders_;
   PayloadParts long_entries_;
-  bool widened_ = false;  // there are links to nodes beside those of the list
+  bool widened_ = false;  // connections to unlisted nodes are allowed
   Nanos leader_heard_at_;
 };
 

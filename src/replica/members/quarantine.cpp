@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kSuffix = ".damaged-";
 constexpr std::uint64_t kCauseBytesMax = 16 * kKiB;
-constexpr int kTries = 16;  // a disk that does this more often is to be replaced
+constexpr int kTries = 16;  // a disk with more quarantined copies should be replaced
 
 std::string parent_of(const std::string& path) {
   const std::size_t slash = path.find_last_of('/');
@@ -25,7 +25,7 @@ Status move(io::Files& files, const std::string& from, const std::string& to) {
   return files.sync_directory(parent_of(to));
 }
 
-// A number that neither of the two has used.
+// Returns a suffix that is unused for both directories.
 Result<std::string> free_suffix(io::Files& files, const std::string& data, const std::string& wal) {
   for (int number = 1; number <= kTries; ++number) {
     std::string suffix = std::string(kSuffix) + std::to_string(number);
@@ -60,7 +60,7 @@ Result<std::optional<Quarantine>> quarantine_if_marked(io::Files& files, const s
   Quarantine moved{.cause = std::string(as_text(*cause)),
                    .data = data_directory + *suffix,
                    .wal = wal_directory + *suffix};
-  // The log first: as long as the mark is there, all of this is done again.
+  // Move the WAL first. The marker is in the data directory, so an interrupted move is repeated.
   const bool inside = wal_directory.starts_with(data_directory + "/");
   if (inside) {
     moved.wal = moved.data + wal_directory.substr(data_directory.size());

@@ -1,14 +1,14 @@
-// Damaged data of a group are put aside, whole: nothing is deleted, and nobody takes part with what is left
-// of them (docs/decisions/0020). Private to the group.
+// Quarantines a damaged replica by renaming its directories. Nothing is deleted, and none of the data is used
+// again (docs/decisions/0020).
 //
-// Two steps, so that a crash between any two changes of names loses nothing: a mark in the group's directory
-// says why, durably; whoever opens the group next moves its directories away and begins blank.
+// There are two steps for crash safety. First, a durable marker file records the cause. Then the next
+// RaftGroup::open() renames the directories and starts an empty replica.
 //
-//   <data>/group-<g>/damaged            the mark: a sentence
-//   <data>/group-<g>.damaged-<n>        what was put aside, the mark included
-//   <wal>/group-<g>/wal.damaged-<n>     its log, when that lies elsewhere
+//   <data>/group-<g>/damaged            the marker, which contains the error message
+//   <data>/group-<g>.damaged-<n>        the quarantined data, including the marker
+//   <wal>/group-<g>/wal.damaged-<n>     the quarantined WAL, if it is stored separately
 //
-// Threading: recovery, blocking. Errors: sentences with the paths.
+// The functions block. Error messages include the paths.
 #pragma once
 
 #include <cstdint>
@@ -26,17 +26,17 @@ inline constexpr std::string_view kDamageMark = "damaged";
                                   const std::string& cause);
 
 struct Quarantine {
-  std::string cause;  // what the mark says
-  std::string data;   // where things are now
+  std::string cause;  // the contents of the marker
+  std::string data;   // the new paths
   std::string wal;
 };
 
-// Nothing without a mark.
+// Quarantines the directories if the marker exists. Returns nullopt otherwise.
 [[nodiscard]] Result<std::optional<Quarantine>> quarantine_if_marked(io::Files& files,
                                                                      const std::string& data_directory,
                                                                      const std::string& wal_directory);
 
-// How many times data of the group were put aside, as far as they are still there.
+// Returns the number of quarantined copies of this replica that still exist.
 [[nodiscard]] Result<std::uint32_t> count_quarantined(io::Files& files, const std::string& data_directory);
 
 }  // namespace esc::replica

@@ -12,8 +12,8 @@ namespace esc::replica {
 namespace {
 
 constexpr Nanos kRepairCheckEvery = 50 * kMillisecond;
-constexpr Nanos kTimeout = kSecond;        // before leadership is moved for it
-constexpr Nanos kStepEvery = 5 * kSecond;  // leadership is asked for, or handed over
+constexpr Nanos kTimeout = kSecond;        // delay before the first leadership change
+constexpr Nanos kStepEvery = 5 * kSecond;  // interval between leadership requests or transfers
 constexpr Nanos kRepairHeartbeats = 3;
 
 }  // namespace
@@ -25,7 +25,7 @@ Repair::Repair(RaftGroupState& group, const Leadership& leadership, const Snapsh
 void Repair::found(std::string_view what) {
   if (wanted() || group_.log.core().configuration().voters.size() < 3) return;
   cause_ = what;
-  next_check_ = group_.context.now + kRepairCheckEvery;  // whoever has read it gets his answer
+  next_check_ = group_.context.now + kRepairCheckEvery;  // let the failed read respond first
   next_step_ = group_.context.now + kTimeout;
   group_.context.logger.error("group_damage_found",
                               {{"group", group_.context.options.id},
@@ -57,7 +57,7 @@ std::uint32_t Repair::do_work(Nanos now) {
   return 1;
 }
 
-// All members are voters, and here: nobody learns, nobody is missing.
+// Returns true if the membership is stable and consists of at least three connected voters and no learners.
 bool Repair::others_linked() const {
   const raft::Core& core = group_.log.core();
   const raft::Configuration& members = core.configuration();
@@ -77,7 +77,7 @@ bool Repair::others_follow(Nanos now) const {
   });
 }
 
-// Who is behind may need just what is damaged here.
+// Transfers leadership, because a lagging follower may need the data that is damaged here.
 void Repair::hand_over(Nanos) {
   group_.context.logger.log_limited(
       wait_limiter_, obs::LogLevel::warn, "group_repair_waits",

@@ -1,14 +1,15 @@
-// Damage that is found while the group runs: a stored batch, or a frame of the log, that fails its checksum
-// when it is read back. The node keeps what is whole in service, and leaves the group to learn it again as
-// soon as the others can do without it (docs/decisions/0020). Private to the group, of a cluster only.
+// Handles a checksum failure in a stored batch or WAL frame at run time (docs/decisions/0020). The replica
+// keeps serving intact data until the other members can continue without it, and then resynchronizes. Used
+// only in a cluster.
 //
-//   found --> leads, all others follow closely --> mark, the process starts anew
-//             leads, somebody is behind        --> leadership is handed to a node that can serve him
-//             follows, all others are linked   --> asks the leader for leadership, and leaves as a leader
+//   leader, all followers caught up   marks the data for quarantine and restarts
+//   leader, a follower lags           transfers leadership to a node that can serve that follower
+//   follower, all peers connected     requests leadership, then proceeds as the leader
 //
-// Only leaders leave: of two damaged nodes the second one sees that the first one is missing, and waits.
+// Only a leader takes itself out of service. If two replicas are damaged, the second one therefore detects
+// that the first is missing, and waits.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <memory>
@@ -32,12 +33,11 @@ class Repair {
   Repair(RaftGroupState& group, const Leadership& leadership, const Snapshots& snapshots,
          const std::unique_ptr<Peers>& peers);
 
-  // `what` names file and position. The first one counts.
+  // Reports damage. `what` names the file and position. Later reports are ignored.
   void found(std::string_view what);
   [[nodiscard]] bool wanted() const { return !cause_.empty(); }
   [[nodiscard]] bool reading() const { return scrub_.reading(); }
-  // Another member asks to lead: because its data are damaged and only leaders leave, or because this node
-  // leaves the cluster (`tag` of the request).
+  // Handles a follower's request for leadership. `tag` is kDamagedHere or kLeaderLeaves.
   void on_request(NodeId from, std::uint64_t tag);
   std::uint32_t do_work(Nanos now);
 

@@ -16,16 +16,16 @@ constexpr std::uint64_t kFileBytesMax = 64 * kKiB;
 constexpr std::size_t kStartBytes = 16;
 constexpr std::size_t kOtherBytes = 28;
 constexpr Nanos kSaveAgainAfter = kSecond;
-// Machines stand still while a snapshot of them is taken.
+// A pause of this length may indicate that a VM snapshot was taken.
 constexpr Nanos kStoodStill = 200 * kMillisecond;
 constexpr Nanos kRenewalsApart = 2 * kSecond;
 
-// Data with these starts are older than those that somebody remembers.
+// Returns true if data with these starts is older than the start that a peer recorded.
 bool lacks(const std::vector<Start>& starts, Start remembered) {
   if (remembered.number == 0) return false;
   const auto known = std::ranges::find(starts, remembered.id, &Start::id);
   if (known != starts.end()) return known->number < remembered.number;
-  return starts.empty() || remembered.number >= starts.front().number;  // older ones are not in the list
+  return starts.empty() || remembered.number >= starts.front().number;  // older starts were trimmed
 }
 
 }  // namespace

@@ -1,14 +1,13 @@
-// Which starts these data have seen, and which the other members' data: so that data which went back in time
-// are noticed, a copy that was put back or a machine that was set back to a snapshot (docs/decisions/0036).
-// Private to the group, of a cluster only.
+// Detects data that was rolled back by restoring an old copy or a VM snapshot (docs/decisions/0036). Used
+// only in a cluster.
 //
-// Each start gets the next number and a random id, durably before anybody hears of it. While the node runs
-// its start is renewed now and then: it keeps the id, and gets a higher number. Members remember of each
-// other's data the newest number. Data that do not know a start which somebody remembers, or only an earlier
-// number of it, are older than those that he had to do with.
+// At each start, the replica durably records the next start number and a random id, and then sends them to
+// its peers. While running, it periodically renews the start by incrementing the number. Each member stores
+// the newest start of every peer. A replica was rolled back if it lacks a start that a peer recorded, or has
+// a lower number for it. docs/formats/starts.md describes the file.
 //
-// File `starts` (docs/formats/starts.md). Threading: the group's core; opening blocks. Errors: a full disk
-// costs only the word on this start; any other failed write is final.
+// Threading: the Raft group's CPU core. Errors: a full disk only prevents this start from being announced.
+// Any other failed write is fatal.
 #pragma once
 
 #include <string>
@@ -27,11 +26,11 @@ namespace esc::replica {
 
 struct RaftGroupContext;
 
-// From this level on nodes tell each other.
+// The feature level from which nodes exchange their starts.
 inline constexpr FeatureLevel kLevelOfStarts{2};
 
 struct Start {
-  std::uint64_t number = 0;  // 0: none is known
+  std::uint64_t number = 0;  // 0 if no start is known
   std::uint64_t id = 0;
   bool operator==(const Start&) const = default;
 };
@@ -40,7 +39,7 @@ void put_start(ByteWriter& writer, Start start);
 [[nodiscard]] Start get_start(ByteReader& reader);
 
 struct StartsFile {
-  std::vector<Start> own;  // the newest ones, ascending
+  std::vector<Start> own;  // this replica's newest starts, ascending
   struct Other {
     NodeId node;
     raft::Incarnation incarnation;
@@ -53,31 +52,33 @@ struct StartsFile {
 void encode_starts(const StartsFile& file, std::vector<std::byte>& out);
 [[nodiscard]] Result<StartsFile> decode_starts(ByteView bytes, const std::string& path);
 
-inline constexpr std::size_t kStartsMax = 64;  // a member that has missed more cannot tell
+inline constexpr std::size_t kStartsMax = 64;  // a peer that missed more starts cannot detect a rollback
 
 class Starts {
  public:
   explicit Starts(RaftGroupContext& context);
 
-  // Blocking: what the file says, and a start more.
+  // Loads the file with blocking I/O and adds a new start.
   [[nodiscard]] Status open();
-  // The present start may be told of.
+  // Returns true once own() may be sent to peers.
   [[nodiscard]] bool ready() const { return ready_; }
-  // True once for each number that the file has got: it is to be told of.
+  // Returns true once after each new number is saved. The caller then notifies the peers.
   [[nodiscard]] bool take_renewal() { return std::exchange(renewed_, false); }
   [[nodiscard]] const std::vector<Start>& own() const { return saved_.own; }
-  // The newest number that may be on this node's disk of its own data, or that is there of another one's.
+  // For this node, returns the highest number that may be on disk. For a peer, returns the durably recorded
+  // number.
   [[nodiscard]] std::uint64_t newest_number(NodeId node) const;
-  // Somebody remembers a start of these data that they do not know.
+  // Returns true if the local data is older than the start that a peer recorded for it.
   [[nodiscard]] bool lack(Start remembered) const;
 
   [[nodiscard]] Start of(NodeId node, raft::Incarnation incarnation) const;
-  // Of data that lack what is remembered nothing is: they could make it forgotten by starting again.
+  // Records a peer's newest start. Ignores a rolled-back peer, which could otherwise hide the rollback by
+  // restarting.
   void remember(NodeId node, raft::Incarnation incarnation, const std::vector<Start>& starts);
-  // The node has lost what it had acknowledged: no start of these data is good enough.
+  // Marks the incarnation as permanently rolled back because it lost acknowledged data.
   void distrust(NodeId node, raft::Incarnation incarnation);
 
-  // `heard`: some other member is there, and knows no newer data than these.
+  // Renews and saves the starts. `heard` is true if a peer is connected and no peer has reported a rollback.
   std::uint32_t do_work(Nanos now, bool heard);
   [[nodiscard]] bool idle() const { return saver_.idle(); }
 
@@ -89,12 +90,12 @@ class Starts {
   RaftGroupContext& context_;
   StartsFile file_;
   StartsFile saving_;
-  StartsFile saved_;  // what the disk has
+  StartsFile saved_;  // the durable contents
   FileSaver saver_;
   bool changed_ = false;
   bool ready_ = false;
   bool renewed_ = false;
-  bool copied_ = false;  // perhaps, since the last renewal
+  bool copied_ = false;  // a VM snapshot may have been taken since the last renewal
   Nanos save_at_ = 0;
   Nanos worked_at_ = 0;
   Nanos renewed_at_ = 0;

@@ -7,7 +7,7 @@
 namespace esc::replica {
 namespace {
 
-// What a window asks of the group's files.
+// Lets a dedup::Window read its entries from the event id files.
 class Source final : public dedup::EntrySource {
  public:
   Source(IdFiles& files, PartitionId partition) : files_(files), partition_(partition) {}
@@ -44,7 +44,7 @@ std::expected<DeduplicatedBatch, Errc> Deduper::sift(Partition& partition, Parti
   return sifted;
 }
 
-// False: something has to be read first.
+// Returns false if the lookup must wait for a disk read.
 std::expected<bool, Errc> Deduper::find_committed(PartitionId partition, const PartitionIds& ids,
                                                   const BatchIds& given, WallMs now,
                                                   DeduplicatedBatch& sifted) {
@@ -95,7 +95,7 @@ void Deduper::take_back(PartitionIds& ids) {
   for (const dedup::Id& id : kept_) ids.pending.erase(id);
 }
 
-// Rare: a producer that sends again. Buffers grow to what the largest such batch needs and stay.
+// Rebuilds a batch without its duplicates. This is rare. The buffers grow as needed and are kept.
 std::expected<ByteView, Errc> Deduper::rewrite(ByteView batch_bytes, std::size_t records) {
   const wire::BatchView batch = *wire::BatchView::parse(batch_bytes);
   const auto plain = records_.of(batch);

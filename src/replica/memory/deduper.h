@@ -1,11 +1,10 @@
-// Finds the duplicates in a batch that is about to be appended, and takes them out of it. Private to the
-// group.
+// Removes records with duplicate event ids from a batch before the leader appends it.
 //
-// An id counts as seen when a committed record within the window has it (the partition's Window), when a
-// record that is appended and not committed has it (Pending: the duplicate then waits for that commit), or
-// when an earlier record of the same batch has it.
+// An id is a duplicate if it occurs in a committed record within the deduplication window (dedup::Window), in
+// an uncommitted record (dedup::Pending) or earlier in the same batch. The response for a duplicate waits
+// until the original commits.
 //
-// Threading: the group's core. Memory: buffers for the largest batch that had to be rewritten so far.
+// Threading: the Raft group's CPU core. Memory: buffers for the largest batch rewritten so far.
 #pragma once
 
 #include <memory>
@@ -18,25 +17,27 @@
 
 namespace esc::replica {
 
-// What is left of a batch.
+// The result of Deduper::sift().
 struct DeduplicatedBatch {
-  ByteView batch;                // without its duplicates; the given one when it has none
-  std::uint32_t duplicates = 0;  // all of them: `batch` is empty
-  Offset first_original{-1};     // of the first record, if that is a duplicate
-  Offset newest_original{-1};    // of all duplicates
+  ByteView batch;                // the remaining records; the input itself if it had no duplicates
+  std::uint32_t duplicates = 0;  // number of dropped records; `batch` is empty if all were dropped
+  Offset first_original{-1};     // offset of the first record's original, if it is a duplicate
+  Offset newest_original{-1};    // highest offset among the originals
 };
 
 class Deduper {
  public:
   Deduper(io::Disk& disk, std::string directory) : files_(disk, std::move(directory)) {}
 
-  // The ids of what is left become pending, from `next` on; take_back() when it cannot be appended after all.
-  // busy: an id has to be looked up in a file, ask again later. io_error: that failed.
+  // Removes duplicates and marks the remaining ids as pending, with offsets starting at `next`. Call
+  // take_back() if the append fails. Returns busy while an id is being read from disk (retry later), and
+  // io_error if that read failed.
   [[nodiscard]] std::expected<DeduplicatedBatch, Errc> sift(Partition& partition, PartitionIds& ids,
                                                             Offset next, ByteView batch,
                                                             const BatchIds& given, WallMs now);
   void take_back(PartitionIds& ids);
-  // The ids of what is left, in order, none for records without one. Valid until the next sift().
+  // Returns one id per remaining record, with a placeholder for records without one. Valid until the next
+  // sift().
   [[nodiscard]] std::span<const dedup::Id> kept() const { return kept_; }
 
   [[nodiscard]] IdFiles& files() { return files_; }

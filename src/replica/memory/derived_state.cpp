@@ -9,12 +9,12 @@
 namespace esc::replica {
 namespace {
 
-// More terms than that within what a topic retains are a sick cluster; the oldest are forgotten.
+// Only an unhealthy cluster has more leader epochs within a topic's retention. The oldest are then dropped.
 constexpr std::size_t kEpochsMax = 256;
 
 void note_epoch(std::vector<EpochStart>& epochs, std::int32_t epoch, Offset base, Offset log_start) {
   if (!epochs.empty() && epoch <= epochs.back().epoch) return;
-  // An epoch whose records are all deleted says nothing any more.
+  // Drop epochs whose records have all been deleted.
   while (epochs.size() > 1 && (epochs[1].start <= log_start || epochs.size() >= kEpochsMax))
     epochs.erase(epochs.begin());
   epochs.push_back({epoch, base});
@@ -33,7 +33,7 @@ bool decode_epochs(ByteView bytes, std::vector<EpochStart>& epochs) {
   return reader.at_end();
 }
 
-// State records are not erased when their aborted transactions are forgotten.
+// Skips obsolete aborted transactions, because their state records are never erased individually.
 bool add_aborted(ByteView bytes, PartitionTransactions& transactions) {
   ByteReader reader(bytes);
   while (!reader.at_end()) {
@@ -57,7 +57,7 @@ std::optional<ByteView> find_section(ByteView memory, Section wanted) {
 
 }  // namespace
 
-// Whether the records are in the files already or not.
+// Runs even if the batch is already in the segment files.
 Status DerivedState::remember_batch(const EntryRecord& record) {
   Partition* const partition = partitions_.find(record.partition_id);
   const auto batch = wire::BatchView::parse(ByteView(record.body, record.body_bytes));

@@ -1,10 +1,10 @@
-// What the partitions of a group remember beside their records: event ids, idempotent producers,
-// transactions, and where leader epochs begin. Private to the group.
+// The state that a Raft group's partitions derive from committed batches: event ids, idempotent producers,
+// transactions and leader epochs.
 //
-// Every member has the same after the same entry. Checkpoints save it, so entries that a checkpoint covers
-// change nothing when they are replayed.
+// The state is identical on all replicas at the same Raft index. Checkpoints save it, and replaying an entry
+// that it already reflects has no effect.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <string>
@@ -31,23 +31,24 @@ class DerivedState {
   [[nodiscard]] const Producers& producers() const { return producers_; }
   [[nodiscard]] Branches& branches() { return branches_; }
 
-  // A committed entry of kind `batch`, or `sequence`, in log order. unsupported: another build wrote it.
+  // These apply a committed `batch` or `sequence` entry, in log order. The error unsupported means that an
+  // incompatible build wrote the entry.
   [[nodiscard]] Status remember_batch(const EntryRecord& record);
   void remember_sequence(const EntryRecord& record);
-  // What was appended and is not committed.
+  // Discards the state of uncommitted entries.
   void lose_leadership();
 
-  // As of `commit`, for a checkpoint with the segments in `out.state`. It hands new event ids to their files,
-  // and adds the files that the checkpoint no longer names to `forgotten`.
+  // Saves the partition's state as of `commit`. `out.state` must list the checkpoint's segments. Queues new
+  // event ids for writing, and adds obsolete event id files to `forgotten`.
   void save(Partition& partition, Index commit, CheckpointPartition& out,
             std::vector<ForgottenIds>& forgotten);
-  // The same without producers and aborted transactions, which have state records of their own.
+  // Like save(), but omits producers and aborted transactions, which have their own state records.
   void save_for_state_records(Partition& partition, CheckpointPartition& out,
                               std::vector<ForgottenIds>& forgotten) {
     save_sections(partition, out, forgotten, false);
   }
-  // Replaces what all partitions remember; those that the checkpoint names are there. `path` is for the
-  // message.
+  // Replaces the state with that of the checkpoint, whose partitions must exist. `path` appears only in error
+  // messages.
   [[nodiscard]] Status load(const Checkpoint& checkpoint, const std::string& path);
 
  private:
@@ -62,10 +63,10 @@ class DerivedState {
   Branches branches_;
 };
 
-// Of what a checkpoint says that a partition remembers: the state of its window of event ids. Nothing when
-// there is none, or the bytes make no sense.
+// Extracts the deduplication window from CheckpointPartition::memory. Returns nullopt if it is absent or
+// malformed.
 [[nodiscard]] std::optional<ByteView> event_ids_section(ByteView memory);
-// Likewise: PartitionTransactions::forgotten_until.
+// Extracts PartitionTransactions::forgotten_until from CheckpointPartition::memory.
 [[nodiscard]] Offset aborted_forgotten_until(ByteView memory);
 
 }  // namespace esc::replica

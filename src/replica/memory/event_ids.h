@@ -1,7 +1,7 @@
-// The event ids of a group's partitions: what a leader drops before it appends, what every member remembers
-// of what is committed, and the files that hold it. Private to the group.
+// Deduplicates a Raft group's records by event id, a key supplied by the client. The leader drops duplicates
+// before appending. Every replica tracks the committed ids and stores them in files.
 //
-// Threading: the group's core. Memory: see dedup::Window, of which each partition has one.
+// Threading: the Raft group's CPU core. Memory: one dedup::Window per partition.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@
 
 namespace esc::replica {
 
-// A slice of a partition's window whose file is no longer needed.
+// Identifies the file of one slice of a deduplication window, usually so that it can be removed.
 struct ForgottenIds {
   PartitionId partition;
   std::uint64_t generation = 0;
@@ -24,23 +24,24 @@ class EventIds {
  public:
   EventIds(const RaftGroupContext& context, const PartitionSet& partitions);
 
-  // --- a leader's ----------------------------------------------------------------------------------
+  // --- leader only ---
 
-  // Takes out of the batch what was seen before; the ids of the rest become pending. Errors: Deduper::sift.
+  // Removes duplicates from the batch and marks the remaining ids as pending. See Deduper::sift() for errors.
   [[nodiscard]] std::expected<DeduplicatedBatch, Errc> sift(Partition& partition, ByteView batch,
                                                             const BatchIds& ids);
-  // The batch cannot be appended after all.
+  // Undoes sift() after a failed append.
   void take_back(Partition& partition, const BatchIds& ids);
-  // Size of an entry with a batch and the ids of what the last sift() has left; write() puts them there.
+  // Returns the entry size for a batch plus the ids kept by the last sift(). write() stores those ids in the
+  // entry.
   [[nodiscard]] std::size_t body_bytes(std::size_t batch_bytes) const;
   void write(EntryRecord& record, const DeduplicatedBatch& sifted, const dedup::Limits& limits) const;
   [[nodiscard]] std::span<const dedup::Id> kept() const { return deduper_.kept(); }
   void lose_leadership();
 
-  // --- every member's --------------------------------------------------------------------------------
+  // --- all replicas ---
 
-  // Of a committed batch; those of an `open` transaction stay with that. unsupported: its entry holds
-  // something else.
+  // Adds the ids of a committed batch to the window, or to the transaction `open` if that is not null. Fails
+  // with unsupported if the ids have an unknown format.
   [[nodiscard]] Status remember(Partition& partition, const EntryRecord& record, const wire::BatchView& batch,
                                 OpenTransaction* open);
   void bury(Partition& partition);
@@ -48,12 +49,12 @@ class EventIds {
 
   // --- checkpoints ------------------------------------------------------------------------------------
 
-  // Gives the files what they lack of the state that is about to be saved, and adds those that it will not
-  // name to `forgotten`.
+  // Queues the partition's unwritten ids for writing, and adds its obsolete files to `forgotten`.
   void collect(Partition& partition, std::vector<ForgottenIds>& forgotten);
-  // Blocking: fills the windows that a checkpoint has described. corruption: a file is missing, or damaged.
+  // Loads the ids that the checkpoint references, with blocking I/O. Fails with corruption if a file is
+  // missing or damaged.
   [[nodiscard]] Status load_files();
-  // The files that windows need.
+  // Returns the files that are still in use.
   [[nodiscard]] std::vector<ForgottenIds> live() const;
   [[nodiscard]] IdFiles& files() { return deduper_.files(); }
   [[nodiscard]] const IdFiles& files() const { return deduper_.files(); }

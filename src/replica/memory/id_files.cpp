@@ -94,7 +94,7 @@ void IdFiles::remove(PartitionId partition, std::uint64_t generation) {
   if (!removing_) remove_next();
 }
 
-// Not found is as good: a crash came between the removal and the checkpoint that knows of it.
+// The file may already be gone after a crash, which is not an error.
 void IdFiles::remove_next() {
   removing_ = !removals_.empty();
   if (!removing_) return;

@@ -1,11 +1,12 @@
-// The files of event ids: <group>/ids/<partition>-<slice>.ids, one per slice of a partition's window.
+// Reads and writes event id files (docs/formats/ids.md). Each slice of a partition's deduplication window has
+// one file, <group>/ids/<partition>-<slice>.ids.
 //
-// A file only grows, 24 bytes per id, in order of arrival, without a header: the checkpoint that names it
-// says how many of its ids count and what their checksum is. Written before each checkpoint, read to tell a
-// duplicate from an id that looks like it, removed when no checkpoint names it any more. docs/formats/ids.md.
+// A file is append-only, has no header and stores 24 bytes per id. The checkpoint holds its valid length and
+// checksum. Files are written before each checkpoint, read to distinguish a duplicate from a hash collision,
+// and removed once no checkpoint references them.
 //
-// Threading: the group's core; the static functions block and are for recovery. Memory: 1 MiB of blocks that
-// were read last, what waits to be written, what the batch at hand asks for.
+// Threading: the Raft group's CPU core. Only the recovery functions block. Memory: a 1 MiB block cache, the
+// unwritten ids and the lookups of the current batch.
 #pragma once
 
 #include <sys/uio.h>
@@ -34,34 +35,34 @@ class IdFiles {
     for (Read& read : reads_) read.owner = this;
   }
 
-  // Nothing is in flight.
+  // Returns true if no I/O is in flight.
   [[nodiscard]] bool idle() const { return !writing_ && !removing_ && reads_in_flight_ == 0; }
 
   // --- writing -----------------------------------------------------------------------------------
 
-  // Everything given so far becomes durable, then `done`. What an error has kept from it is tried again with
-  // the next call. One at a time. Without anything to write `done` runs at once.
+  // add() queues ids. write() makes all queued ids durable and then calls `done`, immediately if there are
+  // none. Only one write() may run at a time. After an error, the next write() retries the remaining ids.
   void add(PartitionId partition, dedup::Unflushed what) { parts_.push_back({partition, std::move(what)}); }
   void write(Done done, void* context);
   void remove(PartitionId partition, std::uint64_t generation);
 
   // --- lookup ------------------------------------------------------------------------------------
 
-  // Null: not read yet; it will be.
+  // Returns the entry if it is cached. Otherwise starts a read and returns null.
   const dedup::Entry* read(PartitionId partition, dedup::Place place);
-  // The batch that asked has got its answers, or is given up.
+  // Releases the lookup results once the current batch is processed or abandoned.
   void settle() { responses_.clear(); }
-  // Whether a read failed since the last call.
+  // Returns and clears the last read error.
   [[nodiscard]] Errc take_read_error() { return std::exchange(read_error_, Errc::ok); }
   [[nodiscard]] std::uint64_t blocks_read() const { return blocks_read_; }
 
   // --- recovery, blocking ------------------------------------------------------------------------
 
-  // Fills a window that has loaded its state.
+  // Loads the ids into a window whose state was restored from the checkpoint.
   [[nodiscard]] Status load(io::Files& files, PartitionId partition, dedup::Window& window) const;
-  // What a crash has left behind: all files but these, which the checkpoint names.
+  // Finds the files left by a crash, which are all files except those in `named`.
   [[nodiscard]] Status find_orphan_files(io::Files& files, std::vector<std::string> named);
-  // Of a start that is refused nothing may be missing when the reason has been mended: not before the end.
+  // Removes those files. Call it at the end of recovery, so that a failed start deletes nothing.
   [[nodiscard]] Status remove_orphan_files(io::Files& files);
 
   [[nodiscard]] const std::string& directory() const { return directory_; }
@@ -124,7 +125,7 @@ class IdFiles {
 
   std::deque<Part> parts_;
   struct iovec piece_{};
-  std::size_t written_ = 0;  // of them: all of the file that is open
+  std::size_t written_ = 0;  // number of parts written to the open file
   bool writing_ = false;
   Step step_ = Step::open;
   Errc error_ = Errc::ok;

@@ -6,7 +6,7 @@
 namespace esc::replica {
 namespace {
 
-// Ids of one group are consecutive; the multiplier spreads them (Knuth, The Art of Computer Programming 6.4).
+// Multiplicative hashing spreads consecutive producer ids (Knuth, The Art of Computer Programming 6.4).
 std::uint64_t hash(const ProducerKey& key) {
   const auto mixed = static_cast<std::uint64_t>(key.producer) ^ (std::uint64_t{key.partition.value()} << 32);
   return (mixed * 0x9e3779b97f4a7c15ULL) >> 32;
@@ -59,7 +59,7 @@ ProducerState& ProducerMap::insert(const ProducerKey& key) {
   return added.state;
 }
 
-// At the new end of both orders.
+// Appends the entry to the LRU list and to its partition's list.
 void ProducerMap::link(std::uint32_t at) {
   Place& added = place(at);
   added.state.serial = ++serial_;
@@ -87,7 +87,7 @@ void ProducerMap::unlink(std::uint32_t at) {
 void ProducerMap::touch(const ProducerKey& key) {
   const std::uint32_t at = locate(key);
   ESC_ASSERT(at != kNone);
-  if (at == newest_ && at != walk_) {  // then it is the last of its partition, too
+  if (at == newest_ && at != walk_) {  // already last in both lists
     place(at).state.serial = ++serial_;
     return;
   }

@@ -1,8 +1,8 @@
-// A bounded hash map from (partition, producer) to what is remembered, kept in order of use, and also
-// chained by partition.
+// A bounded hash map from (partition, producer id) to ProducerState. Entries are also linked in least
+// recently used (LRU) order, both globally and per partition.
 //
-// Threading: the group's core. Memory: chunks of 256 places as they are needed, up to the capacity given; an
-// insertion allocates only when it needs a new chunk, or names a partition number above all before.
+// Threading: the Raft group's CPU core. Memory: chunks of 256 slots, allocated on demand up to the capacity.
+// An insertion allocates only for a new chunk or a new highest partition id.
 #pragma once
 
 #include <memory>
@@ -24,9 +24,9 @@ class ProducerMap {
   [[nodiscard]] const ProducerState* find(const ProducerKey& key) const {
     return const_cast<ProducerMap*>(this)->find(key);
   }
-  // Requires: not there, not full. Becomes the newest.
+  // Inserts the key as the newest entry. The key must be absent, and the map must not be full.
   ProducerState& insert(const ProducerKey& key);
-  // It is there; becomes the newest.
+  // Makes an existing entry the newest.
   void touch(const ProducerKey& key);
   void erase(const ProducerKey& key);
   void erase_partition(PartitionId partition);
@@ -35,29 +35,30 @@ class ProducerMap {
   [[nodiscard]] bool any_of(PartitionId partition) const {
     return partition.value() < chains_.size() && chains_[partition.value()].first != kNone;
   }
-  // The one that was inserted or touched longest ago; requires size() > 0.
+  // Returns the least recently used key. Requires size() > 0.
   [[nodiscard]] ProducerKey oldest() const { return place(oldest_).key; }
   [[nodiscard]] ProducerKey newest() const { return place(newest_).key; }
   [[nodiscard]] std::uint64_t last_serial() const { return serial_; }
-  // A walk from the newest entry to the oldest. It passes over entries that are used or erased meanwhile.
+  // Starts a resumable iteration from newest to oldest. It skips entries that are touched or erased
+  // meanwhile.
   void begin_walk() { walk_ = newest_; }
-  // The entry at which the walk stands; null at its end.
+  // Returns the iteration's current entry, or null at the end.
   [[nodiscard]] const ProducerState* walked() const { return walk_ == kNone ? nullptr : &place(walk_).state; }
   [[nodiscard]] const ProducerKey& walked_key() const { return place(walk_).key; }
   void walk_on() { walk_ = place(walk_).older; }
-  // fn(const ProducerKey&, const ProducerState&), oldest first.
+  // Calls fn(const ProducerKey&, const ProducerState&) for each entry, oldest first.
   template <class F>
   void for_each(F&& fn) const {
     for (std::uint32_t at = oldest_; at != kNone; at = place(at).newer) fn(place(at).key, place(at).state);
   }
-  // The same of one partition.
+  // Does the same for the entries of one partition.
   template <class F>
   void for_each(PartitionId partition, F&& fn) const {
     if (partition.value() >= chains_.size()) return;
     for (std::uint32_t at = chains_[partition.value()].first; at != kNone; at = place(at).next)
       fn(place(at).key, place(at).state);
   }
-  // Puts everything in the order of the newest log entries: after a load, partition by partition.
+  // Restores the LRU order after loading, by sorting on the Raft index of each entry's last batch.
   void sort_by_index();
 
  private:
@@ -66,10 +67,10 @@ class ProducerMap {
   struct Place {
     ProducerKey key;
     ProducerState state;
-    std::uint32_t bucket_next = kNone;  // also the list of free places
+    std::uint32_t bucket_next = kNone;  // also links the free slots
     std::uint32_t older = kNone;
     std::uint32_t newer = kNone;
-    std::uint32_t previous = kNone;  // of the same partition
+    std::uint32_t previous = kNone;  // links within the partition
     std::uint32_t next = kNone;
   };
   struct Chain {

@@ -1,11 +1,11 @@
-// What a partition remembers of one idempotent producer, and how a new batch of it is judged.
+// The state of one idempotent producer in one partition, and the sequence check for its batches.
 //
-// A producer has an id and an epoch; each of its batches for a partition carries the sequence numbers of its
-// records, which follow each other without a gap and wrap from 2147483647 to 0. The newest five batches are
-// remembered, because a client may have five requests in flight and repeats them after a lost answer.
-// Source: KIP-98, KIP-360, Kafka's ProducerStateManager and ProducerAppendInfo.
+// A producer has an id and an epoch. The sequence numbers of its records are consecutive per partition and
+// wrap from 2147483647 to 0. The state keeps the last five batches, because a client may have five requests
+// in flight and retries them if a response is lost. Sources: KIP-98, KIP-360, Kafka's ProducerStateManager
+// and ProducerAppendInfo.
 //
-// Pure. Threading: the group's core. No allocation.
+// Threading: the Raft group's CPU core; no I/O or allocation.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +20,14 @@ namespace esc::replica {
 inline constexpr std::size_t kProducerBatchesMax = 5;
 inline constexpr std::int32_t kSequenceMask = 0x7fffffff;
 
-// A place in a producer's sequence, and in the log.
+// The sequence numbers, offsets and Raft log position of a batch.
 struct SequencedBatch {
   std::int32_t first_sequence = 0;
   std::int32_t last_sequence = 0;
   Offset base_offset;
   Offset last_offset;
-  WallMs time = 0;  // of the log entry
-  Index index;      // of the log entry
+  WallMs time = 0;  // timestamp of the Raft log entry
+  Index index;
   bool operator==(const SequencedBatch&) const = default;
 };
 
@@ -47,23 +47,26 @@ struct ProducerBatch {
 struct ProducerState {
   std::int16_t epoch = -1;
   FixedVector<SequencedBatch, kProducerBatchesMax> batches;  // oldest first, never empty in a map
-  std::uint64_t serial = 0;  // rises with each use of any entry of its map; local to this process
+  std::uint64_t serial = 0;  // LRU counter assigned by ProducerMap; local to this process
 };
 
-// The last sequence of a batch of `count` records.
+// Returns the last sequence number of a batch of `count` records.
 [[nodiscard]] constexpr std::int32_t last_sequence(std::int32_t first, std::int64_t count) {
   return static_cast<std::int32_t>((std::int64_t{first} + count - 1) & kSequenceMask);
 }
 
-// ok: it follows, or nothing is known of the producer. already_exists: `original` is the same batch.
-// stale_epoch: the producer has been replaced. out_of_order: a gap, or a new epoch that does not start at 0.
+// The result of a sequence check. `code` is one of:
+//   ok              The batch is next in sequence, or the producer is unknown.
+//   already_exists  The batch is a retry of `original`.
+//   stale_epoch     The producer has been fenced.
+//   out_of_order    There is a gap, or a new epoch does not start at 0.
 struct ProducerVerdict {
   Errc code = Errc::ok;
   const SequencedBatch* original = nullptr;
 };
 [[nodiscard]] ProducerVerdict evaluate(const ProducerState* known, const ProducerBatch& next);
 
-// Remembers a batch that the log has; whether it follows is not asked here.
+// Adds an appended batch to the state without checking its sequence.
 void advance(ProducerState& state, const ProducerBatch& next);
 
 }  // namespace esc::replica

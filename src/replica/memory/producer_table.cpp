@@ -12,7 +12,7 @@
 namespace esc::replica {
 namespace {
 
-// Bounds the work of one entry after a long silence.
+// Bounds the expiry work per entry after a long idle period.
 constexpr int kExpiredPerBatch = 4;
 constexpr std::size_t kBatchBytes = 4 + 4 + 8 + 8 + 8 + 8;
 constexpr std::size_t kProducerBytesMin = 8 + 2 + 1 + kBatchBytes;
@@ -63,8 +63,7 @@ bool decode_state(ByteReader& reader, ProducerState& state) {
 }  // namespace
 
 void ProducerTable::apply(ProducerBatch batch) {
-  // A producer that was heard of at a time that was wrong is forgotten when it is the oldest one, as any
-  // other.
+  // A producer with a wrong timestamp is still removed in LRU order, like any other.
   time_ = log_time_after(time_, batch.batch.time);
   batch.batch.time = time_;
   expire();
@@ -95,7 +94,7 @@ void ProducerTable::erase(ProducerKey key) {
   map_.erase(key);
 }
 
-// The time is that of the newest, so that a loaded table goes on as this one does.
+// Resets the time to that of the newest entry, so that a table loaded from a checkpoint behaves identically.
 void ProducerTable::forget(PartitionId partition) {
   if (out_ != nullptr)
     map_.for_each(partition, [this](const auto& key, const auto& state) { save_if_pending(key, state); });
@@ -137,7 +136,7 @@ bool ProducerTable::save_some() {
   return true;
 }
 
-// The walk goes down the serial numbers, so it has already saved the entries above its own.
+// The iteration runs in descending serial order, so entries above its position are already saved.
 void ProducerTable::save_if_pending(const ProducerKey& key, const ProducerState& state) {
   if (out_ == nullptr || map_.walked() == nullptr) return;
   if (state.serial <= saving_above_ || state.serial > map_.walked()->serial) return;
@@ -184,7 +183,7 @@ std::optional<ProducerBatch> producer_batch(PartitionId partition, ByteView byte
   return sequenced;
 }
 
-// A batch that was written without its duplicates still counts with all the records that its producer sent.
+// Records dropped as duplicates still count toward the producer's sequence.
 void place(ProducerBatch& batch, const EntryRecord& record) {
   const logfmt::EntryHeader header = header_of(record);
   const auto stored = wire::BatchView::parse(ByteView(record.body, record.body_bytes));

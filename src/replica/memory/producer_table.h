@@ -1,13 +1,13 @@
-// The idempotent producers of a group's partitions.
+// The idempotent producer state of a Raft group's partitions.
 //
-// `ProducerTable` is what the committed log says: every member has the same after the same entry, because it
-// changes by entries only, and time is that of the entries. A producer of a partition is forgotten 24 hours
-// of log time after its last batch, and the one that was silent longest when the table is full.
+// ProducerTable holds the committed state. It depends only on entries and their timestamps, so it is
+// identical on all replicas at the same Raft index. A producer expires from a partition 24 hours of Raft log
+// time after its last batch. A full table evicts the least recently used producer.
 //
-// `ProducerOverlay` is the leader's: what it has appended and is not committed yet. It begins empty with
-// every leadership, because a leader appends only after everything before its term is committed.
+// ProducerOverlay holds the leader's uncommitted state. It starts empty in each term, because a leader
+// appends only after all earlier entries are committed.
 //
-// Threading: the group's core. Memory: see ProducerMap; about 250 bytes for each (partition, producer).
+// Threading: the Raft group's CPU core. Memory: about 250 bytes per (partition, producer); see ProducerMap.
 #pragma once
 
 #include <optional>
@@ -20,7 +20,8 @@
 
 namespace esc::replica {
 
-// Pairs of partition and producer, for each group. Every member must have the same: it is no setting.
+// The limit on (partition, producer) pairs per Raft group. It is not configurable, because all replicas must
+// agree.
 inline constexpr std::uint32_t kProducersMax = 65'536;
 inline constexpr std::uint32_t kPendingProducersMax = 8'192;
 inline constexpr WallMs kProducerExpiryMs = 24 * 3600 * WallMs{1000};
@@ -30,33 +31,34 @@ class ProducerTable {
   explicit ProducerTable(std::uint32_t capacity = kProducersMax) : map_(capacity) {}
 
   [[nodiscard]] const ProducerState* find(const ProducerKey& key) const { return map_.find(key); }
-  // A committed batch, in log order.
+  // Applies a committed batch, in log order.
   void apply(ProducerBatch batch);
   void forget(PartitionId partition);
   void clear();
 
   [[nodiscard]] bool remembers(PartitionId partition) const { return map_.any_of(partition); }
-  // fn(const ProducerKey&, const ProducerState&), oldest first.
+  // Calls fn(const ProducerKey&, const ProducerState&) for each producer of the partition, oldest first.
   template <class F>
   void for_each(PartitionId partition, F&& fn) const {
     map_.for_each(partition, fn);
   }
-  // Appends what is remembered of a partition: docs/formats/checkpoint.md.
+  // Appends the partition's encoded producers to `out` (docs/formats/checkpoint.md).
   void save(PartitionId partition, std::vector<std::byte>& out) const;
-  // Adds to a table that has nothing of `partition`; finish_load() after the last one. False: the bytes make
-  // no sense; the table is to be cleared.
+  // Loads saved producers of `partition`. Call finish_load() after the last partition. Returns false for
+  // malformed input, and the caller must then clear the table.
   [[nodiscard]] bool load(PartitionId partition, ByteView bytes);
   void finish_load();
 
-  // Begins to save the table as it is now, either all of it or the entries that changed since the last call.
-  // save_some() follows until it returns true.
+  // Starts saving the current state, either completely or as the changes since the last call. Then call
+  // save_some() until it returns true.
   void begin_saving(StateRecords& out, bool everything);
   [[nodiscard]] bool save_some();
-  // Entries leave in the order of their serial numbers, so this one number replaces a record for each.
+  // Returns the lowest serial number in use. Entries expire in serial order, so a checkpoint stores this
+  // number instead of one deletion record per entry.
   [[nodiscard]] std::uint64_t oldest_serial() const;
 
   [[nodiscard]] std::uint32_t size() const { return map_.size(); }
-  // Forgotten before their time, because the table was full.
+  // Returns the number of producers evicted because the table was full.
   [[nodiscard]] std::uint64_t evicted() const { return evicted_; }
 
  private:
@@ -65,10 +67,10 @@ class ProducerTable {
   void save_if_pending(const ProducerKey& key, const ProducerState& state);
 
   ProducerMap map_;
-  WallMs time_ = 0;  // of the log, as far as producers have moved it
+  WallMs time_ = 0;  // Raft log time of the last applied batch
   std::uint64_t evicted_ = 0;
-  StateRecords* out_ = nullptr;     // while it saves
-  std::uint64_t saving_above_ = 0;  // the serial numbers of the entries that it saves
+  StateRecords* out_ = nullptr;     // set while saving
+  std::uint64_t saving_above_ = 0;  // the range of serial numbers being saved
   std::uint64_t saving_through_ = 0;
 };
 
@@ -76,7 +78,7 @@ class ProducerOverlay {
  public:
   explicit ProducerOverlay(std::uint32_t capacity = kPendingProducersMax) : map_(capacity) {}
 
-  // What is known of a producer, appended batches included.
+  // Returns the producer's state including uncommitted batches, or null if it is unknown.
   [[nodiscard]] const ProducerState* find(const ProducerTable& committed, const ProducerKey& key) const {
     const ProducerState* pending = map_.find(key);
     return pending != nullptr ? pending : committed.find(key);
@@ -84,9 +86,9 @@ class ProducerOverlay {
   [[nodiscard]] bool has_room(const ProducerKey& key) const {
     return !map_.full() || map_.find(key) != nullptr;
   }
-  // Appended; requires room.
+  // Records an appended batch. Requires has_room().
   void add(const ProducerTable& committed, const ProducerBatch& batch);
-  // Everything of the producer up to `index` is in the table.
+  // Drops the producer's entry if all its batches are committed at `index`.
   void committed(const ProducerKey& key, Index index);
   void forget(PartitionId partition) { map_.erase_partition(partition); }
   void clear() { map_.clear(); }
@@ -96,9 +98,9 @@ class ProducerOverlay {
   ProducerMap map_;
 };
 
-// The header of a valid batch as producers are concerned; nothing when it is not of an idempotent producer.
+// Extracts the producer fields of a valid batch. Returns nullopt if the producer is not idempotent.
 [[nodiscard]] std::optional<ProducerBatch> producer_batch(PartitionId partition, ByteView batch);
-// Its place in the log, taken from the entry that holds it.
+// Fills in the batch's position from its Raft log entry.
 void place(ProducerBatch& batch, const EntryRecord& record);
 
 }  // namespace esc::replica

@@ -4,7 +4,7 @@ namespace esc::replica {
 namespace {
 
 constexpr std::uint32_t kIdsPerBlock = 1000;
-// An id is the group's number and a count: unique in the cluster without asking other groups.
+// A producer id combines the Raft group id and a counter, so it is unique without coordination.
 constexpr std::uint32_t kCountBits = txn::kProducerCountBits;
 constexpr std::uint64_t kIdsMax = (std::uint64_t{1} << kCountBits) - kIdsPerBlock;
 
@@ -38,7 +38,7 @@ void Producers::commit(const ProducerBatch& batch) {
   pending_.committed(batch.key, batch.batch.index);
 }
 
-// The block belongs to the leader that asked for it; with another leader the rest of it stays unused.
+// Only the leader that proposed a block uses it. Its remaining ids are abandoned when the leader changes.
 void Producers::commit(Index entry, const ProducerIdBlock& block) {
   learn_ids_given(block.first + block.count);
   if (entry != block_entry_) return;

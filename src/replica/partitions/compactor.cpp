@@ -21,7 +21,7 @@ store::CompactionRules stable_rules(const Partition& partition) {
   return rules;
 }
 
-// As the partition's transactions stand when a compaction begins.
+// Classifies transactional batches by the partition's transaction state at the start of a compaction.
 class Fates {
  public:
   Fates(const RaftGroupContext& context, const Partition& partition)
@@ -36,7 +36,7 @@ class Fates {
 
   store::BatchFate operator()(wire::BatchView batch) const {
     const Offset offset(batch.base_offset());
-    if (offset >= decided_until_) return store::BatchFate::unknown;  // the files are ahead of the log
+    if (offset >= decided_until_) return store::BatchFate::unknown;  // files are ahead of the Raft log
     const auto next =
         std::ranges::lower_bound(aborted_, std::pair(batch.producer_id(), offset), {}, &place_of);
     if (batch.control() ||
@@ -144,7 +144,7 @@ void Compactor::on_done(Errc code) {
     case Errc::busy:
       --cursor_;
       next_look_ = group_.context.now + kSecond;
-      return;  // another group of this core, or a transaction that the log has yet to bring
+      return;  // another Raft group on this CPU core is compacting, or a transaction's outcome is unknown
     case Errc::no_space: waits_[partition.id()].until = group_.context.now + kCompactAfterNoSpace; return;
     case Errc::corruption: group_.context.report_damage(partition.log().last_error()); [[fallthrough]];
     case Errc::unsupported:
@@ -167,7 +167,7 @@ void Compactor::on_done(Errc code) {
   stats.bytes_after += result.bytes_after;
   stats.records_removed += result.records_removed;
   stats.nanos += static_cast<std::uint64_t>(group_.context.now - started_);
-  // One that is being written may not say it yet.
+  // A checkpoint in progress may not include this pass.
   waits_[partition.id()].checkpoints = group_.context.stats.checkpoints + (checkpointer_.idle() ? 1 : 2);
   checkpointer_.files_changed();
   group_.context.logger.info("compacted", {{"partition", name},

@@ -1,11 +1,10 @@
-// Compacts the partitions of a group whose topics want it, one at a time, slowly. Private to the group.
+// Compacts the partitions of a Raft group's compacted topics, one at a time.
 //
-// Every member compacts what it has, on its own; the log knows nothing of it. A slice is one read of the
-// segment files and what becomes of it; between slices there is a pause, so that no more than
-// `compaction_bytes_per_second` are worked through. Nothing is begun, and what runs is given up, while a
-// snapshot is fetched here or served to another member: both rely on what a checkpoint says of the files.
+// Each replica compacts independently, without Raft log entries. The work is split into slices of one read
+// each, with pauses that enforce `compaction_bytes_per_second`. Compaction is canceled and suspended while a
+// snapshot is fetched or served, because a snapshot requires the files to match a checkpoint.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +27,7 @@ class Compactor {
       : group_(group), checkpointer_(checkpointer), snapshots_(snapshots), source_(source) {}
 
   std::uint32_t do_work(Nanos now);
-  // do_work has something to do by then even if nothing happens.
+  // Returns the latest time at which do_work() must be called again.
   [[nodiscard]] Nanos next_deadline() const;
   [[nodiscard]] bool idle() const { return partition_ == nullptr; }
 
@@ -43,7 +42,7 @@ class Compactor {
   RaftGroupState& group_;
   Checkpointer& checkpointer_;
   const Snapshots& snapshots_;
-  const std::unique_ptr<SnapshotSource>& source_;  // null until the group is recovered, and in a group of one
+  const std::unique_ptr<SnapshotSource>& source_;  // null during recovery and on a standalone node
   Partition* partition_ = nullptr;                 // being compacted
   store::CompactOp op_;
   Nanos started_ = 0;
@@ -51,11 +50,11 @@ class Compactor {
   bool paused_ = false;
   Nanos next_look_ = 0;
   std::size_t cursor_ = 0;
-  // Partitions that are not compacted yet again.
+  // The conditions for compacting a partition again.
   struct Wait {
-    Nanos until = 0;  // after a failure
-    // So many have been written: a member that fetches a snapshot compares what it has with a checkpoint, so
-    // that must never be two passes old, of which the second one removes tombstones.
+    Nanos until = 0;  // retry time after a failure
+    // The checkpoint count to wait for. A member that fetches a snapshot compares its data with the
+    // checkpoint. The checkpoint must never be two passes old, because the second pass removes tombstones.
     std::uint64_t checkpoints = 0;
   };
   std::map<PartitionId, Wait> waits_;

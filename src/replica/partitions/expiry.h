@@ -1,7 +1,6 @@
-// Deletes what topics no longer retain: the leader proposes that partitions begin later. Private to the
-// group.
+// Enforces retention. The leader periodically checks each partition and proposes a new log start offset.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +16,7 @@ struct RaftGroupState;
 class Checkpointer;
 class Proposals;
 
-// At lower ones a partition's last segment stays, and so do records without a time.
+// Below this feature level, retention keeps a partition's last segment and records without timestamps.
 inline constexpr FeatureLevel kLevelOfQuietExpiry{2};
 
 class Expiry {
@@ -25,20 +24,20 @@ class Expiry {
   Expiry(RaftGroupState& group, Proposals& proposals, Checkpointer& checkpointer)
       : group_(group), proposals_(proposals), checkpointer_(checkpointer) {}
 
-  // `time_is_settled`: see Timekeeper.
+  // Pass the result of Timekeeper::time_is_settled().
   std::uint32_t do_work(Nanos now, bool time_is_settled);
   void log_start_committed(PartitionId id) { proposed_.erase(id); }
   void lose_leadership() { proposed_.clear(); }
 
  private:
   void note_upgrade_time(WallMs now_ms);
-  // Whether the partition begins later from now on.
+  // Returns true if it proposed a new log start offset.
   bool expire(const Partition& partition, WallMs now_ms);
 
   RaftGroupState& group_;
   Proposals& proposals_;
   Checkpointer& checkpointer_;
-  std::set<PartitionId> proposed_;  // their new beginning is not committed yet
+  std::set<PartitionId> proposed_;  // partitions with an uncommitted log start offset
   std::optional<WallMs> seen_in_future_ms_;
   Nanos next_pass_ = 0;
   std::size_t cursor_ = 0;

@@ -1,8 +1,8 @@
-// The highest id that the log of a group has ever given to a partition, now and as of any entry since the
-// last checkpoint. Ids rise, and are not used again: a leader with an old catalog may propose what has been
-// deleted meanwhile. Private to the group.
+// Tracks the highest partition id ever created in a Raft group, for every Raft index since the last
+// checkpoint. Ids only increase. This prevents a leader with outdated metadata from recreating a deleted
+// partition.
 //
-// Threading: one core.
+// Threading: one CPU core.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace esc::replica {
 class HighestId {
  public:
   [[nodiscard]] PartitionId now() const { return now_; }
-  // As of the entry at `index`, which is not below the last checkpoint.
+  // Returns the highest id as of `index`, which must not precede the last checkpoint.
   [[nodiscard]] PartitionId at(Index index) const {
     PartitionId highest = now_;
     for (auto at = raised_.rbegin(); at != raised_.rend() && at->index > index; ++at)
@@ -23,16 +23,17 @@ class HighestId {
     return highest;
   }
 
-  // The entry at `index` creates a partition. False: there has been this one, or a higher one.
+  // Records that the entry at `index` creates partition `id`. Returns false if this or a higher id was
+  // already used.
   [[nodiscard]] bool raise(PartitionId id, Index index) {
     if (id <= now_) return false;
     now_ = id;
     raised_.push_back({index, id});
     return true;
   }
-  // A checkpoint names it.
+  // Adopts the highest id stored in a checkpoint.
   void learn(PartitionId id) { now_ = std::max(now_, id); }
-  // There is a checkpoint of this entry.
+  // Discards the history up to `index`, which a checkpoint now covers.
   void checkpointed(Index index) {
     checkpointed_ = at(index);
     std::erase_if(raised_, [index](const Raised& raised) { return raised.index <= index; });
@@ -45,7 +46,7 @@ class HighestId {
   };
   PartitionId now_{0};
   PartitionId checkpointed_{0};
-  std::vector<Raised> raised_;  // since then
+  std::vector<Raised> raised_;  // increases since the last checkpoint
 };
 
 }  // namespace esc::replica

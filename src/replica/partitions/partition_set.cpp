@@ -77,15 +77,14 @@ bool PartitionSet::burial_waits(Index checkpointed) const {
   return !graves_.empty() && graves_.back()->deleted_at > checkpointed;
 }
 
-// Who ended between the checkpoint that no longer names a deleted partition and the removal of its files, or
-// lost their removal with the power, still has them. And whose log has lost its end may have files of
-// partitions that it learns to create again, with segments that end elsewhere, or parts of a snapshot. What
-// cannot be removed costs space only, until the next start.
+// A crash or power loss can leave the files of deleted partitions or of a partial snapshot. A replica that
+// lost the end of its WAL may also have files of partitions that it will create again with different segment
+// boundaries. A failed removal only wastes space until the next start.
 void PartitionSet::remove_unclaimed_files() {
   const auto directories = files_.list(options_.directory);
   if (!directories) return;
   for (const io::DirectoryEntry& directory : *directories) {
-    std::uint32_t id = 0;  // names begin with it
+    std::uint32_t id = 0;  // directory names begin with the partition id
     const std::string& name = directory.name;
     const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id);
     if (error != std::errc() || !directory.is_directory || may_have_files(PartitionId(id))) continue;
@@ -102,7 +101,7 @@ bool PartitionSet::may_have_files(PartitionId id) const {
   return find(id) != nullptr || std::ranges::any_of(graves_, same);
 }
 
-// The number makes the name unique for ever; the topic's name makes it readable.
+// The partition id makes the name unique, and the topic name makes it readable.
 std::string PartitionSet::directory_of(const PartitionIdentity& identity) const {
   constexpr std::size_t kTopicCharsMax = 200;  // NAME_MAX is 255
   return fmt::format("{}/{}-{}-{}", options_.directory, identity.id.value(),

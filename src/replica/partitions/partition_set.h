@@ -1,9 +1,9 @@
-// The partitions of a group, from their creation until their last file is gone. Private to the group.
+// Owns the partitions of a Raft group from their creation until their files are removed.
 //
-// A deleted partition is not found any more. It is buried, with its files, when nobody reads them and a
-// checkpoint no longer names them.
+// A deleted partition disappears from lookups immediately. bury() destroys it and removes its files once no
+// read is in flight and a checkpoint covers the deletion.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <cstdint>
@@ -23,9 +23,9 @@ namespace esc::replica {
 class PartitionSet {
  public:
   struct Options {
-    std::string directory;  // every partition has one of its own in it
-    store::Options store;   // how segments are rolled comes from each partition
-    // The files of a deleted partition are going: so may what else is kept of it.
+    std::string directory;  // contains one subdirectory per partition
+    store::Options store;   // each partition overrides the segment rolling rules
+    // Called when a deleted partition's files are removed, so that its other state can be released.
     std::function<void(Partition&)> burying;
   };
   PartitionSet(io::Files& files, io::Disk& disk, Options options);
@@ -33,28 +33,28 @@ class PartitionSet {
   PartitionSet(const PartitionSet&) = delete;
   PartitionSet& operator=(const PartitionSet&) = delete;
 
-  // Null when there is none, or it was deleted.
+  // Returns null if the partition is unknown or deleted.
   [[nodiscard]] Partition* find(PartitionId id) const;
-  // In the order in which they came.
+  // Returns the partitions in the order in which they were added.
   [[nodiscard]] const std::vector<Partition*>& list() const { return list_; }
   [[nodiscard]] HighestId& highest_id() { return highest_id_; }
 
-  // Blocking: with the segments of `state`. Without any, what is there is written again, or goes with the
-  // partition.
+  // Opens a partition with the segments in `state`, using blocking I/O. If `state` has none, existing files
+  // are later overwritten or removed with the partition.
   [[nodiscard]] Result<Partition*> open(const PartitionIdentity& identity,
                                         const store::PartitionState& state);
-  // Touches no file.
+  // Creates an empty partition without any file I/O.
   Partition& create(const PartitionIdentity& identity);
-  // `at`: the files go once a checkpoint covers this entry.
+  // Deletes the partition. Its files are removed once a checkpoint covers index `at`.
   void remove(PartitionId id, Index at);
 
-  // Counts readers of files, of whatever partition: nothing is buried meanwhile.
+  // These count file reads in flight. No partition is destroyed while the count is nonzero.
   void pin() { ++pins_; }
   void unpin() { --pins_; }
   void bury(Index checkpointed);
-  // For a checkpoint that covers the newest deletion.
+  // Returns true if a deleted partition is waiting for a checkpoint.
   [[nodiscard]] bool burial_waits(Index checkpointed) const;
-  // Blocking: of partitions that are not here.
+  // Removes the files of unknown partitions with blocking I/O.
   void remove_unclaimed_files();
 
  private:
@@ -70,7 +70,7 @@ class PartitionSet {
   Options options_;
   std::vector<std::unique_ptr<Partition>> by_id_;  // slot = PartitionId value
   std::vector<Partition*> list_;
-  std::vector<std::unique_ptr<Grave>> graves_;  // the newest at the end
+  std::vector<std::unique_ptr<Grave>> graves_;  // deleted partitions, newest last
   std::uint32_t pins_ = 0;
   HighestId highest_id_;
 };

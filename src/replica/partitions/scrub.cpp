@@ -8,7 +8,7 @@
 namespace esc::replica {
 namespace {
 
-constexpr Nanos kFirstPassAfter = 2 * kSecond;  // the start has enough to read
+constexpr Nanos kFirstPassAfter = 2 * kSecond;  // avoids competing with startup I/O
 constexpr Nanos kPassEvery = 24 * 3600 * kSecond;
 constexpr std::size_t kStepBytes = 256 * kKiB;
 constexpr std::uint64_t kBytesPerSecond = 8 * kMiB;
@@ -61,7 +61,7 @@ void Scrub::end_pass() {
 void Scrub::read() {
   if (buffer_.empty()) buffer_.resize(kStepBytes);
   store::PartitionLog& log = group_.partitions.find(partition_)->log();
-  offset_ = std::max(offset_, log.log_start_offset());  // retention may have been faster
+  offset_ = std::max(offset_, log.log_start_offset());  // retention may have deleted this offset
   if (offset_ >= log.next_offset()) {
     offset_ = end_;
     return;
@@ -85,11 +85,11 @@ void Scrub::on_read(Errc code) {
     buffer_.resize(op_.first_batch_bytes);
     return;
   }
-  if (code == Errc::out_of_range || code == Errc::not_found) return;  // the log starts later now
+  if (code == Errc::out_of_range || code == Errc::not_found) return;  // the log start offset advanced
   if (code != Errc::ok || op_.bytes.empty()) {
     if (code != Errc::ok && code != Errc::closed) complain(partition->log().last_error());
     if (code == Errc::corruption) group_.context.report_damage(partition->log().last_error());
-    offset_ = end_;  // the rest of the partition is learned again, too
+    offset_ = end_;  // skip the rest of the partition, which resynchronization also replaces
     return;
   }
   wire::BatchIterator batches(op_.bytes);

@@ -1,9 +1,8 @@
-// Reads all stored batches of the group again, slowly, so that damage is found while others still have what
-// is damaged: soon after every start, since the start itself reads of older segments only their indexes, then
-// once a day. Private to the group, of a cluster only.
+// Verifies all stored batches of a Raft group at a limited rate, to detect damage while other replicas still
+// have intact copies. It runs shortly after startup, because recovery reads only the indexes of older
+// segments, and then daily. It reports errors to RaftGroup::report_damage(). Used only in a cluster.
 //
-// Threading: the group's core. Memory: one buffer, while a pass is under way. What it finds goes to
-// Group::report_damage.
+// Threading: the Raft group's CPU core. Memory: one buffer during a pass.
 #pragma once
 
 #include <vector>
@@ -20,9 +19,9 @@ class Scrub {
  public:
   explicit Scrub(RaftGroupState& group) : group_(group) {}
 
-  // Not while a snapshot changes the files.
+  // Must not be called while a snapshot fetch changes the files.
   std::uint32_t do_work(Nanos now);
-  // A read is in flight: no partition may lose its files.
+  // Returns true if a read is in flight. Partition files must not be removed meanwhile.
   [[nodiscard]] bool reading() const { return reading_; }
 
  private:
@@ -38,11 +37,11 @@ class Scrub {
   bool under_way_ = false;
   bool reading_ = false;
   Nanos started_ = 0;
-  Nanos next_ = 0;  // pass, or step; 0: not begun yet
+  Nanos next_ = 0;  // time of the next pass or read; 0 before the first is scheduled
   PartitionId partition_{0};
-  PartitionId last_{0};  // of the pass
-  Offset offset_{0};     // the next to be read
-  Offset end_{0};        // of the partition, when its turn came
+  PartitionId last_{0};  // last partition of this pass
+  Offset offset_{0};     // next offset to read
+  Offset end_{0};        // the partition's end offset when its scan began
   std::uint64_t bytes_ = 0;
   std::uint32_t damaged_ = 0;
   std::vector<std::byte> buffer_;

@@ -8,28 +8,28 @@
 namespace esc::replica {
 namespace {
 
-// Many partitions share a group: the longer a partition's batches wait, the fewer and larger its writes.
+// Many partitions share a Raft group. Delaying their batches results in fewer, larger writes.
 constexpr Nanos kWriteAfter = kSecond;
-// Of the ring, that may wait before writing begins.
+// Writing starts early when unwritten batches occupy this percentage of the ring.
 constexpr std::uint64_t kWaitingPercent = 50;
-// The same from the oldest entry that waits on: where many partitions take turns, it is twice what waits, and
-// comes first.
+// The same threshold for the span of the ring from the oldest unwritten entry. With many interleaved
+// partitions, that span is twice the unwritten bytes, so this threshold is reached first.
 constexpr std::uint64_t kHeldPercent = 80;
-// Every write in flight delays the durable writes behind it: one, and one more per this much of the ring
-// beyond.
+// Segment writes delay WAL writes. Allow one in flight, plus one for each step of this size above a
+// threshold.
 constexpr std::uint64_t kPercentPerWrite = 3;
 constexpr Nanos kRetryAfterNoSpace = 250 * kMillisecond;
 constexpr std::uint64_t kBytesPerWrite = 1 * kMiB;
 
 }  // namespace
 
-// One gathered write of batches into a partition's segment file.
+// One vectored write of batches to a partition's segment file.
 struct SegmentWriter::Write {
   SegmentWriter* writer = nullptr;
-  SegmentBacklog* backlog = nullptr;  // null: the partition was deleted meanwhile
+  SegmentBacklog* backlog = nullptr;  // null if the partition was deleted meanwhile
   store::AppendOp append;
   std::array<store::BatchRef, store::kAppendBatchesMax> batches;
-  std::array<std::uint64_t, store::kAppendBatchesMax> serials;  // of these batches
+  std::array<std::uint64_t, store::kAppendBatchesMax> serials;  // the batches' ring entries
   std::size_t count = 0;
   std::uint64_t bytes = 0;
 };
@@ -66,7 +66,7 @@ void SegmentWriter::drop(SegmentBacklog& backlog) {
 
 std::uint32_t SegmentWriter::do_work(Nanos now, Pace pace) {
   now_ = now;
-  if (waiting_.empty() && in_flight() == 0) disk_full_ = false;  // what did not fit has been deleted
+  if (waiting_.empty() && in_flight() == 0) disk_full_ = false;  // the unwritten data was deleted
   if (waiting_.empty() || now < retry_at_) return 0;
   const std::uint64_t writes_max = pace == Pace::urgent ? kWritesMax : lazy_writes_max(now);
   std::uint32_t begun = 0;
@@ -87,13 +87,12 @@ std::uint32_t SegmentWriter::do_work(Nanos now, Pace pace) {
   return begun;
 }
 
-// How many may be in flight. Some partition waits.
+// Returns the number of writes allowed in flight. Requires a waiting partition.
 std::uint64_t SegmentWriter::lazy_writes_max(Nanos now) {
-  // The ring is full of settled frames most of the time (it is the tail cache): only what is not settled
-  // counts.
+  // Settled frames serve as the tail cache and usually fill the ring, so count only unsettled ones.
   const std::uint64_t waiting = unwritten_bytes_ * 100 / ring_.capacity();
   const std::uint64_t held = ring_.unsettled_percent();
-  // What the leader sends is dropped unless there is room for a largest message and two frames more.
+  // A follower drops entries unless it has room for the largest message plus two frames.
   const std::uint64_t spare =
       std::min(std::uint64_t{400} * ring_.frame_bytes_max() / ring_.capacity(), std::uint64_t{100});
   const std::uint64_t held_max = std::min(kHeldPercent, 100 - spare);
@@ -113,7 +112,7 @@ void SegmentWriter::begin(SegmentBacklog& backlog) {
   Write& write = *free_.back();
   free_.pop_back();
   take_batches(backlog, write);
-  // Small batches hold more memory than their bytes say. The rest has waited as long, and has its turn next.
+  // Small batches use disproportionate ring space, so requeue the remainder without restarting its delay.
   if (write.count == write.batches.size() && backlog.first != kNoEntry) waiting_.push_back(backlog);
   write.append.batches = std::span(write.batches.data(), write.count);
   write.append.context = &write;
@@ -143,7 +142,7 @@ void SegmentWriter::take_batches(SegmentBacklog& backlog, Write& write) {
   }
 }
 
-// The next one of the backlog. What is linked behind its last one is not committed.
+// Returns the next entry of the backlog, or kNoEntry. Entries linked after `backlog.last` are uncommitted.
 std::uint64_t SegmentWriter::behind(const SegmentBacklog& backlog, std::uint64_t serial) const {
   return serial == backlog.last ? kNoEntry : ring_.entry(serial).newer;
 }
@@ -169,7 +168,7 @@ void SegmentWriter::end(Write& write, Errc code) {
   if (backlog.bytes > 0) queue(backlog, now_);
 }
 
-// The batches go back to where they were in the backlog.
+// Returns the batches to the front of the backlog and schedules a retry.
 void SegmentWriter::wait_for_space(Write& write) {
   write.backlog->first = write.serials[0];
   retry_at_ = now_ + kRetryAfterNoSpace;
@@ -181,7 +180,7 @@ void SegmentWriter::wait_for_space(Write& write) {
              {"effect", "produce requests are rejected with a retriable error until space is available"}});
 }
 
-// The ring may drop them: they are in the files, or nobody wants them any more.
+// Lets the ring reclaim batches that were written or are no longer needed.
 void SegmentWriter::release_batches(const Write& write, Errc code) {
   for (std::size_t i = 0; i < write.count; ++i) ring_.settle(write.serials[i]);
   if (!disk_full_ || code != Errc::ok) return;

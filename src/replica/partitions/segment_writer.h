@@ -1,10 +1,10 @@
-// Writes committed batches from the ring to the segment files of their partitions. Private to the group.
+// Writes committed batches from the frame ring to the segment files of their partitions.
 //
-// Every write delays the durable writes of the log behind it. So there are few of them, and large ones:
-// batches wait in the backlog of their partition until they are a second old, or the ring needs their room. A
-// full disk is waited for: what did not fit stays in the ring and is tried again. Any other failure is final.
+// Segment writes delay WAL writes, so the writer issues few, large ones. Batches wait in their partition's
+// backlog for one second or until the ring needs the space. On a full disk, they stay in the ring and the
+// write is retried. Any other failure is fatal.
 //
-// Threading: the group's core. Memory: the writes' own, made once; nothing is allocated per write.
+// Threading: the Raft group's CPU core. Memory: all write operations are preallocated.
 #pragma once
 
 #include <cstdint>
@@ -24,29 +24,29 @@ class SegmentWriter {
  public:
   struct Options {
     RaftGroupId group;
-    std::string directory;  // named in log lines
-    // BatchRef::appended_ms, from the batch's greatest timestamp and the time of its log entry.
+    std::string directory;  // used only in server log messages
+    // Computes BatchRef::appended_ms from the batch's maximum timestamp and the time of its Raft log entry.
     std::function<WallMs(WallMs, WallMs)> append_time;
-    // The files of a partition have got further. Neither this nor `failed` may destroy the writer.
+    // Called after each successful write. Neither this nor `failed` may destroy the writer.
     std::function<void(Partition&)> written;
     std::function<void(const std::string& cause)> failed;
   };
-  // `ring` outlives it, and so does every partition that has something in its backlog or being written.
+  // `ring` and every partition with unwritten batches must outlive the writer.
   SegmentWriter(FrameRing& ring, obs::LogSource log, Options options);
   ~SegmentWriter();
   SegmentWriter(const SegmentWriter&) = delete;
   SegmentWriter& operator=(const SegmentWriter&) = delete;
 
-  // The batch at `serial` of the ring is committed: the next one of its partition, which links to it.
+  // Adds the committed batch at `serial`, which must be the next one in its partition's tail cache.
   void add(SegmentBacklog& backlog, std::uint64_t serial, Nanos now);
-  // The partition is deleted: what is not being written yet counts as settled.
+  // Discards the backlog of a deleted partition and settles the batches that are not being written.
   void drop(SegmentBacklog& backlog);
 
   enum class Pace : std::uint8_t { lazy, urgent };
-  // Begins writes, and returns how many. Urgent: whatever waits, as many at once as there can be.
+  // Starts writes and returns their number. Pace::urgent skips the delay and uses maximum concurrency.
   std::uint32_t do_work(Nanos now, Pace pace);
 
-  // Everything that was added is in the files.
+  // Returns true if all added batches are in the files.
   [[nodiscard]] bool idle() const { return unwritten_bytes_ == 0 && in_flight() == 0; }
   [[nodiscard]] bool writing() const { return in_flight() > 0; }
   [[nodiscard]] std::uint64_t unwritten_bytes() const { return unwritten_bytes_; }
@@ -69,13 +69,13 @@ class SegmentWriter {
   FrameRing& ring_;
   obs::LogSource log_;
   Options options_;
-  IntrusiveList<SegmentBacklog> waiting_;  // for their turn
+  IntrusiveList<SegmentBacklog> waiting_;  // backlogs queued for writing
   std::vector<Write> writes_;
   std::vector<Write*> free_;
-  std::uint64_t unwritten_bytes_ = 0;  // of all backlogs
+  std::uint64_t unwritten_bytes_ = 0;  // total over all backlogs
   bool disk_full_ = false;
-  Nanos retry_at_ = 0;  // not before, when the disk was full
-  Nanos now_ = 0;       // of the last do_work
+  Nanos retry_at_ = 0;  // earliest retry after a full disk
+  Nanos now_ = 0;       // time of the last do_work()
 };
 
 }  // namespace esc::replica

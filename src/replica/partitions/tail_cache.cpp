@@ -59,7 +59,7 @@ void TailCache::dissolve_all(const std::vector<Partition*>& partitions) {
   for (Partition* partition : partitions) partition->tail() = {};
 }
 
-// Returns the next one of its partition.
+// Unlinks the entry and returns the serial number of its partition's next entry.
 std::uint64_t TailCache::let_go(EntryRecord& record) {
   record.partition = nullptr;
   record.older = kNoEntry;
@@ -67,7 +67,7 @@ std::uint64_t TailCache::let_go(EntryRecord& record) {
 }
 
 bool TailCache::has(const Partition& partition, Offset offset) const {
-  // What compaction has removed from the files may still be in memory.
+  // The cache may still hold records that compaction has removed, and must not serve them.
   return !partition.tail().empty() && offset >= ring_.entry(partition.tail().oldest).base_offset &&
          offset >= partition.log().compacted_until();
 }
@@ -134,7 +134,7 @@ WallMs TailCache::max_timestamp(const Partition& partition) const {
   return newest;
 }
 
-// The oldest entry with something that is neither deleted nor compacted, see has().
+// Returns the oldest entry that has records at or after `from` that are neither deleted nor compacted.
 std::uint64_t TailCache::oldest_served(const Partition& partition, Offset from) const {
   from = std::max({from, partition.log_start_offset(), partition.log().compacted_until()});
   std::uint64_t at = partition.tail().oldest;

@@ -1,11 +1,11 @@
-// The newest batches of each partition, in the group's ring: chains of entries, from which most consumers are
-// served. Private to the group.
+// The tail cache serves each partition's newest batches from the frame ring, which covers most fetches. It
+// keeps one linked list of ring entries per partition.
 //
-// A batch in the chain holds its offsets: a leader's does from the moment it is appended, everybody else's
-// when it is committed. What is committed ends at the partition's high watermark. The chain may reach back to
-// what the files have, too.
+// Adding a batch to a list advances the partition's next offset. The leader adds a batch at append, and
+// followers add it at commit. Reads stop at the high watermark. A list may also contain batches that are
+// already in the segment files.
 //
-// Threading: one core. Memory: none of its own; the links are in the ring's records.
+// Threading: one CPU core. Memory: the links are stored in the ring's EntryRecords.
 #pragma once
 
 #include <cstdint>
@@ -23,15 +23,15 @@ class TailCache {
  public:
   explicit TailCache(FrameRing& ring) : ring_(ring) {}
 
-  // --- the chains --------------------------------------------------------------------------------
+  // --- maintaining the lists ---
 
-  // The batch at `serial` of the ring takes the partition's next offsets.
+  // Appends the batch at `serial` to the partition's list and advances the partition's next offset.
   void add(Partition& partition, std::uint64_t serial);
-  // The ring is about to forget the entry, which is its oldest.
+  // Unlinks the ring's oldest entry before it is reclaimed.
   void leave_ring(EntryRecord& record);
-  // No batch from this entry of the ring on holds offsets any more.
+  // Unlinks all batches from serial number `first` onward and rolls back their offsets.
   void take_back(std::uint64_t first);
-  // The partition is deleted: fn(serial) for each entry of its chain, oldest first; then it has none.
+  // Empties the list of a deleted partition, calling fn(serial) for each entry, oldest first.
   template <class F>
   void dissolve(Partition& partition, F&& fn) {
     for (std::uint64_t at = partition.tail().oldest; at != kNoEntry;) {
@@ -41,26 +41,27 @@ class TailCache {
     }
     partition.tail() = {};
   }
-  // Readers must not walk from what was before a snapshot to what comes after it.
+  // Empties all lists before a snapshot is installed, so that no read crosses the resulting gap.
   void dissolve_all(const std::vector<Partition*>& partitions);
 
   // --- reading ------------------------------------------------------------------------------------
 
-  // Whether `offset` (below the high watermark) can be served from here.
+  // Returns true if the cache can serve `offset`, which must be below the high watermark.
   [[nodiscard]] bool has(const Partition& partition, Offset offset) const;
-  // The entry that contains `offset`, which is in the chain.
+  // Returns the entry that contains `offset`, which must be cached.
   [[nodiscard]] const EntryRecord& entry_of(const Partition& partition, Offset offset) const;
   // Copies whole committed batches, starting with the one that contains `offset`, while they fit `into` and
   // begin before `until`.
   [[nodiscard]] TailCacheRead read(const Partition& partition, Offset offset, ByteSpan into,
                                    Offset until = Offset(INT64_MAX)) const;
-  // The bytes of those, counted up to `limit`.
+  // Returns the size of the committed batches from `offset` to `until`. Stops counting at `limit`.
   [[nodiscard]] std::uint64_t bytes_from(const Partition& partition, Offset offset, std::uint64_t limit,
                                          Offset until = Offset(INT64_MAX)) const;
-  // Kafka's time lookup: the first batch that ends at or behind `from` and the log's start, with a max
-  // timestamp >= `timestamp`; null when none.
+  // Returns the first batch whose maximum timestamp is at least `timestamp`, or null. Skips batches that end
+  // before `from` or before the log start offset.
   [[nodiscard]] const EntryRecord* at_time(const Partition& partition, WallMs timestamp, Offset from) const;
-  // Of the committed records, in the files and here; -1 without any.
+  // Returns the highest timestamp of the committed records in the files and the cache, or -1 if there are
+  // none.
   [[nodiscard]] WallMs max_timestamp(const Partition& partition) const;
 
  private:

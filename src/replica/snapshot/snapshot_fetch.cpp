@@ -20,14 +20,14 @@ constexpr Nanos kAskAgainAfter = 500 * kMillisecond;
 constexpr Nanos kTryAgainAfter = 5 * kMillisecond;
 constexpr Nanos kNoCheckpointYet = 200 * kMillisecond;
 
-// What the leader's checkpoint says of the segment with this offset.
+// Returns the append time of the leader's segment that contains `offset`, or -1.
 WallMs appended_ms_at(const store::PartitionState& state, Offset offset) {
   const auto behind =
       std::ranges::upper_bound(state.segments, offset, {}, &store::PartitionState::Segment::base_offset);
   return behind == state.segments.begin() ? -1 : std::prev(behind)->appended_ms;
 }
 
-// The files say how far the partition goes.
+// Sets the partition's offsets to match its files.
 void adopt_offsets(Partition& partition, Offset log_start) {
   partition.set_next_offset(partition.log().next_offset());
   partition.set_high_watermark(partition.log().next_offset());
@@ -48,9 +48,9 @@ Nanos SnapshotFetch::duration() const {
   return group_.context.now - started_;
 }
 
-// One request at a time; what is not answered is asked again, of whoever leads by then.
+// Sends one request at a time. After a timeout, the request is resent to the current leader.
 void SnapshotFetch::request(std::uint16_t kind) {
-  not_before_ = group_.context.now + kTryAgainAfter;  // when nobody leads, or the line is busy
+  not_before_ = group_.context.now + kTryAgainAfter;  // retry time if the request cannot be sent
   std::vector<std::byte> payload;
   ByteWriter writer(payload);
   if (kind == kSnapshotStateRequest) {
@@ -81,7 +81,7 @@ std::uint32_t SnapshotFetch::do_work(Nanos now) {
       if (!group_.segments.idle() || !neighbours_.checkpointer.idle() || group_.log.resetting() ||
           neighbours_.repair->reading() || !files_are_idle())
         return 0;
-      // Meanwhile the log may have come after all, from who leads now.
+      // The current leader may have sent the missing entries meanwhile.
       if (checkpoint_.through <= group_.commit) {
         give_up("this replica has caught up with the leader's checkpoint");
       } else {
@@ -137,8 +137,8 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
       decode_checkpoint(ByteView(state_).first(size), "of the leader", group_.context.options.level_max);
   if (!decoded && decoded.error().code == Errc::unsupported)
     return group_.context.fail(decoded.error().message);
-  if (!decoded ||
-      !expand_state(*decoded, ByteView(state_).subspan(size), "of the leader")) {  // parts of two files
+  // parts of different checkpoints
+  if (!decoded || !expand_state(*decoded, ByteView(state_).subspan(size), "of the leader")) {
     state_.clear();
     return give_up("the leader's checkpoint cannot be decoded");
   }
@@ -154,7 +154,8 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
   phase_ = Phase::draining;
 }
 
-// Brings the set of partitions in line. Those that the leader's log no longer reaches back to begin anew.
+// Creates and deletes partitions to match the checkpoint. A partition that ends before the leader's first
+// offset restarts at that offset.
 void SnapshotFetch::begin_records() {
   phase_ = Phase::records;
   neighbours_.checkpointer.state().forget_changes();
@@ -175,9 +176,8 @@ void SnapshotFetch::begin_records() {
     const Offset first =
         record.state.segments.empty() ? record.state.next_offset : record.state.segments.front().base_offset;
     const Offset next = log.next_offset();
-    // What the leader's compaction has removed, tombstones too, may be what deletes something here: a log
-    // that ends within the compacted part is fetched from the beginning. So is one that may still have
-    // aborted records of which the leader knows no more.
+    // Refetch the whole partition if it ends within the leader's compacted range, where tombstones for local
+    // records may be gone, or if it may contain aborted records that the leader no longer lists.
     const Offset cleaned = std::max(log.compacted_until(), record.state.log_start_offset);
     const bool anew = next < record.state.compacted_until || cleaned < aborted_forgotten_until(record.memory);
     if (next < first) {
@@ -189,7 +189,7 @@ void SnapshotFetch::begin_records() {
   }
 }
 
-// Whoever learns from this node must know what may be missing here, too.
+// Copies the leader's compaction offsets, which this node needs when it serves a snapshot itself.
 void SnapshotFetch::adopt_compaction(const CheckpointPartition& record) const {
   if (!from_its_beginning_.contains(record.identity.id)) return;
   group_.partitions.find(record.identity.id)
@@ -229,13 +229,13 @@ void SnapshotFetch::on_records(ByteView payload, std::uint64_t tag) {
   const bool more = records_.size() < message->batch_bytes && !message->records.empty();
   batch_bytes_ = more ? message->batch_bytes : 0;
   bytes_fetched_ += message->records.size();
-  // Never more than this beside the traffic of clients.
+  // Throttle the fetch to leave bandwidth for clients.
   not_before_ =
       group_.context.now + static_cast<Nanos>(message->records.size() * static_cast<std::uint64_t>(kSecond) /
                                               group_.context.options.recovery_bytes_per_second);
 }
 
-// The next run of batches; they were checked when they were produced, here only their frame and order.
+// Appends the next batches. They were validated when produced, so check only framing, checksum and offsets.
 void SnapshotFetch::append_some() {
   const CheckpointPartition& record = checkpoint_.partitions[cursor_];
   store::PartitionLog& log = group_.partitions.find(record.identity.id)->log();
@@ -281,7 +281,7 @@ void SnapshotFetch::on_appended(Errc code) {
                       " failed (" + std::string(to_string(code)) + "); check the device, then restart");
 }
 
-// The leader's windows replace ours: what its checkpoint says about event ids, and the files it names.
+// Starts fetching the leader's deduplication windows and event id files, which replace the local ones.
 void SnapshotFetch::begin_ids() {
   phase_ = Phase::ids;
   for (const CheckpointPartition& record : checkpoint_.partitions) {
@@ -325,7 +325,7 @@ void SnapshotFetch::on_ids(ByteView payload, std::uint64_t tag) {
               this);
 }
 
-// The message is gone when they are written.
+// Copies the ids, because the message buffer does not outlive the write.
 void SnapshotFetch::keep_ids(const IdFile& file, ByteView entries) {
   constexpr std::size_t kChunkBytes = dedup::EntryChunk::kEntries * dedup::kEntryBytes;
   std::uint64_t file_offset = std::uint64_t{id_position_} * dedup::kEntryBytes;
@@ -351,7 +351,7 @@ void SnapshotFetch::on_ids_written(Errc code) {
                       " failed (" + std::string(to_string(code)) + "); check the device, then restart");
 }
 
-// All records are in the files: their state is what the checkpoint says, and becomes ours.
+// Adopts the checkpoint's state once all records are in the files.
 void SnapshotFetch::finish_records() {
   phase_ = Phase::checkpoint;
   neighbours_.machine.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
@@ -379,9 +379,9 @@ void SnapshotFetch::finish_records() {
   neighbours_.checkpointer.install(checkpoint_.through, checkpoint_.through_term, checkpoint_.configuration);
 }
 
-// The leader asks again after some heartbeats, or feeds us from its log. What has come so far is committed
-// and stays: the log must know that the files have it.
-void SnapshotFetch::give_up(std::string_view why) {  // static text
+// Abandons the fetch. The leader later requests another snapshot or sends entries. The fetched records are
+// committed and remain, so the partitions' offsets must reflect them.
+void SnapshotFetch::give_up(std::string_view why) {  // `why` must have static lifetime
   for (const CheckpointPartition& record : checkpoint_.partitions) {
     Partition* const partition = holds_state() ? group_.partitions.find(record.identity.id) : nullptr;
     if (partition == nullptr) continue;

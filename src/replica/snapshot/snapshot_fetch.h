@@ -1,15 +1,15 @@
-// How a member that has fallen behind the log catches up: the leader's checkpoint, the records that it names
-// and that are missing here, a checkpoint of our own; then the log begins anew behind it. Private to the
-// group.
+// Fetches and installs one snapshot for a replica that is too far behind to catch up from the leader's WAL.
+// The local WAL is reset afterward. The phases are:
+//   state       fetch the leader's checkpoint in parts
+//   draining    wait until locally committed batches are in the segment files
+//   records     fetch each partition's batches, starting where the local files end
+//   ids         fetch all event id files
+//   checkpoint  write a local checkpoint
 //
-//   state (checkpoint in parts) -> draining (what is committed here reaches the files) -> records, partition
-//   by partition, from where our own files end -> ids, slice by slice, all of them -> checkpoint -> done
+// After a lost connection or a leader change, only the last request is repeated. The old checkpoint stays
+// valid after a crash, because its files are not deleted until the new one is durable.
 //
-// Segments that are here already do not travel. A lost connection or another leader costs one request. A
-// crash on the way leaves the old checkpoint valid: nothing it names is deleted before the new one is
-// durable.
-//
-// Threading: the group's core. Memory: the checkpoint and one request; freed at the end.
+// Threading: the Raft group's CPU core. Memory: the checkpoint and the data of one request, freed at the end.
 #pragma once
 
 #include <map>
@@ -29,12 +29,12 @@ struct RaftGroupState;
 
 class SnapshotFetch {
  public:
-  // Asks for nothing before `not_before`.
+  // Sends no request before `not_before`.
   SnapshotFetch(RaftGroupState& group, const SnapshotNeighbours& neighbours,
                 const raft::SnapshotRequest& request, Nanos not_before);
 
   std::uint32_t do_work(Nanos now);
-  // do_work has something to do by then even if nothing happens; kNever: it waits for something to happen.
+  // Returns the latest time at which do_work() must be called again, or kNever if no timer is pending.
   [[nodiscard]] Nanos next_deadline() const;
   static constexpr Nanos kNever = INT64_MAX;
   void on_state(ByteView payload, std::uint64_t tag);
@@ -44,18 +44,18 @@ class SnapshotFetch {
   void checkpoint_failed() { give_up("the local disk is full"); }
   [[nodiscard]] bool ended() const { return phase_ == Phase::ended; }
   [[nodiscard]] NodeId from() const { return wanted_.from; }
-  // Once it has ended.
+  // Returns the reason for abandoning the fetch. Requires ended().
   [[nodiscard]] std::string_view why() const { return why_; }
-  // The checkpoint is ours and durable.
+  // Returns the fetched checkpoint, for use once it is durable locally.
   [[nodiscard]] const Checkpoint& installed() const { return checkpoint_; }
   [[nodiscard]] std::uint64_t bytes_fetched() const { return bytes_fetched_; }
   [[nodiscard]] Nanos duration() const;
-  // From here on the files run ahead of the log here: what is committed meanwhile waits, and so do
-  // checkpoints.
+  // Returns true while the files are ahead of the Raft log. Applying entries and regular checkpoints must
+  // then wait.
   [[nodiscard]] bool holds_state() const {
     return phase_ == Phase::records || phase_ == Phase::ids || phase_ == Phase::checkpoint;
   }
-  // Nothing of ours is in flight: may be destroyed.
+  // Returns true if no write is in flight, so that the object may be destroyed.
   [[nodiscard]] bool quiet() const { return !appending_ && !writing_ids_; }
 
  private:
@@ -83,7 +83,7 @@ class SnapshotFetch {
   SnapshotNeighbours neighbours_;
   raft::SnapshotRequest wanted_;
   Phase phase_ = Phase::state;
-  bool waiting_ = false;  // for an answer
+  bool waiting_ = false;  // a response is outstanding
   Nanos asked_at_ = 0;
   std::uint64_t tag_ = 0;
   std::vector<std::byte> state_;
@@ -92,16 +92,16 @@ class SnapshotFetch {
   std::set<PartitionId> from_its_beginning_;
   std::vector<std::byte> records_;
   std::size_t records_used_ = 0;
-  std::size_t batch_bytes_ = 0;  // of a long batch, whose rest is still to come
+  std::size_t batch_bytes_ = 0;  // total size of a partially received batch, or 0
   std::vector<store::BatchRef> batches_;
   store::AppendOp append_;
   bool appending_ = false;
-  // Windows as they are fetched, and the files of theirs that are not complete, the next one last.
+  // The deduplication windows being fetched, and their incomplete files, which are processed from the back.
   std::map<PartitionId, std::unique_ptr<PartitionIds>> windows_;
   std::vector<IdFile> id_files_;
   std::uint32_t id_position_ = 0;
   bool writing_ids_ = false;
-  Nanos not_before_;  // pace
+  Nanos not_before_;  // earliest time for the next request
   std::uint64_t bytes_fetched_ = 0;
   Nanos started_ = 0;
   std::string_view why_;

@@ -28,7 +28,7 @@ void encode(const SnapshotState& message, ByteWriter& writer) {
 void encode(const SnapshotRecordsRequest& message, ByteWriter& writer) {
   writer.number(message.partition.value());
   writer.number(message.offset.value());
-  // Batches that need it are not there before level 2.
+  // Only oversized batches need this field, and they require feature level 2.
   if (message.position > 0) writer.number(message.position);
 }
 

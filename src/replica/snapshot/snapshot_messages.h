@@ -1,6 +1,5 @@
-// The service messages by which a member fetches a snapshot. Layouts: docs/formats/peer.md.
-//
-// Pure. Bytes come from a peer: a decoder returns nothing when they make no sense.
+// The service (non-Raft) messages with which a member fetches a snapshot. docs/formats/peer.md has the
+// layouts. Decoders return nullopt for malformed input.
 #pragma once
 
 #include <optional>
@@ -11,7 +10,7 @@
 
 namespace esc::replica {
 
-// Values of peer::Service::kind. Those below 64 are the group's own.
+// Values of peer::Service::kind. Values below 64 are reserved for this module.
 inline constexpr std::uint16_t kSnapshotStateRequest = 1;
 inline constexpr std::uint16_t kSnapshotState = 2;
 inline constexpr std::uint16_t kSnapshotRecordsRequest = 3;
@@ -19,28 +18,30 @@ inline constexpr std::uint16_t kSnapshotRecords = 4;
 inline constexpr std::uint16_t kSnapshotIdsRequest = 5;
 inline constexpr std::uint16_t kSnapshotIds = 6;
 inline constexpr std::uint16_t kMemberStatus = 7;  // see membership.h
-inline constexpr std::uint16_t kLeadRequest = 8;   // no payload; the tag says why
-// 9: payload_parts.h
+inline constexpr std::uint16_t kLeadRequest = 8;   // no payload; the tag gives the reason
+// 9 is kPayloadPart (payload_parts.h).
 inline constexpr std::uint16_t kMemberClock =
     10;  // see timekeeper.h: the sender's wall clock, i64 milliseconds
 inline constexpr std::uint16_t kFirstKindAbove = 64;
 
-// Why a follower asks to lead.
-inline constexpr std::uint64_t kDamagedHere = 0;   // repair.h
-inline constexpr std::uint64_t kLeaderLeaves = 1;  // admission.h
+// The reasons for which a follower requests leadership.
+inline constexpr std::uint64_t kDamagedHere = 0;   // the follower's data is damaged (repair.h)
+inline constexpr std::uint64_t kLeaderLeaves = 1;  // the leader is being decommissioned (admission.h)
 
-// A part of the leader's checkpoint file and the state file behind it. Offset 0 takes the newest checkpoint.
+// Requests part of the leader's checkpoint file and state file, concatenated. Offset 0 selects the newest
+// checkpoint.
 struct SnapshotStateRequest {
   std::uint64_t offset = 0;
 };
 
 struct SnapshotState {
-  std::uint64_t total_bytes = 0;  // 0: there is no checkpoint yet, ask again later
+  std::uint64_t total_bytes = 0;  // 0 if there is no checkpoint yet; retry later
   std::uint64_t offset = 0;
   ByteView part;
 };
 
-// Whole batches of one partition, from `offset` on; or the rest of the batch there, from byte `position` on.
+// Requests whole batches starting at `offset`. A nonzero `position` requests the rest of that one batch from
+// this byte onward.
 struct SnapshotRecordsRequest {
   PartitionId partition;
   Offset offset;
@@ -50,14 +51,14 @@ struct SnapshotRecordsRequest {
 struct SnapshotRecords {
   PartitionId partition;
   Offset offset;
-  // ok; not_found: the partition or the offset is gone, the snapshot must be taken anew.
+  // not_found means that the partition or offset no longer exists, and the fetch must restart.
   Errc code = Errc::ok;
   ByteView records;
-  // Not 0: `records` are a part of one batch of so many bytes, too long for a message.
+  // If nonzero, `records` is part of one oversized batch, and this is the batch's total size.
   std::uint32_t batch_bytes = 0;
 };
 
-// Event ids of one slice of a partition's window, from entry `position` on.
+// Requests the event ids of one slice of a deduplication window, starting at entry `position`.
 struct SnapshotIdsRequest {
   PartitionId partition;
   std::uint64_t generation = 0;
@@ -66,8 +67,8 @@ struct SnapshotIdsRequest {
 
 struct SnapshotIds {
   SnapshotIdsRequest asked;
-  Errc code = Errc::ok;  // not_found: the slice is gone, the snapshot must be taken anew
-  ByteView entries;      // whole ones
+  Errc code = Errc::ok;  // not_found if the slice no longer exists; the fetch must restart
+  ByteView entries;      // complete entries only
 };
 
 void encode(const SnapshotStateRequest& message, ByteWriter& writer);

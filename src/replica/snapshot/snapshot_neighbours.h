@@ -1,4 +1,4 @@
-// The parts of a group that a snapshot waits for, and that take it over. Private to the group.
+// References to the Raft group components that a snapshot fetch waits for or uses to install the snapshot.
 #pragma once
 
 #include <memory>

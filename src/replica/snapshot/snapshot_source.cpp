@@ -13,12 +13,12 @@ namespace {
 
 constexpr std::size_t kPartBytes = 512 * kKiB;
 constexpr std::size_t kMessageOverhead = 64;
-constexpr Nanos kHoldFor = 5 * kSecond;  // after its last request
+constexpr Nanos kHoldFor = 5 * kSecond;  // how long the WAL is retained after a fetcher's last request
 constexpr std::size_t kIdsBytes = 20'000 * dedup::kEntryBytes;
 
 }  // namespace
 
-// What one message holds.
+// Sizes the buffer for one message.
 void SnapshotSource::reserve_buffer() {
   const std::size_t bytes = peers_->message_bytes_max(to_) - kMessageOverhead;
   if (buffer_.size() != bytes) buffer_ = std::vector<std::byte>(bytes);
@@ -30,7 +30,7 @@ void SnapshotSource::note(NodeId from, bool begins) {
   if (fetcher != fetchers_.end()) fetcher->asked_at = group_.context.now;
   if (!begins) return;
   if (fetcher == fetchers_.end() && fetchers_.full()) {
-    fetcher = std::ranges::min_element(fetchers_, {}, &Fetcher::asked_at);  // of a node that has left
+    fetcher = std::ranges::min_element(fetchers_, {}, &Fetcher::asked_at);  // reuse a removed node's slot
   } else if (fetcher == fetchers_.end()) {
     fetchers_.push_back({});
     fetcher = &fetchers_.back();
@@ -42,9 +42,9 @@ void SnapshotSource::note(NodeId from, bool begins) {
               .compactions = group_.context.stats.compaction.passes};
 }
 
-// Who fetches keeps its own records where the checkpoint says that no tombstone behind them is gone. That
-// holds for compacted files only if the checkpoint is ours, and they are as they were: each node compacts by
-// itself.
+// The fetcher keeps its own records if the checkpoint shows that no later tombstone was removed. Nodes
+// compact independently, so compacted files may be served only if the checkpoint came from this node and no
+// compaction has run since.
 bool SnapshotSource::fits_checkpoint_of(NodeId fetcher, const store::PartitionLog& log) const {
   if (log.compacted_until() <= request_.offset) return true;
   const auto* const known = std::ranges::find(fetchers_, fetcher, &Fetcher::node);
@@ -60,7 +60,7 @@ Index SnapshotSource::holds() const {
   return held;
 }
 
-// A request that comes while another is being answered is dropped; its sender asks again.
+// A request that arrives while another is in progress is dropped, and its sender retries.
 void SnapshotSource::on_state_request(NodeId from, std::uint64_t tag, ByteView payload) {
   const auto request = decode_state_request(payload);
   if (!request || busy()) return;
@@ -90,8 +90,8 @@ void SnapshotSource::open_file(std::string path) {
   group_.context.env.disk.submit(op_);
 }
 
-// The checkpoint file is replaced by renaming, and the state file only grows, so what was opened stays whole.
-// If a newer checkpoint has removed the state file, the member asks again.
+// An open file stays consistent, because the checkpoint file is replaced by renaming and the state file is
+// append-only. If a newer checkpoint has removed the state file, the member retries.
 void SnapshotSource::on_disk_done() {
   if (phase_ == Phase::opening) {
     if (op_.error != Errc::ok) {
@@ -144,7 +144,7 @@ void SnapshotSource::check_state_file(ByteView bytes) {
 }
 
 void SnapshotSource::send_state() {
-  if (state_offset_ > checkpoint_.size()) return;  // of a leader before us: it begins again
+  if (state_offset_ > checkpoint_.size()) return;  // offset from a previous leader; the fetch restarts
   const std::size_t part =
       std::min<std::size_t>(kPartBytes, peers_->message_bytes_max(to_) - kMessageOverhead);
   const std::size_t bytes = std::min(part, checkpoint_.size() - state_offset_);
@@ -164,7 +164,7 @@ void SnapshotSource::on_records_request(NodeId from, std::uint64_t tag, ByteView
   request_ = *request;
   note(from, false);
   Partition* const partition = group_.partitions.find(request_.partition);
-  // The files of who learns begin where ours do, also when the log starts within a segment.
+  // Serve from the start of the files, even if the log start offset is inside a segment.
   const bool held = partition != nullptr && request_.offset < partition->log().next_offset();
   if (!held || !fits_checkpoint_of(from, partition->log())) return respond_to_records(Errc::not_found, {});
   const bool goes_on = request_.position > 0 && request_.partition == long_partition_ &&
@@ -246,7 +246,7 @@ void SnapshotSource::on_ids_request(NodeId from, std::uint64_t tag, ByteView pay
   group_.context.env.disk.submit(op_);
 }
 
-// What a file has beyond the checkpoint's count is left to the one who asks.
+// The file may have more ids than the checkpoint counts. The fetcher ignores them.
 void SnapshotSource::on_ids_step() {
   if (ids_error_ == Errc::ok) ids_error_ = op_.error;
   switch (op_.kind) {
@@ -279,7 +279,7 @@ void SnapshotSource::respond_to_ids(Errc code, ByteView entries) {
 }
 
 void SnapshotSource::reply(std::uint16_t kind) {
-  static_cast<void>(peers_->queue_service(to_, {kind, tag_}, out_));  // asked again when lost
+  static_cast<void>(peers_->queue_service(to_, {kind, tag_}, out_));  // the fetcher retries if this is lost
 }
 
 }  // namespace esc::replica

@@ -1,11 +1,11 @@
-// Answers a member that has fallen behind the log: the newest checkpoint, then the records it names. Private
-// to the group.
+// Serves snapshots to members that are too far behind to catch up from the WAL. A snapshot consists of the
+// newest checkpoint and the data that it references.
 //
-// The member pulls, one request at a time, so nothing is kept here between requests but the checkpoint's
-// bytes; whoever leads the group can go on where another stopped. docs/formats/peer.md has the messages.
+// The member sends one request at a time and tracks its own progress, so a new leader can continue a
+// transfer. docs/formats/peer.md describes the messages.
 //
-// Threading: the group's core. Memory: made at the first request, one message or the longest batch, and the
-// checkpoint file.
+// Threading: the Raft group's CPU core. Memory: the checkpoint and a buffer for one message or the largest
+// batch, allocated at the first request.
 #pragma once
 
 #include <memory>
@@ -34,10 +34,10 @@ class SnapshotSource {
   void on_records_request(NodeId from, std::uint64_t tag, ByteView payload);
   void on_ids_request(NodeId from, std::uint64_t tag, ByteView payload);
   [[nodiscard]] bool busy() const { return phase_ != Phase::idle; }
-  // The log behind this index is needed by those that are fetching a snapshot, or have just done so: without
-  // it they would begin again, and never catch up under load. The highest index when nobody does.
+  // Returns the index after which the WAL must be retained for current and recent fetchers, or the maximum
+  // index if there are none. Without those entries, a fetcher would restart and never catch up under load.
   [[nodiscard]] Index holds() const;
-  // Somebody has asked for something lately.
+  // Returns true if a request is in progress or arrived recently.
   [[nodiscard]] bool serving() const { return busy() || holds() != Index(UINT64_MAX); }
 
  private:
@@ -45,9 +45,9 @@ class SnapshotSource {
 
   struct Fetcher {
     NodeId node;
-    Index index;  // of the checkpoint that it got
+    Index index;  // index of the checkpoint that the member received
     Nanos asked_at = 0;
-    Term term;  // when it got that
+    Term term;  // term in which it received the checkpoint
     std::uint64_t compactions = 0;
   };
 
@@ -78,8 +78,8 @@ class SnapshotSource {
   std::string path_;
   io::DiskOp op_;
   io::FileHandle file_;
-  std::vector<std::byte> checkpoint_;     // its file, and then its state file
-  std::optional<SavedState> state_file_;  // once the checkpoint file is read and names one
+  std::vector<std::byte> checkpoint_;     // the checkpoint file followed by its state file
+  std::optional<SavedState> state_file_;  // set once the checkpoint is read, if it has a state file
   std::uint64_t state_offset_ = 0;
 
   SnapshotRecordsRequest request_;
@@ -87,7 +87,7 @@ class SnapshotSource {
   Errc ids_error_ = Errc::ok;
   std::size_t ids_bytes_ = 0;
   store::ReadOp read_;
-  // A batch that is longer than a message, and answered in parts: in the buffer.
+  // The oversized batch in buffer_ that is being sent in parts.
   PartitionId long_partition_;
   Offset long_offset_{-1};
   ByteView long_batch_;

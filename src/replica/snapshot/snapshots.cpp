@@ -10,7 +10,7 @@
 namespace esc::replica {
 namespace {
 
-// Such as until a full disk has room.
+// Backoff between failed fetches, for example while the disk is full.
 constexpr Nanos kFetchPauseMin = 100 * kMillisecond;
 constexpr Nanos kFetchPauseMax = 10 * kSecond;
 
@@ -27,7 +27,7 @@ void Snapshots::begin(const raft::SnapshotRequest& request) {
   if (pause_ == 0)
     context.logger.info("snapshot_fetch",
                         {{"group", context.options.id}, {"from", request.from}, {"index", request.index}});
-  group_.log.set_electable(false);  // its files will be ahead of its log for a while
+  group_.log.set_electable(false);  // the files will be ahead of the Raft log during the fetch
 }
 
 std::uint32_t Snapshots::do_work(Nanos now) {

@@ -1,7 +1,7 @@
-// Learning the group from another member, when its log no longer reaches back to where this one ends. Private
-// to the group.
+// Starts, completes and retries snapshot fetches. A replica needs a snapshot when the leader's WAL no longer
+// contains the entries that it lacks.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <memory>
@@ -21,17 +21,18 @@ class Snapshots {
 
   void begin(const raft::SnapshotRequest& request);
   std::uint32_t do_work(Nanos now);
-  // do_work has something to do by then even if nothing happens.
+  // Returns the latest time at which do_work() must be called again.
   [[nodiscard]] Nanos next_deadline() const;
-  // The checkpoint that describes the fetched state is durable: the log may forget what came before.
+  // Called when the snapshot's checkpoint is durable, so that earlier entries can be discarded.
   void installed();
 
-  // The fetch that is under way; null: none is.
+  // Returns the fetch in progress, or null.
   [[nodiscard]] SnapshotFetch* fetch() { return fetch_.get(); }
   [[nodiscard]] bool fetching() const { return fetch_ != nullptr; }
-  // The files are ahead of the log: commits and checkpoints wait.
+  // Returns true while the files are ahead of the Raft log. Applying entries and regular checkpoints must
+  // then wait.
   [[nodiscard]] bool holds_state() const;
-  // The group may end: nothing of the fetch is on its way to the disk.
+  // Returns true if the fetch has no write in flight, so that the replica may shut down.
   [[nodiscard]] bool quiet() const;
 
  private:
@@ -41,8 +42,8 @@ class Snapshots {
   RaftGroupState& group_;
   SnapshotNeighbours neighbours_;
   std::unique_ptr<SnapshotFetch> fetch_;
-  // Why the fetches before this one came to nothing, static text, and how long the next one waits. The same
-  // cause twice is told once, and lasts for a while.
+  // The reason (a static string) and source of the last failed fetch, and the delay before the next one. A
+  // repeated reason is logged only once and increases the delay.
   std::string_view failing_;
   NodeId failing_from_{0};
   Nanos pause_ = 0;

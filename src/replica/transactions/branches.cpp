@@ -5,7 +5,7 @@
 namespace esc::replica {
 namespace {
 
-// Enough to end the wait of any fetch.
+// A byte count large enough to complete any delayed fetch.
 constexpr std::uint64_t kStableBytesMax = 4 * kMiB;
 
 struct SavedBranches {
@@ -48,7 +48,7 @@ void Branches::remember(Index index, WallMs timestamp, const BranchEntry& entry)
     std::erase_if(found->second, [&](PartitionId id) {
       Partition* const partition = partitions_.find(id);
       if (partition == nullptr) return true;
-      if (index <= partition->memory().through) return false;  // those are of a later transaction
+      if (index <= partition->memory().through) return false;  // it holds a later transaction
       end_in(*partition, producer, entry.verdict, timestamp);
       return true;
     });
@@ -102,7 +102,7 @@ void Branches::notify_stable(Partition& partition, Offset before) const {
       Errc::ok, Readers::of_committed);
 }
 
-// By what the checkpoint says of the files: those at hand may be compacted further, and not last.
+// Uses the checkpoint's view of the files, because more recent compaction may not survive a crash.
 void Branches::forget_aborted(Partition& partition, const store::PartitionState& saved) {
   PartitionTransactions& transactions = partition.memory().transactions;
   auto& aborted = transactions.aborted;

@@ -1,10 +1,11 @@
-// What the committed log says of the transactions that write in a group. A transaction's *share* is its
-// records in the group's partitions and its offsets in the group's consumer groups: one entry begins it, one
-// ends it. Private to the group.
+// The committed state of a Raft group's transaction branches. A branch consists of the records and consumer
+// offsets that one transaction writes to one Raft group. One Raft log entry begins it, and another ends it.
+// Each coordinator numbers its `end` messages, so that a delayed duplicate cannot end a later branch.
 //
-// Every member has the same after the same entry; entries that a checkpoint covers change nothing.
+// The state is identical on all replicas at the same Raft index. Replaying entries that a checkpoint covers
+// has no effect.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <map>
@@ -23,10 +24,10 @@ namespace esc::replica {
 struct BranchEntry {
   bool begins = false;
   txn::Writer writer;
-  // Begins: the last end of the writer's coordinator that the log has. Else the number of this end; 0: the
-  // coordinator knows no such transaction.
+  // If `begins` is set, the number of the coordinator's last `end` in the Raft log. Otherwise the number of
+  // this `end`, or 0 if the coordinator does not know the transaction.
   std::uint64_t number = 0;
-  txn::Verdict verdict = txn::Verdict::none;  // none: the end has found no share
+  txn::Verdict verdict = txn::Verdict::none;  // none if the `end` matched no branch
   static void describe(auto& fields, auto& self) {
     fields(self.begins, self.writer, self.number, self.verdict);
   }
@@ -34,7 +35,7 @@ struct BranchEntry {
 
 struct Branch {
   txn::Writer writer;
-  std::uint64_t after = 0;  // only a later end ends it
+  std::uint64_t after = 0;  // only an `end` with a higher number ends this branch
   Index begun;
   static void describe(auto& fields, auto& self) { fields(self.writer, self.after, self.begun); }
 };
@@ -44,25 +45,25 @@ class Branches {
   Branches(const RaftGroupContext& context, const PartitionSet& partitions, const TailCache& tail_cache)
       : context_(context), partitions_(partitions), tail_cache_(tail_cache) {}
 
-  // Committed entries, in their order. A batch has attribute 0x10, and is new to its partition's memory; the
-  // result is its transaction, or null for a marker.
+  // These apply committed entries in log order. The batch must be transactional (attribute 0x10) and not yet
+  // applied. The first overload returns its transaction, or null for a marker.
   OpenTransaction* remember(Partition& partition, const wire::BatchView& batch);
   void remember(Index index, WallMs timestamp, const BranchEntry& entry);
-  // Wakes who waits for the last stable offset, which was `before`.
+  // Wakes read_committed fetches if the last stable offset has advanced beyond `before`.
   void notify_stable(Partition& partition, Offset before) const;
 
   [[nodiscard]] const std::map<std::int64_t, Branch>& open() const { return open_; }  // by producer
-  // The number of the last end of each coordinator.
+  // Returns the number of each coordinator's last `end`.
   [[nodiscard]] const std::map<RaftGroupId, std::uint64_t>& ends() const { return ends_; }
-  // The number of aborted transactions in all partitions.
+  // Returns the number of aborted transactions in all partitions.
   [[nodiscard]] std::size_t aborted() const { return aborted_; }
 
-  // Before a checkpoint with these segments: forgets the aborted transactions that have no records in them.
+  // Drops the aborted transactions that have no records in `saved`, the segments of the upcoming checkpoint.
   void forget_aborted(Partition& partition, const store::PartitionState& saved);
   void forget(const Partition& deleted) { aborted_ -= deleted.memory().transactions.aborted.size(); }
-  // Nothing while no transaction has written here.
+  // Appends the state to `out`. Writes nothing if the Raft group has never had a transaction.
   void save(std::vector<std::byte>& out) const;
-  // After the partitions have their memory.
+  // Restores the state. The partitions' derived state must be loaded first.
   [[nodiscard]] bool load(ByteView state);
 
  private:
@@ -74,8 +75,8 @@ class Branches {
   Index through_{0};
   std::map<std::int64_t, Branch> open_;
   std::map<RaftGroupId, std::uint64_t> ends_;
-  // Where a producer's undecided records are. A partition that came while a checkpoint was written is behind
-  // `through_` when the log is replayed, so this follows the partitions, not `open_`.
+  // The partitions in which each producer has undecided records. This is derived from the partitions instead
+  // of `open_`, because a partition created during a checkpoint lags behind `through_` on replay.
   std::map<std::int64_t, std::vector<PartitionId>> undecided_;
   std::size_t aborted_ = 0;
 };

@@ -8,12 +8,12 @@
 namespace esc::replica {
 namespace {
 
-// A coordinator hears of an open share again and again: whatever was lost, nothing stays open.
+// The leader resends `join` for each open branch, so that a lost message cannot leave it open forever.
 constexpr Nanos kJoinAgainAfter = kSecond;
 constexpr std::size_t kRejectionsKept = 1024;
 constexpr std::size_t kMarkerBytesMax = 128;
 
-// Kafka's: the key has a version and the type, the value a version and the coordinator's epoch; all are 0.
+// Builds a Kafka abort marker. Its key (version, type) and value (version, coordinator epoch) are all zeros.
 ByteView build_marker(ByteSpan buffer, const Partition& partition, Term term, txn::Owner owner,
                       WallMs now_ms) {
   wire::BatchBuilder builder(buffer, {.base_offset = partition.next_offset().value(),
@@ -44,11 +44,11 @@ Index LeaderBranches::branch_of(const txn::Writer& writer) const {
                                                                                             : Index(0);
 }
 
-// Readers leave out all that a producer has written up to its marker, whatever the epoch: a batch that
-// overtook the end or the marker of the transaction before would be lost with it.
+// Consumers skip all of a producer's records up to its abort marker, regardless of epoch. A batch appended
+// before the previous transaction's end or marker would therefore be lost.
 bool LeaderBranches::holds_up(const txn::Writer& writer) const {
   if (!leading_) return false;
-  if (context_.level < txn::kSince) return true;  // for a moment: the cluster has that level
+  if (context_.level < txn::kSince) return true;  // this Raft group will reach the feature level shortly
   const auto found = branches_.find(writer.owner.producer);
   if (found == branches_.end() || branch_of(writer) != Index(0)) return false;
   const txn::Writer& other = found->second.writer;
@@ -138,7 +138,7 @@ void LeaderBranches::receive(const txn::Message& message) {
     branch.joined_after = requests_;
     return;
   }
-  // Where an epoch has many transactions, the next one may have taken the share since an earlier question.
+  // Ignore a stale rejection. A later transaction of the same epoch may have adopted the branch since.
   if (message.term != log_.term() || message.question <= branch.joined_after) return;
   if (append({.writer = branch.writer, .verdict = txn::Verdict::abort})) {
     if (rejected_.size() == kRejectionsKept) rejected_.pop_front();
@@ -147,7 +147,7 @@ void LeaderBranches::receive(const txn::Message& message) {
   }
 }
 
-// The log takes it also when nothing is open: only what is committed may be confirmed.
+// Appends the `end` even if no branch is open, because only a committed `end` may be acknowledged.
 void LeaderBranches::on_end(const txn::Message& message) {
   const std::int64_t producer = message.writer.owner.producer;
   const Live* const branch = find_open(producer);
@@ -179,7 +179,8 @@ void LeaderBranches::close(Live& branch, txn::Verdict verdict) {
   branches_.erase(producer);
 }
 
-// They have the room of commands: on a full disk, too, retention must get past an aborted transaction.
+// Markers use the reserve for commands, so that retention can pass an aborted transaction even on a full
+// disk.
 bool LeaderBranches::write_markers(Live& branch) {
   for (; !branch.partitions.empty(); branch.partitions.erase(branch.partitions.begin())) {
     Partition* const partition = partitions_.find(*branch.partitions.begin());
@@ -223,7 +224,7 @@ void LeaderBranches::ask_at(Live& branch, Nanos when) {
   due_.insert({when, branch.writer.owner.producer});
 }
 
-// --- the log ---------------------------------------------------------------------------------------------
+// --- Raft log ---
 
 Errc LeaderBranches::rejection() const {
   if (context_.failed) return Errc::io_error;

@@ -1,8 +1,10 @@
-// The shares of transactions as a leader has appended them: what Participant promises. Private to the group.
+// Implements Participant. It holds the leader's view of the transaction branches (see branches.h), including
+// uncommitted entries.
 //
-// It begins with what is committed, because a leader appends only after everything before its term is.
+// Each term starts from the committed state, because a leader appends only after all earlier entries are
+// committed.
 //
-// Threading: the group's core.
+// Threading: the Raft group's CPU core.
 #pragma once
 
 #include <deque>
@@ -18,10 +20,11 @@ namespace esc::replica {
 
 class LeaderBranches final : public Participant {
  public:
-  // Of one group. Every member keeps them in memory and in its checkpoints.
+  // Limits per Raft group on open transactions and their event ids, which every replica keeps in memory and
+  // in checkpoints.
   static constexpr std::size_t kOpenMax = 100'000;
   static constexpr std::size_t kEventIdsMax = 2'000'000;
-  // Only below feature level 4, where the previous release must be able to read the checkpoint file.
+  // Applies only below feature level 4, where the previous release must be able to read the checkpoint file.
   static constexpr std::size_t kAbortedMaxOfLevel3 = 2'000'000;
 
   LeaderBranches(const RaftGroupContext& context, const PartitionSet& partitions, TailCache& tail_cache,
@@ -40,12 +43,12 @@ class LeaderBranches final : public Participant {
   [[nodiscard]] Uses take_uses() override;
   [[nodiscard]] std::int64_t largest_open() const override;
 
-  // The entry with which the writer's open share began; 0: it has none.
+  // Returns the index of the entry that began the writer's open branch, or 0 if there is none.
   [[nodiscard]] Index branch_of(const txn::Writer& writer) const;
   [[nodiscard]] bool has_written(const txn::Writer& writer, PartitionId partition) const;
-  // False counts as a rejection.
+  // Returns true if `ids` more event ids fit within the limit. Counts a rejection otherwise.
   [[nodiscard]] bool admits_ids(const txn::Writer& writer, std::size_t ids);
-  // A batch was appended, after enter().
+  // Records a batch that was appended after enter().
   void wrote(const txn::Writer& writer, Partition& partition, std::span<const dedup::Id> ids);
   void committed(const BranchEntry& entry);
 
@@ -54,10 +57,10 @@ class LeaderBranches final : public Participant {
 
  private:
   struct Live : Branch {
-    std::set<PartitionId> partitions{};  // once it is aborted: those that lack their marker
+    std::set<PartitionId> partitions{};  // partitions written; after an abort, those still without a marker
     std::size_t event_ids = 0;
     bool joined = false;
-    std::uint64_t joined_after = 0;  // so many questions
+    std::uint64_t joined_after = 0;  // value of requests_ when the coordinator confirmed the branch
     bool aborted = false;
     Nanos ask_at = 0;
   };
@@ -70,7 +73,7 @@ class LeaderBranches final : public Participant {
   [[nodiscard]] const Live* find_open(std::int64_t producer) const;
   void on_end(const txn::Message& message);
   void close(Live& branch, txn::Verdict verdict);
-  // False: the log has no room for all.
+  // Returns false if some markers did not fit in the Raft log.
   [[nodiscard]] bool write_markers(Live& branch);
   void ask_at(Live& branch, Nanos when);
 
@@ -83,11 +86,11 @@ class LeaderBranches final : public Participant {
   std::map<std::int64_t, Live> branches_;  // by producer
   std::map<RaftGroupId, std::uint64_t> ends_;
   std::set<std::pair<Nanos, std::int64_t>> due_;            // joins to send, markers to write
-  std::deque<std::pair<Index, wire::ErrorCode>> rejected_;  // the last shares that were over, and why
+  std::deque<std::pair<Index, wire::ErrorCode>> rejected_;  // recently rejected branches and their errors
   std::vector<txn::Message> messages_;
   std::uint64_t requests_ = 0;
   std::size_t event_ids_ = 0;
-  Uses uses_{};  // only the rejections
+  Uses uses_{};  // only the rejection fields are maintained
 };
 
 }  // namespace esc::replica
