@@ -141,7 +141,8 @@ class RaftGroup final {
   [[nodiscard]] NodeId preferred_leader() const;
   // Transfers leadership to the preferred leader without the usual delay.
   void hurry_balance();
-  // Returns true if `node` is a member. An uncommitted membership change counts as not yet made.
+  // Returns true if `node` may still be a member. This is always the case while a membership change is
+  // uncommitted.
   [[nodiscard]] bool may_count(NodeId node) const;
   // Returns true if `node` is connected.
   [[nodiscard]] bool linked(NodeId node) const;

@@ -83,8 +83,7 @@ void encode_segment_value(const store::PartitionState::Segment& segment, std::ve
 // snapshot and resetting the WAL. Such a WAL is usable only if it contains the snapshot's last entry or
 // starts directly after it.
 [[nodiscard]] bool log_continues(const Checkpoint& checkpoint, const wal::RecoveryReport& report);
-// Checks that the WAL and the checkpoint leave no gap. A failure means that one of them is missing or
-// outdated.
+// Checks that the WAL reaches the checkpoint's index. A failure means that the WAL is missing or outdated.
 [[nodiscard]] Status check_log(const Checkpoint& checkpoint, const wal::RecoveryReport& report,
                                const std::string& wal_directory);
 

@@ -75,8 +75,8 @@ class Membership {
   [[nodiscard]] raft::Incarnation incarnation() const { return file_.incarnation; }
   // Returns true if the replica has bootstrapped or has any Raft state.
   [[nodiscard]] bool is_member() const { return state() == State::member; }
-  // Returns false if the configuration lists another incarnation of this node. This happens after installing
-  // a snapshot from before a disk replacement, in which the vote belongs to the old data.
+  // Returns true if the configuration lists this incarnation and no rollback was detected. A snapshot from
+  // before a disk replacement still lists the old incarnation, whose vote this replica must not use.
   [[nodiscard]] bool is_meant() const;
   // Returns the initial configuration, which has no voters if it is unknown.
   [[nodiscard]] raft::Configuration base() const;
