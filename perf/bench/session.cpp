@@ -16,7 +16,7 @@ namespace {
 
 constexpr Nanos kFloorSpan = 400 * kMillisecond;
 constexpr Nanos kLeaderTimeout = 30 * kSecond;
-// Of requests with one in flight: a flush that falls on the window's edge may be missing.
+// Applies with one request in flight. It is below 1 because a flush at the window's edge may not be counted.
 constexpr double kFlushesPerRequestMin = 0.98;
 
 int report_error(const Error& error) {

@@ -48,7 +48,7 @@ struct ProduceStats {
   std::uint64_t acked_events = 0;
   std::uint64_t acked_batches = 0;
   std::uint64_t acked_requests = 0;
-  // Of the whole run, warm-up and drain included.
+  // Totals for the whole run, including warm-up and drain.
   std::uint64_t acked_events_ever = 0;
   std::uint64_t retried_batches = 0;
   std::uint64_t unfinished_events =

@@ -66,8 +66,8 @@ std::vector<replica::User> node_users(const std::string& secret, const std::stri
   for (const std::string* each : {&secret, &previous}) {
     if (each->empty()) continue;
     const auth::NodeAccess access = auth::node_access(*each);
-    // A random salt would be another one on each node, and so would what brokers make of the credential: the
-    // salts of users who do not exist.
+    // The salt must be equal on all nodes, because brokers derive the fake salts of unknown users from this
+    // credential.
     const std::string salt = auth::keyed_hash(access.password, access.user).substr(0, auth::kSaltBytes);
     users.push_back(
         {.name = access.user,

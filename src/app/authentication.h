@@ -1,5 +1,5 @@
-// What this node's brokers know of logins beside the users of the cluster: the rules of each listener, and as
-// whom the nodes' own HTTP services come.
+// Derives the authentication settings from the configuration: the policy of each listener, and the internal
+// users with which the nodes' HTTP services authenticate to the brokers.
 #pragma once
 
 #include <string>
@@ -10,20 +10,19 @@
 
 namespace esc::app {
 
-// By ListenerId: kafka.listen, kafka.listeners, the node's own socket.
+// Returns the policies indexed by ListenerId, in the order kafka.listen, kafka.listeners, admin socket.
 [[nodiscard]] std::vector<broker::ListenerRules> listener_rules(const Config& config);
-// By ListenerId, with the defaults from [tls].
+// Returns the certificate-to-principal mappings indexed by ListenerId, with the defaults from [tls] applied.
 [[nodiscard]] std::vector<broker::PrincipalMapping> principal_mappings(const Config& config);
 
-// Where clients of other machines come in without a login, by Kafka's protocol or by HTTP, and no ACL
-// limits them.
+// Returns the Kafka and HTTP addresses that remote clients can use without authentication or ACL checks.
 [[nodiscard]] std::vector<std::string> open_addresses(const Config& config);
 
-// What the node's own HTTP services prove who they are by: the secret of the cluster. A single node has
-// none, and gets a random one for as long as the process lives.
+// Returns the secret with which the node's HTTP services authenticate. This is the cluster secret. A single
+// node has none and gets a random secret, which it keeps until the process exits.
 [[nodiscard]] std::string secret_of_services(const Config& config);
 
-// Those who know one of these secrets. The second may be empty.
+// Returns an internal administrator for each secret. `previous` may be empty.
 [[nodiscard]] std::vector<replica::User> node_users(const std::string& secret, const std::string& previous);
 
 }  // namespace esc::app

@@ -23,7 +23,8 @@ class CertificateFiles {
                    std::shared_ptr<const tls::LinkKeys> node_keys = nullptr,
                    tls::Version min_version = tls::Version::tls_1_2);
 
-  // An expired certificate causes only a warning here, because the other listeners and replication work.
+  // Loads the files at startup. An expired certificate causes only a warning, because the other listeners and
+  // replication still work.
   [[nodiscard]] Status read();
   // Compares contents every few seconds, which also detects a changed symbolic link. New content is used once
   // two polls have seen it. Content that would break clients is reported once and checked again at each poll.

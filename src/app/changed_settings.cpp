@@ -14,8 +14,8 @@ namespace esc::app {
 namespace {
 
 constexpr auto kTimeout = std::chrono::seconds(1);
-constexpr std::int8_t kNodes = 4;       // Kafka's number for brokers,
-constexpr std::int8_t kChangedMax = 3;  // and for what was changed: of this node 2, of all nodes 3
+constexpr std::int8_t kNodes = 4;       // Kafka's resource type BROKER
+constexpr std::int8_t kChangedMax = 3;  // dynamic config sources are 2 (per broker) and 3 (cluster-wide)
 
 constexpr const char* kNotForAll = "this user cannot open the node's admin socket (admin.sock)";
 
@@ -25,7 +25,7 @@ std::string explain_silence(const client::ClientError& failure) {
   return wants_login ? kNotForAll : "the node is not running";
 }
 
-// Where this configuration's node takes clients; port 0 is any, which the node has written down.
+// Returns the node's Kafka address. If the configured port is 0, reads the bound port from `kafka.port`.
 std::string own_address_of(const Config& config) {
   HostPort address = config.kafka.listen;
   if (is_any_address(address.host)) address.host = "127.0.0.1";
@@ -33,7 +33,8 @@ std::string own_address_of(const Config& config) {
   return to_string(address);
 }
 
-// Another node than this one refuses to tell; one with the same number has another place for its data.
+// Returns true if the response comes from the configured node. A node with another id returns an error, and
+// another node with the same id has a different data_dir.
 bool is_of(const Config& config, const wire::DescribeConfigsResponse::Resource& answer) {
   const auto place =
       std::ranges::find(answer.configs, "data_dir", &wire::DescribeConfigsResponse::Config::name);
@@ -69,8 +70,8 @@ Result<std::vector<ChangedSetting>> ask_at(const std::string& address, const Con
 }  // namespace
 
 Result<std::vector<ChangedSetting>> ask_changed_settings(const Config& config) {
-  if (config.data_dir.empty()) return {};  // only the defaults are looked at
-  // Who may open the node's own socket needs no login.
+  if (config.data_dir.empty()) return {};  // only the defaults are being printed
+  // The admin socket needs no authentication.
   if (auto changed = ask_at(own_socket(config), config)) return changed;
   return ask_at(own_address_of(config), config);
 }

@@ -1,5 +1,5 @@
-// What was changed while the nodes ran, over what the configuration says: the running node is asked, as only
-// the log of the cluster has it.
+// Requests the dynamic settings from the running node. They are stored in the replicated cluster metadata, so
+// the configuration file does not show them.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace esc::app {
 
-// Settings of the configuration, with the values that hold instead. A failure says why nobody can tell.
+// Returns the settings that override the configuration. Fails if the node cannot be queried.
 [[nodiscard]] Result<std::vector<ChangedSetting>> ask_changed_settings(const Config& config);
 
 }  // namespace esc::app

@@ -1,4 +1,4 @@
-// The command line of escd. The only file that knows CLI11 (slow to compile).
+// Parses escd's command line. No other file of escd includes CLI11, which is slow to compile.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>

@@ -1,4 +1,4 @@
-// [cluster]: its list of nodes, and what must hold between it and the rest.
+// Parses cluster.nodes, and validates [cluster] against the other settings.
 #include "config_cluster.h"
 
 #include <fmt/format.h>
@@ -117,7 +117,7 @@ void check_nodes(const Config& config, Problems& problems) {
   check_addresses(cluster, problems);
 }
 
-// Clients reach this node at the address that all nodes tell them.
+// Checks this node's Kafka address against cluster.nodes, which all nodes advertise to clients.
 void check_client_address(const Config& config, Problems& problems) {
   const ClusterNode* own = config.cluster.find(config.node.id);
   if (own == nullptr) return;
@@ -157,7 +157,8 @@ void check_secret(const ClusterConfig& cluster, Problems& problems) {
   }
 }
 
-// A secret keeps its bytes: the other nodes may have the same file. `key` names it.
+// Warns of invisible bytes in the secret named by `key`. They are not removed, because the other nodes may
+// use the same file.
 void warn_of_hidden_bytes(std::string_view key, const std::string& secret,
                           std::vector<std::string>& warnings) {
   std::string_view what;

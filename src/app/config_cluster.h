@@ -1,5 +1,5 @@
-// Checks of [cluster]: everything that would keep nodes apart, or mistake one for another, is said at the
-// start.
+// Validates [cluster] at startup. It reports settings that would prevent nodes from connecting to each other
+// or from being identified correctly.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@ namespace esc::app {
 
 using Problems = std::vector<std::string>;
 
-// `config.cluster` is configured.
+// Appends each error to `problems`. Requires config.cluster.configured().
 void check_cluster(const Config& config, Problems& problems);
 
 }  // namespace esc::app

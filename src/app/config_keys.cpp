@@ -1,4 +1,4 @@
-// The rows of the table, and what is generic about a row.
+// The table of configuration keys, and the functions that parse and print their values.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -635,7 +635,7 @@ std::string join(std::span<const std::string_view> words) {
   return text;
 }
 
-// A number, a size or a duration from what the operator wrote; unset when it is none.
+// Parses a number, size or duration. Returns nullopt if the value is invalid.
 std::optional<std::int64_t> number_of(const ConfigKey& key, const RawValue& value) {
   if (value.type == RawValue::Type::integer) return value.integer;
   if (value.type != RawValue::Type::text) return std::nullopt;
@@ -757,7 +757,7 @@ std::string print_key(const Config& config, const ConfigKey& key) {
     case KeyKind::address:
     case KeyKind::cpu_list: {
       if (!key.secret) return toml_quoted(key.get_text(config));
-      // What came from a file is named by that file.
+      // A secret that was read from a file is represented only by cluster.secret_file.
       const bool show = !key.get_text(config).empty() && config.cluster.secret_file.empty();
       return toml_quoted(show ? shown(key, {}) : "");
     }

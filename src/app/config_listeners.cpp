@@ -20,7 +20,7 @@ constexpr std::size_t kListenersMax = 8;
 constexpr std::string_view kNameCharacters =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-";
 
-// Cuts `text` behind its first part. A separator between double quotes is part of a value.
+// Removes the first part from `text` and returns it. A separator between double quotes is part of a value.
 std::string_view next_part(std::string_view& text, char separator) {
   std::size_t end = 0;
   for (bool quoted = false; end < text.size() && (quoted || text[end] != separator); ++end)
@@ -30,7 +30,7 @@ std::string_view next_part(std::string_view& text, char separator) {
   return part;
 }
 
-// Returns nothing if the quotes do not pair.
+// Returns nullopt if the quotes are unbalanced.
 std::optional<std::string> without_quotes(std::string_view text) {
   if (!text.contains('"')) return std::string(text);
   if (text.size() < 2 || text.front() != '"' || text.back() != '"') return std::nullopt;
@@ -69,7 +69,7 @@ Status take_policy(ListenerConfig& listener, std::string_view name) {
   return {};
 }
 
-// Takes "key=value".
+// Applies one "key=value" setting.
 Status take_setting(ListenerConfig& listener, std::string_view text) {
   const std::string_view name = next_part(text, '=');
   if (!is_listener_text_key(name))
@@ -85,7 +85,7 @@ Status take_setting(ListenerConfig& listener, std::string_view text) {
   return {};
 }
 
-// "HOST:PORT", or "ID@HOST:PORT" of a cluster's node.
+// Parses "HOST:PORT", or "ID@HOST:PORT" for a node of a cluster.
 Result<ListenerConfig::AdvertisedAddress> parse_advertised(std::string_view text) {
   ListenerConfig::AdvertisedAddress told;
   if (const std::size_t at = text.find('@'); at != std::string_view::npos) {
@@ -130,7 +130,7 @@ Result<ListenerConfig> parse_listener(std::string_view text) {
   return listener;
 }
 
-// What clients of the listener would be told, and cannot use.
+// Reports advertised addresses that clients could not use.
 void check_advertised(const Config& config, const ListenerConfig& listener, Problems& problems) {
   const std::string name = "kafka.listeners: " + listener.name;
   for (const ListenerConfig::AdvertisedAddress& told : listener.advertise) {

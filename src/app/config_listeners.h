@@ -1,4 +1,4 @@
-// kafka.listeners: its list, and what must hold between it and the rest.
+// Parses, prints and validates kafka.listeners.
 #pragma once
 
 #include <array>
@@ -11,11 +11,10 @@
 
 namespace esc::app {
 
-// In the order of tls::CertificatePolicy.
+// The names of the tls::CertificatePolicy values, in enum order.
 inline constexpr std::array<std::string_view, 3> kCertificatePolicies = {"off", "accept", "require"};
 
-// The standard name and the released name of one key of a listener. print_listeners() writes the released
-// name.
+// A listener key and its alias from earlier releases. print_listeners() writes the alias.
 inline constexpr std::string_view kRequireAuthentication = "require_authentication";
 inline constexpr std::string_view kRequireAuthenticationAlias = "login";
 
@@ -23,10 +22,10 @@ inline constexpr std::string_view kRequireAuthenticationAlias = "login";
 [[nodiscard]] bool is_listener_flag(std::string_view name);
 // Returns true if parse_listeners() takes "/NAME=VALUE" for this key of an entry.
 [[nodiscard]] bool is_listener_text_key(std::string_view name);
-// Returns that part of the one-line form, with the value quoted.
+// Formats one setting for parse_listeners(), with the value quoted.
 [[nodiscard]] std::string listener_setting(std::string_view name, std::string_view value);
 
-// As TOML.
+// Formats the listeners as TOML.
 [[nodiscard]] std::string print_listeners(const std::vector<ListenerConfig>& listeners);
 
 void check_listeners(const Config& config, Problems& problems);

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t kFileBytesMax = 16 * kMiB;
 
-// Also of pipes: --config <(...) works.
+// Also reads pipes, so that --config <(...) works.
 Result<std::string> read_file(const std::string& path, std::string_view what) {
   const auto reject = [&](int error) {
     std::string_view fix;
@@ -35,7 +35,7 @@ Result<std::string> read_file(const std::string& path, std::string_view what) {
   ssize_t bytes = 0;
   while ((bytes = ::read(file, part.data(), part.size())) > 0 || (bytes < 0 && errno == EINTR)) {
     if (bytes > 0) text.append(part.data(), static_cast<std::size_t>(bytes));
-    if (text.size() > kFileBytesMax) break;  // refused by its length
+    if (text.size() > kFileBytesMax) break;  // the parser rejects a text of this size
   }
   const int error = errno;
   ::close(file);
@@ -47,7 +47,7 @@ bool is_path(std::string_view profile) {
   return profile.find('/') != std::string_view::npos || profile.ends_with(".toml");
 }
 
-// A profile tunes; it must not smuggle in addresses or directories.
+// Applies a profile. It may set only tuning keys, and no addresses or directories.
 Status apply_profile(Config& config, const std::string& name) {
   std::string text;
   std::string origin;
@@ -80,7 +80,7 @@ Status apply_profile(Config& config, const std::string& name) {
   return {};
 }
 
-// The profile a file asks for has to be applied before the rest of that file.
+// Returns the profile that a file selects, which must be applied before the rest of that file.
 Result<std::string> profile_named_in(const std::string& text, const std::string& origin) {
   Config probe;
   probe.profile.clear();
@@ -102,7 +102,7 @@ Status apply_override(Config& config, const Override& setting) {
   return {};
 }
 
-// Without a file nothing.
+// Does nothing if `file` is empty.
 Status read_secret(const std::string& file, const std::string& key, std::string& secret) {
   if (file.empty()) return {};
   auto text = read_file(file, key);
@@ -116,7 +116,7 @@ Status read_secret(const std::string& file, const std::string& key, std::string&
   return {};
 }
 
-// What [cluster] implies for other keys, and the secrets from their files.
+// Derives the defaults that depend on [cluster], and reads the secret files.
 Status complete_cluster(Config& config) {
   ClusterConfig& cluster = config.cluster;
   if (!cluster.configured()) return {};
@@ -163,7 +163,7 @@ Result<Config> load_config(const ConfigSources& sources) {
   config.profile = profile;
   if (config.wal_dir.empty()) config.wal_dir = config.data_dir;
   if (auto status = complete_cluster(config); !status) return std::unexpected(status.error());
-  // To look at the defaults nobody needs a place for data.
+  // Printing the defaults does not require a data directory.
   const bool without_data = sources.only_shown && config.data_dir.empty();
   if (without_data) config.data_dir = "/";
   if (auto status = validate(config); !status) return std::unexpected(status.error());

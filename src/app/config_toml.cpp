@@ -1,4 +1,4 @@
-// The only file that knows toml++ (slow to compile). Everything it reads ends in `set_key`.
+// Parses TOML and passes the values to set_key(). No other file includes toml++, which is slow to compile.
 #include <fmt/format.h>
 
 #include <toml++/toml.h>
@@ -18,8 +18,8 @@
 namespace esc::app {
 namespace {
 
-constexpr std::size_t kConfigBytesMax = 1 << 20;  // more is not a configuration but a mistake
-constexpr std::size_t kProblemsMax = 20;          // enough to fix in one go
+constexpr std::size_t kConfigBytesMax = 1 << 20;  // a larger file is probably the wrong file
+constexpr std::size_t kProblemsMax = 20;          // the number of problems reported at once
 
 std::string printed(const toml::node& node) {
   std::ostringstream out;
@@ -67,8 +67,8 @@ std::optional<std::string> mechanisms_in_one_line(const toml::node& node) {
   return text;
 }
 
-// cluster.nodes as an array of tables, turned into its one-line form. Unset with a problem when an entry is
-// not what it should be; the parts themselves are checked where the one-line form is read.
+// Converts cluster.nodes from an array of tables to its one-line form. Returns nullopt and sets `problem` if
+// an entry is malformed. parse_cluster_nodes() validates the values.
 std::optional<std::string> nodes_in_one_line(const toml::array& nodes, std::string& problem) {
   std::string text;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
@@ -94,7 +94,7 @@ std::optional<std::string> nodes_in_one_line(const toml::array& nodes, std::stri
   return text;
 }
 
-// kafka.listeners in the same way.
+// Converts kafka.listeners to its one-line form, like nodes_in_one_line().
 std::optional<std::string> listeners_in_one_line(const toml::array& listeners, std::string& problem) {
   std::string text;
   for (std::size_t i = 0; i < listeners.size(); ++i) {
@@ -156,7 +156,7 @@ Result<std::vector<oauth::IssuerConfig>> read_issuers(const toml::array& entries
   return issuers;
 }
 
-// True when keys exist below `path`, that is, when it names a section.
+// Returns true if `path` names a section.
 bool is_section(std::string_view path) {
   return std::ranges::any_of(config_keys(), [&](const ConfigKey& key) {
     return key.path.size() > path.size() && key.path.starts_with(path) && key.path[path.size()] == '.';
@@ -169,7 +169,7 @@ std::string_view line_of(std::string_view text, std::uint32_t number) {
   return text.substr(0, text.find('\n'));
 }
 
-// What people write who do not know TOML well.
+// Returns a hint if the line has a common TOML mistake.
 std::string hint(std::string_view line) {
   const std::size_t end = line.find(']');
   const std::size_t rest = end == std::string_view::npos ? end : line.find_first_not_of(" \t\r", end + 1);
@@ -209,7 +209,7 @@ class Reader {
 
   [[nodiscard]] Status status() {
     if (problems_.empty()) return {};
-    // toml++ walks tables by name; people read files from the top.
+    // toml++ iterates in name order, but problems are reported in line order.
     std::ranges::stable_sort(problems_, {}, [](const auto& problem) { return problem.first; });
     std::string message;
     for (std::size_t i = 0; i < problems_.size() && i < kProblemsMax; ++i) {
@@ -306,7 +306,7 @@ Status apply_config_text(Config& config, std::string_view toml_text, std::string
     return fail(Errc::invalid_argument, fmt::format("{}:{}: not valid TOML: {}{}", origin, line,
                                                     error.description(), hint(line_of(*text, line))));
   }
-  // A refused text leaves the configuration as it was.
+  // Work on a copy, so that an error leaves the configuration unchanged.
   Config changed = config;
   Reader reader(changed, origin);
   reader.read(table, "");

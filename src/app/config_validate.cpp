@@ -1,4 +1,4 @@
-// Relations between keys, each with the arithmetic an operator needs to repair it.
+// Validates the constraints between keys. Each error shows the numbers that are needed to fix it.
 #include <arpa/inet.h>
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-// Values of the configuration as operators write them; sizes and durations are in esc/base/quantity.h.
+// Raw configuration values. The parsers for sizes and durations are in esc/base/quantity.h.
 #pragma once
 
 #include <cstdint>
@@ -9,17 +9,17 @@
 
 namespace esc::app {
 
-// What a file or an option holds for one key, before it is known what the key wants.
+// A value from a file or an option, before it is converted to the key's type.
 struct RawValue {
   enum class Type : std::uint8_t { boolean, integer, text, other };
   Type type = Type::other;
   bool boolean = false;
   std::int64_t integer = 0;
-  std::string text{};     // type text; a list of nodes in its one-line form
+  std::string text{};     // for Type::text, which includes the one-line form of a node list
   std::string printed{};  // as the operator wrote it, for messages
 };
 
-// Quoted with TOML's escapes.
+// Returns `text` as a quoted and escaped TOML string.
 [[nodiscard]] std::string toml_quoted(std::string_view text);
 
 inline constexpr std::string_view kWhyNoNodeZero =

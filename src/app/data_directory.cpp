@@ -20,7 +20,7 @@
 namespace esc::app {
 namespace {
 
-constexpr const char* kAuthorizationFile = "/rights";  // there while kafka.rights is on
+constexpr const char* kAuthorizationFile = "/rights";  // exists while kafka.authorization is on
 
 // A random id in Kafka's style: 22 characters of URL-safe base64.
 std::string new_cluster_id() {
@@ -35,7 +35,8 @@ std::uint64_t number_of(std::string_view cluster_id) {
   return (high << 32) | crc32c(as_bytes(cluster_id), 0x9e3779b9U);
 }
 
-// How many groups have data here, in use or put aside: they are numbered from 0. 0: this directory is new.
+// Returns one more than the highest Raft group id that has a directory, including quarantined ones. Returns 0
+// for a new data directory.
 Result<std::uint32_t> groups_present(io::Files& files, const std::string& directory) {
   const auto entries = files.list(directory);
   if (!entries && entries.error().code == Errc::not_found) return 0;
@@ -52,13 +53,13 @@ Result<std::uint32_t> groups_present(io::Files& files, const std::string& direct
   return groups;
 }
 
-// Empty: any.
+// Returns the configured cluster id, or an empty string if any id is accepted.
 const std::string& wanted_cluster(const Config& config) {
   return config.cluster.configured() ? config.cluster.id : config.node.cluster_id;
 }
 
-// A single node may become the first one of a cluster, but only on purpose: the cluster has the node's id,
-// and other nodes are named.
+// Checks that a single node is being turned into a cluster on purpose. cluster.id must equal the node's
+// existing cluster id, and cluster.nodes must list other nodes.
 Status check_growth(const Config& config, const std::string& directory, const NodeIdentity& identity) {
   const std::string owner = directory + " belongs to a single node (cluster id " + identity.cluster_id + ")";
   if (config.cluster.id != identity.cluster_id) {
@@ -77,8 +78,8 @@ Status check_growth(const Config& config, const std::string& directory, const No
   return {};
 }
 
-// A directory of another node or another cluster is never used: its log would be taken for ours. Nor is one
-// of a cluster used without it: a single node would commit alone what needs a majority.
+// Rejects the directory of another node or cluster, whose Raft log would be mistaken for this node's. Also
+// rejects a cluster's directory on a single node, which would commit without a majority.
 Status check_identity(const Config& config, const IdentityFile& file, const NodeIdentity& identity) {
   const bool clustered = config.cluster.configured();
   const std::string directory = "data directory " + config.data_dir;
@@ -116,7 +117,7 @@ Status check_identity(const Config& config, const IdentityFile& file, const Node
   return {};
 }
 
-// Of a directory without node.toml: a new one, or one that has lost it.
+// Creates the identity for a directory that is new or has lost its node.toml.
 Result<IdentityFile> begin_identity(const Config& config, std::uint32_t groups_default,
                                     std::uint32_t present) {
   const bool clustered = config.cluster.configured();
@@ -134,8 +135,8 @@ Result<IdentityFile> begin_identity(const Config& config, std::uint32_t groups_d
                       .began_alone = config.cluster.nodes.size() < 2};
 }
 
-// A node alone would begin a group anew whose directory has gone. The directories of all groups are there
-// before the first of them writes a checkpoint.
+// Fails if a single node has lost a Raft group's directory, which it would otherwise recreate empty. All
+// directories exist before any Raft group writes a checkpoint, so a checkpoint proves the loss.
 Status check_directories(io::Files& files, const Config& config, std::uint32_t groups) {
   if (config.cluster.nodes.size() >= 2) return {};
   std::string missing;
@@ -154,7 +155,7 @@ Status check_directories(io::Files& files, const Config& config, std::uint32_t g
               missing + " is missing, and it contained the data of a Raft group: restore it");
 }
 
-// What a file without a checksum says has to fit the directories beside it.
+// Checks a node.toml that has no checksum against the number of Raft group directories.
 Status check_groups(const Config& config, const IdentityFile& file, std::uint32_t present) {
   if (file.sealed || present == 0 || present == file.groups) return {};
   return fail(Errc::corruption,
@@ -163,7 +164,7 @@ Status check_groups(const Config& config, const IdentityFile& file, std::uint32_
                   ": correct the line, or restore the file from a backup");
 }
 
-// is_in_use() of another process holds the lock for an instant.
+// Retries, because is_in_use() in another process holds the lock briefly.
 bool take_lock(int file) {
   for (int attempt = 0; attempt < 10; ++attempt) {
     if (::flock(file, LOCK_EX | LOCK_NB) == 0) return true;
@@ -240,7 +241,7 @@ Result<std::optional<IdentityFile>> DataDirectory::identify(const Config& config
   if (!present) return std::unexpected(present.error());
   auto found = read_identity(files, config.data_dir);
   if (!found) return std::unexpected(std::move(found.error()));
-  // A start that got no further than this file may have had the wrong id: nothing is stored under it.
+  // If an earlier start wrote only node.toml, no data depends on the ids, so they can still be corrected.
   if (*found && (*found)->clustered && *present == 0) {
     const auto in_wal = groups_present(files, config.wal_dir);
     if (!in_wal) return std::unexpected(in_wal.error());
@@ -275,7 +276,7 @@ Result<std::optional<IdentityFile>> DataDirectory::identify(const Config& config
 
 Status DataDirectory::set_groups(const Config& config, std::uint32_t groups, std::uint32_t later_groups) {
   io::PosixFiles files;
-  // A node alone misses a directory that is not there.
+  // Create the directories first, because a single node treats a missing one as data loss.
   for (std::uint32_t id = identity_.groups; id < groups; ++id) {
     const std::string directory = path_ + "/" + replica::group_directory(RaftGroupId(id));
     if (Status status = files.make_directories(directory); !status) return status;
@@ -298,13 +299,13 @@ void DataDirectory::write_port(std::uint16_t port) const {
   (void)io::write_file_atomically(files, path_ + "/kafka.port", as_bytes(text)).has_value();
 }
 
-// In doubt they hold.
+// Assumes that ACLs are enforced if the file cannot be checked.
 bool DataDirectory::authorization_was_enforced() const {
   io::PosixFiles files;
   return files.exists(path_ + kAuthorizationFile).value_or(true);
 }
 
-// Best effort: where nothing can be written, the next start learns it from the catalog alone.
+// This is best effort. If the write fails, the next start gets the state from the catalog.
 void DataDirectory::save_authorization_state(bool hold) const {
   if (hold == authorization_was_enforced()) return;
   io::PosixFiles files;

@@ -1,4 +1,4 @@
-// The data directory's own identity: locked by one process, stamped with whose data these are.
+// Locks the data directory for one process, and verifies that it belongs to this node and cluster.
 #pragma once
 
 #include <optional>
@@ -11,43 +11,44 @@
 namespace esc::app {
 
 struct NodeIdentity {
-  std::string cluster_id;            // as clients see it
-  std::uint64_t cluster_number = 0;  // its hash, for frames
+  std::string cluster_id;            // the id that clients receive
+  std::uint64_t cluster_number = 0;  // a hash of cluster_id, used in the WAL
   std::uint32_t groups = 1;
-  std::uint32_t later_groups = 0;  // of these, come after the cluster's foundation
-  bool began_alone = false;        // created by a node without others
+  std::uint32_t later_groups = 0;  // how many of the Raft groups were added after bootstrap
+  bool began_alone = false;        // the directory was created by a single node
 };
 
-// The node's own socket there: whoever may open it administers the node. An absolute path.
+// Returns the absolute path of the admin socket. Any process that can open it is an administrator.
 [[nodiscard]] std::string own_socket(const Config& config);
 
 class DataDirectory {
  public:
-  // Creates what is missing, takes the lock, reads or writes `node.toml`. `groups_default` is used
-  // for a new directory when the configuration leaves the number open.
+  // Creates missing directories, takes the lock, and reads or writes `node.toml`. A new directory gets
+  // `groups_default` Raft groups unless the configuration sets a number.
   [[nodiscard]] static Result<DataDirectory> open(const Config& config, std::uint32_t groups_default);
   // Makes the checks of open(), but takes no lock and changes nothing.
   [[nodiscard]] static Status check(const Config& config);
-  // Whether a node holds the lock.
+  // Returns whether a node holds the lock.
   [[nodiscard]] static bool is_in_use(const Config& config);
   DataDirectory(DataDirectory&& other) noexcept;
   DataDirectory& operator=(DataDirectory&&) = delete;
   ~DataDirectory();
 
   [[nodiscard]] const NodeIdentity& identity() const { return identity_; }
-  // Nothing was stored here before.
+  // Returns true if the directory contained no data.
   [[nodiscard]] bool is_new() const { return is_new_; }
-  // The node has learned how many its cluster has, and how many of them came later; from the next start on.
+  // Stores the cluster's number of Raft groups (see NodeIdentity). It takes effect at the next start.
   [[nodiscard]] Status set_groups(const Config& config, std::uint32_t groups, std::uint32_t later_groups);
-  // For scripts: the port that the listener got.
+  // Writes the bound Kafka port to the file `kafka.port`, for scripts.
   void write_port(std::uint16_t port) const;
-  // Whether kafka.rights is on, as the node knew it last. A start goes by it until the catalog is read.
+  // Returns whether kafka.authorization was on when the node last saved it. A starting node uses this value
+  // until it has read the catalog (the replicated cluster metadata).
   [[nodiscard]] bool authorization_was_enforced() const;
   void save_authorization_state(bool hold) const;
 
  private:
   DataDirectory() = default;
-  // Returns node.toml if it has to be written.
+  // Determines and checks the identity. Returns the new content of node.toml if the file must be written.
   [[nodiscard]] Result<std::optional<IdentityFile>> identify(const Config& config,
                                                              std::uint32_t groups_default);
 

@@ -20,7 +20,7 @@ auto no_datagram(fmt::format_string<Arguments...> why, Arguments&&... arguments)
   return fail(Errc::unsupported, fmt::format(why, std::forward<Arguments>(arguments)...));
 }
 
-// Of the kernel's interfaces: the one that is named, or the one that has the lane's address.
+// Finds the kernel network interface with the configured name, or else the one with the datagram address.
 Result<io::PortsWanted> find_interface(const NetTuning& net, const std::string& peer_host) {
   std::optional<io::Card> card;
   if (!net.datagram_device.empty()) {
@@ -119,7 +119,7 @@ std::vector<std::string> warnings_of(const DatagramPlan& plan, const topo::Plan&
   return warnings;
 }
 
-// Why the cores poll no card; empty: they do.
+// Returns why busy polling is disabled, or an empty string if it is enabled.
 std::string_view why_no_polling(const Config& config, const topo::Plan& placement,
                                 const DatagramPlan& datagram_path) {
   if (!config.tuning.net.busy_poll) return "tuning.net.busy_poll is off";
@@ -203,7 +203,7 @@ DatagramPlan plan_datagram_on(const io::PortsWanted& found, const NetTuning& net
   plan.ports.first_port = net.datagram_port;
   plan.ports.zero_copy = net.datagram_zero_copy && net.datagram_path == DatagramBackend::xdp;
   const auto cores = static_cast<std::uint32_t>(placement.cores.size());
-  // DPDK has one queue of an interface that the kernel drives.
+  // DPDK uses only one queue of an interface that has a kernel driver.
   const bool borrowed = net.datagram_path == DatagramBackend::dpdk && plan.ports.card.index != 0;
   plan.ports.count = borrowed                                    ? 1
                      : net.datagram_path == DatagramBackend::xdp ? std::min(cores, plan.ports.card.queues)

@@ -1,6 +1,7 @@
-// The lane of a node: what the configuration and this machine make of tuning.net, and its ports.
+// Plans and opens the datagram path, which sends small replication messages over UDP. The plan depends on
+// tuning.net and on the machine's network cards.
 //
-// A lane that is not to be had keeps no node from starting: it stays on TCP, and says why.
+// If the datagram path is unavailable, the node logs the reason and uses only TCP.
 #pragma once
 
 #include <string>
@@ -14,24 +15,24 @@
 namespace esc::app {
 
 struct DatagramPlan {
-  DatagramBackend port = DatagramBackend::off;  // off: all goes by TCP
-  std::string why_not;                          // when one is configured all the same: for cause_and_fix()
-  io::PortsWanted ports;                        // of the first cores
+  DatagramBackend port = DatagramBackend::off;  // `off` means that only TCP is used
+  std::string why_not;                          // why a configured path is unavailable; see cause_and_fix()
+  io::PortsWanted ports;                        // one port for each of the first ports.count cores
   std::vector<std::string> warnings;
 };
 
-// Touches no card, so it may be asked beside a node that runs. May wait for name servers.
+// Computes the plan. It changes no network card, so it is safe while a node is running. May block on DNS.
 [[nodiscard]] DatagramPlan plan_datagram(const Config& config, const topo::Plan& placement);
 // The part of plan_datagram() that does not depend on the machine. `found` has the card and the address.
 [[nodiscard]] DatagramPlan plan_datagram_on(const io::PortsWanted& found, const NetTuning& net,
                                             const topo::Plan& placement);
-// Plans it, opens the ports of the first cores, and logs what came of it. None: all goes by TCP.
+// Computes the plan, opens its ports and logs the result. Returns no ports if only TCP is used.
 [[nodiscard]] io::Ports open_datagram(const Config& config, const topo::Plan& placement, obs::LogSource& log);
 
-// As far as the configuration goes.
+// Returns whether the configuration allows busy polling of network cards.
 [[nodiscard]] bool may_poll_cards(const Config& config, const topo::Plan& placement);
 
-// What --print-plan says of both, as lines, or as the members of a JSON object.
+// Describes the datagram path and busy polling for --print-plan, as lines or as members of a JSON object.
 [[nodiscard]] std::string format_network_plan(const Config& config, const topo::Plan& placement, bool json);
 
 [[nodiscard]] std::string_view to_string(DatagramBackend port);

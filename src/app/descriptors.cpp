@@ -18,7 +18,7 @@ std::uint64_t raise_descriptor_limit() {
 }
 
 std::uint32_t connections_of_core(std::uint64_t descriptors, std::uint32_t cores, std::uint32_t wanted) {
-  constexpr std::uint64_t kOthers = 256;  // logs, checkpoints, listeners, other nodes
+  constexpr std::uint64_t kOthers = 256;  // WAL files, checkpoints, listeners and peer connections
   const std::uint64_t files = std::uint64_t{store::ResourceLimits().open_files_max} * cores + kOthers;
   const std::uint64_t left = descriptors - std::min(descriptors / 2, files);
   return static_cast<std::uint32_t>(std::clamp<std::uint64_t>(left / cores, 1, wanted));

@@ -1,16 +1,16 @@
-// File descriptors are shared by connections and files: what clients take must not be missing where events
-// are stored.
+// Divides the file descriptor limit between connections and files, so that clients cannot use up the
+// descriptors that storage needs.
 #pragma once
 
 #include <cstdint>
 
 namespace esc::app {
 
-// Takes as many as the system allows; how many that are.
+// Raises RLIMIT_NOFILE to the hard limit, and returns the limit in effect.
 [[nodiscard]] std::uint64_t raise_descriptor_limit();
 
-// Connections that each data core may have of those that are wanted. Files of a core get what their cache
-// holds, or half of all when there are few.
+// Returns the connection limit per data core, which is at most `wanted`. Reserves enough descriptors for each
+// core's cache of open files, but never more than half of `descriptors`.
 [[nodiscard]] std::uint32_t connections_of_core(std::uint64_t descriptors, std::uint32_t cores,
                                                 std::uint32_t wanted);
 

@@ -16,7 +16,7 @@ namespace esc::app {
 namespace {
 
 constexpr int kCannotRun = 1;
-constexpr int kRunsAtARisk = 10;  // as esctl's "degraded"
+constexpr int kRunsAtARisk = 10;  // the same exit code as esctl's "degraded"
 constexpr std::size_t kGradeWidth = 9;
 constexpr std::size_t kSubjectWidth = 15;
 constexpr std::size_t kLineWidth = 80;
@@ -59,7 +59,7 @@ void evaluate_datagram(const Config& config, const topo::Plan& placement, std::v
   findings.push_back(std::move(finding));
 }
 
-// Names that nobody knows are found out here, and not when a node fails.
+// Resolves the host names in cluster.nodes, so that a wrong name is found before a failover needs it.
 void evaluate_names(const Config& config, std::vector<Finding>& findings) {
   if (config.cluster.nodes.empty()) return;
   Finding finding{.subject = "cluster.nodes", .event = "", .says = "all host names resolve"};
@@ -78,7 +78,7 @@ void evaluate_names(const Config& config, std::vector<Finding>& findings) {
   findings.push_back(std::move(finding));
 }
 
-// The words of `text` behind `first`, in lines that fit.
+// Word-wraps `text` after the prefix `first`, with a hanging indent.
 std::string paragraph(const std::string& first, const std::string& text) {
   const std::size_t indent = first.size();
   std::string out = first;

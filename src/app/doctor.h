@@ -1,4 +1,4 @@
-// `escd doctor`: whether this machine can run a node with this configuration, and what to mend.
+// `escd doctor` checks whether this machine can run a node with this configuration, and suggests fixes.
 #pragma once
 
 #include "esc/app/config.h"
@@ -7,8 +7,8 @@
 
 namespace esc::app {
 
-// Prints every finding. The exit code: 0 all is well or advice only, 1 the node cannot run, 10 it runs at a
-// risk. May wait for name servers.
+// Prints all findings. Returns the exit code, which is 1 if the node cannot run, 10 if it can run but is at
+// risk, and 0 otherwise. May block on DNS.
 [[nodiscard]] int examine(const Config& config, const topo::Topology& topology,
                           const Result<topo::Plan>& plan, bool json);
 

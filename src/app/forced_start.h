@@ -1,4 +1,4 @@
-// escd --force-sole-voter: a stopped node goes on without the others, whose disks are lost.
+// `escd --force-sole-voter` reconfigures a stopped node to run alone after the other nodes' disks are lost.
 #pragma once
 
 #include <string>
@@ -7,9 +7,9 @@
 
 namespace esc::app {
 
-// Prints what is here and what it means. Only when `confirmed` is the cluster's id is anything changed: every
-// group's data become the only member at the next start. Exit code: 0 done, 1 refused or failed, 2 not
-// confirmed.
+// Prints the state of the local replicas and the consequences of the change. If `confirmed` equals the
+// cluster id, this node becomes the only voter of every Raft group at its next start. Returns the exit code,
+// which is 0 on success, 1 on failure and 2 without confirmation.
 [[nodiscard]] int force_sole_voter(const Config& config, const std::string& confirmed);
 
 }  // namespace esc::app

@@ -1,4 +1,4 @@
-// What HTTP is open for, and by which names browsers may call the node.
+// Derives the allowed HTTP operations and host names from the configuration.
 #pragma once
 
 #include "esc/app/config.h"

@@ -14,10 +14,10 @@ namespace esc::app {
 namespace {
 
 constexpr std::uint64_t kBytesMax = 64 * kKiB;
-// `mode`. A directory without one is older than clusters.
+// The values of `mode`. A file without this key predates cluster support.
 constexpr std::string_view kSingle = "single";
 constexpr std::string_view kCluster = "cluster";
-constexpr std::string_view kAlone = "alone";  // `began`
+constexpr std::string_view kAlone = "alone";  // the value of `began`
 constexpr std::string_view kChecksumLine = "checksum = ";
 
 std::string value_of(std::string_view text, std::string_view key) {

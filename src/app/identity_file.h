@@ -1,7 +1,8 @@
-// `node.toml` of a data directory: whose data these are, and how many groups there are. Lines `key = value`,
-// the last one a checksum of all before it. Release 0.1.0 writes no checksum, and passes over ours.
+// Reads and writes `node.toml`, which stores a data directory's cluster id, node id and number of Raft
+// groups. The file has `key = value` lines, and the last line is a checksum of the others. Release 0.1.0
+// neither writes nor verifies the checksum.
 //
-// Errors: sentences with the path.
+// Error messages include the path.
 #pragma once
 
 #include <cstdint>
@@ -18,14 +19,14 @@ struct IdentityFile {
   std::string cluster_id;
   NodeId node{0};
   std::uint32_t groups = 0;
-  std::uint32_t later_groups = 0;  // of these, come after the cluster's foundation
-  bool clustered = false;          // it is, or has become, a member of a cluster
-  bool began_alone = false;        // created by a node without others; grown or not
-  bool sealed = true;              // has a checksum
+  std::uint32_t later_groups = 0;  // how many of the Raft groups were added after bootstrap
+  bool clustered = false;          // the node is a member of a cluster
+  bool began_alone = false;        // created as a single node, even if nodes were added later
+  bool sealed = true;              // the file has a checksum
 };
 
 [[nodiscard]] std::string identity_path(const std::string& data_directory);
-// Nothing when there is no such file.
+// Returns nullopt if the file does not exist.
 [[nodiscard]] Result<std::optional<IdentityFile>> read_identity(io::Files& files,
                                                                 const std::string& data_directory);
 [[nodiscard]] Status write_identity(io::Files& files, const std::string& data_directory,

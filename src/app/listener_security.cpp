@@ -108,7 +108,7 @@ TlsFiles tls_files(const TlsConfig& defaults, const NamedListener& listener) {
     copy_client_cas(own, files);
     files.client_ca_prefix = listener.prefix;
   } else if (own.certificates != tls::CertificatePolicy::off || files.listener.empty()) {
-    // Also without a policy, so that all listeners with the defaults share one context.
+    // Copy the CAs even without mTLS, so that all listeners with the defaults share one TLS context.
     copy_client_cas(defaults, files);
   }
   return files;

@@ -19,7 +19,7 @@ struct NamedListener {
   ListenerSecurity security;  // without the defaults from [tls]
 };
 
-// Returns the Kafka listeners by ListenerId, without the node's own socket.
+// Returns the Kafka listeners indexed by ListenerId, without the admin socket.
 [[nodiscard]] std::vector<NamedListener> kafka_listeners(const Config& config);
 // Returns the listeners with TLS, HTTP included.
 [[nodiscard]] std::vector<NamedListener> tls_listeners(const Config& config);

@@ -18,7 +18,7 @@ struct ListenAddress {
   HostPort address;
 };
 
-// Without the default of admin.listen, which falls back to another port.
+// Returns the addresses to check. Omits the default admin.listen, which falls back to another port.
 std::vector<ListenAddress> listen_addresses(const Config& config) {
   std::vector<ListenAddress> all{{"kafka.listen", config.kafka.listen}};
   for (const ListenerConfig& listener : config.kafka.listeners)

@@ -27,7 +27,7 @@
 namespace esc::app {
 namespace {
 
-// A small one, as a data core would make it.
+// Creates a minimal io_uring event loop. Returns the error message, or an empty string on success.
 std::string try_io_uring() {
   io::LoopOptions options;
   options.connections_max = 1;
@@ -37,7 +37,7 @@ std::string try_io_uring() {
   return loop ? std::string() : loop.error().message;
 }
 
-// capabilities(7): who may lock memory has no limit.
+// Returns true if the process has CAP_IPC_LOCK, which lifts RLIMIT_MEMLOCK. See capabilities(7).
 bool may_lock_any_memory() {
   constexpr int kIpcLock = 14;
   std::ifstream status("/proc/self/status");
@@ -62,7 +62,7 @@ std::uint64_t raise_locked_memory() {
 }
 
 ClockState read_clock_state() {
-  timex times{};                                           // asks only
+  timex times{};                                           // modes = 0 only reads the state
   if (::adjtimex(&times) < 0) return ClockState::unknown;  // systemd's ProtectClock= forbids it
   return (times.status & STA_UNSYNC) == 0 ? ClockState::synchronized : ClockState::free;
 }
@@ -90,7 +90,7 @@ std::string user_name() {
   return entry != nullptr ? entry->pw_name : std::to_string(::geteuid());
 }
 
-// Directories of a file of the form of fstab(5).
+// Returns the mount points in a file in fstab(5) format, except noauto entries.
 std::vector<std::string> mount_points(const std::string& file) {
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> table(::setmntent(file.c_str(), "re"), &::endmntent);
   std::vector<std::string> points;

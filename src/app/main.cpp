@@ -1,4 +1,4 @@
-// escd: reads its configuration, plans its placement, runs the node.
+// The entry point of escd. It reads the configuration, assigns threads to CPUs, and runs the node.
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -20,7 +20,7 @@ void print(std::FILE* to, const std::string& text) {
   if (!text.empty() && text.back() != '\n') std::fputc('\n', to);
 }
 
-// Prints what would prevent it.
+// Runs the startup checks and prints any failures.
 bool start_would_succeed(const esc::app::Config& config, const esc::topo::Topology& topology,
                          const esc::topo::Plan& plan) {
   std::vector<esc::app::Finding> findings = esc::app::check_start(config, topology, plan.cores.size());

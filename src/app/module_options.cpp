@@ -20,10 +20,11 @@
 namespace esc::app {
 namespace {
 
-// The kernel's limit. No wait is longer, so that a core that spins never gets to the sleep behind the
-// polling.
+// The kernel's maximum busy-poll time. No wait is longer, so a spinning core never goes from polling to
+// sleep.
 constexpr Nanos kCardPolling = 10 * kMillisecond;
-constexpr std::int64_t kMessageBytesLimit = 32 * std::int64_t{kMiB};  // for a topic that says so
+// the highest max.message.bytes of a topic
+constexpr std::int64_t kMessageBytesLimit = 32 * std::int64_t{kMiB};
 
 obs::LogLevel to_level(LogLevel level) {
   return static_cast<obs::LogLevel>(3 - static_cast<int>(level));
@@ -59,7 +60,7 @@ coord::Options coordinator_options(const TuningConfig& tuning) {
   options.groups_max = groups.groups_max;
   options.state_bytes_max = groups.state_bytes_max;
   options.offsets_retention_ms = groups.offsets_retention_ms;
-  // A command must fit a frame, whose rest is headers and padding.
+  // A command must fit into a frame together with headers and padding.
   options.command_bytes_max = std::min(options.command_bytes_max, tuning.batch.frame_bytes_max / 2);
   return options;
 }
@@ -76,7 +77,7 @@ std::vector<std::string> administrator_groups(const Config& config) {
   return auth::parse_group_principals(config.kafka.administrators).value_or(std::vector<std::string>());
 }
 
-// For people: without the quotes of the file.
+// Returns the value for display, without TOML quotes.
 std::string shown_value(const Config& config, const ConfigKey& key) {
   std::string value = print_key(config, key);
   const bool quoted = value.size() >= 2 && value.front() == '"' && value.back() == '"';

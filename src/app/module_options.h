@@ -17,7 +17,7 @@
 
 namespace esc::app {
 
-// The address that clients receive in metadata. It is never a wildcard address.
+// Returns the address that clients receive in metadata. It is never a wildcard address.
 [[nodiscard]] HostPort advertised_address(const Config& config);
 
 [[nodiscard]] obs::LoggerOptions logger_options(const Config& config, int fd);

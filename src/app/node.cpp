@@ -29,8 +29,8 @@ constexpr int kHousekeepingMs = 50;
 constexpr int kResolveEveryMs = 1000;
 constexpr Nanos kNameTimeout = 300 * kSecond;  // a usual time to live of DNS records
 
-// The same program with the same arguments in this process: service managers notice nothing, and nothing is
-// left of what the shards had in memory or on its way to the disk. Returns only with why it failed.
+// Re-executes escd with the same arguments. The process id stays the same for the service manager, while the
+// shards' memory and pending I/O are discarded. Returns only on failure, with the cause.
 std::string restart_process() {
   std::ifstream file("/proc/self/cmdline", std::ios::binary);
   std::string command{std::istreambuf_iterator<char>(file), {}};
@@ -43,7 +43,7 @@ std::string restart_process() {
   return std::string("execv: ") + std::strerror(errno);
 }
 
-// The process around the parts: signals, the threads of the data cores, supervision and the exit code.
+// Runs NodeParts as a process. It handles signals, supervises the data core threads and sets the exit code.
 class Node {
  public:
   Node(const Config& config, const topo::Plan& plan) : parts_(config, plan, STDERR_FILENO) {}
@@ -96,8 +96,8 @@ void Node::on_signal() {
              {"fix", "restart the node to reload the file; change dynamic settings with esctl config set"}});
 }
 
-// Asked to stop while it starts. As long as the logs are read nothing is written, and what would begin anew
-// has nothing to end: the process can go.
+// Returns true if shutdown was requested during recovery or before a self-restart. The process can then exit
+// immediately, because it has no writes to finish.
 bool Node::gives_up_start() {
   const bool starts = control_.failed.load(std::memory_order_acquire)
                           ? control_.restarts.load(std::memory_order_relaxed)
@@ -130,7 +130,7 @@ void Node::on_progress() {
   parts_.directory->save_authorization_state(control_.authorization_enforced.load(std::memory_order_relaxed));
 }
 
-// A node that is cut off, or whose cluster has no majority, takes clients and can do nothing for them.
+// Updates the readiness state. A node without a quorum accepts connections but cannot serve requests.
 void Node::report_whether_serving(std::uint32_t port) {
   const ops::NodeState now =
       control_.serves.load(std::memory_order_relaxed) ? ops::NodeState::ready : ops::NodeState::no_leader;
@@ -153,7 +153,7 @@ void Node::report_whether_serving(std::uint32_t port) {
 
 void Node::watch_cores() {
   std::vector<std::uint64_t> turns;
-  // Reading the logs is one long turn.
+  // WAL recovery is one long event loop iteration, so it is not watched.
   if (control_.all_recovered.load(std::memory_order_relaxed)) {
     for (const auto& shard : parts_.shards) turns.push_back(shard->turns());
   }
@@ -181,7 +181,7 @@ void Node::supervise() {
   }
 }
 
-// As many as the cluster has.
+// Stores the cluster's number of Raft groups in node.toml, if that number has changed.
 Status Node::take_groups() {
   const std::uint32_t groups = control_.groups_wanted.load(std::memory_order_relaxed);
   if (groups == 0) return {};
@@ -190,7 +190,7 @@ Status Node::take_groups() {
 }
 
 int Node::finish() {
-  parts_.admin.reset();  // a new start of the process needs its port
+  parts_.admin.reset();  // frees the port for a restart
   if (gives_up_start()) {
     log_.info("stopped", {{"cause", "shutdown was requested during startup"}});
     parts_.logger.drain();
@@ -202,14 +202,14 @@ int Node::finish() {
     if (control_.restarts.load(std::memory_order_relaxed)) {
       log_.warn("starting_anew", {{"cause", control_.failure()}});
       const Status changed = take_groups();
-      // DPDK's descriptors would keep its card.
+      // DPDK's descriptors would keep the network card busy across exec.
       if (parts_.config.tuning.net.datagram_path == DatagramBackend::dpdk)
         ::close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
       const std::string why = changed ? restart_process() : changed.error().message;
       log_.error("cannot_start_anew", {{"cause", why}, {"fix", "start escd again"}});
     }
     log_.error("exiting", {{"cause", control_.failure()}});
-    // No orderly end: the shards must not acknowledge anything more, and recovery re-reads the disk.
+    // Exit immediately, so that the shards acknowledge nothing more. The next start recovers from disk.
     ::_exit(1);
   }
   for (std::thread& thread : threads_) thread.join();
@@ -217,13 +217,13 @@ int Node::finish() {
   parts_.logger.set_synchronous(true);
   parts_.logger.drain();
   parts_.close_cores();
-  // When this fails, the next start learns it once more.
+  // If this fails, the node receives the number again after its next start.
   static_cast<void>(take_groups().has_value());
   log_.info("stopped", {});
   return 0;
 }
 
-// False: this machine cannot run a node.
+// Logs the findings. Returns false if the node cannot run on this machine.
 bool Node::report_findings(std::span<const Finding> findings) {
   bool possible = true;
   for (const Finding& finding : findings) {

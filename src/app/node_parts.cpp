@@ -20,15 +20,15 @@ namespace esc::app {
 namespace {
 
 constexpr std::uint32_t kMeshCapacity = 1024;
-constexpr std::uint32_t kHttpConnectionsMax = 512;  // twice the streams, so that metrics find a place
+constexpr std::uint32_t kHttpConnectionsMax = 512;  // twice the stream limit, to leave room for /metrics
 
-// A thread beside the data cores: named, on the CPUs that the plan leaves to such, with memory of its own.
+// Names the calling thread, pins it to the housekeeping CPUs, and gives it its own allocator arena.
 void prepare_housekeeping_thread(const char* name, const topo::CpuSet& cpus) {
   ::pthread_setname_np(::pthread_self(), name);
   cpu_set_t set;
   CPU_ZERO(&set);
   for (const std::uint32_t cpu : cpus.to_vector()) CPU_SET(cpu, &set);
-  (void)::pthread_setaffinity_np(::pthread_self(), sizeof set, &set);  // a wish: it runs anywhere
+  (void)::pthread_setaffinity_np(::pthread_self(), sizeof set, &set);  // best effort
   use_own_arena();
 }
 
@@ -69,12 +69,12 @@ Status NodeParts::start_issuers(const NodeIdentity& identity) {
   return issuers->start([this] { prepare_housekeeping_thread("esc-issuer", plan.housekeeping_cpus); });
 }
 
-// HTTP is as closed as Kafka's first listener is.
+// HTTP requires authentication if kafka.listen does, or if ACLs are enforced.
 bool NodeParts::requires_authentication() const {
   return !config.kafka.accepts_anonymous() || control.authorization_enforced.load(std::memory_order_relaxed);
 }
 
-// What the console shows of the last day.
+// Opens the store for the console's 24-hour charts.
 std::shared_ptr<ops::History> NodeParts::open_history() {
   auto history = ops::History::open(config.data_dir + "/history", wall_ms());
   if (history) return std::move(*history);
@@ -127,7 +127,7 @@ Status NodeParts::start_admin(const NodeIdentity& identity) {
                                          "; to disable HTTP, set admin.listen = \"\"");
   }
   admin = std::move(*server);
-  config.admin.listen->port = admin->port();  // where the other nodes pass on what this one has to answer
+  config.admin.listen->port = admin->port();  // other nodes forward HTTP requests to this port
   if (taken) {
     log.warn("admin_port_taken", {{"wanted", to_string(address)},
                                   {"used", to_string(HostPort{address.host, admin->port()})},
@@ -171,7 +171,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     handshake_thread = thread_beside("esc-tls");
     control.handshake_thread = handshake_thread.get();
   }
-  if (config.cluster.nodes.size() >= 2) {  // whatever peer.tls says here: the others may encrypt
+  if (config.cluster.nodes.size() >= 2) {  // other nodes may use TLS regardless of the local peer.tls
     link_thread = thread_beside("esc-links");
     control.link_thread = link_thread.get();
   }
@@ -253,11 +253,11 @@ void NodeParts::log_ready(std::uint32_t port) const {
 }
 
 void NodeParts::close_cores() {
-  // They may still work for clients that have gone, in the memory of the cores.
+  // Stop these threads first. They may still use the shards' memory for clients that have disconnected.
   for (auto* const thread : {&side_thread, &handshake_thread, &link_thread}) thread->reset();
   shards.clear();
   loops.clear();
-  // Not there where the file system has no sockets.
+  // The socket is missing if the file system does not support sockets.
   static_cast<void>(files.remove(own_socket(config)).has_value());
 }
 

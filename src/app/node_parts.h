@@ -42,7 +42,7 @@ struct NodeParts {
   NodeParts(const NodeParts&) = delete;
   NodeParts& operator=(const NodeParts&) = delete;
 
-  // Locks the data directory and constructs every component. An error says why the node cannot start.
+  // Locks the data directory and constructs every component. Fails if the node cannot start.
   [[nodiscard]] Status open();
   // Writes the log line `ready`. `port` is that of kafka.listen.
   void log_ready(std::uint32_t port) const;
@@ -53,7 +53,7 @@ struct NodeParts {
   const topo::Plan& plan;
   obs::Logger logger;
   obs::LogSource log;
-  const std::string secret;  // of the node's own services
+  const std::string secret;  // authenticates the node's HTTP services
   std::optional<DataDirectory> directory;
   obs::Registry registry;
   const std::shared_ptr<obs::HttpUsage> http_usage = std::make_shared<obs::HttpUsage>();
@@ -62,11 +62,11 @@ struct NodeParts {
   io::LoopWaker waker;
   std::optional<ListenerCertificates> certificates;  // set by open()
   std::optional<oauth::Issuers> issuers;             // set by open()
-  io::Ports ports;                                   // of the first cores, for their lanes
+  io::Ports ports;                                   // the ports of the datagram path
   std::vector<std::unique_ptr<io::UringLoop>> loops;
   std::unique_ptr<shard::Mesh> mesh;
   std::vector<std::unique_ptr<shard::Shard>> shards;
-  std::unique_ptr<shard::SideThread> side_thread;  // ends before the cores' memory does
+  std::unique_ptr<shard::SideThread> side_thread;  // uses the shards' memory, so it is destroyed first
   std::unique_ptr<shard::SideThread> handshake_thread;
   std::unique_ptr<shard::SideThread> link_thread;
   std::atomic<ops::NodeState> state{ops::NodeState::starting};
@@ -81,7 +81,8 @@ struct NodeParts {
   [[nodiscard]] Status start_admin(const NodeIdentity& identity);
   [[nodiscard]] Status create_cores(const NodeIdentity& identity);
   [[nodiscard]] std::shared_ptr<ops::History> open_history();
-  // Where this node takes Kafka's clients, for itself; empty: not yet.
+  // Returns the address at which the node reaches its own Kafka listener. It is empty until the port is
+  // bound.
   [[nodiscard]] std::string kafka_address() const;
   [[nodiscard]] bool requires_authentication() const;
 };

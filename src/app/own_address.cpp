@@ -13,7 +13,7 @@
 namespace esc::app {
 namespace {
 
-// From /proc/net/route: interface, then destination in hexadecimal.
+// Each line of /proc/net/route begins with the interface and the destination in hexadecimal.
 std::string interface_of_default_route() {
   std::ifstream routes("/proc/net/route");
   std::string line;

@@ -1,4 +1,4 @@
-// An address of this machine at which others reach it.
+// Finds an address at which other machines can reach this one.
 #pragma once
 
 #include <string>
@@ -6,16 +6,17 @@
 
 namespace esc::app {
 
-// "0.0.0.0", "::" or "*": an address to listen on, and none to connect to.
+// Returns true for a wildcard address: "0.0.0.0", "::" or "*".
 [[nodiscard]] bool is_any_address(std::string_view host);
 
-// False for an IPv4 or IPv6 address.
+// Returns true for a host name, and false for an IPv4 or IPv6 address.
 [[nodiscard]] bool is_name(std::string_view host);
 
-// IPv4, of the interface with the default route, else of another one that is up; without any "127.0.0.1".
+// Returns the IPv4 address of the interface with the default route. Falls back to another interface that is
+// up, and then to "127.0.0.1".
 [[nodiscard]] std::string own_address();
 
-// Empty if the system does not report one.
+// Returns an empty string if the system reports no host name.
 [[nodiscard]] std::string own_host_name();
 
 }  // namespace esc::app

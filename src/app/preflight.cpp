@@ -34,7 +34,7 @@ bool add_failure(std::vector<Finding>& findings, std::string_view subject, const
   return true;
 }
 
-// The same readers as in the start, with a log and a metric that go nowhere.
+// Loads the files with the same code as a real start, but discards log output and metrics.
 void check_files(const Config& config, std::vector<Finding>& findings) {
   io::PosixFiles files;
   obs::Logger logger({.level = obs::LogLevel::error});
@@ -57,7 +57,7 @@ void check_addresses(const Config& config, bool has_data, std::vector<Finding>& 
   }
 }
 
-// While it lives, file access is that of another user. Requires root.
+// Switches to another user's file system credentials for the lifetime of the object. Requires root.
 class FileIdentity {
  public:
   explicit FileIdentity(const passwd& user)

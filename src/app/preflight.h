@@ -1,5 +1,5 @@
-// Every check that a start makes before it changes anything. The start, `doctor`, `--check-config` and
-// `--print-plan` all call check_start(), so a preview cannot approve what the start then rejects.
+// The checks that a node runs at startup, before it changes anything. `doctor`, `--check-config` and
+// `--print-plan` also call check_start(), so they report the same failures as a real start.
 #pragma once
 
 #include <string_view>
@@ -14,12 +14,13 @@ namespace esc::app {
 // Finding::event of a failure that may end when DNS has caught up.
 inline constexpr std::string_view kWaitsForName = "waiting_for_own_name";
 
-// Changes nothing, and may run beside the node itself. Does not read the logs of the Raft groups. Without
-// data_dir there is no start to check, so the ports are left out. `cores`: the planned data cores.
+// Runs the checks for a node with `cores` data cores. It changes nothing and does not read the WAL, so it is
+// safe while the node is running. Ports are checked only if data_dir is set.
 [[nodiscard]] std::vector<Finding> check_start(const Config& config, const topo::Topology& topology,
                                                std::size_t cores);
 
-// For a preview by root: the service runs as the owner of data_dir, which needs access to the other files.
+// If the caller is root, checks that the owner of data_dir can read the configured files, because the service
+// runs as that user.
 void check_access_of_owner(const Config& config, std::vector<Finding>& findings);
 
 // Returns a finding for each certificate in use, and none if check_start() fails for their files. A running

@@ -16,8 +16,8 @@ namespace esc::app {
 namespace {
 
 constexpr std::pair kKernelMin{6, 1};
-// Beside the four parts of tuning.memory: entry records of a core; the program, its other threads, the
-// catalog.
+// Memory that is needed in addition to tuning.memory. Each core keeps metadata for its Raft log entries. The
+// process needs memory for its code, its other threads and the catalog.
 constexpr std::uint64_t kCoreBytes = 8 * kMiB;
 constexpr std::uint64_t kProcessBytes = 16 * kMiB;
 
@@ -48,11 +48,11 @@ Finding evaluate_io_uring(const MachineFacts& facts) {
           .fix = std::string(fix.empty() ? "see dmesg" : fix)};
 }
 
-// linux/magic.h, and file systems that have their numbers elsewhere.
+// A known file system. Most type numbers come from linux/magic.h.
 struct FileSystem {
   std::uint64_t type;
   std::string_view name;
-  std::string_view failure;  // empty: none
+  std::string_view failure;  // empty if the file system is suitable
   std::string_view fix;
 };
 constexpr std::string_view kInMemory = "all data is lost at a reboot";
@@ -75,8 +75,8 @@ constexpr std::array kFileSystems = {
     FileSystem{0x2fc12fc1, "ZFS", "", ""},
 };
 
-// Why nothing can be stored there, and what to do about it. Whoever reads it may type it at once, as root: it
-// gives nobody's directory away, and covers up no disk that is missing.
+// Explains why the directory is unusable. An operator may run the suggested fix as root without checking it,
+// so the fix must not change the owner of other programs' files or hide a missing mount.
 Finding evaluate_unusable(const StoragePlace& place, const std::string& user) {
   const std::string& wanted = place.wanted.empty() ? place.path : place.wanted;
   const std::string make = fmt::format("sudo install -d -o {} -m 750 ", user);
@@ -113,7 +113,7 @@ Finding evaluate_unusable(const StoragePlace& place, const std::string& user) {
   return finding;
 }
 
-// An empty directory that waits for its disk is not a first start.
+// Reports an empty mount point as a failure, so that it is not mistaken for a first start.
 Finding evaluate_unmounted(const StoragePlace& place) {
   return {
       .grade = Grade::failure,

@@ -1,6 +1,6 @@
-// What a node needs of its machine, judged: each finding is a sentence, and what to do about it.
+// Compares the machine with a node's requirements. Each finding has a description and a suggested fix.
 //
-// Told in the log at every start, and all together by `escd doctor`.
+// The node logs the problems at every start, and `escd doctor` prints all findings.
 #pragma once
 
 #include <string>
@@ -15,25 +15,25 @@ namespace esc::app {
 
 enum class Grade : std::uint8_t {
   good,
-  advice,   // it works, and could work better
-  risk,     // it works until something happens
-  failure,  // it does not work
+  advice,   // the node works, but could perform better
+  risk,     // the node runs, but may fail or lose data later
+  failure,  // the node cannot run
 };
 [[nodiscard]] std::string_view to_string(Grade grade);
 
 struct Finding {
   Grade grade = Grade::good;
-  std::string subject;     // "open files"
-  std::string_view event;  // its name in the log; empty for a failure, which is told as cannot_start
+  std::string subject;     // such as "open files"
+  std::string_view event;  // the log event name; empty for a failure, which is logged as cannot_start
   std::string says;
   std::string fix{};  // empty when good
 };
 
-// `cores`: data cores, as planned.
+// Returns the findings for a node with `cores` data cores.
 [[nodiscard]] std::vector<Finding> evaluate_machine(const Config& config, std::size_t cores,
                                                     const MachineFacts& facts);
 
-// The parts of "what is wrong: what to do"; the second one may be empty.
+// Splits a message of the form "cause: fix". The fix may be empty.
 [[nodiscard]] std::pair<std::string_view, std::string_view> cause_and_fix(std::string_view failure);
 
 }  // namespace esc::app

@@ -1,7 +1,6 @@
-// What the service manager is told, sd_notify(3): that the node serves, what it does, and that its cores
-// turn.
+// Sends readiness, status and watchdog notifications to systemd, as in sd_notify(3).
 //
-// Without a service manager nothing happens. Threading: the main thread.
+// It does nothing if the process has no service manager. Threading: the main thread.
 #pragma once
 
 #include <string>
@@ -16,20 +15,20 @@ class ServiceManager {
  public:
   ServiceManager();
 
-  // "READY=1", "STATUS=...", several with a newline between them.
+  // Sends `state`, such as "READY=1" or "STATUS=...". Separate several assignments with newlines.
   void notify(std::string_view state) const;
 
-  // Keeps the manager's watchdog quiet (WatchdogSec=) as long as every core goes on: `turns` counts the turns
-  // of each. To be called again and again. False, once, when some core stands still for half of the time
-  // after which the manager ends the process.
+  // Resets the watchdog (WatchdogSec=) if every core has made progress. Call it periodically, with each
+  // core's count of event loop iterations in `turns`. Returns false once per stall, when a core has been
+  // stuck for half of the watchdog timeout.
   [[nodiscard]] bool watch(Nanos now, const std::vector<std::uint64_t>& turns);
 
  private:
-  std::string socket_;  // empty: no service manager
-  Nanos watchdog_ = 0;  // 0: it does not watch
+  std::string socket_;  // empty without a service manager
+  Nanos watchdog_ = 0;  // the watchdog timeout, or 0 if it is disabled
   Nanos reported_at_ = 0;
   bool complained_ = false;
-  std::vector<std::uint64_t> turns_;  // when it was told last
+  std::vector<std::uint64_t> turns_;  // the iteration counts at the last watchdog reset
 };
 
 }  // namespace esc::app

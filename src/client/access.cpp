@@ -23,7 +23,7 @@ class Settings {
  public:
   explicit Settings(std::string_view text) : all_(parse_properties(text)) {}
 
-  // Null: the file does not have it.
+  // Returns null if the key is missing.
   const std::string* find(std::string_view key) {
     const auto found = all_.find(key);
     if (found == all_.end()) return nullptr;
@@ -43,7 +43,7 @@ class Settings {
   std::set<std::string_view> used_;
 };
 
-// Null: the file does not have it, or nothing stands there.
+// Returns null if the key is missing or its value is empty.
 const std::string* value_of(Settings& properties, std::string_view key) {
   const std::string* const value = properties.find(key);
   return value == nullptr || value->empty() ? nullptr : value;
@@ -58,7 +58,7 @@ std::string first_of(Settings& properties, std::initializer_list<std::string_vie
   return otherwise;
 }
 
-// Straight or curly.
+// Returns true if the value is enclosed in straight or curly quotes.
 bool is_quoted(std::string_view value) {
   const auto encloses = [&](std::string_view open, std::string_view close) {
     return value.size() > open.size() && value.starts_with(open) && value.ends_with(close);
@@ -67,13 +67,13 @@ bool is_quoted(std::string_view value) {
          encloses("\u2018", "\u2019");
 }
 
-// What to do about a value that is none of `choices`.
+// Returns the advice for a value that is not one of `choices`.
 std::string choose(std::string_view value, std::string_view choices) {
   return is_quoted(value) ? ": remove the quotes, which are part of a value in this format"
                           : ": use " + std::string(choices);
 }
 
-// A line that is no setting may be a password, so only names of settings are shown.
+// Reports unused settings. A malformed line may be a password, so only plausible key names are shown.
 void note_unused(const Settings& settings, std::vector<std::string>& notes) {
   constexpr std::string_view kOfNames = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._";
   std::string names;
@@ -103,7 +103,8 @@ std::unexpected<Error> reject(std::string message) {
   return fail(Errc::invalid_argument, std::move(message));
 }
 
-// A word or a text in quotes of sasl.jaas.config, as Java reads it. Empty at the end, and before '=' and ';'.
+// Consumes a word or quoted string of sasl.jaas.config, as Java does. Returns an empty string at the end of
+// the text, at '=' and at ';'.
 std::string take_word(std::string_view& text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n\f"), text.size()));
   std::string word;
@@ -301,7 +302,7 @@ Status take_trust(Settings& properties, Access& access) {
                     ": use https, or leave it empty to disable host name verification");
     access.checks_host = name == "HTTPS";
   }
-  (void)properties.find("ssl.truststore.type");  // the content decides
+  (void)properties.find("ssl.truststore.type");  // the format is detected from the content
   access.ca_password = first_of(properties, {"ssl.truststore.password"});
   access.ca_file = first_of(properties, {"ssl.ca.location"});
   if (!access.ca_file.empty()) return {};
@@ -321,7 +322,7 @@ Status take_client_certificate(Settings& properties, Access& access) {
                             {"ssl.key.location", "ssl.keystore.location"}, "PRIVATE KEY");
   if (!key) return std::unexpected(key.error());
   if (chain->empty() && key->empty()) return {};
-  (void)properties.find("ssl.keystore.type");  // the content decides
+  (void)properties.find("ssl.keystore.type");  // the format is detected from the content
   access.client_certificate =
       ClientCertificate{.chain = chain->empty() ? *key : *chain,
                         .key = key->empty() ? *chain : *key,

@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::int64_t kSessionLifetimeMsMax = 365LL * 24 * 3600 * 1000;  // fits into a Deadline
 constexpr auto kRenewedSessionMin = std::chrono::milliseconds(500);
-// A node that is cut off from its cluster holds a request for two seconds before it closes the connection.
+// An isolated node holds a request for two seconds before it closes the connection, so the probe is shorter.
 constexpr auto kAuthenticationProbeTimeout = std::chrono::milliseconds(1800);
 
 }  // namespace
@@ -32,7 +32,7 @@ Result<BlockingClient> BlockingClient::connect(const std::string& address, const
   auto socket = Socket::open(address, connected_by, speaker.message_bytes_max, speaker.access);
   if (!socket) return fail(socket.error().code, speaker.explain(socket.error()));
   BlockingClient client(std::move(*socket), address, speaker, deadline);
-  // Version 0 is understood by every broker, and says all that is needed.
+  // Every broker supports version 0, and its response has all the fields that are needed.
   auto versions = client.call_at<wire::ApiVersionsResponse>(wire::ApiVersionsRequest{}, 0);
   if (!versions) return std::unexpected(versions.error());
   client.versions_ = std::move(*versions);
@@ -72,7 +72,7 @@ Status BlockingClient::log_in(const SaslCredentials& login) {
   const std::string mechanism(login.tokens != nullptr ? "OAUTHBEARER"
                               : login.hash            ? auth::mechanism_name(*login.hash)
                                                       : "PLAIN");
-  // With this client id, a node can authenticate whatever mechanisms the listener offers.
+  // This client id lets a node authenticate regardless of the listener's enabled mechanisms.
   if (login.user.starts_with(auth::kNodeUserPrefix)) dialogue_ = RequestTracker(auth::kNodeClientId);
   const auto begun =
       call<wire::SaslHandshakeResponse>(wire::SaslHandshakeRequest{.mechanism = mechanism}, /*newest=*/1);
@@ -140,7 +140,7 @@ Result<std::string> BlockingClient::present(std::string_view token) {
 Result<ByteView> BlockingClient::exchange(wire::ApiKey api, ByteView request) {
   if (request.empty()) return failure(api, Kind::request_too_long, Errc::too_large);
   if (socket_ == nullptr) return failure(api, Kind::closed, Errc::closed, "an earlier request failed");
-  auto socket = std::exchange(socket_, nullptr);  // comes back when all goes well
+  auto socket = std::exchange(socket_, nullptr);  // restored on success
   socket->queue(request);
   bool open = true;
   int error = 0;

@@ -92,7 +92,7 @@ Result<TopicMap> BlockingCluster::find_topic(std::string_view topic, Deadline de
   if (!found || found->error != wire::ErrorCode::none || found->complete() || view == View::of_one)
     return found;
   contacts_.avoid(client->address(), Clock::now());
-  // What is still missing afterwards is for the caller to see.
+  // Errors are ignored, because the caller can see which leaders are still missing.
   (void)visit(deadline, [&](BlockingClient& other) -> Status {
     const auto seen = look(other, name);
     if (!seen) return std::unexpected(seen.error());

@@ -14,13 +14,13 @@ using NodeStatus = wire::NodeStatusResponse;
 using Numbers = std::vector<std::int32_t>;
 
 constexpr std::int64_t kBehindMsMax = 1000;
-// Of a leader that says no time: so many are under way under load.
+// The lag limit if the leader reports no lag time. This many entries can be in flight under normal load.
 constexpr std::int64_t kEntriesBehindMax = 200;
-constexpr std::int64_t kClockStepMs = 10'000;  // as clocks are corrected
+constexpr std::int64_t kClockStepMs = 10'000;  // the threshold for reporting a clock offset
 constexpr std::int64_t kFreePercentMin = 5;
 constexpr std::int64_t kFreeInodesPercentMin = 10;
 constexpr std::int64_t kDayMs = 24 * 3600 * 1000;
-// Before a certificate ends: somebody should know; somebody has to do it now.
+// The days before a certificate expires at which a note appears, and at which the cluster counts as degraded.
 constexpr std::int64_t kCertificateDaysNoted = 60;
 constexpr std::int64_t kCertificateDaysLeast = 7;
 constexpr std::size_t kNodesThatSpareOne = 3;
@@ -84,7 +84,8 @@ class HealthEvaluator {
     return told(find(node), group);
   }
 
-  // The group as its leader knows it: of those who say that they lead, the one of the highest term.
+  // Returns the leader's view of the Raft group, or null. If several nodes claim to lead, the highest term
+  // wins.
   [[nodiscard]] const NodeStatus::Group* leading(std::int32_t group) const {
     const NodeStatus::Group* leader = nullptr;
     for (const NodeReport& node : nodes_) {
@@ -94,7 +95,7 @@ class HealthEvaluator {
     }
     return leader;
   }
-  // The same without a leader: as the one knows it who has most of its log.
+  // Returns the leader's view or, without a leader, that of the node with the longest Raft log.
   [[nodiscard]] const NodeStatus::Group* newest(std::int32_t group) const {
     const NodeStatus::Group* newest = leading(group);
     if (newest != nullptr) return newest;
@@ -104,7 +105,7 @@ class HealthEvaluator {
     }
     return newest;
   }
-  // A single node is a voter without saying so.
+  // Returns the voters. A single node reports none, but is itself the voter.
   [[nodiscard]] Numbers voters(std::int32_t group) const {
     const NodeStatus::Group* const known = newest(group);
     if (known == nullptr) return {};
@@ -112,13 +113,13 @@ class HealthEvaluator {
     return {known->voters.begin(), known->voters.end()};
   }
 
-  // It is to have data of a group that has some, and has none.
+  // Returns true if the node's replica is empty although the Raft group has data.
   [[nodiscard]] bool blank(std::int32_t node, std::int32_t group) const {
     const NodeStatus::Group* const own = told(node, group);
     const NodeStatus::Group* const known = newest(group);
     return own != nullptr && known != nullptr && own->last_index == 0 && known->last_index > 0;
   }
-  // Both sides know of the link, as far as they say.
+  // Returns true unless one of the two nodes reports that it has no link to the other.
   [[nodiscard]] bool linked(std::int32_t a, std::int32_t b, std::int32_t group) const {
     const auto sees = [&](std::int32_t from, std::int32_t to) {
       const NodeStatus::Group* const own = told(from, group);
@@ -126,7 +127,7 @@ class HealthEvaluator {
     };
     return sees(a, b) && sees(b, a);
   }
-  // How far the leader says that this node is behind, when that is too far.
+  // Returns the node's replication lag as text, if the leader reports an excessive lag.
   [[nodiscard]] static std::optional<std::string> late(const NodeStatus::Group& leader, std::int32_t node) {
     const auto peer = std::ranges::find(leader.peers, node, &NodeStatus::Peer::node_id);
     if (peer == leader.peers.end()) return std::nullopt;
@@ -138,14 +139,14 @@ class HealthEvaluator {
     if (entries <= kEntriesBehindMax) return std::nullopt;
     return std::to_string(entries) + " Raft log entries";
   }
-  // It can take part in decisions of the group.
+  // Returns true if the replica is healthy and caught up, so that it can contribute to a quorum.
   [[nodiscard]] bool fit(std::int32_t node, std::int32_t group) const {
     const NodeStatus::Group* const own = told(node, group);
     if (own == nullptr || own->disk > NodeStatus::kDiskFine || blank(node, group)) return false;
     const NodeStatus::Group* const leader = leading(group);
     return leader == nullptr || leader->leader_id == node || !late(*leader, node);
   }
-  // Whether one of these voters reaches so many of them that they can go on together.
+  // Returns true if a voter in `left` can reach `needed` of these voters, including itself.
   [[nodiscard]] bool can_go_on(const Numbers& left, std::size_t needed, std::int32_t group) const {
     return std::ranges::any_of(left, [&](std::int32_t leader) {
       const auto reached = std::ranges::count_if(
@@ -187,7 +188,7 @@ class HealthEvaluator {
     }
   }
 
-  // Calls `is_so` for each group, and returns those for which it is.
+  // Returns the Raft groups for which `is_so` returns true.
   template <class F>
   [[nodiscard]] Numbers groups_where(F&& is_so) const {
     Numbers groups;
@@ -304,7 +305,7 @@ class HealthEvaluator {
       if (node.status != nullptr && node.status->wall_ms > 0)
         ahead.push_back(node.status->wall_ms - node.heard_ms);
     }
-    if (ahead.size() < kNodesThatSpareOne) return;  // of two nobody knows whose clock is right
+    if (ahead.size() < kNodesThatSpareOne) return;  // with two clocks, either could be the wrong one
     std::ranges::sort(ahead);
     const std::int64_t median = ahead[ahead.size() / 2];
     for (const NodeReport& node : nodes_) {

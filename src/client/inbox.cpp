@@ -14,7 +14,7 @@ constexpr std::int32_t kResponseBytesMin = sizeof(std::int32_t);  // the correla
 
 }  // namespace
 
-// Moves what is unread to the front, and leaves room for the rest of an announced message.
+// Moves the unread bytes to the front, and makes room for the rest of a partly received message.
 ByteSpan Inbox::room(std::size_t bytes) {
   const std::size_t unread = end_ - begin_;
   std::size_t wanted = std::max(kBlockBytesMin, unread + bytes);

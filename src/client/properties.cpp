@@ -25,7 +25,7 @@ std::string_view without_blanks_before(std::string_view text) {
   return text.substr(std::min(text.find_first_not_of(kBlanks), text.size()));
 }
 
-// Without its end, and without the blanks that it begins with.
+// Consumes one line, and returns it without leading white space or line terminator.
 std::string_view take_line(std::string_view& text) {
   const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
   const std::string_view line = text.substr(0, end);
@@ -41,7 +41,7 @@ bool goes_on(std::string_view line) {
   return backslashes % 2 == 1;
 }
 
-// The number behind \u. Otherwise -1, and nothing is taken.
+// Consumes the four hexadecimal digits after \u. Returns -1 and consumes nothing if they are invalid.
 std::int32_t take_unit(std::string_view& text) {
   std::uint32_t unit = 0;
   if (text.size() < 4) return -1;
@@ -51,7 +51,7 @@ std::int32_t take_unit(std::string_view& text) {
   return static_cast<std::int32_t>(unit);
 }
 
-// Behind a backslash.
+// Consumes the escape sequence after a backslash, and appends its character to `out`.
 void take_escape(std::string& out, std::string_view& text) {
   if (text.empty()) return;
   const char c = text.front();
@@ -68,7 +68,7 @@ void take_escape(std::string& out, std::string_view& text) {
     return;
   }
   auto character = static_cast<std::uint32_t>(unit);
-  // Java writes characters beyond 16 bits as two.
+  // Java writes a character above U+FFFF as a surrogate pair.
   if (character >= 0xd800 && character < 0xdc00 && text.starts_with("\\u")) {
     std::string_view rest = text.substr(2);
     const std::int32_t low = take_unit(rest);
@@ -80,7 +80,7 @@ void take_escape(std::string& out, std::string_view& text) {
   append_code_point(out, character);
 }
 
-// Up to one of `ends`, which stays.
+// Consumes and unescapes text up to, but not including, a character in `ends`.
 std::string take_unescaped(std::string_view& text, std::string_view ends) {
   std::string out;
   while (!text.empty() && ends.find(text.front()) == std::string_view::npos) {
@@ -95,7 +95,7 @@ std::string take_unescaped(std::string_view& text, std::string_view ends) {
   return out;
 }
 
-// Leaves the value.
+// Consumes the key and the separator, and leaves the value in `line`.
 std::string take_key(std::string_view& line) {
   std::string key = take_unescaped(line, "=: \t\f");
   line = without_blanks_before(line);

@@ -1,4 +1,4 @@
-// Java's format of properties, as people write it. Pure.
+// A parser for Java properties files.
 #pragma once
 
 #include <functional>
@@ -10,9 +10,9 @@ namespace esc::client {
 
 using Properties = std::map<std::string, std::string, std::less<>>;
 
-// Of a key that stands there twice the last value counts. Blanks around values are no part of them. Bytes are
-// UTF-8 (Java takes them for Latin-1; \uXXXX means the same to both). What librdkafka knows and Java does not
-// is taken as librdkafka takes it: backslashes are backslashes.
+// Parses `text` and trims white space around values. If a key is repeated, the last value wins. The text is
+// UTF-8, whereas Java assumes Latin-1, but \uXXXX escapes work as in Java. For keys that only librdkafka has,
+// backslashes are literal, as in librdkafka.
 [[nodiscard]] Properties parse_properties(std::string_view text);
 
 }  // namespace esc::client

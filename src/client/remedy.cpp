@@ -2,16 +2,15 @@
 
 namespace esc::client {
 
-// The errors that pass are those that Kafka's protocol guide calls retriable, but for some where the same
-// question is of no use here:
-// - A topic that a node does not know does not exist: nodes whose list of topics is old do not answer. Who
-// knows
-//   that the topic exists may ask again all the same.
-// - A batch that arrived damaged was sent so, for TCP has its own checksum.
-// - A fetch session has to begin anew, which is another question.
-// - An election that is not needed is none the next time.
-// Another node helps where Kafka's clients call their metadata outdated, or look for a controller or a
-// coordinator again.
+// Follows the "retriable" column of Kafka's protocol guide, except where the same request would fail again:
+// - An unknown topic does not exist, because a node with stale metadata does not respond. A caller that
+//   knows that the topic exists may still retry.
+// - A corrupt batch was already corrupt when it was sent, because TCP has its own checksum.
+// - A fetch session error requires a new session, and therefore a different request.
+// - An unnecessary election stays unnecessary.
+//
+// Remedy::another_node covers the errors after which Kafka's clients refresh their metadata, or look up the
+// controller or coordinator again.
 Remedy remedy_for(wire::ErrorCode code) {
   using wire::ErrorCode;
   switch (code) {

@@ -21,10 +21,10 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kSendPiecesMax = 512;
-constexpr std::size_t kTlsPieceBytes = 16 * kKiB;      // as much as TLS encrypts at once
-constexpr std::size_t kTlsOutputBytesMax = 64 * kKiB;  // more is not encrypted before the socket has taken it
+constexpr std::size_t kTlsPieceBytes = 16 * kKiB;      // the maximum payload of a TLS record
+constexpr std::size_t kTlsOutputBytesMax = 64 * kKiB;  // limit for encrypted bytes that wait to be sent
 
-// False: the deadline came first.
+// Returns false on a timeout.
 bool wait_for(int fd, short events, Deadline deadline) {
   pollfd waiting{.fd = fd, .events = events, .revents = 0};
   while (true) {
@@ -34,7 +34,7 @@ bool wait_for(int fd, short events, Deadline deadline) {
   }
 }
 
-// A negative errno value when it fails.
+// Returns the connected socket, or a negative errno value.
 int connect_to(int family, const sockaddr* target, socklen_t target_bytes, Deadline deadline) {
   const int fd = ::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return -errno;
@@ -60,7 +60,7 @@ int connect_to_path(const std::string& path, Deadline deadline) {
   return connect_to(AF_UNIX, reinterpret_cast<const sockaddr*>(&target), sizeof target, deadline);
 }
 
-// One address after the other.
+// Tries each address until one connects.
 int connect_to_any(const addrinfo* found, Deadline deadline) {
   int targets = 0;
   for (const addrinfo* target = found; target != nullptr; target = target->ai_next) ++targets;
@@ -141,7 +141,7 @@ std::expected<void, ClientError> Socket::start_tls(const Access& access, const s
     if (sent && !wait(deadline))
       return std::unexpected(ClientError{.kind = Kind::no_response, .code = Errc::timeout});
     if (sent && receive()) continue;
-    (void)flush();  // tells the server why
+    (void)flush();  // sends the TLS alert
     return std::unexpected(tls_->failure());
   }
 }

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t kInputBytes = 64 * kKiB;
 
-// What OpenSSL says first is the cause.
+// Returns the first error in OpenSSL's queue, which is the root cause, and clears the queue.
 std::string openssl_reason() {
   const unsigned long code = ERR_peek_error();
   const char* const reason = code == 0 ? nullptr : ERR_reason_error_string(code);
@@ -76,7 +76,7 @@ std::expected<std::unique_ptr<TlsLine>, std::string> TlsLine::open(const Access&
     return std::unexpected("cannot verify a certificate for the host name " + shown(host));
   SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
   SSL_set_connect_state(ssl);
-  (void)SSL_do_handshake(ssl);  // says hello, and waits for the server
+  (void)SSL_do_handshake(ssl);  // writes the ClientHello
   line->collect_output();
   line->input_.resize(kInputBytes);
   return line;
@@ -126,7 +126,7 @@ bool TlsLine::take(std::size_t bytes, Inbox& inbox) {
   heard_tls_ = heard_tls_ || input_[0] == kHandshake || input_[0] == kAlert;
   ERR_clear_error();
   (void)BIO_write(SSL_get_rbio(ssl_.get()), input_.data(), static_cast<int>(bytes));
-  // Reading goes on with the handshake, too, and answers what the server's side of TLS asks.
+  // SSL_read_ex() also advances the handshake and responds to TLS control messages.
   while (true) {
     const ByteSpan room = inbox.room();
     std::size_t got = 0;

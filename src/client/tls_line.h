@@ -1,5 +1,6 @@
-// The client's side of TLS between the bytes of a program and those of a connection. It knows no socket: who
-// has one brings what arrives, and sends output().
+// The client side of a TLS session. It works on memory buffers, so the caller supplies the received bytes and
+// sends output().
+//
 // Threading: single owner.
 #pragma once
 
@@ -20,28 +21,29 @@ namespace esc::client {
 
 class TlsLine {
  public:
-  // `host`: a name or an IP address, as it was dialled. The first output is there afterwards. Refused, with a
-  // sentence: the certificates of the access cannot be read.
+  // Starts a session with `host`, a name or an IP address. output() then holds the ClientHello. Returns an
+  // error message if the trust store cannot be loaded.
   [[nodiscard]] static std::expected<std::unique_ptr<TlsLine>, std::string> open(const Access& access,
                                                                                  const std::string& host);
   ~TlsLine();
   TlsLine(const TlsLine&) = delete;
   TlsLine& operator=(const TlsLine&) = delete;
 
-  // Both sides agree, and the server is who it shall be.
+  // Returns true once the handshake is complete and the server is verified.
   [[nodiscard]] bool is_open() const;
   [[nodiscard]] bool has_failed() const { return !failure_.empty(); }
   [[nodiscard]] bool sent_certificate() const { return certificate_requested_ && certificate_.has_value(); }
   [[nodiscard]] std::string server_certificate() const;
-  // Why it never opened, or has failed.
+  // Returns the reason why the handshake or the session failed.
   [[nodiscard]] ClientError failure() const;
 
-  // Room for bytes from the server; take() understands as many of them, and hands over what they say. False:
-  // there is nothing more to come. Then errno is 0 if the server has said so.
+  // The caller reads from the socket into room() and passes the byte count to take(), which decrypts the data
+  // into `inbox`. take() returns false if the session has ended, with errno 0 after a clean shutdown by the
+  // server.
   [[nodiscard]] ByteSpan room() { return input_; }
   [[nodiscard]] bool take(std::size_t bytes, Inbox& inbox);
 
-  // Adds them to the output, in the form that the server understands. False: that is impossible for ever.
+  // Encrypts `bytes` and appends them to output(). Returns false after a permanent failure.
   [[nodiscard]] bool say(ByteView bytes);
   [[nodiscard]] ByteView output() const { return ByteView(output_).subspan(sent_); }
   void sent(std::size_t bytes);
@@ -59,7 +61,7 @@ class TlsLine {
   std::unique_ptr<ssl_st, Free> ssl_;
   std::vector<std::byte> input_;
   std::vector<std::byte> output_;
-  std::size_t sent_ = 0;  // of the output
+  std::size_t sent_ = 0;  // bytes of output_ that have been sent
   bool heard_tls_ = false;
   std::string failure_;
   bool received_alert_ = false;

@@ -19,7 +19,7 @@ class TokenSource {
 
   // Returns the client's first SASL message (RFC 7628, section 3.1).
   [[nodiscard]] Result<std::string> initial_response(Deadline deadline);
-  // A server's session may end earlier than the issuer has announced.
+  // Schedules a refresh no later than `time`, because a SASL session may expire before the token does.
   void refresh_by(Deadline time);
   [[nodiscard]] const TokenEndpoint& endpoint() const { return endpoint_; }
 

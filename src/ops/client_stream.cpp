@@ -62,7 +62,8 @@ void ClientStream::tear_down(boost::beast::role_type role, EndHandler done) {
   boost::beast::websocket::async_teardown(role, next_layer().socket(), std::move(done));
 }
 
-// Asio's way waits for the other side's word, which many clients never say.
+// Asio's TLS shutdown is not used, because it waits for the peer's close_notify, which many clients never
+// send.
 void ClientStream::say_end() {
   if (tls_ == nullptr || !next_layer().socket().is_open()) return;
   BIO* const word = BIO_new(BIO_s_mem());

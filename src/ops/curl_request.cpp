@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kResponseHeaderBytesMax = 8 * kKiB;
 
-// Initialises libcurl on first use. The language makes concurrent callers wait for the first one.
+// Initializes libcurl on first use. The static variable makes this thread-safe.
 CURL* new_curl_handle() {
   static const CURLcode initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
   return initialised == CURLE_OK ? curl_easy_init() : nullptr;
@@ -85,7 +85,7 @@ void CurlRequest::set_server(const HttpClientOptions& options) {
   if (options.authority.find_first_of("/\\?#@") != std::string::npos) setup_ = CURLE_URL_MALFORMAT;
   const std::string scheme = options.security == HttpSecurity::plaintext ? "http" : "https";
   set(CURLOPT_URL, (scheme + "://" + options.authority + "/").c_str());
-  set(CURLOPT_REQUEST_TARGET, request_.target.c_str());  // libcurl normalises the path of a URL
+  set(CURLOPT_REQUEST_TARGET, request_.target.c_str());  // libcurl would normalize a path in the URL
   set(CURLOPT_PROTOCOLS_STR, scheme.c_str());
   set(CURLOPT_PROXY, "");  // overrides the environment
   const bool verifies = options.security == HttpSecurity::verified_tls;

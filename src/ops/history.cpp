@@ -24,7 +24,7 @@
 namespace esc::ops {
 namespace {
 
-// A file has its head, the names of the series, the rows of the minutes and the marks.
+// The file consists of a header, the hashes of the series names, one row per minute, and the marks.
 constexpr std::uint64_t kHistoryMagic = 0x3130545349484345;  // "ECHIST01"
 constexpr std::size_t kNamesAt = 4096;
 constexpr std::size_t kRowsAt = kNamesAt + History::kSeriesMax * sizeof(std::uint64_t);
@@ -35,7 +35,7 @@ constexpr std::size_t kHistoryBytes = kMarksAt + History::kMarksMax * kMarkBytes
 constexpr std::size_t kWritesWaitingMax = 4096;
 constexpr float kUnknown = std::numeric_limits<float>::quiet_NaN();
 
-// FNV-1a: two names of a thousand share one in no lifetime.
+// Returns the 64-bit FNV-1a hash. The chance of a collision among a thousand names is negligible.
 std::uint64_t series_of(std::string_view name) {
   std::uint64_t hash = 0xcbf29ce484222325;
   for (const char c : name) hash = (hash ^ static_cast<std::uint8_t>(c)) * 0x100000001b3;
@@ -53,7 +53,7 @@ void put(std::string& out, T value) {
   out += as_text(bytes);
 }
 
-// The checksum is in its place, and of what follows it.
+// Stores at offset `at` the checksum of the bytes after that field.
 void seal(std::string& row, std::size_t at) {
   const std::uint32_t sum = crc32c(as_bytes(std::string_view(row).substr(at + sizeof(std::uint32_t))));
   store_le(reinterpret_cast<std::byte*>(row.data()) + at, sum);
@@ -101,7 +101,7 @@ std::string read_history(int fd) {
 
 }  // namespace
 
-// Writes what it is given, in its order. A disk that hangs may keep its thread beyond its own end.
+// Performs writes in order on a background thread. If the disk stalls, the thread may outlive this object.
 class History::Scribe {
  public:
   explicit Scribe(int fd)
@@ -127,7 +127,7 @@ class History::Scribe {
     Dispatcher& operator=(const Dispatcher&) = delete;
     ~Dispatcher() { ::close(fd_); }
 
-    // What a disk does not take for very long is left out: minutes are missing then.
+    // Queues a write. If the queue is full, the write is dropped and the file has a gap.
     void put(std::size_t at, std::string bytes) {
       {
         const std::scoped_lock lock(mutex_);
@@ -145,7 +145,7 @@ class History::Scribe {
         const auto [at, bytes] = std::move(waiting_.front());
         waiting_.pop_front();
         lock.unlock();
-        // A full disk leaves a minute out, too: the next one may fit.
+        // A failed write, as on a full disk, only leaves a gap. The next write may succeed.
         (void)!::pwrite(fd_, bytes.data(), bytes.size(), static_cast<off_t>(at));
         lock.lock();
       }
@@ -153,7 +153,7 @@ class History::Scribe {
       changed_.notify_all();
     }
 
-    // False: it is still writing.
+    // Requests the thread to finish. Returns false if it is still writing after `time`.
     [[nodiscard]] bool ends_within(std::chrono::milliseconds time) {
       std::unique_lock lock(mutex_);
       ends_ = true;
@@ -163,7 +163,7 @@ class History::Scribe {
 
    private:
     const int fd_;
-    std::mutex mutex_;  // of what follows
+    std::mutex mutex_;  // protects the members below
     std::condition_variable changed_;
     std::deque<std::pair<std::size_t, std::string>> waiting_;
     bool ends_ = false;
@@ -173,7 +173,7 @@ class History::Scribe {
   static constexpr std::chrono::seconds kLastWordsWithin{2};
 
   const std::shared_ptr<Dispatcher> request_manager_;
-  std::thread thread_;  // begins last
+  std::thread thread_;  // declared last, because it uses the other members
 };
 
 History::History() : series_(kSeriesMax), last_(kSeriesMax, -1), rows_(kMinutes) {}
@@ -201,7 +201,7 @@ Result<std::unique_ptr<History>> History::open(const std::string& path, WallMs n
   return history;
 }
 
-// Rows and marks that are damaged, or of another day, are left out.
+// Loads the file's content, skipping corrupt and outdated rows and marks.
 void History::read_file(std::string_view bytes, std::int64_t now) {
   for (std::size_t i = 0; i < kSeriesMax; ++i)
     series_[i] = load_le<std::uint64_t>(as_bytes(bytes).data() + kNamesAt + i * sizeof(std::uint64_t));
@@ -251,7 +251,7 @@ std::size_t History::place_of(std::uint64_t series, std::int64_t minute) {
 void History::record(std::int64_t minute, const std::vector<Number>& numbers) {
   if (minute < 0) return;
   Row& row = rows_[place_of_minute(minute)];
-  // What was known earlier in this minute stays: of a node, too, that is gone by now.
+  // Keep the values recorded earlier in this minute, including those of a node that has since gone down.
   if (std::exchange(row.minute, minute) != minute) row.values.clear();
   for (const Number& number : numbers) {
     if (std::isnan(number.value)) continue;

@@ -53,7 +53,7 @@ class HttpServer::Impl {
   }
 
   [[nodiscard]] Status start() {
-    // Not by Asio, which leaves descriptors open across exec (a node may start itself anew).
+    // Asio would open the socket without close-on-exec, and a node may restart itself with exec.
     const auto listener = io::open_listening_socket(options_.host, options_.port, kBacklog);
     if (!listener) return std::unexpected(listener.error());
     ErrorCode error;
@@ -78,7 +78,7 @@ class HttpServer::Impl {
       try {
         context_.run();
       } catch (const std::exception&) {
-        // No memory for this connection: its handler is gone, and with it the connection. The others go on.
+        // A handler ran out of memory. Its connection is closed, and the other connections continue.
       }
     }
   }
@@ -103,8 +103,8 @@ class HttpServer::Impl {
         options_.usage->reject(obs::HttpUsage::Limit::connections,
                                "host " + socket.remote_endpoint(gone).address().to_string());
       }
-      if (options_.credentials != nullptr) return;  // would take it for nonsense
-      // Fits into the empty send buffer of a new connection, or is lost: nobody waits for it.
+      if (options_.credentials != nullptr) return;  // a TLS client cannot read a plaintext response
+      // This is best effort. The response normally fits into the new connection's empty send buffer.
       (void)::send(fd, kTooManyConnections.data(), kTooManyConnections.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
       return;
     }

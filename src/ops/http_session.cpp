@@ -27,8 +27,8 @@ namespace asio = boost::asio;
 namespace http = boost::beast::http;
 using asio::ip::tcp;
 
-// After the last response: what the client still sends is read, or its kernel may throw the response away
-// (RFC 9112, 9.6).
+// After the last response, the server drains the client's input. Otherwise, a TCP reset could make the
+// client's kernel discard the response (RFC 9112, 9.6).
 constexpr auto kLingerTime = std::chrono::seconds(1);
 constexpr std::size_t kLingerBytesMax = 256 * 1024;
 constexpr std::string_view kText = "text/plain; charset=utf-8";
@@ -43,7 +43,7 @@ std::string http_date() {
   return {text.data(), length};
 }
 
-// "/metrics?x=y" of "http://host/metrics?x=y" (RFC 9112, 3.2.2).
+// Reduces "http://host/metrics?x=y" to "/metrics?x=y" (RFC 9112, 3.2.2).
 std::string_view local_part(std::string_view target) {
   if (!target.starts_with("http://") && !target.starts_with("https://")) return target;
   const std::size_t slash = target.find('/', target.find("//") + 2);
@@ -120,7 +120,7 @@ void HttpSession::start() {
   greet();
 }
 
-// The first bytes tell whether a client speaks TLS.
+// Detects from the first bytes whether the client uses TLS.
 void HttpSession::greet() {
   expire_after(std::chrono::nanoseconds(shared_.limits.request_timeout));
   boost::beast::async_detect_ssl(stream_.tcp(), buffer_,
@@ -134,7 +134,7 @@ void HttpSession::on_greeting(bool speaks_tls) {
   if (!speaks_tls) return reject(400, "this port requires TLS: use a URL that begins with https://");
   stream_.encrypt(shared_.credentials->context(), buffer_.data(),
                   [self = shared_from_this()](const ErrorCode& error, std::size_t) {
-                    self->buffer_.clear();  // what came in the clear is no request
+                    self->buffer_.clear();  // bytes from before the handshake must not be parsed as a request
                     if (!error) self->read();
                   });
 }
@@ -170,7 +170,7 @@ void HttpSession::on_header(const ErrorCode& error) {
                   fmt::format("the request body must not exceed {} bytes", shared_.limits.body_bytes_max));
   const bool ended = error == http::error::end_of_stream || error == http::error::partial_message;
   const bool nonsense = error.category() == http::make_error_code(http::error::bad_target).category();
-  // Else the client has gone or was too slow: nobody is there to be told.
+  // Any other error is a disconnect or a timeout, which gets no response.
   if (nonsense && !ended) reject(400, fmt::format("malformed HTTP request: {}", error.message()));
 }
 
@@ -178,7 +178,7 @@ void HttpSession::on_request() {
   const auto& request = parser_->get();
   const Manner manner{.version = request.version(),
                       .head = request.method() == http::verb::head,
-                      // A body that is not read hides what follows it.
+                      // The next request cannot be parsed after an unread body.
                       .keep_alive = request.keep_alive() && parser_->is_done()};
   if (request.version() == 11 && request.count(http::field::host) != 1)
     return reject(400, "an HTTP/1.1 request must have exactly one Host header");
@@ -241,7 +241,7 @@ void HttpSession::read_rest_of_body() {
   });
 }
 
-// The site takes the body part by part, however long it is.
+// Streams the request body to the site, without a size limit.
 void HttpSession::serve_body() {
   in_parts_ = true;
   parser_->body_limit(boost::none);
@@ -252,7 +252,7 @@ void HttpSession::serve_body() {
 // A part is what the parser has appended to the body since the last part, so it is no larger than buffer_.
 void HttpSession::receive_part(Received received) {
   if (parser_->is_done() || gone_) return post([received = std::move(received)] { received(std::nullopt); });
-  // Between two events the client may take its time.
+  // After the first part, the longer timeout applies, so that the client can pause between records.
   expire_after(std::chrono::nanoseconds(std::exchange(part_within_, shared_.limits.silence_timeout)));
   parse_some([self = shared_from_this(), received = std::move(received)](const ErrorCode& error,
                                                                          std::size_t) mutable {
@@ -289,7 +289,7 @@ HttpResponse HttpSession::not_found() const {
   return {.status = 404, .content_type = std::string(kText), .body = std::move(text)};
 }
 
-// Programs read every answer as JSON. `why` has no text of the client's.
+// Sends a JSON error, as API clients expect. `why` is not escaped, so it must not contain client input.
 void HttpSession::reject(unsigned status, const std::string& why) {
   write({.status = status,
          .content_type = "application/json",
@@ -351,7 +351,7 @@ void HttpSession::linger() {
                                 });
 }
 
-// The client has ended the connection before it got an answer.
+// Returns true if the client has already closed the connection.
 bool HttpSession::left() {
   pollfd look{.fd = stream_.next_layer().socket().native_handle(), .events = POLLRDHUP, .revents = 0};
   return ::poll(&look, 1, 0) != 0;
@@ -363,8 +363,8 @@ void HttpSession::deliver(HttpResponse answer, Sent written) {
                  [written = std::move(written)](const ErrorCode& error, std::size_t) { written(!error); });
 }
 
-// Who closes a connection with unread bytes in it resets it; who has read them all ends it in order. So TLS's
-// word for the end is not sent: a client that knows the answer's length does not read it.
+// A client that closes with unread bytes sends RST, and one that has read everything sends FIN. The server
+// therefore omits the TLS close_notify, which a client that knows the response length would leave unread.
 void HttpSession::confirm(Sent taken) {
   ErrorCode ignored;
   stream_.next_layer().socket().shutdown(tcp::socket::shutdown_send, ignored);
@@ -381,14 +381,14 @@ void HttpSession::discard(Sent taken) {
       });
 }
 
-// The end of what this side sends counts as a byte.
+// SIOCOUTQ counts an unacknowledged FIN as one byte.
 bool HttpSession::arrived() {
   int unconfirmed = 0;
   const auto fd = stream_.next_layer().socket().native_handle();
   return ::ioctl(fd, SIOCOUTQ, &unconfirmed) == 0 && unconfirmed <= 1;
 }
 
-// The end of the connection is the end of the answer (RFC 9112, 6.3).
+// The response has no length, so closing the connection ends it (RFC 9112, 6.3).
 void HttpSession::begin(HttpResponse head, Sent begun) {
   stream_.next_layer().expires_never();
   endless_ = true;

@@ -1,4 +1,4 @@
-// One connection of the HTTP server: requests in, answers out, one after the other.
+// One connection of the HTTP server. It handles one request at a time.
 #pragma once
 
 #include <array>
@@ -24,19 +24,19 @@ namespace esc::ops {
 
 class WebSocket;
 
-// What the sessions share; everything of it belongs to the server's thread.
+// The state that all sessions share. Only the server's thread accesses it.
 struct HttpShared {
   HttpLimits limits;
   std::vector<HttpPage> pages;
-  HttpSite* site = nullptr;                       // null: there are only pages
-  const tls::Credentials* credentials = nullptr;  // null: no TLS
+  HttpSite* site = nullptr;                       // null if the server has only pages
+  const tls::Credentials* credentials = nullptr;  // null without TLS
   obs::HttpUsage* usage = nullptr;
   std::uint32_t connections = 0;
 
   void set_connections(std::uint32_t count);
 };
 
-// Lives as long as one of its handlers does, or who answers it.
+// A session stays alive while a pending handler or the site holds a reference to it.
 class HttpSession final : public HttpExchange, public std::enable_shared_from_this<HttpSession> {
  public:
   HttpSession(HttpShared& shared, boost::asio::ip::tcp::socket socket);
@@ -61,7 +61,7 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
 
  private:
   using ErrorCode = boost::system::error_code;
-  // How the client wants its answer.
+  // The properties of a request that determine the form of its response.
   struct Manner {
     unsigned version = 11;
     bool head = false;
@@ -102,14 +102,14 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
   std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
   std::string peer_;
   HttpRequest request_;
-  Manner manner_;                      // of the request that the site answers
-  std::string head_;                   // of the response that is being sent
-  std::string body_;                   // of that response, or the part of an endless one that is being sent
-  std::shared_ptr<void> held_;         // for the answer that is being sent
-  bool in_parts_ = false;              // the site takes the body of the request part by part
+  Manner manner_;                      // for the request that the site is handling
+  std::string head_;                   // the response header that is being sent
+  std::string body_;                   // the response body, or streamed part, that is being sent
+  std::shared_ptr<void> held_;         // HttpResponse::held of the current response
+  bool in_parts_ = false;              // the request body is streamed to the site
   Nanos part_within_ = 0;              // the timeout for the next part
-  bool endless_ = false;               // the answer: it ends with this
-  bool gone_ = false;                  // the client, while it gets an answer without an end
+  bool endless_ = false;               // the response is streamed and ends with this session
+  bool gone_ = false;                  // the client disconnected during streaming
   std::unique_ptr<WebSocket> socket_;  // after open_socket()
   std::array<char, 1024> discarded_{};
   std::size_t lingered_ = 0;

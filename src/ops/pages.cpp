@@ -19,7 +19,7 @@ constexpr unsigned kOk = 200;
 constexpr unsigned kUnavailable = 503;
 constexpr std::int64_t kBehindSecondsMax = 1;
 
-// What no data core knows. Everything on the server's thread.
+// The node-wide metrics that no data core maintains. Only the HTTP server's thread uses this class.
 class NodeMetrics {
  public:
   NodeMetrics(obs::Registry& registry, const NodeInfo& info)
@@ -46,7 +46,7 @@ class NodeMetrics {
     return text;
   }
 
-  // As /readyz names it.
+  // Returns the problems that /readyz lists.
   [[nodiscard]] std::vector<std::string> failure() const {
     std::vector<std::string> words;
     if (registry_.gauge_max("esc_disk_full") > 0) words.emplace_back("disk_full");

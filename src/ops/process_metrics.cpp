@@ -1,5 +1,5 @@
-// After "Standard and runtime collectors" of Prometheus' guide to writing client libraries; sources in
-// proc(5).
+// Follows "Standard and runtime collectors" in Prometheus' guide to writing client libraries. proc(5)
+// describes the sources.
 #include <fmt/format.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -25,7 +25,7 @@ std::string read_all(const char* path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// The n-th word of a text, counted from 0.
+// Parses the word at the zero-based `index` as a number.
 std::optional<double> word(const std::string& text, std::size_t index) {
   std::istringstream words(text);
   std::string value;
@@ -38,10 +38,10 @@ std::optional<double> word(const std::string& text, std::size_t index) {
   return number;
 }
 
-// Ticks after boot, and the second of the boot.
+// Computes the process's start time from the boot time and the clock ticks since boot.
 std::optional<double> start_time() {
   const std::string own = read_all("/proc/self/stat");
-  const std::size_t name_end = own.rfind(')');  // the program's name may hold anything, blanks too
+  const std::size_t name_end = own.rfind(')');  // the program name may contain spaces and parentheses
   if (name_end == std::string::npos) return std::nullopt;
   constexpr std::size_t kStartTimeWord = 22 - 3;  // field 22 of the line; the rest begins with field 3
   const auto ticks = word(own.substr(name_end + 1), kStartTimeWord);
@@ -68,7 +68,7 @@ std::optional<double> open_descriptors() {
     ++count;
   }
   if (error || count == 0) return std::nullopt;
-  return count - 1;  // the one that reads the directory
+  return count - 1;  // excludes the descriptor that reads the directory
 }
 
 std::optional<double> descriptors_max() {

@@ -14,15 +14,15 @@ namespace {
 namespace asio = boost::asio;
 namespace websocket = boost::beast::websocket;
 
-constexpr std::size_t kMessageBytesMax = 16 * 1024;     // of what clients send
-constexpr auto kSilenceMax = std::chrono::seconds(30);  // they answer pings
+constexpr std::size_t kMessageBytesMax = 16 * 1024;     // limit for incoming messages
+constexpr auto kSilenceMax = std::chrono::seconds(30);  // live clients respond to pings within this time
 
 class BeastSocket final : public WebSocket {
  public:
   BeastSocket(ClientStream stream, const Request& request, std::shared_ptr<void> owner,
               HttpExchange::Sent opened)
       : stream_(std::move(stream)) {
-    boost::beast::get_lowest_layer(stream_).expires_never();  // the WebSocket has a clock of its own
+    boost::beast::get_lowest_layer(stream_).expires_never();  // the WebSocket has its own timeouts
     auto timeout = websocket::stream_base::timeout::suggested(boost::beast::role_type::server);
     timeout.idle_timeout = kSilenceMax;
     stream_.set_option(timeout);

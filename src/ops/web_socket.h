@@ -1,5 +1,5 @@
-// The WebSocket that a connection has become (RFC 6455): text messages both ways. Beast's part is in one
-// file, as it is slow to compile.
+// A WebSocket (RFC 6455) for text messages. The interface confines Beast's WebSocket code to one source file,
+// because it is slow to compile.
 #pragma once
 
 #include <boost/beast/http/message.hpp>
@@ -16,15 +16,15 @@ class WebSocket {
  public:
   using Request = boost::beast::http::request<boost::beast::http::string_body>;
 
-  // `owner` lives until `opened` was called, and has the request.
+  // Accepts the upgrade request. `owner` must own `request`, and is kept alive until `opened` has run.
   [[nodiscard]] static std::unique_ptr<WebSocket> open(ClientStream stream, const Request& request,
                                                        std::shared_ptr<void> owner,
                                                        HttpExchange::Sent opened);
   virtual ~WebSocket() = default;
   virtual void send(std::string message, std::shared_ptr<void> owner, HttpExchange::Sent sent) = 0;
   virtual void receive(std::shared_ptr<void> owner, HttpExchange::Received received) = 0;
-  // With a word to the other side, unless it does not take what was sent: browsers count anything else as a
-  // failure.
+  // Sends a Close frame, because browsers treat any other disconnect as an error. If a send is still pending,
+  // closes the socket immediately instead.
   virtual void close(std::shared_ptr<void> owner) = 0;
 };
 

@@ -68,7 +68,7 @@ class Acceptor {
     users_[name] = std::move(user);
   }
   [[nodiscard]] const std::string& address() const { return port_.address(); }
-  // Of whoever has this name; a node's begins with auth::kNodeUserPrefix.
+  // Counts the authentications of users with this prefix. A node's user begins with auth::kNodeUserPrefix.
   [[nodiscard]] int logins_of(std::string_view prefix) {
     const std::scoped_lock lock(mutex_);
     int count = 0;

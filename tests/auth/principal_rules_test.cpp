@@ -5,7 +5,7 @@
 namespace esc::auth {
 namespace {
 
-// Who comes by a certificate with this subject.
+// Returns the principal name for a certificate with this subject.
 std::string name_by(std::string_view rules, std::string_view subject) {
   const auto parsed = PrincipalRules::parse(rules);
   if (!parsed) return "refused: " + parsed.error().message;

@@ -7,7 +7,7 @@
 namespace esc::auth::test {
 namespace {
 
-// Of the example in RFC 7677, section 3.
+// The values of the example in RFC 7677, section 3.
 const std::string kSalt = "\x5b\x6d\x99\x68\x9d\x12\x35\x8e\xec\xa0\x4b\x14\x12\x36\xfa\x81";
 const std::string kClientNonce = "rOprNGfwEbeRWgbNEkqO";
 const std::string kServerNonce = "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
@@ -18,7 +18,7 @@ const Credential& pencil() {
   return credential;
 }
 
-// Of the same user: he may have either password.
+// A second valid password of the same user.
 const Credential& crayon() {
   static const Credential credential = derive(Hash::sha_256, "crayon", kSalt, kIterationsMin);
   return credential;

@@ -12,7 +12,7 @@ namespace {
 
 using Operation = ConfigChange::Operation;
 
-// Of the orders since level 3.
+// The number of admin request layouts added since feature level 3.
 constexpr std::size_t kOwnLayouts = 5;
 
 // The layout that released nodes read and write: docs/formats/peer.md.

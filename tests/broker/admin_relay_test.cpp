@@ -20,7 +20,7 @@ struct Sent {
   std::vector<std::byte> payload;
 };
 
-// One node: what its relay sends, carries out and replies to is collected.
+// A node that records everything that its relay sends, applies and replies.
 struct RelayNode {
   explicit RelayNode(std::uint64_t tags_from = 0)
       : relay({.send =
@@ -79,7 +79,7 @@ AdminCall* ask(RelayNode& node, std::vector<CatalogRequest> admin_requests) {
   return call;
 }
 
-// Lets `leader` carry out what `asker` has sent last, all with `code`, and brings the answer back.
+// Makes `leader` apply the last requests of `asker` with the result `code`, and delivers the response.
 void apply_change(RelayNode& asker, RelayNode& leader, ErrorCode code, Index index) {
   ASSERT_FALSE(asker.sent.empty());
   const Sent asked = asker.sent.back();

@@ -66,7 +66,7 @@ struct Without {
 };
 
 struct EachApi : WithRights {
-  // Whose answer has one code for all.
+  // Builds the call for an API whose response has a single top-level error code.
   template <class Reply, class Message>
   std::function<ErrorCode()> plain(Message message, std::int16_t version) {
     return [this, message, version] { return ask<Reply>(message, version).error_code; };
@@ -213,7 +213,7 @@ std::vector<Without> EachApi::of_topics() {
        {{kTopic, remove}, {ResourceType::cluster, remove}},
        kRefusal,
        [this] {
-         // The topic must exist: a client that may describe a missing topic is told that it is missing.
+         // The topic must exist, or a client with Describe permission gets an unknown-topic error.
          const std::array topics = {wire::CreateTopicsRequest::Topic{
              .name = kGone[0], .num_partitions = 1, .replication_factor = -1}};
          (void)by<wire::CreateTopicsResponse>(kAdministrator, wire::CreateTopicsRequest{.topics = topics}, 7);
@@ -461,7 +461,7 @@ std::vector<Without> EachApi::of_cluster() {
 TEST_F(EachApi, is_refused_without_its_right) {
   switch_on();
   allow_everything();
-  // Whoever reaches the listener may ask; lists, which leave out; what only administrators may.
+  // These APIs are open to all clients, filter their results, or are only for administrators.
   std::set<ApiKey> seen = {ApiKey::api_versions,      ApiKey::sasl_handshake,
                            ApiKey::sasl_authenticate, ApiKey::describe_cluster,
                            ApiKey::list_groups,       ApiKey::list_transactions,

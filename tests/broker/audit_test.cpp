@@ -127,7 +127,7 @@ struct AuditInTopic : ::testing::Test {
   }
   void SetUp() override { world.lead_with_topic("orders", 1); }
 
-  // Of the partition, in its group.
+  // Returns the audit partition as its Raft group stores it.
   [[nodiscard]] const replica::Partition* stored() const {
     const auto* const partition =
         ClusterView::partition(world.broker->context().cluster().find(kAuditTopic), 0);

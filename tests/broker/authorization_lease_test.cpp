@@ -79,7 +79,7 @@ struct CutOff : testing::Test {
   void set(replica::Settings settings) {
     world.apply_metadata(replica::SetSettings{settings_of_all_nodes(), std::move(settings)});
   }
-  // Something that an administrator may ask, or whoever has the right to.
+  // Sends a request that requires an administrator or a matching ACL.
   void ask(std::uint32_t connection) {
     world.net.collected = connection;
     world.ask(wire::DescribeUsersRequest{}, 0, connection);

@@ -298,7 +298,7 @@ TEST_F(WithRights, only_administrators_switch_them_and_for_all_nodes) {
   EXPECT_EQ(configure("on"), ErrorCode::invalid_config) << "nobody could log in to change the rules";
   EXPECT_EQ(configure("maybe"), ErrorCode::invalid_config);
   switch_on();
-  // Who replaces all settings without knowing of this one leaves it as it is.
+  // An AlterConfigs request that replaces all settings but omits this one does not change it.
   const std::array resources = {wire::AlterConfigsRequest::Resource{.resource_type = kNodeSettings}};
   wire::AlterConfigsRequest request;
   request.resources = resources;

@@ -1,4 +1,4 @@
-// Nodes find out whether groups store events, for whoever asks how the cluster is.
+// Tests the canary records with which nodes check, for a status request, that Raft groups can commit.
 #include <array>
 #include <string>
 

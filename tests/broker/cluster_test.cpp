@@ -192,7 +192,7 @@ TEST(Follower, who_looks_for_leaders_in_vain_is_sent_elsewhere) {
     world.turn_for(100 * kMillisecond);
   }
   EXPECT_TRUE(world.net.closed.empty()) << "an election may take so long";
-  // It learns of a leader: the search is over, the next one begins anew.
+  // A new leader ends the search, so the next search starts from the beginning.
   world.broker->on_leader_changed(RaftGroupId(0), NodeId(3), Term(4));
   world.turn_for(200 * kMillisecond);
   EXPECT_EQ(metadata_of(world, "orders").topics[0].partitions[0].leader_id, -1) << "another group's";
@@ -238,7 +238,7 @@ TEST(Follower, produce_fetch_and_list_offsets_send_the_client_elsewhere) {
 TEST(Follower, metadata_changes_are_the_controllers) {
   World world(3);
   EXPECT_EQ(world.create_topic("orders", -1), ErrorCode::not_controller);
-  // On first use the client is told to come again; meanwhile the controller is asked.
+  // On first use, the client gets a retriable error while the node contacts the controller.
   EXPECT_EQ(metadata_of(world, "orders", true).topics[0].error_code, ErrorCode::leader_not_available);
 }
 
@@ -291,7 +291,7 @@ TEST(Leader, does_not_delete_what_its_view_of_the_cluster_does_not_know_yet) {
   world.apply_topic("orders", {3});
   world.turn_for(100 * kMillisecond);
   EXPECT_NE(world.groups[1]->find(PartitionId(9)), nullptr);
-  // Nor does it make anew what must have been deleted before 9 was created.
+  // It also does not recreate a partition that must have been deleted before 9 was created.
   EXPECT_EQ(world.groups[1]->find(PartitionId(3)), nullptr);
   // Once the view has passed number 9 without it, it is gone.
   world.apply_topic("later", {10});

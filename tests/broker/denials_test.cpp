@@ -1,4 +1,4 @@
-// Who lacked which right lately, as a core remembers it.
+// Tests a core's list of recent authorization denials.
 #include "esc/broker/denials.h"
 
 #include <gtest/gtest.h>

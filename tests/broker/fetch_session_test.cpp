@@ -1,4 +1,4 @@
-// Fetch sessions: a client that keeps what it was told knows the same as one that asks for everything.
+// Tests that incremental fetch sessions give a client the same state as full Fetch requests.
 #include <algorithm>
 #include <array>
 #include <map>

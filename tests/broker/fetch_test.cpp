@@ -1,5 +1,5 @@
-// Reading from segment files: several partitions with one Fetch each get their own records, and whoever meets
-// damage reports it.
+// Tests reads from segment files. Each partition in a Fetch gets its own records, and a read reports any
+// corruption that it finds.
 #include <algorithm>
 #include <array>
 #include <cstring>

@@ -120,7 +120,7 @@ ErrorCode commit(World& world, const Commit& commit) {
   return world.call<wire::OffsetCommitResponse>(request, 8).topics[0].partitions[0].error_code;
 }
 
-// Of "orders"; -2: error.
+// Returns the committed offset for the topic "orders", or -2 on an error.
 std::int64_t committed(World& world, std::int32_t partition = 0) {
   const std::array indexes = {partition};
   const std::array topics = {
@@ -148,7 +148,7 @@ ErrorCode remove(World& world) {
   return world.call<wire::DeleteGroupsResponse>(request, 2).results[0].error_code;
 }
 
-// Of the first topic and of the group.
+// The error codes for the consumer group and for the first topic's partition.
 struct Forgotten {
   ErrorCode group;
   ErrorCode partition;

@@ -1,4 +1,4 @@
-// What a client that asks the wrong node is told of the right one.
+// Tests the leader hints that a client receives from a node that is not the leader.
 #include "esc/wire/api/api_versions.h"
 #include "esc/wire/api/fetch.h"
 #include "esc/wire/record_batch.h"

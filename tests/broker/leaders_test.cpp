@@ -1,4 +1,4 @@
-// Who leads: elections of preferred leaders, and their choice by reassignments.
+// Tests preferred leader elections, and the reassignments that set the preferred leader.
 #include "esc/wire/api/alter_partition_reassignments.h"
 #include "esc/wire/api/elect_leaders.h"
 #include "esc/wire/api/list_partition_reassignments.h"

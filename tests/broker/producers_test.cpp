@@ -137,7 +137,7 @@ TEST(Idempotence, what_was_sent_behind_a_refused_batch_waits_for_it) {
   EXPECT_EQ(produce(world, batch_of(8, 0, 2)).code, ErrorCode::none) << "another producer";
   EXPECT_EQ(produce(world, batch_of(7, 0, 0)), (Produced{ErrorCode::none, 2}));
   EXPECT_EQ(produce(world, batch_of(7, 0, 2)), (Produced{ErrorCode::none, 4}));
-  // Of a producer that the partition knows the sequences say what is missing.
+  // For a known producer, the sequence numbers reveal the missing batch.
   ask_for_replicas("2");
   EXPECT_EQ(produce(world, batch_of(7, 0, 4)).code, ErrorCode::not_enough_replicas);
   ask_for_replicas("1");

@@ -1,4 +1,5 @@
-// Clients that take more than their quota are told to wait, and nothing more is read from them until then.
+// Tests that a client over its quota is throttled, and that its requests are not read during the throttle
+// time.
 #include <array>
 #include <vector>
 

@@ -172,7 +172,7 @@ class Search {
     });
   }
 
-  // It has all that was committed, and heard no question yet. Whoever wanted the change asks it again.
+  // The new leader has all committed entries and no lease requests yet. The client retries its change.
   void elect(State& to) const {
     to.leads = 0;
     if (to.committed == 1) to.since = 0;

@@ -1,4 +1,4 @@
-// Clients that log in by a token, as they see it: with a good one, with others, and when it ends.
+// Tests OAUTHBEARER authentication with valid, invalid and expiring tokens.
 #include "../../src/broker/requests/connection.h"
 #include "auth/issuer.h"
 #include "esc/broker/token_validator.h"

@@ -209,7 +209,7 @@ TEST(ListConfigResources, names_nodes_and_topics) {
             "orders");
 }
 
-// All that is told of topics, in parts of `limit` partitions: "name/partitions" of each answer's topics.
+// Describes topics in pages of `limit` partitions. Returns "name/partitions" for the topics of each response.
 std::vector<std::string> described(World& world,
                                    std::vector<wire::DescribeTopicPartitionsRequest::Topic> names,
                                    std::int32_t limit) {

@@ -1,5 +1,5 @@
-// Topics with a codec of their own: batches that come in another one are packed anew before they are stored,
-// and nothing else about them changes.
+// Tests topics with a fixed compression type. Batches with another codec are recompressed before they are
+// stored, and are otherwise unchanged.
 #include <algorithm>
 #include <array>
 

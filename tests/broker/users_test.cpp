@@ -1,4 +1,4 @@
-// Who may log in, as administrators change it and everybody sees it. Nobody logs in here.
+// Tests the APIs that alter and describe users. These tests do not authenticate.
 #include "../../src/broker/admin/user_change.h"
 #include "esc/auth/credential.h"
 #include "esc/wire/api/alter_user.h"

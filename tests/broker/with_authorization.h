@@ -1,5 +1,4 @@
-// A node whose clients may do only what rules allow. Connection 0 is a stranger's, connection 1 came by the
-// node's own socket.
+// A test node that enforces ACLs. Connection 0 is unauthenticated, and connection 1 uses the admin socket.
 #pragma once
 
 #include "esc/auth/acl.h"
@@ -32,7 +31,7 @@ inline BrokerOptions with_own_socket() {
   return options;
 }
 
-// For strangers, and every resource of the type.
+// Returns an ACL for unauthenticated clients. By default it covers all resources of the type.
 inline auth::Acl rule(Permission permission, Operation operation, ResourceType type, std::string name = "*") {
   if (type == ResourceType::cluster) name = auth::kClusterName;
   return {.type = type,

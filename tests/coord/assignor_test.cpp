@@ -1,4 +1,4 @@
-// Who shall have which partitions.
+// Tests the server-side partition assignors.
 #include "../../src/coord/assignor.h"
 
 #include <gtest/gtest.h>

@@ -95,7 +95,7 @@ TEST(ConsumerGroup, who_does_not_give_up_in_its_rebalance_timeout_is_out) {
   world.beat(a);
   world.now += kSecond;
   world.beat(b);
-  world.beat(a);  // is told to give up two, and never says that it has
+  world.beat(a);  // must revoke two partitions, but never acknowledges that
   for (int i = 0; i < 7; ++i) {
     (void)world.send(a, [](auto& request) { request.topic_partitions.reset(); });
     world.beat(b);

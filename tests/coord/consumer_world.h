@@ -55,7 +55,7 @@ struct FakeTopics final : Topics {
   int ids = 0;
 };
 
-// A client of the newer protocol that does at once what it is told.
+// A client of the consumer protocol (KIP-848) that applies each assignment immediately.
 struct Consumer {
   std::string id;
   std::optional<std::string> instance;

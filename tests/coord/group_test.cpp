@@ -389,7 +389,7 @@ TEST(Failover, a_stable_group_goes_on_with_its_members_and_generation) {
   world.pass(8 * kSecond);
   world.fail_over();
   EXPECT_EQ(world.phase("g"), Phase::stable);
-  world.pass(8 * kSecond);  // sessions have begun anew
+  world.pass(8 * kSecond);  // the session timers have restarted
   for (const std::string& id : ids) EXPECT_EQ(world.heartbeat("g", id, 1), ErrorCode::none);
   EXPECT_EQ(world.assignment(world.sync("g", ids[2], 1)), "for " + ids[2]);
   EXPECT_EQ(world.coordinator.stats().rebalances, 0U);

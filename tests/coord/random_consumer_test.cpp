@@ -12,7 +12,7 @@ namespace {
 
 struct RandomConsumer : Consumer {
   Token asked = 0;
-  Partitions shall;  // what it was told to have; `owned` follows when it has given up the rest
+  Partitions shall;  // the received assignment; `owned` follows after the other partitions are revoked
   bool lives = true;
 };
 
@@ -68,7 +68,7 @@ struct RandomConsumerGroup {
       }
     }
   }
-  // Who was given up may not know it yet.
+  // A client may not know yet that the coordinator has removed it.
   [[nodiscard]] bool is_member(const RandomConsumer& client) const {
     const StoredGroup* stored = world.coordinator.state().find("g");
     return stored != nullptr && stored->consumers.contains(client.id);

@@ -39,8 +39,8 @@ login = true
 )");
 }
 
-// Of a node with these settings, after its operator has typed the commands: but for the first ones, which
-// need a user escd, and the restart.
+// Runs the generated commands on a node's configuration. It skips the restart, and the first commands, which
+// need the user escd.
 class Typed : public testing::Test {
  protected:
   void SetUp() override {

@@ -1,6 +1,5 @@
-// Arbitrary bytes as what members of the classic protocol say in their metadata. Whoever reads it: the parser
-// itself, a classic group whose offsets are deleted, and a group of the newer protocol that such a member
-// joins.
+// Fuzzes the member metadata of the classic protocol. The input goes to the parser, to a classic consumer
+// group whose offsets are deleted, and to a KIP-848 consumer group that a classic member joins.
 #include <cstdlib>
 #include <string>
 

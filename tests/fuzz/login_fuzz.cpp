@@ -1,5 +1,5 @@
-// Any bytes as what strangers say at a login, to a server and to a client: nobody gets in, and a name that
-// was read is read again as the same. The first line is the first message, the rest the second.
+// Fuzzes the SASL messages that a server and a client receive. Authentication must never succeed, and a
+// parsed name must survive a round trip. The first line is the first message, and the rest is the second.
 #include <cstdint>
 #include <cstdlib>
 #include <string>

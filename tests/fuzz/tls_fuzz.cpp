@@ -1,10 +1,9 @@
-// What strangers do to TLS: bytes that are none, and the stream of a client that is cut anywhere and changed
-// on its way. The server hears what the client has said, from its beginning on and in order, or the session
-// ends.
+// Fuzzes the TLS server with arbitrary bytes, and with a client's stream that is split and modified in
+// transit. The server must receive the client's data in order from the start, or end the session.
 //
-// The first byte chooses: the version of TLS, and whether the others are all that the server gets. Else the
-// next two are the place of a byte that is changed, 0: none; and each one behind them is how long the next
-// piece of the stream is.
+// The first byte selects the TLS version, and whether the remaining bytes go directly to the server. If they
+// do not, the next two bytes give the position of a byte to modify (0 for none), and each further byte gives
+// the length of the next piece of the stream.
 #include <cstdint>
 #include <cstdlib>
 #include <span>

@@ -1,4 +1,4 @@
-// Who is let in where a login is needed, and for how long.
+// Tests which credentials HTTP accepts when authentication is required, and for how long.
 #include "../../src/http/auth/authenticator.h"
 
 #include <gtest/gtest.h>

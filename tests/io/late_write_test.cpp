@@ -83,7 +83,7 @@ TEST(PosixFiles, a_file_opened_for_writing_has_the_direct_writes_of_a_process_th
   device.hold(true);
   std::atomic<bool> opening = false;
   std::atomic<bool> released = false;
-  std::thread release([&] {  // in any case: whoever touches the file system waits for it
+  std::thread release([&] {  // always releases the device, because any file system access blocks until then
     for (int i = 0; i < 500 && !opening; ++i) std::this_thread::sleep_for(std::chrono::milliseconds(10));
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     released = true;

@@ -29,7 +29,7 @@ class Peer {
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     connected_ = ::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
   }
-  // Of a Unix socket, by way of its directory: the path may have any length.
+  // Connects to a Unix socket through its directory's descriptor, so that the path may have any length.
   explicit Peer(const std::string& path) : Peer(AF_UNIX) {
     const std::size_t name = path.rfind('/');
     const int directory = ::open(path.substr(0, name).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);

@@ -127,7 +127,7 @@ TEST(Transport, a_starved_connection_can_be_detached) {
   ASSERT_TRUE(run_until(*loop, [&] { return heir.received == "y"; }));
 }
 
-// What the kernel is told of a silent machine.
+// The socket options that detect an unresponsive peer.
 struct Silence {
   explicit Silence(std::intptr_t socket) {
     const int fd = static_cast<int>(socket);

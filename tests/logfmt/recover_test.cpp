@@ -205,7 +205,7 @@ TEST(Recover, a_stale_frame_behind_a_rewritten_tail_is_never_resurrected) {
   f.add_frame(a, 3, 2);
   f.damage(a, 2);
   ASSERT_TRUE(f.recover());
-  // The next life writes LSN 2 anew, byte for byte the same entries; LSN 3 of the last life follows it.
+  // After a restart, LSN 2 is rewritten with identical entries. The stale LSN 3 still follows it.
   f.last = first;
   f.epoch = 2;
   f.add_frame(a, 2);

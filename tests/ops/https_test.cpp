@@ -96,7 +96,7 @@ class TlsClient {
   std::unique_ptr<SSL, Free> session_{SSL_new(context_.get())};
 };
 
-// /stream ends after one event; of anything else it is told whether the client has taken it.
+// /stream ends after one message. For other paths, the site records whether the client read the response.
 class Teller final : public HttpSite {
  public:
   void begin(boost::asio::io_context&) override {}

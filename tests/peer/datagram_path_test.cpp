@@ -182,7 +182,7 @@ std::string stormy_run(std::uint64_t seed, InjectedBug injected_bug) {
     if (fault == 0) pair.paths.cut(from, 3 - from);
     if (fault == 1 || fault == 2) pair.paths.heal_all();
     if (fault < 3 || fault > 4) continue;
-    // The next link counts anew, and soon has the numbers of datagrams that are still on the way.
+    // A new link restarts its numbering, and soon reuses the numbers of datagrams still in flight.
     for (int resets = 0; resets < 3; ++resets) {
       pair.network.reset(1, 2);
       pair.clock.run_for(prng.between(2, 4) * kMillisecond);

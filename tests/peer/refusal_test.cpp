@@ -55,7 +55,8 @@ TEST_F(Rejected, a_wrong_secret) {
   EXPECT_GE(low.links->stats().dials, 2u);
 }
 
-// Node by node: first all take both, then all forget the old one. Whoever dials.
+// In a rolling change, all nodes first accept both secrets and then drop the old one. Either side may
+// connect.
 TEST_F(Rejected, nobody_while_the_secret_is_changed) {
   struct Secrets {
     std::string secret;
@@ -482,7 +483,7 @@ TEST_F(Distrust, half_a_message_and_an_end_is_an_end) {
 
 TEST_F(Distrust, a_newer_connection_waits_for_the_end_of_the_older_one) {
   LinkOptions options = World::options(4);
-  options.silence_timeout_ms = 60'000;  // of the second one's patience, too
+  options.silence_timeout_ms = 60'000;  // also the timeout of the second connection
   Node& node = world.add(options);
   node.links->set_peer({.node = NodeId(1), .host = "127.0.0.1", .port = 1});
   RawDialler first(world, node);

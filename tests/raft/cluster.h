@@ -131,7 +131,7 @@ class Cluster {
   // Compares all logs pairwise (log matching). Slow; the others are checked at every step.
   void check_logs();
 
-  // Called for every node whose effects are about to be carried out (transcripts).
+  // Called before a node's effects are applied, to record transcripts.
   std::function<void(const Node&, const Effects&)> observer;
   bool record_late_marks = false;
 

@@ -459,7 +459,7 @@ TEST_F(Paper, s6_a_learner_neither_votes_nor_counts) {
   }
 }
 
-// A leader that the learner cannot hear may follow; whoever needs the leader must be told that it is unknown.
+// The next leader may be unreachable for the learner, so the learner must report the leader as unknown.
 TEST_F(Paper, s6_a_learner_forgets_a_leader_that_is_silent) {
   build();
   elect(k1);

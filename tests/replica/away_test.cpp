@@ -67,8 +67,8 @@ class Away : public ::testing::Test {
     }
     return value;
   }
-  // The key is deleted, and nothing is left of that on nodes 1 to 3. Node 4 learns the partition anew, and
-  // leads.
+  // Deletes the key and waits until its tombstone is gone on nodes 1 to 3. Node 4 then resynchronizes the
+  // partition and becomes the leader.
   void forget_the_victim() {
     put("victim", std::nullopt);
     const auto gone = [&] {

@@ -11,7 +11,7 @@ std::expected<Appended, Errc> append_sequenced(ClusterNode& at, std::int32_t seq
   return append_record(at, 2000, {.producer_id = kProducer, .producer_epoch = 0, .base_sequence = sequence});
 }
 
-// Appends at whoever leads and waits for the commit.
+// Appends on the current leader and waits for the commit.
 void commit_sequenced(ClusterWorld& world, std::int32_t sequence) {
   ClusterNode* const leader = world.wait_for_leader();
   ASSERT_NE(leader, nullptr);
@@ -134,7 +134,7 @@ TEST(CatchingUp,
   EXPECT_EQ(leader.failure + follower.failure, "");
 }
 
-// Nobody else can be elected: the only other node has less. And whoever is elected has to write an entry.
+// The only other node has a shorter Raft log and cannot be elected. A new leader must write an entry.
 TEST(CatchingUp, a_leader_that_lost_touch_keeps_room_to_lead_again_however_small_its_entries_are) {
   ClusterWorld world(3, 9);
   world.boot_all();

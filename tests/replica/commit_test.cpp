@@ -1,4 +1,4 @@
-// Who waits for a commit is told of his own entries, not of others that came to have their places.
+// Tests that a commit waiter gets the result of its own entries, not of entries that replaced them.
 #include <gtest/gtest.h>
 
 #include "cluster_world.h"

@@ -1,6 +1,6 @@
-// What the core is told to be durable is durable: the mark of a hard state that overtakes entries still
-// queued for the log says nothing about those (it once did: regression seed 77 of the simulator), nor does
-// the mark of a reset about a hard state that waits (seed 7346746).
+// Tests that everything reported to the Raft core as durable is durable. The mark of a hard state must not
+// cover queued entries that it overtook (simulator seed 77). The mark of a reset must not cover a pending
+// hard state (seed 7346746).
 #include <gtest/gtest.h>
 
 #include "cluster_world.h"

@@ -1,5 +1,5 @@
-// Any file of a node may be missing at its next start. In a cluster the group's data are put aside and
-// learned again, or nothing was lost with the file; a node alone says what to put back.
+// Tests a start with any one file missing. If data was lost, a cluster member quarantines and resynchronizes
+// the replica, and a single node reports the file to restore.
 #include <gtest/gtest.h>
 
 #include "cluster_world.h"

@@ -89,7 +89,7 @@ class OldCopy : public ::testing::Test {
     while (const auto batch = iterator.next()) found.push_back(batch->size());
     return found;
   }
-  // As the process does: it starts anew, and puts aside what is marked.
+  // Restarts the node and quarantines the marked data, as escd does.
   void start_anew_when_damaged(std::uint32_t id) {
     ASSERT_TRUE(world.run_until([&] { return !world.node(id).damage.empty(); }, 30 * kSecond));
     EXPECT_NE(world.node(id).damage.find("older"), std::string::npos) << world.node(id).damage;
@@ -175,7 +175,7 @@ TEST_F(CopyOfRunning, is_noticed_at_once_when_the_machine_stood_still_for_it) {
   go_back(true, 300 * kMillisecond);
 }
 
-// Two nodes get copies back, and whoever did that has removed what would have told them.
+// Two nodes are restored from old copies, and the evidence by which they would detect that is removed.
 class OldMajority : public OldCopy {
  protected:
   void SetUp() override {

@@ -1,4 +1,5 @@
-// Damaged data are put aside, whole, and learned again from the peers (docs/decisions/0020).
+// Tests that a corrupt replica is quarantined as a whole and resynchronized from its peers
+// (docs/decisions/0020).
 #include <gtest/gtest.h>
 
 #include "../../src/replica/members/quarantine.h"
@@ -230,7 +231,7 @@ TEST(Quarantine, nodes_that_have_all_put_their_data_aside_do_not_begin_anew) {
     world.boot(id);
   }
   world.run_for(3 * kSecond);
-  // Also not when it crashes once more, or what was put aside is removed.
+  // The same holds after another crash, or after the quarantined data is removed.
   for (const std::uint32_t id : {1u, 2u, 3u}) world.node(id).crash();
   for (const std::uint32_t id : {1u, 2u, 3u}) world.boot(id);
   world.run_for(10 * kSecond);

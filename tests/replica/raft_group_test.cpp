@@ -390,7 +390,7 @@ TEST(RaftGroup, a_core_may_sleep_when_a_turn_found_nothing_to_do) {
   }
 }
 
-// Whoever deletes a topic because the disk is full looks at the disk next.
+// An operator who deletes a topic because the disk is full expects free space promptly.
 TEST(RaftGroup, the_space_of_a_deleted_partition_is_free_soon_whenever_the_next_checkpoint_is_due) {
   World world(41);
   world.options.checkpoint_interval = 1000 * kSecond;

@@ -41,8 +41,8 @@ struct RolledCluster : ClusterWorld {
     const std::int64_t ms = prng.chance(1, 2) ? prng.between(0, 3000) : -1;
     if (at->group->propose_rolling(kRollingPartition, {.bytes = 600 + prng.below(8000), .ms = ms})) ++changes;
   }
-  // Of a member that has the whole log: it needs no snapshot, which would roll what it fetches by the rules
-  // of then. What its files lack, and which rules hold for that, comes from its checkpoint and its log.
+  // Cuts the power of a member that has the whole Raft log. It needs no snapshot, which would roll segments
+  // by the settings at that time. It recovers the missing data and its settings from its checkpoint and WAL.
   void cut_power() {
     const Index end = wait_for_leader()->group->core().last_index();
     ASSERT_TRUE(run_until([&] {

@@ -125,7 +125,7 @@ std::vector<std::byte> produce(std::int32_t partition) {
   std::vector<std::byte> buffer(64 * kKiB);
   wire::BatchBuilder builder(buffer);
   const std::vector<std::byte> value(512, std::byte{'x'});
-  // Of today: retention leaves them alone.
+  // Use current timestamps, so that retention keeps the records.
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const WallMs now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
   for (int i = 0; i < 64; ++i) EXPECT_TRUE(builder.append(now_ms, std::nullopt, value));

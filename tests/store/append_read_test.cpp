@@ -208,7 +208,7 @@ TEST_F(AppendReadTest, an_append_is_invisible_until_all_of_it_is_written) {
   EXPECT_EQ(log_->next_offset(), Offset(9));
 }
 
-// Whoever reads has looked at the high watermark before: what is appended meanwhile may lie above it.
+// A reader checks the high watermark before it reads, and records appended later may lie above it.
 TEST_F(AppendReadTest, a_read_returns_nothing_that_was_appended_after_it_began) {
   options_.index_interval_bytes = 16 * kKiB;  // the read has a long way from the segment's beginning
   log_ = PartitionLog::create(disk_, directory_, options_);

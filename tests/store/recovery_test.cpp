@@ -132,7 +132,7 @@ TEST_F(RecoveryTest, opening_with_good_indexes_does_not_read_sealed_segments) {
   const PartitionState before = state();
   flip(path(0, ".log"), 100);
   ASSERT_TRUE(reopen(before));
-  // The damage is found by whoever reads there.
+  // A read of that position detects the corruption.
   std::vector<std::byte> bytes;
   EXPECT_EQ(read(Offset(0), 4096, bytes), Errc::corruption);
   EXPECT_NE(log_->last_error().find(path(0, ".log") + " at byte 0"), std::string::npos) << log_->last_error();

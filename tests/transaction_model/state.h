@@ -1,19 +1,22 @@
-// The protocol of transactions as a program that tries every order of events within small bounds. Change it
-// before the protocol. This file has the world, protocol.cpp the rules, checks.cpp what must hold.
+// A model checker for the transaction protocol, which explores every interleaving within small bounds. Change
+// the model before changing the protocol. This file defines the state, protocol.cpp the transitions, and
+// checks.cpp the invariants.
 //
-// One transactional id with one producer id. Two producers take it, in either order; the first goes on as a
-// zombie. Group 0 is the coordinator's, "C", and has a partition of its own; groups 1 and 2 have one each. A
-// transaction writes a record to each of two partitions. A pending offset is to its group what an open record
-// is here.
+// The model has one transactional id with one producer id. Two producers initialize it in either order, and
+// the first continues as a zombie. Raft group 0 hosts the coordinator, "C". Raft groups 0, 1 and 2 have one
+// partition each. A transaction writes a record to each of two partitions. A pending offset commit behaves
+// like an uncommitted record, so it is not modeled separately.
 //
-// What is sent stays in the network: it arrives never, late, or often. But a request to C is read once on its
-// connection; a client repeats it on the next one. State is the committed log: an entry is there, or it has
-// vanished. A leader judges by what it has appended, and answers when that is committed.
+// The network may lose, delay or duplicate any message. However, C reads a request only once per connection,
+// and a client retries on a new connection. The state is the committed Raft log, so an entry is either
+// present or lost. A leader validates against the entries that it has appended, and responds when they are
+// committed.
 //
-// Not modelled: compaction, retention, event ids, checkpoints (but for one mistake), several records in a
-// partition, the new producer id after epoch 32766. Clients that keep their epoch after an unanswered batch
-// (kafkajs, aiokafka) are a mistake: with them Kafka fails too, as a late batch is committed with the next
-// transaction. What they are told is committed must be visible all the same: Bounds::keeps_epoch.
+// The model omits compaction, retention, event ids, checkpoints (except for one injected bug), multiple
+// records per partition, and the new producer id after epoch 32766. Clients that keep their epoch after a
+// batch without a response (kafkajs, aiokafka) count as a bug. Kafka fails with them too, because a late
+// batch is committed with the next transaction. Their acknowledged commits must still be visible (see
+// Bounds::keeps_epoch).
 #pragma once
 
 #include <algorithm>
@@ -72,7 +75,7 @@ struct Record {
   Fate fate = Fate::open;
   u8 epoch = 0;
   u8 after = 0;        // the last end that the group had applied when the transaction began here
-  u8 transaction = 0;  // who wrote it, for the checks only. Of a marker: the first offset that it aborts
+  u8 transaction = 0;  // the writer, used only by the checks; for a marker, the first aborted offset
   u8 branch = 0;       // its index: where in the log the transaction began here
 };
 

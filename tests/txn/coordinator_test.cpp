@@ -72,7 +72,7 @@ class Coordinating : public ::testing::Test {
   static Request end(Owner owner, Verdict verdict, bool second_version = true) {
     return {.kind = Request::Kind::end, .owner = owner, .verdict = verdict, .second_version = second_version};
   }
-  // What the group is told; nothing: not a word.
+  // Returns the coordinator's response to the Raft group, or nullopt if it sends none.
   std::optional<Message> join(Owner owner, bool second_version = true, RaftGroupId group = kOther,
                               std::string_view id = "id") {
     messages.clear();

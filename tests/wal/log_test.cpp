@@ -192,8 +192,8 @@ TEST(Log, notifies_when_writable_again) {
   EXPECT_GE(notified, 1);
 }
 
-// A checkpoint releases several segments at once. To drop what is too much, and to write it anew before the
-// next checkpoint, would keep the device busy for nothing.
+// A checkpoint releases several segments at once. Deleting the surplus and recreating it before the next
+// checkpoint would waste disk bandwidth.
 TEST(Log, segments_in_use_are_neither_dropped_nor_created_between_checkpoints) {
   World w(20);
   ASSERT_TRUE(w.open());

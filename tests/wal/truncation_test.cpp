@@ -158,7 +158,7 @@ TEST(CommitDeath, committed_entries_cannot_be_superseded) {
   EXPECT_DEATH(w.reset_to(Index{3}, Term{1}), "before a committed entry");
 }
 
-// Changes the header of the frame at `position` of the first segment and mends the chain behind it.
+// Changes the frame header at `position` in the first segment, and repairs the checksum chain after it.
 void rewrite_frame(RaftWorld& w, std::uint64_t position,
                    const std::function<void(logfmt::FrameHeader&)>& change) {
   const io::FileHandle file = *w.files.open("/wal/wal-00000001.seg", {.write = true});

@@ -15,7 +15,7 @@ namespace {
 using wire::ErrorCode;
 
 constexpr Nanos kOfficerRetry = 50 * kMillisecond;
-constexpr Nanos kOfficerTimeout = 10 * kSecond;  // a change that takes rights away takes up to six
+constexpr Nanos kOfficerTimeout = 10 * kSecond;  // a revocation takes up to six seconds
 constexpr Nanos kChangeLost = 8 * kSecond;       // what has not come true by then never will
 constexpr std::int16_t kAclVersion = 3;
 constexpr std::int8_t kNodeResource = 4;

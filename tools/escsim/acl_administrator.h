@@ -1,5 +1,5 @@
-// Somebody who takes the guest's rights away under load, in every way that there is, and gives them back.
-// What he is told counts at once, on every node: the guest holds them to it.
+// A simulated administrator that revokes and restores the guest user's access under load, by every available
+// method. The guest verifies that an acknowledged revocation applies immediately on all nodes.
 #pragma once
 
 #include <functional>
@@ -18,11 +18,11 @@ class AclAdministrator final : public Client {
  public:
   AclAdministrator(World& world, std::uint32_t host_number, std::string name, Prng prng,
                    std::shared_ptr<Standing> guest);
-  // Stopped, and the guest has all his rights.
+  // Returns true once the client has stopped and restored all of the guest's access.
   [[nodiscard]] bool quiet() const override { return restored_ == kWays; }
 
  private:
-  // In this order everything is given back in the end: a user who does not exist has no rights.
+  // Access is finally restored in this order, because the user must exist before it can get permissions.
   enum class Way : std::uint8_t { deletion, lock, password, rule, denial };
   static constexpr std::uint8_t kWays = 5;
   static constexpr std::uint8_t kPreparations = 6;

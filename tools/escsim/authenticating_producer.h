@@ -1,7 +1,6 @@
-// A simulated user who logs in, reads and writes while an officer takes his rights away and gives them back.
-// He goes on asking, and tells when he is served although he must not be: a request that he sends after his
-// right was taken away is refused, and he gets no event that is newer than that. Now and then he logs in with
-// another nonce than he was sent.
+// A simulated user that authenticates, consumes and produces while AclAdministrator revokes and restores its
+// access. It checks that requests sent after a revocation are denied, and that it receives no record newer
+// than the revocation. It sometimes authenticates with a wrong nonce.
 #pragma once
 
 #include <memory>
@@ -17,12 +16,12 @@ namespace esc::escsim {
 inline constexpr std::string_view kGuest = "guest";
 inline constexpr std::string_view kGuestSalt = "salt of sixteen!";
 
-// What holds for him, as the officer was told.
+// The guest's access, according to the responses that AclAdministrator has received.
 struct Standing {
   std::string password = "first";
-  Nanos revoked_at = 0;     // nobody may serve him from then on; 0: somebody may
-  WallMs revoked_ms = 0;    // the same, as events have it
-  bool locked_out = false;  // then he cannot log in either
+  Nanos revoked_at = 0;     // when access was revoked, or 0 if it may be allowed
+  WallMs revoked_ms = 0;    // the same time as a record timestamp
+  bool locked_out = false;  // authentication must fail too
 };
 
 class AuthenticatingProducer final : public Sender {

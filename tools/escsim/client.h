@@ -1,7 +1,7 @@
-// Simulated Kafka clients: what producers and consumers share, that is finding the leaders.
+// The base of the simulated Kafka clients, which implements leader discovery.
 //
-// A client is a host of its own with one loop. It asks any node for metadata, follows the leaders it is told,
-// and asks again after an error, a closed connection or a time-out.
+// Each client is a separate host with one event loop. It requests metadata from any node, and refreshes it
+// after an error, a disconnect or a timeout.
 #pragma once
 
 #include <deque>
@@ -98,7 +98,7 @@ class Client {
   std::vector<std::unique_ptr<KafkaLink>> closing_;
   std::vector<Late> late_;
   std::map<std::int32_t, std::int32_t> leaders_;  // partition -> node
-  std::map<std::int32_t, std::int32_t> epochs_;   // partition -> the newest that was told
+  std::map<std::int32_t, std::int32_t> epochs_;   // the latest leader epoch of each partition
   bool asking_ = false;
   Nanos ask_at_ = 0;
   bool stopping_ = false;
@@ -146,7 +146,7 @@ class Sender : public Client {
     WallMs append_time = -1;
   };
   [[nodiscard]] std::optional<Outcome> outcome(ByteView body);
-  // Of each part, in their order.
+  // Returns the outcome of each part, in order.
   [[nodiscard]] std::optional<std::vector<Outcome>> outcomes(ByteView body, std::span<const Part> parts);
   void report_acknowledged(std::int32_t partition, std::int64_t base_offset,
                            const std::vector<std::uint64_t>& numbers);

@@ -192,7 +192,7 @@ void Consumer::take(const PendingRequest& asked, const Wanted& wanted,
   (asked.elsewhere ? elsewhere_ : positions_)[at] = position;
 }
 
-// Of whichever life; its own client looks closer.
+// Accepts batches from any generation of the recreated topic. TopicRecreator checks them more strictly.
 void Consumer::take_passing(const Wanted& wanted, const wire::FetchResponse::Partition& result) {
   wire::BatchIterator batches(result.records.bytes);
   while (const auto batch = batches.next())

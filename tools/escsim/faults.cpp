@@ -227,9 +227,9 @@ void Faults::partition() {
   later(prng_.between(20, 2500) * kMillisecond, &Faults::reconnect, *host);
 }
 
-// The leader of group 0 and another node lose each other for longer than a lease of rights lasts. The others
-// reach both, so the node goes on leading what it leads. At first the leader's words are only held up, and
-// some of them still get through.
+// Disconnects the leader of Raft group 0 from one node for longer than an authorization lease. The other
+// nodes reach both, so that node keeps its leaderships. At first, the leader's messages are only delayed, and
+// some still arrive.
 void Faults::sever() {
   const auto leader = std::ranges::find_if(hosts_, [](const auto& each) {
     const replica::RaftGroup* const group = each->group(RaftGroupId(0));
@@ -342,7 +342,7 @@ void Faults::shift_wall() {
   host.shift_wall(by);
 }
 
-// Of one node at a time: the others are a majority.
+// Shifts only one node's clock at a time, so that a majority has the correct time.
 void Faults::shift_by_days(Host& host) {
   constexpr WallMs kHour = 3'600'000;
   wrong_clock_ = &host;
@@ -359,8 +359,8 @@ void Faults::set_clock_right(Host& host) {
   later(kSecond, &Faults::trust_clock, host);
 }
 
-// Once everybody has heard that it is right again: for a second nobody slept, was off or cut off. Else two
-// clocks are wrong for whoever has not, and no more is promised than that one may be.
+// Trusts the corrected clock once no node has been paused, down or isolated for a second. Before that, a node
+// could see two wrong clocks, and the guarantees cover only one.
 void Faults::trust_clock(Host& host) {
   const Nanos settled = world_.clock.now() - kSecond;
   const bool all_know = cut_off_until_ <= settled && std::ranges::all_of(hosts_, [&](const auto& each) {
@@ -404,7 +404,7 @@ void Faults::replace() {
   host->replace_disk();
 }
 
-// Who is not a member has nothing that anybody relies on.
+// The cluster does not depend on the data of a node that is not a member.
 void Faults::renew() {
   for (const auto& host : hosts_) {
     if (!host->running() || !is_out(*host)) continue;

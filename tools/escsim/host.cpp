@@ -24,7 +24,7 @@ class SimWaker final : public ring::Waker {
   std::vector<std::unique_ptr<sim::SimLoop>>& loops_;
 };
 
-// Of the log's entry as the ring has it, if it does.
+// Returns the checksum of a Raft log entry, or nullopt if the ring does not hold it.
 std::optional<std::uint32_t> checksum_of(const replica::FrameRing& ring, Index index) {
   if (!ring.holds(index)) return std::nullopt;
   const replica::FrameRing::Slice entry = ring.slice(index, index);
@@ -64,7 +64,7 @@ Host::Host(World& world, std::uint32_t number, Prng prng)
       read_buffer_(256 * 1024) {
   if (world.scenario.clock_offset_max > 0)
     host_clock_.offset = prng_.between(0, world.scenario.clock_offset_max);
-  // Who forgets by age goes by clocks that are right, but for one.
+  // Time-based retention requires all clocks but one to be correct.
   if (world.scenario.expires_after > 0) host_clock_.wall_start_ms -= host_clock_.offset / kMillisecond;
   if (world.scenario.drift_ppm_max > 0)
     host_clock_.drift_ppm = prng_.between(-world.scenario.drift_ppm_max, world.scenario.drift_ppm_max);
@@ -529,8 +529,8 @@ void Host::observe_segments(const std::string& directory, const replica::Partiti
     if (!ok) return world_.model.fail(directory + "/" + name + " cannot be read");
     wire::BatchIterator batches(ByteView(read_buffer_).first(read));
     while (const auto batch = batches.next()) {
-      // What lies behind the log's end may be torn, its base offset, too, which no checksum covers: left by a
-      // power cut, written anew from the WAL.
+      // After a power cut, data beyond the partition's end may be torn, including its base offset, which no
+      // checksum covers. WAL replay overwrites it.
       if (next >= end || batch->base_offset() >= end) break;
       if (next >= 0 && batch->base_offset() != next)
         return world_.model.fail(
@@ -579,7 +579,7 @@ std::vector<std::byte> Host::stored(std::string_view topic) const {
   return all;
 }
 
-// Raft 5.4.3, leader completeness: whoever is elected has everything that was committed in earlier terms.
+// Checks leader completeness (Raft 5.4.3). A new leader must have all entries committed in earlier terms.
 void Host::observe_log(replica::RaftGroup& group) {
   const raft::Core& core = group.core();
   Seen& seen = seen_[group.id()];

@@ -47,7 +47,7 @@ enum class Role : std::uint8_t {
   absent,   // there is no such machine yet
 };
 
-// Of a host's data, in its file system.
+// Returns a host's data directory in its simulated file system.
 [[nodiscard]] std::string directory_of(std::uint32_t number);
 
 // What every part of one simulation shares.
@@ -233,7 +233,7 @@ class Host {
   std::uint64_t fuse_ = 0;
   std::string last_failure_;
 
-  // Of one incarnation.
+  // These members are recreated at each boot.
   std::unique_ptr<sim::SimFiles> sim_files_;
   std::unique_ptr<obs::Registry> registry_;
   std::unique_ptr<shard::NodeControl> control_;
@@ -279,7 +279,7 @@ class Host {
   };
   std::optional<Latent> latent_;
   std::map<RaftGroupId, raft::Incarnation>
-      excused_;  // may still put aside what could not be read for a while
+      excused_;  // replicas that may still be quarantined after a temporary read error
   struct Copied {
     sim::FileSystem::Copy disk;
     std::map<RaftGroupId, raft::Incarnation> incarnations;

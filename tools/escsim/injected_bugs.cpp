@@ -374,7 +374,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
          [](shard::ShardOptions& options) {
            options.group.replica_injected_bug = replica::InjectedBug::compaction_not_reported;
          },
-     .sign = "did not end",  // whoever comes back never catches up
+     .sign = "did not end",  // a returning node never catches up
      .nodes = 3,
      .surround = learn_and_forget},
     {.name = "log_start_not_told",

@@ -1,6 +1,5 @@
-// A simulated tool that watches the lag of the consumer group: asks every node in turn where the group
-// stands, whoever coordinates it, and again before the last answer has come: what a node finds when it wakes
-// from a pause must not be answered with what it knew before.
+// A simulated consumer lag monitor. It queries every node in turn, whether or not it is the coordinator, and
+// pipelines its requests. This checks that a node does not respond with stale state after a pause.
 #pragma once
 
 #include <map>

@@ -1,8 +1,8 @@
-// What clients have learnt about transactions, and what must follow from it.
+// Records the transaction outcomes that clients observe, and checks that they are consistent.
 //
-// A job copies one partition of the topic that stays into the topic `kOutput`, and keeps its place as the
-// offset of a consumer group. A transaction has one verdict, whoever tells it: the answer to an EndTxn, a
-// record that a reader gets or drops, an offset that is read.
+// A job copies one partition of the permanent topic to the topic `kOutput`, and stores its position as a
+// consumer group offset. All observations of a transaction must agree: the EndTxn response, the records that
+// consumers receive or skip, and the committed offsets.
 #pragma once
 
 #include <cstdint>

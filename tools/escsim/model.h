@@ -37,7 +37,7 @@ class Model {
   // there; none when that is not in memory.
   void committed_entry(RaftGroupId group, Index index, Term term, std::optional<std::uint32_t> checksum,
                        NodeId node, Term now);
-  // Of entries of this term: everything up to there is durable at the node, says its core.
+  // Records that the node's Raft core reports the entries of `term` up to `index` as durable.
   void durable(RaftGroupId group, NodeId node, Index index, Term term);
   // Raft 5.3: what a leader commits by counting, in its own term, a majority of the voters has made durable;
   // of those now, or of those before the change that was made in the same turn.
@@ -54,7 +54,7 @@ class Model {
   void producer_id(std::int64_t id, const std::string& who);
   void sent(std::uint64_t number) { sent_.emplace(number, Fate::open); }
   void acknowledged(std::int32_t partition, std::int64_t offset, std::uint64_t number);
-  // Of an event that may have been sent more than once: it stands somewhere in the partition.
+  // Records the acknowledgment of a record that may have been sent repeatedly. It may be at any offset.
   void acknowledged_event(std::int32_t partition, std::uint64_t number);
   // A batch that a consumer fetched while it expected `offset`.
   void fetched(std::int32_t partition, const wire::BatchView& batch);
@@ -73,7 +73,7 @@ class Model {
   // --- what members of the consumer group learn ---
   // An assignment was handed out.
   void assigned(std::int32_t generation, std::int32_t partition, const std::string& member);
-  // The highest offset that anybody was told is committed.
+  // Returns the highest offset that any client has seen as committed.
   [[nodiscard]] std::int64_t committed_floor(std::int32_t partition) const;
   // A commit was acknowledged, an offset was read; `floor` is what was known when it was asked for.
   void offset_committed(std::int32_t partition, std::int64_t offset, std::int64_t floor);
@@ -92,7 +92,8 @@ class Model {
   [[nodiscard]] const std::string& failure() const { return failure_; }
   [[nodiscard]] std::uint64_t acknowledgements() const { return acknowledgements_; }
   [[nodiscard]] std::uint64_t committed_records() const { return places_.size(); }
-  // Of the first committed record that is not older; -1: there is none. All records of a batch have one time.
+  // Returns the offset of the first committed record at or after `time`, or -1 if there is none. All records
+  // of a batch have the same timestamp.
   [[nodiscard]] std::int64_t first_at(std::int32_t partition, WallMs time) const;
   // One past the newest known committed offset.
   [[nodiscard]] std::int64_t end(std::int32_t partition) const;

@@ -184,7 +184,7 @@ void Mover::take_epoch(const CallResult& told) {
   spoilt_ = false;
 }
 
-// Who does not ask for a stable offset still gets what was committed before its InitProducerId.
+// Even without require_stable, a client gets the offsets that were committed before its InitProducerId.
 void Mover::locate() {
   const bool trusts =
       step_ == Step::locate && floor_at_init_ && (who_.dialect == Dialect::old || prng_.chance(2, 3));
@@ -314,7 +314,7 @@ void Mover::on_produced(std::int32_t partition, const CallResult& told) {
     return;
   }
   if (!says_again(told.code)) return rejected(told.code);
-  // Its patience ends while the batch may still be on its way.
+  // The client times out while the batch may still be in flight.
   if (troubled_ && prng_.chance(1, 5)) return rejected(ErrorCode::transaction_abortable);
   forget_leaders();
   pause(kMillisecond, kErrorPause);
@@ -355,8 +355,8 @@ void Mover::on_ended(const CallResult& told) {
   if (told.code != ErrorCode::none) {
     if (told.code == ErrorCode::transaction_abortable)
       return world_.model.fail(name_ + ": EndTxn got TRANSACTION_ABORTABLE (120)");
-    // Who is fenced cannot learn what became of an earlier copy. Nor who keeps its epoch: a late
-    // AddPartitionsToTxn may have begun another transaction since.
+    // A fenced producer cannot determine the outcome of an earlier attempt. Neither can one that keeps its
+    // epoch, because a late AddPartitionsToTxn may have begun another transaction.
     const bool certain = !open_->repeated || (second && says_abort(told.code));
     if (commits && certain) ledger_.decide(open_->number, false, "its commit is rejected");
     if (!commits || !certain || says_fenced(told.code)) open_.reset();

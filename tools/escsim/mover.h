@@ -94,7 +94,7 @@ class Mover final : public Client {
   std::int32_t coordinator_ = 0;
   std::int32_t group_coordinator_ = 0;
 
-  // Of the process.
+  // The state of the simulated process.
   std::uint32_t life_ = 0;
   Signature who_;
   std::int32_t timeout_ms_ = 0;

@@ -14,7 +14,7 @@ using wire::ErrorCode;
 constexpr std::int16_t kStartVersion = 5;
 constexpr Nanos kDiaryRetry = 30 * kMillisecond;
 constexpr Nanos kLookEvery = 80 * kMillisecond;
-// What a node is told of another one's clock has been on its way, for as long as messages can be held up.
+// A clock reading from another node can be as old as the longest message delay.
 constexpr WallMs kLateMs = 3000;
 
 }  // namespace

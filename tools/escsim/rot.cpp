@@ -86,7 +86,7 @@ bool Host::flip_in_file(const std::string& path) {
   return true;
 }
 
-// Of all partitions below this directory.
+// Returns the sealed segments of all partitions in this directory.
 std::vector<std::string> Host::sealed_segments(const std::string& directory) const {
   std::vector<io::DirectoryEntry> partitions;
   std::vector<std::string> sealed;
@@ -145,7 +145,7 @@ void Host::arm_unreadable() {
   latent_->met = false;
 }
 
-// The disk reads again. Who has met it before may still put his data aside, when the others can spare him.
+// Ends the read errors. A node that has hit one may still quarantine its replica once the quorum allows it.
 void Host::calm_unreadable() {
   files_.clear_faults();
   world_.trace.event(name_, "{} can be read again", latent_->path);
@@ -153,7 +153,7 @@ void Host::calm_unreadable() {
   latent_.reset();
 }
 
-// Nobody has reported it. Who has met it a while ago should have.
+// Fails the run if the node hit a read error some time ago and has not reported it.
 void Host::evaluate_unreadable() {
   const bool met = files_.fault_for(io::DiskOp::Kind::read, latent_->path) == ENODATA;
   if (!met) return calm_unreadable();
@@ -161,7 +161,7 @@ void Host::evaluate_unreadable() {
   world_.model.fail(fmt::format("{}: the node ignored a read error in {}", name_, latent_->path));
 }
 
-// A replay may have written the bytes anew, retention may have removed them.
+// WAL replay may have rewritten the bytes, or retention may have removed them.
 void Host::calm() {
   if (!latent_) return;
   // A start that fails for it is tried again when it can be read.
@@ -182,7 +182,7 @@ void Host::calm() {
   latent_.reset();
 }
 
-// Of the damaged group, nothing that this node has promised binds the next life of its data.
+// Corrupts a replica. Its next incarnation is not bound by its earlier votes and acknowledgments.
 void Host::rot() {
   ESC_ASSERT(!running());
   const RaftGroupId id(static_cast<std::uint32_t>(prng_.below(world_.scenario.groups)));
@@ -214,7 +214,7 @@ void Host::check_repair(const replica::RaftGroup& group) {
     promises_.erase(group.id());
     excused_.erase(excused);
     old_.erase(group.id());
-    rotten_.erase(group.id());  // a bit flipped since: put aside with the rest
+    rotten_.erase(group.id());  // a later bit flip was quarantined with the rest
     return;
   }
   if (rotten == rotten_.end()) {

@@ -101,8 +101,8 @@ Nanos choose_unreadable(const Scenario& s, Prng prng) {
   return s.nodes < 3 || s.nodes_change || prng.chance(2, 3) ? 0 : prng.between(300, 2500) * kMillisecond;
 }
 
-// Of three nodes the first was there before the others. Who takes nodes out, and tells who is missing from a
-// list, would have to know that.
+// Chooses when a single node grows to three. This excludes membership changes, because the simulated operator
+// does not account for nodes that have not joined yet.
 Nanos choose_growth(const Scenario& s, Prng prng) {
   if (s.nodes != 3 || s.nodes_change || !prng.chance(1, 8)) return 0;
   return prng.between(200, 2500) * kMillisecond;
@@ -129,7 +129,7 @@ void let_learners_catch_up(Scenario& s, std::int64_t slower) {
 void choose_surroundings(Scenario& s, Prng prng) {
   s.forgets = prng.chance(1, 3);
   s.blocks_lost = true;
-  // Who remembers newer data has to be there to say so.
+  // A node with newer data must be up to detect the old copy.
   const bool others_are_up = s.down_max <= (s.nodes - 1) / 2;
   const bool copies =
       s.nodes >= 3 && others_are_up && !s.nodes_change && s.grows_after == 0 && prng.chance(1, 2);
@@ -148,7 +148,7 @@ void choose_passing_time(Scenario& s, Prng prng) {
     s.start_renewal = prng.between(50, 500) * kMillisecond;
     s.chaos_time = std::max(s.chaos_time, prng.between(2, 5) * kSecond);
   }
-  // An operator may leave one voter, and whoever is alone goes by its own clock.
+  // Membership changes may leave one voter, which then relies on its own clock.
   if (s.nodes < 3 || s.grows_after > 0 || s.nodes_change || !prng.chance(1, 3)) return;
   s.expires_after = prng.between(4000, 6000) * kMillisecond;
   s.append_time = prng.chance(1, 2);
@@ -157,7 +157,7 @@ void choose_passing_time(Scenario& s, Prng prng) {
   let_learners_catch_up(s, 1);
 }
 
-// Whoever leads a group goes on doing so while he hears of no other rights from the leader of group 0.
+// Ensures a second Raft group, whose leader keeps leading while it gets no ACL updates from Raft group 0.
 void choose_security(Scenario& s, Prng prng) {
   s.secured = true;
   if (s.groups == 1) {

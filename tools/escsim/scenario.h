@@ -94,7 +94,7 @@ struct Scenario {
   Nanos start_renewal = 0;   // how often nodes tell that they go on; 0: copies are only of nodes that are off
   Nanos all_full_every = 0;  // the disks of several nodes, for longer
   bool upgrades = false;     // the nodes run the release before, and are replaced one by one
-  bool secured = false;      // clients need rights, and one of them logs in while his change
+  bool secured = false;      // ACLs are enforced, and one user's access changes during the run
   bool datagram_paths = false;  // most nodes have a port for datagrams, not always with the same room
   sim::DatagramFates datagrams;
   Nanos datagram_cut_every = 0;  // datagrams from one node to another are lost for a while, and TCP goes on
@@ -125,8 +125,8 @@ enum class Age : std::uint8_t {
   newest,
   forced,          // with forced starts, in seeds of their own
   upgraded,        // with nodes of two releases, in seeds of their own
-  secured,         // with users and rights that change, in seeds of their own
-  datagram_paths,  // the newest, with lanes between the nodes
+  secured,         // with changing users and ACLs; uses separate seeds
+  datagram_paths,  // the newest, with the datagram path between nodes
 };
 
 // Those that a flag, or a word in a list of seeds, asks for.

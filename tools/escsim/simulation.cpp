@@ -310,7 +310,7 @@ std::string Simulation::unhealthy() const {
   return {};
 }
 
-// Whom the cluster does not serve as it did before, or nothing.
+// Returns why the cluster has not fully recovered, or an empty string if it has.
 std::string Simulation::unhealed() const {
   if (std::string why = unhealthy(); !why.empty()) return why;
   if (!faults_.done()) return "the forced start has not happened";

@@ -272,7 +272,8 @@ void TopicRecreator::fetch(std::int32_t partition) {
                                [this, partition, changes = changes_, step = step_,
                                 floor = trimmed_[static_cast<std::size_t>(partition)]](const ByteView* body) {
                                  fetching_ = false;
-                                 // Of an earlier life of the topic, as far as positions go.
+                                 // Ignore a response whose offsets may belong to an earlier generation of the
+                                 // topic.
                                  if (changes != changes_ || step != step_) return;
                                  on_fetched(partition, floor, body);
                                });

@@ -34,7 +34,7 @@ struct CallResult {
 using Hear = std::function<void(const CallResult&)>;
 using Call = std::function<void(KafkaLink&, Hear)>;
 
-// Of the transactional id, or of the consumer group.
+// Finds the consumer group's coordinator if `of_group` is true, and otherwise the transaction coordinator.
 [[nodiscard]] Call find_coordinator_call(const Signature& who, bool of_group);
 // With the signature's producer id and epoch, if it has any.
 [[nodiscard]] Call init_call(const Signature& who, std::int32_t timeout_ms);

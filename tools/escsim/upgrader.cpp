@@ -18,7 +18,7 @@ Upgrader::Upgrader(World& world, std::uint32_t host_number, std::string name, Pr
       hosts_(hosts),
       old_(prng_.chance(1, 2) ? FeatureLevel(prng_.fork(1).chance(1, 2) ? 3 : 2) : kFeatureLevelFirst),
       turns_(prng_.chance(1, 2) ? 2 * prng_.between(1, 2) : 0),
-      // Who is set back counts by what he ran last until he is heard, and who is out does not count.
+      // A downgraded node counts with its previous release until it reports. A removed node does not count.
       may_ask_early_(turns_ == 0 && !world.scenario.nodes_change && prng_.chance(1, 2)) {
   for (const auto& host : hosts_) host->install(old_);
 }

@@ -1,4 +1,4 @@
-// Selects the ACLs that an import copies, so that no client gets more access here than at the source. Pure.
+// Selects the ACLs that an import copies, so that no client gets more access here than at the source.
 #pragma once
 
 #include <set>
@@ -22,8 +22,8 @@ struct AclImport {
   std::vector<std::string> left_out;  // each line names an ACL and the reason
 };
 
-// Fails if a DENY that may apply at the source cannot be enforced here. The members of a group at the
-// source are unknown, so ACLs for groups count as enforceable only `with_groups`.
+// Fails if a DENY that may apply at the source cannot be enforced here. The members of user groups at the
+// source are unknown, so ACLs for user groups count as enforceable only if `with_groups` is true.
 [[nodiscard]] Result<AclImport> plan_acl_import(const std::set<auth::Acl>& source, HostMatching matching,
                                                 bool with_groups = false);
 

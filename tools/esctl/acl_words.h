@@ -1,4 +1,5 @@
-// Rights as people type and read them: `alice read,write --topic orders` is two rules of Kafka's kind.
+// Converts between command-line arguments and ACLs. For example, `alice read,write --topic orders` expands to
+// two Kafka ACLs.
 #pragma once
 
 #include <set>
@@ -11,10 +12,10 @@
 
 namespace esc::esctl {
 
-// As they were typed. A name that ends in * stands for all that begin so, and * alone for all there are.
+// The arguments of an acl command. A name that ends in * is a prefix, and * alone matches all names.
 struct AclWords {
   std::string user{};                     // for principal_in(); * means all users
-  std::vector<std::string> operations{};  // read, write, ..., all; consume and produce
+  std::vector<std::string> operations{};  // read, write, ..., all, or the shorthands consume and produce
   std::vector<std::string> topics{};
   std::vector<std::string> groups{};
   std::vector<std::string> transactional_ids{};
@@ -22,7 +23,7 @@ struct AclWords {
   std::string host = "*";
 };
 
-// What a rule is about.
+// The resource pattern of an ACL.
 struct AclResource {
   auth::ResourceType type{};
   auth::PatternType pattern{};
@@ -36,14 +37,14 @@ struct AclResource {
 // Returns the shortest text that principal_in() reads as this principal.
 [[nodiscard]] std::string principal_text(std::string_view principal);
 
-// Each operation is for those of the resources to which it can be done. A failure says what does not fit.
+// Combines each operation with the resources that support it. The error names an argument that does not fit.
 [[nodiscard]] Result<std::set<auth::Acl>> acls_in(const AclWords& words, auth::Permission permission);
 
-// "topic orders", "topics a.*", "all topics", "cluster".
+// Returns text such as "topic orders", "topics a.*", "all topics" or "cluster".
 [[nodiscard]] std::string resource_text(const AclResource& resource);
-// "topic"; "type 9" where a later release knows more.
+// Returns a name such as "topic", or "type 9" for a type that this release does not know.
 [[nodiscard]] std::string type_text(auth::ResourceType type);
-// As it is typed.
+// Returns the operation's name on the command line.
 [[nodiscard]] std::string operation_text(auth::Operation operation);
 
 }  // namespace esc::esctl

@@ -1,4 +1,4 @@
-// The way to a node for commands that need an administrator.
+// Connections and requests for the commands that manage users and ACLs.
 #pragma once
 
 #include <cstdint>
@@ -12,11 +12,12 @@
 
 namespace esc::esctl {
 
-// Who may open a node's own socket is an administrator there, so it is tried first where nobody names another
-// way.
+// Connects to --socket if it is given. Otherwise, uses the local admin socket if it is accessible and no
+// bootstrap server was specified, or else a bootstrap server. Any client of an admin socket is an
+// administrator.
 [[nodiscard]] Result<Client> connect_as_administrator(const Options& options);
 
-// The first one, say, with this password. Errc::already_exists: there is a user of that name.
+// Creates an administrator. Fails with Errc::already_exists if the user exists.
 [[nodiscard]] Status create_administrator(const Options& options, const std::string& name,
                                           std::string_view password);
 // With an empty password the user gets no credentials.
@@ -33,7 +34,7 @@ struct ServerKind {
 };
 [[nodiscard]] Result<ServerKind> identify_server(Client& client);
 
-// All rules that the server has, which may be Kafka's own.
+// Returns all ACLs of the server, which may be escd or Apache Kafka.
 [[nodiscard]] Result<std::set<auth::Acl>> rules_of(Client& client);
 [[nodiscard]] Status make_acls(Client& client, std::span<const auth::Acl> rules);
 

@@ -82,7 +82,7 @@ class Asker {
     return true;
   }
 
-  // Of a node that does not answer: it may lead the groups for which nobody else does.
+  // Attributes Raft groups without a known leader to an unresponsive node, which may be their leader.
   static bool blame(CanaryResult& result, const std::string& failure) {
     for (auto& group : result.partitions) {
       if (group.failure == kNoLeader) group.failure = failure;

@@ -1,9 +1,8 @@
-// Is the cluster well? Not by what nodes say of themselves: a canary event is committed in every group, by
-// the node that leads it, and counts when a majority has it. Whoever may describe the cluster may ask for
-// that.
+// An end-to-end health check. The leader of each Raft group commits a test record, the canary, which proves
+// that a majority can store data. The check requires Describe permission on the cluster.
 //
-// It goes into the topic __esctl_canary, one partition per group. A record an hour old is dropped. Where a
-// node is of release 0.2.0 or older, the events are written here, as a client does.
+// The topic __esctl_canary has one partition per Raft group and a retention of one hour. If a node runs
+// release 0.2.0 or older, esctl produces the records itself.
 #pragma once
 
 #include <cstdint>
@@ -19,11 +18,11 @@ namespace esc::esctl {
 using wire::kCanaryTopic;
 
 struct CanaryResult {
-  std::string_view of = "group";  // what each entry is for; a partition where a node is older
+  std::string_view of = "group";  // the unit of `partitions`; "partition" with older nodes
   struct Partition {
-    std::int32_t leader = -1;  // who acknowledged
+    std::int32_t leader = -1;  // the node that acknowledged the record
     bool committed = false;
-    double milliseconds = 0;  // of the request that was acknowledged
+    double milliseconds = 0;  // latency of the acknowledged request
     std::string failure;      // the last failure, when not committed
   };
   std::vector<Partition> partitions;
@@ -33,8 +32,9 @@ struct CanaryResult {
   [[nodiscard]] std::string first_error() const;
 };
 
-// Tries until every group has committed or the time is up. `bootstrap` has all nodes. What has not committed
-// is in the result; where a node is older, it fails when the topic can be neither found nor made.
+// Retries until every Raft group has committed or the deadline passes. `bootstrap` must list all nodes.
+// Failed commits are reported in the result. With older nodes, the call fails if the topic cannot be found or
+// created.
 [[nodiscard]] Result<CanaryResult> commit_canary(const Bootstrap& bootstrap, std::uint32_t groups,
                                                  Deadline deadline);
 

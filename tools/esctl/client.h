@@ -1,4 +1,4 @@
-// The way to a server and to a cluster: the blocking clients, with esctl's words for what goes wrong.
+// Creates blocking Kafka clients that use esctl's security settings and error messages.
 #pragma once
 
 #include <string>
@@ -14,8 +14,8 @@ using client::Deadline;
 using client::Reply;
 using Client = client::BlockingClient;
 
-// Another way in than --command-config, as long as this lives. There is no connection when it begins and
-// ends.
+// Overrides the settings of --command-config for its lifetime. No connection may be open when it is
+// constructed or destroyed.
 class AccessForNow {
  public:
   explicit AccessForNow(client::Access access);
@@ -33,7 +33,7 @@ void set_client_id(std::string_view id);
 // `address` is HOST:PORT, [IPV6]:PORT, or the path of a Unix socket.
 [[nodiscard]] Result<Client> connect_to(const std::string& address, Deadline deadline);
 
-// Addresses of which at least one should answer.
+// The addresses of the bootstrap servers.
 using Bootstrap = std::vector<std::string>;
 [[nodiscard]] client::BlockingCluster cluster_at(Bootstrap bootstrap);
 

@@ -1,5 +1,5 @@
-// What commands need of a cluster of several nodes: any node that answers, the controller, leaders, one
-// produced batch. Blocking, by deadline.
+// Cluster operations that several commands share, such as finding leaders and producing a batch. Each call
+// blocks until its deadline at most.
 #pragma once
 
 #include <cstdint>
@@ -14,24 +14,26 @@
 
 namespace esc::esctl {
 
-// The first that answers, if possible one that knows a controller.
+// Connects to a responsive node, preferring one that reports a controller.
 [[nodiscard]] Result<Client> connect_any(const Bootstrap& bootstrap, Deadline deadline);
-// The node that creates and deletes topics.
+// Connects to the controller.
 [[nodiscard]] Result<Client> connect_controller(const Bootstrap& bootstrap, Deadline deadline);
 
 using client::TopicMap;
-// Who leads the partitions, as one node sees it. Errc::not_found: no such topic.
+// Returns the partition leaders that one node reports. Fails with Errc::not_found for an unknown topic.
 [[nodiscard]] Result<TopicMap> find_leaders(const Bootstrap& bootstrap, std::string_view topic,
                                             Deadline deadline);
-// The same as all nodes together see it: one names no leader that it does not reach itself.
+// Works like find_leaders(), but also queries other nodes, because each reports only leaders that it can
+// reach.
 [[nodiscard]] Result<TopicMap> find_leaders_anywhere(const Bootstrap& bootstrap, std::string_view topic,
                                                      Deadline deadline);
-// Of many topics, by one request; one that does not exist is missing.
+// find_leaders_of() looks up several topics with one request, and omits those that do not exist.
 using TopicMaps = std::map<std::string, TopicMap>;
 [[nodiscard]] Result<TopicMaps> find_leaders_of(const Bootstrap& bootstrap,
                                                 const std::vector<std::string>& topics, Deadline deadline);
 
-// Creates the topic unless it exists, and waits until every partition has a leader; retries what time heals.
+// ensure_topic() creates this topic if it is missing, and waits until every partition has a leader. It
+// retries after retriable errors.
 struct RequestedTopic {
   std::string_view name;
   std::int32_t partitions = 1;
@@ -40,7 +42,7 @@ struct RequestedTopic {
 [[nodiscard]] Result<TopicMap> ensure_topic(const Bootstrap& bootstrap, const RequestedTopic& requested,
                                             Deadline deadline);
 
-// Cleaning up: what fails is left.
+// Deletes a topic during cleanup, ignoring errors.
 void delete_topic(const Bootstrap& bootstrap, std::string_view topic, Deadline deadline);
 
 struct Produced {
@@ -52,7 +54,7 @@ struct ProduceTarget {
   std::int32_t partition = 0;
   std::int32_t timeout_ms = 1000;
 };
-// One batch, acks=all. A failure means that nobody knows whether it was appended.
+// Produces one batch with acks=all. If the call fails, the batch may or may not have been appended.
 [[nodiscard]] Result<Produced> produce(Client& client, const ProduceTarget& target, ByteView batch);
 
 }  // namespace esc::esctl

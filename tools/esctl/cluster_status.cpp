@@ -106,7 +106,7 @@ Result<Health> examine(const Options& options) {
   Health health;
   const auto groups = static_cast<std::uint32_t>(std::max<std::size_t>(earlier->groups(), 1));
   auto canary = commit_canary(nodes, groups, std::min(options.deadline(), Clock::now() + kCanaryTimeout));
-  // An election passes: the nodes are asked again before somebody is told of it.
+  // Elections are short, so query the nodes again before reporting one.
   const auto look_until = Clock::now() + kElectionTimeout;
   do {
     std::this_thread::sleep_for(kHeartbeats);
@@ -161,7 +161,7 @@ Json groups_json(const Health& health) {
   return groups;
 }
 
-// Of each file system that the node uses; null: it does not say.
+// Describes each file system of the node. Returns null if the node reports none.
 Json disks_json(const NodeReport& node) {
   if (node.told == nullptr || node.told->message.disks.empty()) return {};
   Json disks = Json::array();
@@ -261,7 +261,7 @@ std::string lags_text(const ClusterReport& report, const std::vector<Lag>& lags)
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
-// Of the fullest.
+// Describes the node's fullest file system.
 std::string disk_text(const NodeReport& node) {
   if (node.disk_bytes <= 0) return "";
   for (const auto& disk : node.told->message.disks) {

@@ -1,4 +1,4 @@
-// Parts of the command line that have files of their own. The rest is in main.cpp.
+// Command-line definitions that main.cpp shares with the files of individual subcommands.
 #pragma once
 
 #include <cstdint>
@@ -14,12 +14,12 @@ class Option;
 
 namespace esc::esctl {
 
-// What the command line asks for, to be run when all of it is read.
+// The selected command, which runs after parsing is complete.
 using Command = std::function<Result<ExitCode>()>;
-// Of commands that either do their work or fail.
+// Converts the result of a command that has no special exit codes.
 [[nodiscard]] Result<ExitCode> plain(const Status& status);
 
-// These return what is wrong with HOST:PORT, or with a list of them, or an empty string.
+// These functions validate one HOST:PORT and a list of them. They return the error, or an empty string.
 [[nodiscard]] std::string check_one_address(const std::string& text);
 [[nodiscard]] std::string check_address(const std::string& text);
 

@@ -123,7 +123,7 @@ bool wanted(const ConfigShowOptions& show, std::string_view name) {
                                                  standard_setting_name) != show.names.end();
 }
 
-// A name that no node knows is a mistake, and is told with the nearest one.
+// Rejects a name that no node knows, and suggests a similar one.
 Status check_names(const ConfigShowOptions& show, const std::set<std::string>& known) {
   const std::vector<std::string_view> names(known.begin(), known.end());
   for (const std::string& name : show.names) {
@@ -224,7 +224,7 @@ Status config_show(const Options& options, const ConfigShowOptions& show) {
   if (!known.empty()) {
     if (Status checked = check_names(show, known); !checked) return checked;
   }
-  // What holds for all nodes is told by each of them.
+  // Every node reports the cluster-wide settings, so remove the duplicates.
   std::ranges::stable_sort(settings, [](const ShownSetting& a, const ShownSetting& b) {
     return std::tie(a.name, a.node) < std::tie(b.name, b.node);
   });

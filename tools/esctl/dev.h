@@ -1,4 +1,4 @@
-// dev up, dev down, dev status: a cluster on this machine, for development.
+// The commands `dev up`, `dev down` and `dev status`, which manage a local development cluster.
 #pragma once
 
 #include <cstdint>
@@ -13,24 +13,24 @@
 namespace esc::esctl {
 
 struct DevOptions {
-  std::string directory;  // empty: LocalCluster::default_directory()
-  // Of up; what is not given stays as the directory has it.
+  std::string directory;  // defaults to LocalCluster::default_directory()
+  // The options of `dev up`. An unset option keeps the value that is stored in the directory.
   std::optional<std::uint32_t> nodes;
   std::optional<std::uint16_t> kafka_port;
   std::optional<std::string> profile;
   std::vector<std::string> sets;
-  // Of down.
+  // The option of `dev down`.
   bool remove_data = false;
 };
 
 [[nodiscard]] Result<ExitCode> dev_up(const Options& options, const DevOptions& dev);
 [[nodiscard]] Result<ExitCode> dev_down(const Options& options, const DevOptions& dev);
-// healthy, degraded (a node is down, every group commits) or unhealthy.
+// Returns the exit code for a healthy, degraded or unhealthy cluster (see ExitCode).
 [[nodiscard]] Result<ExitCode> dev_status(const Options& options, const DevOptions& dev);
 
-// The cluster that `directory` names (empty: the default one).
+// Opens the cluster in `directory`, or in the default directory if the argument is empty.
 [[nodiscard]] Result<LocalCluster> open_local_cluster(const std::string& directory);
-// Until a canary event commits in every group. Errc::closed when a node ends meanwhile.
+// Waits until every Raft group commits a test record. Fails with Errc::closed if a node exits.
 [[nodiscard]] Status wait_until_ready(const LocalCluster& cluster, Deadline deadline);
 
 }  // namespace esc::esctl

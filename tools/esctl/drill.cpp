@@ -37,7 +37,7 @@ class Interruption {
     for (const int signal : {SIGINT, SIGTERM, SIGHUP}) ::sigaction(signal, &action, nullptr);
   }
   [[nodiscard]] static bool came() { return got_ != 0; }
-  // As if nobody had caught it: whoever started the drill sees that.
+  // Raises the signal again with its default action, so that the parent process sees it.
   static void pass_on() {
     ::signal(got_, SIG_DFL);
     ::raise(got_);

@@ -1,5 +1,5 @@
-// drill failover: kills leaders under load in a cluster that esctl dev runs, and measures what clients
-// notice.
+// `esctl drill failover` kills the leaders of a development cluster under load, and measures the effect on
+// clients.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +11,11 @@
 namespace esc::esctl {
 
 struct DrillOptions {
-  std::string directory;  // of esctl dev; empty: the default one
+  std::string directory;  // the directory of `esctl dev`, or empty for the default
   std::uint32_t rounds = 10;
 };
 
-// kExitFailure when an acknowledged event is missing or out of place.
+// Returns kExitFailure if an acknowledged record is missing or misplaced.
 [[nodiscard]] Result<ExitCode> drill_failover(const Options& options, const DrillOptions& drill);
 
 }  // namespace esc::esctl

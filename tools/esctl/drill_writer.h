@@ -1,7 +1,8 @@
-// The load of a drill: one thread per partition, one small batch in flight, every acknowledgement remembered.
+// The producer of a failover drill. Each partition has one writer, which keeps one small batch in flight and
+// stores every acknowledgment.
 //
-// An eager client: it asks for the new leader every 5 ms, where stock clients wait 100 ms or more between
-// attempts, so that what it measures is the cluster's pause and not its own.
+// The writer looks for a new leader every 5 ms, whereas standard clients back off for 100 ms or more. It
+// therefore measures the cluster's downtime and not its own backoff.
 #pragma once
 
 #include <atomic>
@@ -23,27 +24,27 @@ struct DrillAck {
   std::uint64_t first_sequence = 0;
 };
 
-// Threading: the thread is its own; every method may be called from another one.
+// Threading: the writer runs its own thread, and its methods may be called from other threads.
 class DrillWriter {
  public:
   static constexpr std::uint32_t kEventsPerBatch = 4;
   static constexpr auto kInterval = std::chrono::milliseconds(2);
 
-  // Values are "<partition> <sequence> <filler>", sequences dense from 0.
+  // Starts producing values of the form "<partition> <sequence> <filler>", with consecutive sequences from 0.
   DrillWriter(Bootstrap bootstrap, std::string topic, std::int32_t partition);
   ~DrillWriter() { stop(); }
   DrillWriter(const DrillWriter&) = delete;
   DrillWriter& operator=(const DrillWriter&) = delete;
 
   void stop();
-  // The node that acknowledged last; -1 before the first.
+  // Returns the node that sent the latest acknowledgment, or -1 if there is none yet.
   [[nodiscard]] std::int32_t leader() const { return leader_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::size_t ack_count() const;
-  // Waits for an acknowledgement of a batch that was sent after `since`; false when there is none in time.
+  // Waits for the acknowledgment of a batch that was sent after `since`. Returns false on a timeout.
   [[nodiscard]] bool acknowledged_after(std::chrono::steady_clock::time_point since, Deadline deadline) const;
-  // The longest time between two acknowledgements of which the later one came after `since`, in ms.
+  // Returns the longest gap between acknowledgments that ended after `since`.
   [[nodiscard]] double longest_gap_ms(std::chrono::steady_clock::time_point since) const;
-  // After stop().
+  // Call this only after stop().
   [[nodiscard]] const std::vector<DrillAck>& acks() const { return acks_; }
   [[nodiscard]] std::string last_error() const;
 
@@ -58,14 +59,14 @@ class DrillWriter {
   const std::int32_t partition_;
   std::atomic<bool> stopping_ = false;
   std::atomic<std::int32_t> leader_ = -1;
-  // Of the thread.
+  // Only the writer's thread uses these members.
   std::optional<Client> client_;
   std::int32_t connected_to_ = -1;
   std::uint64_t sequence_ = 0;
 
   mutable std::mutex mutex_;
   std::vector<DrillAck> acks_;
-  std::vector<std::chrono::steady_clock::time_point> sent_;  // of acks_, by index
+  std::vector<std::chrono::steady_clock::time_point> sent_;  // the send time of each entry in acks_
   std::string failure_;
   std::thread thread_;
 };

@@ -1,4 +1,4 @@
-// What commands about consumer groups and transactions need: the coordinator, wherever it is right now.
+// Sends requests to the current coordinator of a consumer group or transactional id.
 #pragma once
 
 #include <functional>
@@ -12,23 +12,24 @@
 
 namespace esc::esctl {
 
-// Calls ask(client) with the coordinator of the name, and again with the next one while it answers that it
-// is none. What the last answer said is returned.
+// ask_coordinator() calls `ask` with a connection to the coordinator of `name`, and retries if the
+// coordinator has moved. It returns the error code of the last response.
 using AskCoordinator = std::function<Result<wire::ErrorCode>(Client&)>;
 [[nodiscard]] Result<wire::ErrorCode> ask_coordinator(const Bootstrap& bootstrap, std::string_view name,
                                                       Deadline deadline, const AskCoordinator& ask,
                                                       client::KeyType type = client::KeyType::group);
 
-// The nodes that may coordinate `what`. Without a majority nobody does.
+// Returns metadata with the nodes that may be coordinators. Fails without a quorum. `what` names the
+// coordinated objects in the error message.
 [[nodiscard]] Result<Reply<wire::MetadataResponse>> coordinating_nodes(const Bootstrap& bootstrap,
                                                                        std::string_view what,
                                                                        Deadline deadline);
 
-// Errc::not_found: no such group.
+// Returns the consumer lag. Fails with Errc::not_found if the consumer group does not exist.
 [[nodiscard]] Result<Reply<wire::GroupLagResponse>> fetch_lag(const Bootstrap& bootstrap,
                                                               std::string_view group, Deadline deadline);
 
-// The failure of a command about a group. Errc::not_found when there is none.
+// Converts a Kafka error to a command failure. An unknown consumer group becomes Errc::not_found.
 [[nodiscard]] Error group_error(std::string what, wire::ErrorCode code);
 
 }  // namespace esc::esctl

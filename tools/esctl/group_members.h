@@ -1,4 +1,5 @@
-// A consumer group with its members, of either kind: whose members assign the partitions, or the coordinator.
+// Describes a consumer group and its members, for both the classic protocol and the consumer protocol
+// (KIP-848).
 #pragma once
 
 #include <cstdint>
@@ -25,7 +26,7 @@ struct DescribedMember {
 struct DescribedGroup {
   std::string state;
   std::string protocol_type;
-  std::string protocol;  // that the partitions are assigned by
+  std::string protocol;  // the partition assignor
   std::string coordinator;
   std::vector<DescribedMember> members;
 };

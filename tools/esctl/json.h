@@ -27,18 +27,18 @@ class Json {
   [[nodiscard]] static Json array() { return Json(Kind::array); }
   [[nodiscard]] static Json object() { return Json(Kind::object); }
 
-  // For arrays.
+  // Appends an item to an array.
   Json& push(Json item) {
     items_.push_back(std::move(item));
     return *this;
   }
-  // For objects.
+  // Adds a member to an object.
   Json& set(std::string_view key, Json item) {
     keys_.push_back(json_string(key));
     return push(std::move(item));
   }
 
-  // Two spaces an indentation level, no trailing newline.
+  // Formats the value with two-space indentation and no trailing newline.
   [[nodiscard]] std::string text() const;
 
  private:
@@ -47,12 +47,12 @@ class Json {
   void write(std::string& out, std::size_t indent) const;
 
   Kind kind_ = Kind::scalar;
-  std::string scalar_ = "null";    // as printed
-  std::vector<std::string> keys_;  // as printed; of objects
+  std::string scalar_ = "null";    // encoded as JSON
+  std::vector<std::string> keys_;  // an object's keys, encoded as JSON
   std::vector<Json> items_;
 };
 
-// Null when it is negative, which means that nobody knows it.
+// Returns JSON null for a negative value, which stands for "unknown".
 [[nodiscard]] inline Json json_or_null(std::int64_t value) {
   return value < 0 ? Json() : Json(value);
 }

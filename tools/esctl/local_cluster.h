@@ -1,10 +1,9 @@
-// A cluster on this machine for development: its directory, its configuration files, its processes.
-//
-//   DIR/cluster       the settings below; marks the directory as one of ours
-//   DIR/secret        what the nodes prove to each other
+// Manages the directory, configuration files and processes of a local development cluster.
+//   DIR/cluster       the LocalClusterSettings; also marks the directory as created by esctl
+//   DIR/secret        the cluster secret
 //   DIR/node-N/       escd.toml, data/, escd.log, escd.pid
 //
-// Threading: single owner per node; different threads may handle different nodes.
+// Threading: one thread per node at a time. Different threads may manage different nodes.
 #pragma once
 
 #include <chrono>
@@ -21,20 +20,20 @@ namespace esc::esctl {
 
 struct LocalClusterSettings {
   std::uint32_t nodes = 3;
-  std::uint16_t kafka_port = 9092;  // of node 1; the others follow
+  std::uint16_t kafka_port = 9092;  // node 1's port; the other nodes use the following ports
   std::string profile = "laptop";
   std::vector<std::string> sets;  // KEY=VALUE for escd --set
 };
 
 class LocalCluster {
  public:
-  // Errc::not_found: the directory holds no cluster.
+  // Fails with Errc::not_found if the directory contains no cluster.
   [[nodiscard]] static Result<LocalCluster> open(const std::string& directory);
-  // Makes the directory, or writes its configuration anew. No node may run. The number of nodes of an
-  // existing directory is fixed.
+  // Creates the directory or rewrites its configuration. All nodes must be stopped. The number of nodes in an
+  // existing directory cannot change.
   [[nodiscard]] static Result<LocalCluster> configure(const std::string& directory,
                                                       const LocalClusterSettings& settings);
-  // $XDG_STATE_HOME or ~/.local/state, then /esc-dev.
+  // Returns $XDG_STATE_HOME/esc-dev, or ~/.local/state/esc-dev if the variable is unset.
   [[nodiscard]] static Result<std::string> default_directory();
 
   [[nodiscard]] const std::string& directory() const { return directory_; }
@@ -43,9 +42,9 @@ class LocalCluster {
   [[nodiscard]] std::uint32_t groups() const { return settings_.nodes; }
   [[nodiscard]] std::uint16_t kafka_port(std::uint32_t node) const;
   [[nodiscard]] std::uint16_t peer_port(std::uint32_t node) const;
-  // Node 1 of the default Kafka port, 9092, has 9644.
+  // Returns the HTTP port. With the default Kafka port 9092, node 1 uses 9644.
   [[nodiscard]] std::uint16_t admin_port(std::uint32_t node) const;
-  // Where the node's /metrics is; unset when the settings say something of their own about it.
+  // Returns the URL of /metrics, or nullopt if the settings override the HTTP listener.
   [[nodiscard]] std::optional<std::string> metrics_url(std::uint32_t node) const;
   [[nodiscard]] std::optional<std::string> console_url(std::uint32_t node) const;
   [[nodiscard]] std::string kafka_address(std::uint32_t node) const;
@@ -53,20 +52,21 @@ class LocalCluster {
   [[nodiscard]] std::string log_path(std::uint32_t node) const { return node_path(node, "escd.log"); }
   [[nodiscard]] std::string data_path(std::uint32_t node) const { return node_path(node, "data"); }
 
-  // The node's process, if it runs.
+  // Returns the node's process, or nullopt if it is not running.
   [[nodiscard]] std::optional<ProcessIdentity> process(std::uint32_t node) const;
   [[nodiscard]] std::uint32_t running() const;
   // Reserves the ports of all nodes. Errc::already_exists if another esctl is starting nodes on one of them.
   [[nodiscard]] Result<std::vector<PortReservation>> reserve_ports() const;
-  // Errc::already_exists when somebody else has a port of the node.
+  // Fails with Errc::already_exists if another process uses one of the node's ports.
   [[nodiscard]] Status check_ports(std::uint32_t node) const;
-  // Does not wait for the node to serve.
+  // Starts the node without waiting until it is ready.
   [[nodiscard]] Status start(std::uint32_t node) const;
-  // SIGTERM to every node at once, SIGKILL to those that still run after `time_limit`. The number killed.
+  // Sends SIGTERM to all nodes, and SIGKILL to those still running after `time_limit`. Returns how many
+  // needed SIGKILL.
   [[nodiscard]] std::uint32_t stop_all(std::chrono::milliseconds time_limit) const;
-  // Errc::closed with the last lines of its log when a node that was started has ended.
+  // Fails with Errc::closed if a started node has exited. The message includes the end of its server log.
   [[nodiscard]] Status check_running() const;
-  // The directory with all data. No node may run.
+  // Deletes the directory with all data. All nodes must be stopped.
   [[nodiscard]] Status remove() const;
 
  private:
@@ -75,7 +75,7 @@ class LocalCluster {
   LocalCluster(std::string directory, LocalClusterSettings settings)
       : directory_(std::move(directory)), settings_(std::move(settings)) {}
   [[nodiscard]] std::string node_path(std::uint32_t node, const char* name) const;
-  // A node that ended by itself, with the end of its log.
+  // Builds the error for a node that has exited unexpectedly.
   [[nodiscard]] std::unexpected<Error> ended(std::uint32_t node) const;
   [[nodiscard]] Status write_files() const;
   [[nodiscard]] std::string node_config(std::uint32_t node) const;

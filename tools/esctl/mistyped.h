@@ -1,4 +1,4 @@
-// What was probably meant by a command line that names no command, or no option.
+// Suggests corrections for a misspelled command or option.
 #pragma once
 
 #include <span>
@@ -10,7 +10,7 @@ class App;
 
 namespace esc::esctl {
 
-// A message with the nearest commands or options; empty: the mistake is another one.
+// Returns a message with similar commands or options, or an empty string if the mistake is not a misspelling.
 [[nodiscard]] std::string explain_mistyped(const CLI::App& root, std::span<char* const> arguments);
 
 }  // namespace esc::esctl

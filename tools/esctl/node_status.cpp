@@ -78,9 +78,9 @@ std::int64_t count_without_leader(const wire::MetadataResponse& first, const Clu
   return static_cast<std::int64_t>(all.size());
 }
 
-// Metadata leave out topics that the user may not see, but whoever may describe the cluster is told how many
-// there are: by the same node, as one that is cut off may have some that were deleted. Others are believed
-// where that one knows none.
+// Metadata omits topics that the user may not describe, but NodeStatus reports the total. Uses the total from
+// the same node, because an isolated node may still count deleted topics. Falls back to other nodes if that
+// node has no topic metadata.
 void count_hidden_topics(ClusterReport& report, std::int32_t asked) {
   const bool any_node = report.topics < 0;
   for (const NodeReport& node : report.nodes) {

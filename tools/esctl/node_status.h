@@ -1,4 +1,4 @@
-// What every node of the cluster says of itself and its groups, side by side.
+// Collects the NodeStatus responses of all nodes into one report. "Group" means Raft group in this file.
 #pragma once
 
 #include <cstdint>
@@ -34,32 +34,33 @@ struct GroupReport {
   std::int64_t records = 0;
   std::int64_t elected_ms = -1;
   std::int32_t previous_leader = -1;
-  std::int32_t preferred_leader = -1;  // -1: it does not say (release 0.2.0)
-  std::vector<PeerReport> peers;       // of the leader
+  std::int32_t preferred_leader = -1;  // -1 if not reported (release 0.2.0)
+  std::vector<PeerReport> peers;       // reported only by the leader
   std::vector<std::int32_t> voters;
   std::vector<std::int32_t> learners;
 
-  // A group that came after the cluster's foundation begins when every node has it.
+  // Returns whether the Raft group has started. One that is added after bootstrap starts when all nodes have
+  // opened it.
   [[nodiscard]] bool begun() const { return term > 0 || !voters.empty(); }
 };
 
 struct NodeReport {
   std::int32_t id = -1;
   std::string address;
-  std::string failure;  // why it gave no answer; empty when it did
+  std::string failure;  // why the node did not respond, or empty
   std::string version;
   std::int64_t uptime_ms = 0;
-  std::vector<GroupReport> groups;  // by number
-  // Since its start; -1: it does not say (release 0.1.0).
+  std::vector<GroupReport> groups;  // indexed by Raft group id
+  // Counters since the node started, and its disk space. Each is -1 if not reported (release 0.1.0).
   std::int64_t log_writes = -1;
   std::int64_t log_write_us = -1;
   std::int64_t produces = -1;
   std::int64_t produce_us = -1;
   std::int64_t disk_bytes = -1;
   std::int64_t disk_free_bytes = -1;
-  std::int32_t cluster_groups = -1;                             // that the cluster has, as this node knows
-  std::shared_ptr<const Reply<wire::NodeStatusResponse>> told;  // all of it; null: no answer
-  std::int64_t heard_ms = 0;                                    // when, by the clock here
+  std::int32_t cluster_groups = -1;  // the cluster's number of Raft groups, according to this node
+  std::shared_ptr<const Reply<wire::NodeStatusResponse>> told;  // the full response, or null
+  std::int64_t heard_ms = 0;                                    // local time of the response
 
   [[nodiscard]] bool answered() const { return failure.empty(); }
 };
@@ -67,36 +68,37 @@ struct NodeReport {
 struct ClusterReport {
   std::string cluster_id;
   std::int32_t controller = -1;
-  // Without the canary's; -1: nobody who answers knows the topics.
+  // These counts exclude __esctl_canary. They are -1 if no responding node has topic metadata.
   std::int64_t topics = 0;
   std::int64_t partitions = 0;
   std::int64_t without_leader = 0;
-  std::vector<NodeReport> nodes;   // by id
-  std::string reported_by;         // address of the node whose lists these are
-  std::int32_t unrecognized = -1;  // the node that was asked first, when it is none of the cluster (any more)
+  std::vector<NodeReport> nodes;   // sorted by id
+  std::string reported_by;         // the address of the node that supplied the metadata
+  std::int32_t unrecognized = -1;  // the id of the bootstrap node if it is not a member, otherwise -1
 
-  // That serve.
+  // Returns the number of active Raft groups.
   [[nodiscard]] std::size_t groups() const;
-  // That the cluster has: some may wait for nodes that have to open them.
+  // Returns the target number of Raft groups, including those that some nodes have not opened yet.
   [[nodiscard]] std::size_t groups_wanted() const;
-  // What is to be done until they serve, as a sentence; empty: nothing.
+  // Returns the instructions for activating the remaining Raft groups, or an empty string if all are active.
   [[nodiscard]] std::string groups_to_do() const;
   [[nodiscard]] std::int64_t groups_led(std::int32_t node) const;
-  // The node that leads the group in the highest term any node knows; nullptr: nobody does.
+  // Returns the leader in the highest known term, or null if there is none.
   [[nodiscard]] const NodeReport* leader_of(std::size_t group) const;
-  // The node that has most of the group's log; nullptr: nobody has any.
+  // Returns the node with the longest Raft log, or null if no node has entries.
   [[nodiscard]] const NodeReport* newest_of(std::size_t group) const;
 };
 
-// Asks one node. The report has the cause if the node does not respond.
+// Queries one node. If it does not respond, the report contains the cause.
 [[nodiscard]] NodeReport report_node(std::int32_t id, const std::string& address, Deadline deadline);
-// Asks any node for the list, then every node. Fails only when no node answers. A node that was removed knows
-// the cluster as it was then: where it is asked, the leader of group 0 has the word.
+// Gets the node list from any node, and then queries all nodes. Fails only if none responds. If the first
+// node has been removed, its list is stale, so the list of the leader of Raft group 0 is used.
 [[nodiscard]] Result<ClusterReport> report_cluster(const Bootstrap& bootstrap, Deadline deadline);
 
 [[nodiscard]] client::Health evaluate(const ClusterReport& report);
 
-// Every node answers, every group has a leader, and every follower has all but the last few entries.
+// Returns true if all nodes respond, all Raft groups have leaders, and no follower lags by more than a few
+// entries.
 [[nodiscard]] bool caught_up(const ClusterReport& report);
 
 }  // namespace esc::esctl

@@ -1,5 +1,4 @@
-// Offsets of partitions, as their leaders know them: one request to each leader, however many topics there
-// are.
+// Looks up partition offsets with one ListOffsets request per leader, regardless of the number of topics.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +11,13 @@
 namespace esc::esctl {
 
 struct OffsetAt {
-  std::int64_t offset = -1;   // -1: no record is as young
-  std::int64_t time_ms = -1;  // of the record
+  std::int64_t offset = -1;   // -1 if no record is at or after the timestamp
+  std::int64_t time_ms = -1;  // the record's timestamp
 };
-// Of each topic, its partitions in order, or why one is not known.
+// Maps each topic to an offset or error for each partition, in partition order.
 using TopicOffsets = std::map<std::string, std::vector<Result<OffsetAt>>>;
 
-// What belongs to a timestamp of ListOffsets: wire::kEarliestTimestamp, ..., or milliseconds since 1970.
+// `timestamp` is in milliseconds since the Unix epoch, or a special value such as wire::kEarliestTimestamp.
 [[nodiscard]] TopicOffsets offsets_at(const TopicMaps& topics, std::int64_t timestamp, Deadline deadline);
 
 }  // namespace esc::esctl

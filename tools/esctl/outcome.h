@@ -1,4 +1,4 @@
-// How esctl ends: exit codes, and the failures that lead to them.
+// The exit codes of esctl, and the mapping from errors to them.
 #pragma once
 
 #include <string>
@@ -17,8 +17,8 @@ enum ExitCode : int {
   kExitUsage = 2,
   kExitNotFound = 3,
   kExitTimeout = 5,
-  kExitDegraded = 10,   // every group commits, but a node is down or far behind
-  kExitUnhealthy = 11,  // some group does not commit
+  kExitDegraded = 10,   // all Raft groups commit, but a node is down or far behind
+  kExitUnhealthy = 11,  // a Raft group cannot commit
 };
 
 [[nodiscard]] constexpr const char* health_name(ExitCode code) {
@@ -48,8 +48,8 @@ enum ExitCode : int {
   return kExitFailure;
 }
 
-// The error an answer carries, as a failure of the command. `what` may hold names as they are; `detail` is
-// the server's own sentence, if any.
+// Converts a Kafka error to a command failure. `what` is escaped here, so it may contain raw names. `detail`
+// is the server's error message, if any.
 [[nodiscard]] inline Error server_error(std::string what, wire::ErrorCode code, std::string_view detail) {
   Errc errc = Errc::invalid_argument;
   if (code == wire::ErrorCode::unknown_topic_or_partition || code == wire::ErrorCode::resource_not_found)
@@ -63,7 +63,7 @@ enum ExitCode : int {
   return Error{errc, std::move(what)};
 }
 
-// One of several things that a command was to do has failed; the others are done all the same.
+// Adds `error` to `status`, for commands that continue after one of several operations fails.
 inline void add_failure(Status& status, Error error) {
   if (status) {
     status = std::unexpected(std::move(error));

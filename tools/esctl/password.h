@@ -1,5 +1,5 @@
-// Passwords of users on their way in: from a terminal, a file or another program. Never from the command
-// line, which everybody on the machine can read.
+// Reads passwords from a terminal, a file or a pipe. Passwords are never command-line arguments, which all
+// users of the machine can see.
 #pragma once
 
 #include <string>
@@ -9,12 +9,13 @@
 
 namespace esc::esctl {
 
-// The one line of a file that is not blank, with its spaces. Rejects what clients could not send.
+// Returns the only non-blank line of a file's content, including its spaces. Rejects a password that clients
+// could not send.
 [[nodiscard]] Result<std::string> password_in(std::string_view saved);
-// Of a user with this name. From the file; without one asked for twice at a terminal, or else all of standard
-// input.
+// Reads the password for `user` from `file`. If `file` is empty, prompts twice at a terminal, or reads all of
+// standard input if there is no terminal.
 [[nodiscard]] Result<std::string> read_password(const std::string& file, std::string_view user);
-// 24 characters that are hard to confuse.
+// Generates a password of 24 characters, avoiding those that look alike.
 [[nodiscard]] std::string make_password();
 
 }  // namespace esc::esctl

@@ -1,4 +1,5 @@
-// A place in each partition of a topic, as people type it (esc/base/point.h).
+// Resolves a position from the command line, such as "earliest" or a time, to an offset in each partition.
+// esc/base/point.h defines the syntax.
 #pragma once
 
 #include <cstdint>
@@ -9,20 +10,20 @@
 
 namespace esc::esctl {
 
-// Why it is none; empty: it is one.
+// Returns the syntax error, or an empty string if `text` is a valid position.
 [[nodiscard]] std::string check_place(const std::string& text);
 
 struct RequestedPosition {
   std::string topic;
-  std::vector<std::int32_t> partitions;  // empty: all
-  std::string at;                        // check_place() has been content with it
+  std::vector<std::int32_t> partitions;  // empty for all partitions
+  std::string at;                        // validated by check_place()
 };
 struct FoundPlace {
   std::int32_t partition = 0;
-  std::int64_t offset = -1;  // within the log
-  std::int64_t end = -1;     // of the log
+  std::int64_t offset = -1;  // within the partition's offset range
+  std::int64_t end = -1;     // the partition's end offset
 };
-// Errc::not_found: there is no such topic, or partition.
+// Fails with Errc::not_found if the topic or a partition does not exist.
 [[nodiscard]] Result<std::vector<FoundPlace>> find_places(const Bootstrap& bootstrap,
                                                           const RequestedPosition& requested,
                                                           Deadline deadline);

@@ -69,7 +69,8 @@ std::string process_with(const PortSocket& socket) {
   return {};
 }
 
-// Who has the port; empty when it is what a process that was killed leaves behind for a moment.
+// Describes the process that holds the port. Returns an empty string for the leftover socket of a killed
+// process.
 std::string holder(std::uint16_t port) {
   const auto socket = find_socket(port);
   if (!socket) return {};

@@ -9,8 +9,8 @@
 
 namespace esc::esctl {
 
-// Errc::already_exists when a listener on 127.0.0.1 could not have that port; the message names the port,
-// `purpose`, the process as far as this user may see it, and what to do.
+// Fails with Errc::already_exists if the port cannot be bound on 127.0.0.1. The message includes `purpose`, a
+// suggested fix, and the process that holds the port if this user can see it.
 [[nodiscard]] Status check_port_free(std::uint16_t port, const std::string& purpose);
 
 // Keeps other esctl processes from choosing a port between the check that it is free and the node's bind().
@@ -18,7 +18,7 @@ namespace esc::esctl {
 // belongs to the network namespace.
 class PortReservation {
  public:
-  // Errc::already_exists if another process has reserved the port.
+  // Fails with Errc::already_exists if another process has reserved the port.
   [[nodiscard]] static Result<PortReservation> acquire(std::uint16_t port);
   PortReservation(PortReservation&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
   PortReservation& operator=(PortReservation&&) = delete;

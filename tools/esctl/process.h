@@ -1,7 +1,7 @@
-// Processes that outlive the command that started them: started detached, remembered in a file, and never
-// mistaken for a stranger that was given the same number later.
+// Starts detached processes and tracks them in PID files. A later process that reuses a PID is never mistaken
+// for the original.
 //
-// Errors: Errc::io_error, Errc::not_found (no such program) with the cause.
+// Errors: Errc::io_error, or Errc::not_found if the program does not exist.
 #pragma once
 
 #include <sys/types.h>
@@ -16,7 +16,7 @@
 
 namespace esc::esctl {
 
-// A process id is reused; together with the boot and its start time (proc(5), stat field 22) it is not.
+// Identifies a process uniquely by its PID, the boot id and its start time (proc(5), stat field 22).
 struct ProcessIdentity {
   pid_t pid = 0;
   std::uint64_t start_ticks = 0;  // since boot, in clock ticks
@@ -24,25 +24,25 @@ struct ProcessIdentity {
   friend bool operator==(const ProcessIdentity&, const ProcessIdentity&) = default;
 };
 
-// Of a process that runs now; nullopt when there is none, or only its unreaped remains.
+// Returns the identity of a running process, or nullopt if it does not exist or is a zombie.
 [[nodiscard]] std::optional<ProcessIdentity> identify(pid_t pid);
 [[nodiscard]] bool runs(const ProcessIdentity& process);
-// Sends the signal to exactly this process; false when it does not run any more (or is not ours to signal).
+// Sends the signal to exactly this process. Returns false if it has exited or permission is denied.
 [[nodiscard]] bool send_signal(const ProcessIdentity& process, int signal);
-// True when it has ended in time. Reaps it when it is our own child.
+// Returns true if the process exits within `timeout`. Reaps it if it is a child of this process.
 [[nodiscard]] bool wait_for_end(const ProcessIdentity& process, std::chrono::milliseconds timeout);
 
-// The file that remembers it: "pid start_ticks boot". nullopt: no such file, or not such a file.
+// Reads a file of the form "pid start_ticks boot". Returns nullopt if the file is missing or malformed.
 [[nodiscard]] std::optional<ProcessIdentity> read_pid_file(const std::string& path);
 [[nodiscard]] Status write_pid_file(const std::string& path, const ProcessIdentity& process);
 
-// Starts `program` in a session of its own, standard input from /dev/null, both outputs appended to
-// `log_path`. Errc::closed: it started, and ended at once.
+// Starts `program` in a new session, with stdin from /dev/null, and stdout and stderr appended to `log_path`.
+// Fails with Errc::closed if the program exits immediately.
 [[nodiscard]] Result<ProcessIdentity> start_detached(const std::string& program,
                                                      const std::vector<std::string>& arguments,
                                                      const std::string& log_path);
 
-// The program of this name beside the running executable.
+// Returns the path of the program `name` in the directory of the running executable.
 [[nodiscard]] Result<std::string> program_beside_own(const std::string& name);
 
 }  // namespace esc::esctl

@@ -27,26 +27,26 @@ inline constexpr const char* kPendingFile = "not-installed";  // the node still 
 [[nodiscard]] Result<std::string> read_company_certificates(const CompanyCa& company);
 // Adds the key of --ca-key, if that is given.
 [[nodiscard]] Result<Identity> with_company_key(std::string certificates, const CompanyCa& company);
-// Whether ca.pem has all roots of these CA certificates.
+// Returns whether ca.pem contains all roots of these CA certificates.
 [[nodiscard]] bool is_trusted(const SecureFolder& folder, const std::string& certificates);
 // Records the CA of --ca-cert. In a new directory without that option, it makes esctl's own CA.
 [[nodiscard]] Status choose_ca(const SecureFolder& folder, const SecurePlan& plan, const CompanyCa& company);
-// The CA that signs.
+// Returns the CA that signs the nodes' certificates.
 [[nodiscard]] Result<Identity> read_ca(const SecureFolder& folder, const CompanyCa& company);
 
-// The nodes whose certificate is missing, or lacks a name.
+// Returns the nodes whose certificate is missing or lacks one of their host names.
 [[nodiscard]] SecurePlan without_certificate(const SecureFolder& folder, const SecurePlan& plan);
-// The nodes whose certificate is not a valid one of this CA.
+// Returns the nodes without a valid certificate from this CA.
 [[nodiscard]] SecurePlan not_certified_by(const SecureFolder& folder, const SecurePlan& plan,
                                           const Identity& ca);
-// The nodes whose directory has this file.
+// Returns the nodes whose directory contains this file.
 [[nodiscard]] SecurePlan with_file(const SecureFolder& folder, const SecurePlan& plan, const char* file);
 // Gives these nodes new certificates for their keys. Returns the nodes whose request is not signed yet.
 [[nodiscard]] Result<SecurePlan> certify(const SecureFolder& folder, const Identity& ca,
                                          const SecurePlan& nodes);
-// Tells the operator what to do with the requests of these nodes.
+// Returns the instructions for getting the certificate signing requests of these nodes signed.
 [[nodiscard]] std::string request_instructions(const SecureFolder& folder, const SecurePlan& nodes);
-// The paths of all requests that are not signed yet.
+// Returns the paths of all requests that are not signed yet.
 [[nodiscard]] Json requests_json(const SecureFolder& folder, const SecurePlan& plan);
 
 }  // namespace esc::esctl

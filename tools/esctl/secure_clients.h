@@ -1,4 +1,4 @@
-// The clients that still use kafka.listen, and would lose access if esctl secure closed it.
+// Finds the clients that still use kafka.listen and would lose access after `esctl secure --enforce`.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,8 @@ struct RemainingClients {
   Status complete{};                                   // fails if a node could not list its clients
 };
 
-// Asks the nodes that are not closed yet. A client that disconnected more than `since_ms` ago is left out.
+// Queries the nodes that do not enforce authentication yet. Omits clients that disconnected more than
+// `since_ms` ago.
 [[nodiscard]] RemainingClients find_remaining_clients(const SecureProbe& probe, const SecurePlan& plan,
                                                       std::int64_t since_ms);
 [[nodiscard]] std::string remaining_clients_text(const RemainingClients& remaining);

@@ -20,7 +20,7 @@ namespace {
 constexpr mode_t kFileMode = 0600;
 constexpr mode_t kDirectoryMode = 0700;
 
-// The user behind sudo; -1: whoever runs this.
+// Returns the id of the user who invoked sudo, or -1 to keep the current owner.
 uid_t owner_by(const char* variable) {
   const char* const value = ::geteuid() == 0 ? std::getenv(variable) : nullptr;
   return value == nullptr ? static_cast<uid_t>(-1) : static_cast<uid_t>(std::strtoul(value, nullptr, 10));

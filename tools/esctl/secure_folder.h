@@ -1,5 +1,5 @@
-// The directory of esctl secure: keys, certificates and settings, for their owner only. What is there is
-// never written over, unless somebody asks for that by name.
+// The working directory of `esctl secure`, with keys, certificates and settings that only its owner can read.
+// Only replace() overwrites an existing file.
 #pragma once
 
 #include <string>
@@ -14,15 +14,17 @@ namespace esc::esctl {
 
 class SecureFolder {
  public:
-  // Makes it where it is missing. Who came by sudo owns it all the same, and can copy it to the nodes.
+  // Creates the directory if it is missing. Under sudo, the invoking user becomes the owner, and can
+  // therefore copy the files to the nodes.
   [[nodiscard]] static Result<SecureFolder> open(const std::string& path);
 
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] bool has(const std::string& name) const;
   [[nodiscard]] Result<std::string> read(const std::string& name) const;
-  // Errc::already_exists: it is there, and stays. In both functions `name` may begin with a directory.
+  // Creates a file, or fails with Errc::already_exists. Here and in replace(), `name` may include a
+  // subdirectory.
   [[nodiscard]] Status add(const std::string& name, std::string_view text) const;
-  // At once: who reads meanwhile sees the old text or the new one.
+  // Replaces a file atomically.
   [[nodiscard]] Status replace(const std::string& name, std::string_view text) const;
   void remove(const std::string& name) const;
 

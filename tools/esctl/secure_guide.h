@@ -15,7 +15,7 @@ namespace esc::esctl {
 
 class SecureGuide {
  public:
-  // Unless it `waits`, the guide prints the next step and returns.
+  // If `waits` is false, the guide prints the next step and returns without waiting for its effect.
   SecureGuide(SecurePlan plan, client::Access administrator, SecureFolder folder, bool waits);
 
   [[nodiscard]] const SecureProbe& probe() const { return probe_; }
@@ -25,7 +25,7 @@ class SecureGuide {
   // `may_close` is called before each node, and its failure ends the command.
   [[nodiscard]] Result<bool> close_ports(const std::function<Status()>& may_close) const;
   [[nodiscard]] bool change_secret(const std::string& secret) const;
-  // Unless it `guides`, it only checks that the nodes present their new certificates.
+  // If `guides` is false, only checks that the nodes present their new certificates.
   [[nodiscard]] bool install_certificates(bool guides) const;
   // Checks the result of change_secret(), and prints nothing.
   [[nodiscard]] bool has_secret(const std::string& secret) const;
@@ -59,7 +59,7 @@ class SecureGuide {
   const bool waits_;
 };
 
-// "esctl secure --enforce", with --dir unless the directory is the default.
+// Returns a command such as "esctl secure --enforce", with --dir unless the directory is the default.
 [[nodiscard]] std::string secure_command(std::string_view words, const std::string& directory);
 
 // Prints a line and flushes it.

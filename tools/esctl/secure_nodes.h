@@ -14,7 +14,7 @@ namespace esc::esctl {
                                              const SecureOptions& requested);
 // Adds the names of --name.
 [[nodiscard]] Status add_names(SecurePlan& plan, const SecureOptions& requested);
-// The cluster responds, and its nodes are not those of the plan.
+// Returns true if the cluster responds and its nodes differ from those in the plan.
 [[nodiscard]] bool has_other_nodes(const SecurePlan& plan, const SecureProbe& probe);
 
 }  // namespace esc::esctl

@@ -1,7 +1,7 @@
-// What esctl secure knows of the nodes, and what it writes for them, for clients and for people. Pure.
+// The node list of `esctl secure`, called the plan, and the settings and instructions generated from it.
 //
-// Each node first gets a second port with TLS and authentication. When all clients use that one, the node's
-// other ports require TLS too.
+// Each node first gets a second listener with TLS and authentication (the "open" step). After all clients
+// have moved to it, the node's other ports require TLS too (the "close" step).
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,8 @@ namespace esc::esctl {
 
 struct SecureNode {
   std::int32_t id = 0;
-  std::string open;                // where clients have come in so far, HOST:PORT
-  std::string secure;              // the new port
+  std::string open;                // HOST:PORT of the original listener
+  std::string secure;              // HOST:PORT of the new listener
   std::vector<std::string> hosts;  // names and addresses, for the certificate
   bool operator==(const SecureNode&) const = default;
 };
@@ -44,47 +44,49 @@ struct NodeSecurity {
 
   // Takes one entry of DescribeConfigs.
   void take(std::string_view key, std::string_view value);
-  // The node has all settings of commands_to_close().
+  // Returns true if the node has all settings of commands_to_close().
   [[nodiscard]] bool is_locked_down() const;
   [[nodiscard]] std::vector<PlaintextPort> plaintext_ports(const SecureNode& node) const;
-  // False if the listener "secure" exists and has no address for that node.
+  // Returns false if the listener "secure" exists and has no address for that node.
   [[nodiscard]] bool advertises(const SecureNode& node) const;
 };
 
-// A line for each node, as the plan is kept between two runs.
+// Serializes the plan with one line per node, for use by later runs.
 [[nodiscard]] std::string print_plan(const SecurePlan& plan);
-// Nothing: that is no plan.
+// Returns nullopt if the text is malformed.
 [[nodiscard]] std::optional<SecurePlan> parse_plan(std::string_view text);
 
-// Without port and brackets.
+// Returns the host without port and brackets.
 [[nodiscard]] std::string host_of(std::string_view address);
-// The new ports, as clients name them.
+// Returns the new listeners as a bootstrap server list.
 [[nodiscard]] std::string secure_bootstrap(const SecurePlan& plan);
-// "node-1", where the files of a node are.
+// Returns the node's subdirectory, such as "node-1".
 [[nodiscard]] std::string folder_of(const SecureNode& node);
-// "node-1/key.pem"
+// Returns a path such as "node-1/key.pem".
 [[nodiscard]] std::string file_of(const SecureNode& node, std::string_view name);
 
-// Where all nodes are, the same in the settings of each.
+// Returns the new listener's `advertise` line, which is the same on all nodes.
 [[nodiscard]] std::string advertise_line(const SecurePlan& plan);
-// The listener, for the end of escd.toml. The other settings go into tables that may be there already.
+// Returns the listener definition to append to escd.toml. It omits the other settings, because their TOML
+// tables may already exist.
 [[nodiscard]] std::string node_settings(const SecurePlan& plan, const SecureNode& node);
-// A login for esctl and Kafka's own tools, with the CA inside: one file is enough, wherever it is.
+// Returns a self-contained properties file for esctl and Kafka's tools, with the credentials and the CA
+// inline.
 [[nodiscard]] std::string admin_properties(std::string_view user, std::string_view password,
                                            std::string_view ca);
-// The same login, with other CAs inside.
+// Returns `properties` with its inline CAs replaced.
 [[nodiscard]] std::string with_cas(std::string_view properties, std::string_view cas);
-// Each certificate of a text in PEM.
+// Splits PEM text into its certificates.
 [[nodiscard]] std::vector<std::string> certificates_in(std::string_view pem);
-// Of a CA for these nodes: another one each time, so that people can tell them apart.
+// Returns a name for a new CA. Each name is different, so that operators can distinguish the CAs.
 [[nodiscard]] std::string ca_name(const SecurePlan& plan);
-// A page for those who write clients.
+// Returns a page of connection settings for application developers.
 [[nodiscard]] std::string client_settings(const SecurePlan& plan);
 
-// As one word for a shell, whatever letters it has.
+// Quotes `text` as one shell word.
 [[nodiscard]] std::string shell_word(std::string_view text);
-// The commands to type on a node, which may be repeated. `folder` has the node's files there. `closes` adds
-// the settings of commands_to_close().
+// These functions return idempotent shell commands to run on a node. `folder` is the directory with the
+// node's files on that machine. `closes` adds the settings of commands_to_close().
 [[nodiscard]] std::vector<std::string> commands_to_open(const std::string& folder, bool has_peers,
                                                         bool closes);
 [[nodiscard]] std::vector<std::string> commands_to_advertise(const SecurePlan& plan);

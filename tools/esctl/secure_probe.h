@@ -20,28 +20,28 @@ class SecureProbe {
  public:
   explicit SecureProbe(client::Access administrator) : administrator_(std::move(administrator)) {}
 
-  // The secure listener serves the administrator.
+  // Returns true if the administrator can authenticate on the secure listener.
   [[nodiscard]] bool takes_logins(const SecureNode& node) const;
-  // That holds, and kafka.listen serves no unauthenticated client.
+  // Returns true if takes_logins() is true and kafka.listen rejects unauthenticated clients.
   [[nodiscard]] bool is_closed(const SecureNode& node) const;
-  // The configuration with which the node runs, which can differ from its file.
+  // Returns the node's running configuration, which can differ from its file.
   [[nodiscard]] Result<NodeSecurity> settings(const SecureNode& node) const;
-  // For a node that has no secure listener yet.
+  // Returns whether the node's release supports kafka.tls. Use it before the node has a secure listener.
   [[nodiscard]] bool knows_kafka_tls(const SecureNode& node) const;
   [[nodiscard]] Result<Reply<wire::DescribeClientsResponse>> clients(const SecureNode& node) const;
   // Connects to the ports that these settings encrypt, and checks that they use TLS.
   [[nodiscard]] Status verify(const SecureNode& node, const NodeSecurity& settings) const;
-  // The node presents the first certificate of this PEM text.
+  // Returns true if the node presents the first certificate of this PEM text.
   [[nodiscard]] bool shows(const SecureNode& node, const std::string& certificate) const;
   [[nodiscard]] bool knows_secret(const SecureNode& node, const std::string& secret) const;
   [[nodiscard]] bool takes_one_secret(const SecureNode& node) const;
-  // All nodes have caught up with each other, so one of them may be restarted.
+  // Returns true if all nodes have caught up, so that one of them can be restarted.
   [[nodiscard]] bool is_whole(const SecurePlan& plan) const;
-  // The cluster's nodes with their kafka.listen addresses, from the first node that responds.
+  // Returns the cluster's nodes with their kafka.listen addresses, from the first node that responds.
   [[nodiscard]] std::optional<Reply<wire::DescribeNodesResponse>> members(const SecurePlan& plan) const;
 
  private:
-  // For kafka.listen, which has TLS only after the node is closed.
+  // Returns the client settings for kafka.listen, which has TLS only after --enforce.
   [[nodiscard]] client::Access access_for_first_port(const SecureNode& node) const;
   [[nodiscard]] Status verify_http(const SecureNode& node, const NodeSecurity& settings) const;
 

@@ -13,7 +13,7 @@ constexpr std::size_t kWidthMax = 60;
 constexpr std::size_t kWrappedMin = 12;
 constexpr std::string_view kBetween = "  ";
 
-// Of UTF-8: continuation bytes do not count.
+// Counts the code points of UTF-8 text.
 std::size_t characters(std::string_view text) {
   return static_cast<std::size_t>(
       std::ranges::count_if(text, [](char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }));

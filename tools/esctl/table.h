@@ -1,6 +1,5 @@
-// A table for people: a header line and rows, columns padded to their widest cell, numbers to the right. On a
-// terminal it fits: columns that can be missed are left out first, then the widest texts go on in the next
-// line.
+// Formats a text table with a header and aligned columns. If it is too wide for the terminal, optional
+// columns are dropped first, and then the widest cells are wrapped.
 #pragma once
 
 #include <cstddef>
@@ -22,12 +21,12 @@ class Table {
   };
 
   explicit Table(std::vector<Column> columns) : columns_(std::move(columns)) {}
-  // As many cells as there are columns; names in them may hold anything.
+  // Adds a row with one cell per column. Cells may contain any characters.
   void add(std::vector<std::string> cells, Tone tone = Tone::plain);
   [[nodiscard]] bool empty() const { return rows_.empty(); }
-  // With a newline after every line; trailing blanks are cut.
+  // Formats the table for standard output. Each line ends with a newline and has no trailing spaces.
   [[nodiscard]] std::string text() const { return text(line_width()); }
-  // For lines of at most `width` columns, if that is possible; 0: of any length.
+  // Formats the table to fit `width` characters if possible. A width of 0 means no limit.
   [[nodiscard]] std::string text(std::size_t width) const;
 
  private:

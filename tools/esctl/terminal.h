@@ -1,5 +1,5 @@
-// Who reads what esctl prints. A person at a terminal gets colours, lines that fit and news of what takes
-// long; a file or another program gets one line for each row and nothing else.
+// Adapts esctl's output to its destination. A terminal gets colors, wrapped lines and progress messages. A
+// file or pipe gets one plain line per row.
 #pragma once
 
 #include <cstddef>
@@ -9,19 +9,18 @@
 
 namespace esc::esctl {
 
-// Columns of the terminal behind standard output, 80 at least; 0: there is none, lines may be as long as they
-// are.
+// Returns the terminal's width, but at least 80. Returns 0 if standard output is not a terminal.
 [[nodiscard]] std::size_t line_width();
 
 enum class Tone : std::uint8_t { plain, good, doubtful, bad };
-// For standard output; as it is where colours make no sense (no terminal, NO_COLOR, TERM=dumb).
+// Colors `text` for standard output. Returns it unchanged without a terminal, with NO_COLOR, or with
+// TERM=dumb.
 [[nodiscard]] std::string paint(std::string_view text, Tone tone);
 
 // Asks a yes/no question. Returns true without asking if standard input is not a terminal.
 [[nodiscard]] bool confirm_at_terminal(std::string_view question);
 
-// One line on standard error that says how far a command is; gone when the command ends. Nothing without a
-// terminal.
+// A progress line on standard error, which the destructor erases. It is shown only on a terminal.
 class Progress {
  public:
   Progress() = default;

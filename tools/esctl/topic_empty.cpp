@@ -19,7 +19,7 @@ namespace {
 
 constexpr auto kLeaderPause = std::chrono::milliseconds(50);
 
-// At whoever leads the partition.
+// Sends DeleteRecords to the partition's leader.
 Status delete_records(const Options& options, const std::string& topic, const FoundPlace& place,
                       Deadline deadline) {
   const wire::DeleteRecordsRequest::Partition partition{.partition_index = place.partition,

@@ -1,4 +1,4 @@
-// Prints a scan of write-ahead logs while it runs, so that memory does not grow with the log.
+// Prints a write-ahead log (WAL) while it is scanned, so that memory use does not grow with its size.
 #pragma once
 
 #include <memory>
@@ -10,13 +10,13 @@
 
 namespace esc::esctl {
 
-// What is known about one log before its files are read.
+// The location and identity of one Raft group's WAL.
 struct WalDirectory {
   std::string path;
   std::uint32_t group = 0;
   std::uint32_t node = 0;
   std::uint64_t cluster_id = 0;
-  bool identified = false;  // false: no segment header could be read
+  bool identified = false;  // false if no segment header could be read
 };
 
 class WalPrinter : public wal::DumpVisitor {
@@ -26,7 +26,7 @@ class WalPrinter : public wal::DumpVisitor {
   virtual void finish() = 0;
 };
 
-// `entries`: also print every entry.
+// If `entries` is true, the printer also prints every Raft log entry.
 [[nodiscard]] std::unique_ptr<WalPrinter> make_wal_printer(Output output, bool entries);
 
 }  // namespace esc::esctl

@@ -1,5 +1,6 @@
-// Judges a scanned log as a whole: which frames are missing although a later frame says that they were
-// durable. That is corruption; a missing or broken end that nobody vouched for is a torn tail, and normal.
+// Decides whether a scanned WAL is corrupt. The WAL is a sequence of frames (batches of Raft log entries),
+// and each frame records how far the WAL was durable. A missing frame below that watermark is corruption.
+// Damage above it is a torn tail, which is normal after a crash.
 #pragma once
 
 #include <cstdint>
@@ -29,9 +30,10 @@ class WalVerdict {
     Damage before;  // the next good frame
   };
   [[nodiscard]] std::vector<Gap> corrupt_gaps() const;
-  // Everything that is not as it should be, harmless or not, in the order found.
+  // Returns all irregularities in scan order, including harmless ones.
   [[nodiscard]] const std::vector<Damage>& findings() const { return findings_; }
-  // Empty when the log is whole up to its watermark; otherwise a sentence with file and position.
+  // Describes the corruption with its file and position. Returns an empty string if the WAL is intact up to
+  // its watermark.
   [[nodiscard]] std::string corruption() const;
 
   [[nodiscard]] std::uint64_t frames() const { return frames_; }

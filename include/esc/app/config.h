@@ -1,13 +1,17 @@
-// Configuration of a node: plain data, validated once at start, passed downward in small pieces.
+// The configuration of a node. It is plain data that is validated once at startup. Other modules receive only
+// the parts that they need. escd.toml(5) describes every key.
 //
-// Sources, later ones win: built-in defaults, the profile (tuning/<name>.toml), the configuration
-// file, command-line options. Key names in the file are the field names below: the field
-// `config.tuning.wal.segment_bytes` is `segment_bytes` under `[tuning.wal]`. A plain integer is in the
-// unit of the key's name; text with a unit ("64MiB", "10ms", "7d") is accepted everywhere. The keys
-// in esc/base/setting_aliases.h have two names.
+// The sources, in increasing order of precedence, are the built-in defaults, the profile
+// (tuning/<name>.toml), the configuration file and the command line. Most keys are named after their fields.
+// For example, `config.tuning.wal.segment_bytes` is `segment_bytes` under `[tuning.wal]`. A plain integer has
+// the unit in the key's name, and text with a unit ("64MiB", "10ms", "7d") is also accepted. The keys in
+// esc/base/setting_aliases.h have two names.
 //
-// After `load_config` succeeded every field is within its range and every relation between fields holds
-// (`validate`), so nobody below needs to check again.
+// After load_config() succeeds, all fields are in range and consistent with each other, so other modules do
+// not check them again.
+//
+// A data core is a thread that runs an event loop and serves clients and Raft groups. A frame is a batch of
+// Raft log entries that is written to the write-ahead log (WAL) and replicated as one unit.
 #pragma once
 
 #include <array>
@@ -30,39 +34,39 @@ namespace esc::app {
 
 struct HostPort {
   std::string host;        // name, IPv4 or IPv6 address without brackets
-  std::uint16_t port = 0;  // 0 = let the kernel pick a free port
+  std::uint16_t port = 0;  // 0 lets the kernel pick a free port
   friend bool operator==(const HostPort&, const HostPort&) = default;
 };
-// "host:port", "[ipv6]:port".
+// Parses "host:port" or "[ipv6]:port".
 [[nodiscard]] Result<HostPort> parse_host_port(std::string_view text);
 [[nodiscard]] std::string to_string(const HostPort& address);
 
 // [node]
 struct NodeConfig {
   NodeId id{1};            // 1..2^31-1, unique in the cluster
-  std::string name;        // for people and logs; empty = host name
-  std::string cluster_id;  // empty = whatever the data directory says, or a fresh one at first start
+  std::string name;        // display name; the host name if empty
+  std::string cluster_id;  // if empty, the id is read from the data directory or generated at first start
 };
 
-// One line of cluster.nodes: the same list in the configuration of every node that founds the cluster.
+// One entry of cluster.nodes. All nodes that bootstrap a cluster must have the same list.
 struct ClusterNode {
   NodeId id{};
-  HostPort peer;   // where the other nodes connect to
-  HostPort kafka;  // where clients connect to, as they are told
+  HostPort peer;   // the address that other nodes connect to
+  HostPort kafka;  // the address that is advertised to clients
   friend bool operator==(const ClusterNode&, const ClusterNode&) = default;
 };
-// "1=peer-host:port/kafka-host:port,2=...": the list in one line, as --set takes it.
+// Parses the one-line form of cluster.nodes that --set accepts: "1=peer-host:port/kafka-host:port,2=...".
 [[nodiscard]] Result<std::vector<ClusterNode>> parse_cluster_nodes(std::string_view text);
 
-// [cluster]. Without any of its keys: a single node.
+// [cluster]. If none of these keys is set, escd runs as a single node.
 struct ClusterConfig {
   std::string id;                    // the same on every node
-  std::string secret;                // nodes prove to each other that they know it; never printed
-  std::string secret_file;           // ...or the file that holds it
-  std::string previous_secret_file;  // holds the secret of before, as long as some nodes know only that
-  std::string previous_secret;       // from that file
+  std::string secret;                // authenticates the nodes to each other; never printed
+  std::string secret_file;           // a file with the secret, as an alternative to `secret`
+  std::string previous_secret_file;  // a file with the old secret, during a secret rotation
+  std::string previous_secret;       // the content of previous_secret_file
   std::vector<ClusterNode> nodes;    // ascending by id
-  bool join = false;                 // of a cluster that exists: never found one
+  bool join = false;                 // join an existing cluster instead of bootstrapping one
   [[nodiscard]] bool configured() const {
     return !id.empty() || !secret.empty() || !secret_file.empty() || !previous_secret_file.empty() ||
            !nodes.empty();
@@ -73,7 +77,7 @@ struct ClusterConfig {
 // The files of a server certificate.
 struct IdentityFiles {
   std::string certificate_file;
-  std::string key_file;  // empty: certificate_file has the key
+  std::string key_file;  // empty if certificate_file contains the key
   std::string key_password_file;
   friend bool operator==(const IdentityFiles&, const IdentityFiles&) = default;
 };
@@ -97,7 +101,7 @@ struct ListenerSecurity : CertificateSettings {
   bool tls = false;
   bool login = false;  // clients must authenticate before any other request
   tls::CertificatePolicy certificates =
-      tls::CertificatePolicy::off;  // a client certificate authenticates, too
+      tls::CertificatePolicy::off;  // the policy for client certificates (mTLS)
   std::string mechanisms;           // for auth::MechanismSet::parse()
   [[nodiscard]] bool accepts_anonymous() const {
     return !login && certificates != tls::CertificatePolicy::require;
@@ -105,37 +109,40 @@ struct ListenerSecurity : CertificateSettings {
   friend bool operator==(const ListenerSecurity&, const ListenerSecurity&) = default;
 };
 
-// One entry of kafka.listeners: where clients come in beside kafka.listen.
+// One entry of kafka.listeners, which defines Kafka listeners in addition to kafka.listen.
 struct ListenerConfig : ListenerSecurity {
   struct AdvertisedAddress {
-    NodeId node{};  // 0: this one
+    NodeId node{};  // 0 means this node
     HostPort address;
     friend bool operator==(const AdvertisedAddress&, const AdvertisedAddress&) = default;
   };
   std::string name;
   HostPort listen;
-  std::vector<AdvertisedAddress> advertise;  // what its clients are told: in a cluster of every node
+  std::vector<AdvertisedAddress> advertise;  // the advertised address of each node
   friend bool operator==(const ListenerConfig&, const ListenerConfig&) = default;
 };
-// "name=listen/advertise/tls/require_authentication/certificates=accept,...": the list in one line, as --set
-// takes it. Of a cluster: "name=listen/1@advertise/2@advertise/tls/require_authentication,...". A value with
-// '/' or ',' is in double quotes, and a quote in it is doubled: key_file="/etc/escd/a.key".
+// Parses the one-line form of kafka.listeners that --set accepts:
+//   single node  "name=listen/advertise/tls/require_authentication/certificates=accept,..."
+//   cluster      "name=listen/1@advertise/2@advertise/tls/require_authentication,..."
+//
+// A value that contains '/' or ',' needs double quotes, as in key_file="/etc/escd/a.key". A quote inside such
+// a value is doubled.
 [[nodiscard]] Result<std::vector<ListenerConfig>> parse_listeners(std::string_view text);
 
-// Whether ACLs are ignored, only evaluated for the log, or enforced.
+// Selects whether ACLs are ignored, evaluated only to log denials, or enforced.
 enum class Authorization : std::uint8_t { off, observe, on };
 
 // [kafka]. The security settings apply to `listen`.
 struct KafkaConfig : ListenerSecurity {
-  HostPort listen{"127.0.0.1", 9092};  // of a cluster, unless set: the node's own in cluster.nodes
+  HostPort listen{"127.0.0.1", 9092};  // in a cluster, defaults to this node's address in cluster.nodes
   bool listen_is_set = false;
-  std::optional<HostPort> advertise;  // what clients are told; unset = `listen` with the bound port
+  std::optional<HostPort> advertise;  // defaults to `listen` with the bound port
   std::vector<ListenerConfig> listeners;
   Authorization authorization = Authorization::off;  // the dynamic setting can only be stricter
   std::string administrators;                        // for auth::parse_group_principals()
 };
 
-// [tls]: files that prove to clients who this node is, and to the node who they are.
+// [tls]: the default server certificate and client CAs of all listeners.
 struct TlsConfig : CertificateSettings {
   tls::Version min_version = tls::Version::tls_1_2;
 };
@@ -151,47 +158,48 @@ struct OauthConfig : oauth::IssuerConfig {
 
 // [audit]
 struct AuditConfig {
-  bool log = false;    // who did what, whatever log.level is
-  bool topic = false;  // the same in the topic __audit, and in the log
+  bool log = false;    // write audit records to the server log, regardless of log.level
+  bool topic = false;  // write them to both the topic __audit and the server log
 };
 
 // [peer]: links between the nodes of a cluster.
 struct PeerConfig {
-  std::optional<HostPort> listen;  // unset: the address that cluster.nodes advertises for this node
+  std::optional<HostPort> listen;  // defaults to this node's peer address in cluster.nodes
   tls::LinkPolicy tls = tls::LinkPolicy::off;
 };
 
-// [admin]: where HTTP is served.
+// [admin]: the HTTP listener.
 struct AdminConfig : IdentityFiles {
-  std::optional<HostPort> listen = HostPort{"127.0.0.1", 9644};  // nothing = off
-  bool listen_is_set = false;                                    // else another port will do
+  std::optional<HostPort> listen = HostPort{"127.0.0.1", 9644};  // nullopt disables HTTP
+  // If false, the node falls back to another port when the default port is in use.
+  bool listen_is_set = false;
   bool tls = false;
 };
 
-// [http]: what is open on an address that is not the machine's own (loopback), beside metrics and health.
+// [http]: the access that HTTP allows on a non-loopback address, in addition to metrics and health checks.
 struct HttpConfig {
   bool allow_read = false;
   bool allow_changes = false;
-  bool allow_metrics = false;  // without a login, where one is needed
+  bool allow_metrics = false;  // exempts /metrics from authentication
   std::uint32_t consumer_idle_ms = 300'000;
-  std::string host_names;  // more names by which browsers call this node, comma-separated
+  std::string host_names;  // additional host names that browsers use for this node, comma-separated
 };
 
-// [topics]: what a topic gets that was created without settings of its own.
+// [topics]: the defaults for settings that a topic does not override.
 struct TopicDefaults {
-  bool auto_create = true;  // on Metadata and Produce of an unknown topic
+  bool auto_create = true;  // create unknown topics that Metadata or Produce requests name
   std::uint32_t default_partitions = 1;
   std::int64_t retention_ms = 604'800'000;     // 7 days; -1 = no limit
   std::int64_t retention_bytes = -1;           // per partition; -1 = no limit
   std::uint64_t segment_bytes = 64 * kMiB;     // a partition's segment file is rolled at this size
-  std::uint32_t max_message_bytes = 1 * kMiB;  // one record batch as it arrives (compressed)
+  std::uint32_t max_message_bytes = 1 * kMiB;  // limit for one record batch, before decompression
 };
 
-// [tuning.memory]: one core's budget and how it is split. All of it is reserved at start.
+// [tuning.memory]: the memory budget of one data core. All of it is reserved at startup.
 struct MemoryTuning {
   std::uint64_t budget_bytes = 64 * kMiB;          // limit for the sum of the four parts below
-  std::uint64_t frame_arena_bytes = 24 * kMiB;     // WAL frames: being written, sent, or read at the tail
-  std::uint32_t receive_buffer_bytes = 64 * kKiB;  // one provided buffer of the multishot receive
+  std::uint64_t frame_arena_bytes = 24 * kMiB;     // frames that are being written, sent or cached for reads
+  std::uint32_t receive_buffer_bytes = 64 * kKiB;  // size of one io_uring provided buffer
   std::uint32_t receive_buffer_count = 64;         // power of two
   std::uint64_t request_bytes = 16 * kMiB;         // requests spanning buffers, or waiting for their commit
   std::uint64_t fetch_bytes = 16 * kMiB;           // responses being built or sent
@@ -200,53 +208,54 @@ struct MemoryTuning {
   }
 };
 
-// [tuning.batch]: when a group closes the frame it is filling. An idle disk never waits.
+// [tuning.batch]: controls when a Raft group closes its current frame. There is no delay if the disk is idle.
 struct BatchTuning {
-  std::uint32_t events_max = 64;                          // this many events end the wait for more
-  std::uint32_t delay_us = 1000;                          // longest wait for more events; 0 = never wait
-  std::uint32_t frame_bytes_max = 1 * kMiB + 256 * kKiB;  // whole frame with headers, multiple of 4 KiB
+  std::uint32_t events_max = 64;                          // the number of records that ends the wait
+  std::uint32_t delay_us = 1000;                          // longest wait for more records; 0 disables it
+  std::uint32_t frame_bytes_max = 1 * kMiB + 256 * kKiB;  // includes headers; a multiple of 4 KiB
 };
 
-// [tuning.wal], each per Raft group.
+// [tuning.wal]. These settings apply to each Raft group.
 struct WalTuning {
-  std::uint64_t segment_bytes = 16 * kMiB;  // zero-written file, multiple of 4 KiB
-  std::uint32_t spare_segments = 2;         // ready for use before they are needed
-  std::uint64_t bytes_max = 256 * kMiB;     // above it producers wait for the checkpoint
-  std::uint32_t depth = 2;                  // writes in flight
+  std::uint64_t segment_bytes = 16 * kMiB;  // size of a zero-filled segment file; a multiple of 4 KiB
+  std::uint32_t spare_segments = 2;         // segments that are prepared in advance
+  std::uint64_t bytes_max = 256 * kMiB;     // above this WAL size, producers wait for a checkpoint
+  std::uint32_t depth = 2;                  // maximum number of writes in flight
 };
 
-// [tuning.checkpoint], each per Raft group; whichever comes first.
+// [tuning.checkpoint]. A checkpoint makes a Raft group's applied state durable, so that its WAL can be
+// trimmed. A Raft group starts a checkpoint when it reaches either limit.
 struct CheckpointTuning {
   std::uint32_t interval_ms = 3'000;
   std::uint64_t bytes = 64 * kMiB;  // applied but not yet checkpointed
 };
 
-// [tuning.compaction] of compacted topics.
+// [tuning.compaction]: the resource limits of log compaction.
 struct CompactionTuning {
-  std::uint64_t bytes_per_second = 16 * kMiB;  // of each Raft group: read, written, unpacked
-  std::uint64_t memory_bytes = 16 * kMiB;      // of a data core, for keys
+  std::uint64_t bytes_per_second = 16 * kMiB;  // bytes read, written and decompressed per Raft group
+  std::uint64_t memory_bytes = 16 * kMiB;      // memory for keys, per data core
 };
 
 enum class DatagramBackend : std::uint8_t { off, udp, xdp, dpdk };
 inline constexpr std::array<std::string_view, 4> kDatagramPorts = {"off", "udp", "xdp", "dpdk"};
 
-// [tuning.net]
+// [tuning.net]. The datagram path sends small replication messages over UDP, with TCP as the fallback.
 struct NetTuning {
-  bool zero_copy_send = false;  // large sends to near nodes, where the kernel does not copy in any case
-  bool busy_poll = true;        // cores that spin poll the network card
+  bool zero_copy_send = false;  // for large sends to nearby nodes, unless the kernel would copy them anyway
+  bool busy_poll = true;        // lets spinning cores poll the network card
   DatagramBackend datagram_path = DatagramBackend::off;
-  std::string datagram_device;   // empty: the one that has the address
-  std::string datagram_address;  // empty: that of the device, or else the node's peer address
+  std::string datagram_device;   // defaults to the interface that has the address
+  std::string datagram_address;  // defaults to the device's address, or else the node's peer address
   std::uint16_t datagram_port = 9400;
   bool datagram_zero_copy = false;
 };
 
-// [tuning.raft]: how fast a cluster notices that a leader is gone. See raft::Timeouts.
+// [tuning.raft]: the timeouts that detect a failed leader. See raft::Timeouts.
 struct RaftTuning {
   std::uint32_t heartbeat_ms = 50;
   std::uint32_t election_min_ms = 250;
   std::uint32_t election_max_ms = 400;
-  std::uint32_t disk_stall_ms = 300;  // 0: never
+  std::uint32_t disk_stall_ms = 300;  // a leader steps down if its disk stalls this long; 0 disables this
 };
 
 // [tuning.consumer_groups]: see coord::Options.
@@ -254,12 +263,12 @@ struct ConsumerGroupTuning {
   std::uint32_t initial_rebalance_delay_ms = 3'000;  // Kafka's group.initial.rebalance.delay.ms
   std::uint32_t session_timeout_min_ms = 6'000;
   std::uint32_t session_timeout_max_ms = 1'800'000;
-  std::uint32_t heartbeat_interval_ms = 5'000;      // of members whose partitions the coordinator assigns
-  std::uint32_t session_timeout_ms = 45'000;        // likewise
-  std::uint32_t members_max = 1'000;                // of one consumer group
-  std::uint32_t groups_max = 10'000;                // consumer groups of one Raft group
-  std::uint64_t state_bytes_max = 32 * kMiB;        // of members and offsets, per Raft group
-  std::int64_t offsets_retention_ms = 604'800'000;  // after the last member has gone
+  std::uint32_t heartbeat_interval_ms = 5'000;      // for the consumer protocol (KIP-848)
+  std::uint32_t session_timeout_ms = 45'000;        // for the consumer protocol (KIP-848)
+  std::uint32_t members_max = 1'000;                // per consumer group
+  std::uint32_t groups_max = 10'000;                // consumer groups per Raft group
+  std::uint64_t state_bytes_max = 32 * kMiB;        // size of members and offsets, per Raft group
+  std::int64_t offsets_retention_ms = 604'800'000;  // counted from when the last member left
 };
 
 // [tuning.transactions]: see txn::Options.
@@ -271,14 +280,14 @@ struct TransactionTuning {
 
 // [tuning.limits]
 struct LimitTuning {
-  std::uint32_t connections_max = 10'000;         // of each data core
-  std::uint32_t request_bytes_max = 8 * kMiB;     // one request; a longer one closes the connection
-  std::uint32_t connection_requests_max = 256;    // unanswered requests of one connection
-  std::uint32_t connection_bytes_max = 8 * kMiB;  // bytes of unanswered requests of one connection
+  std::uint32_t connections_max = 10'000;         // per data core
+  std::uint32_t request_bytes_max = 8 * kMiB;     // a larger request closes the connection
+  std::uint32_t connection_requests_max = 256;    // requests in flight per connection
+  std::uint32_t connection_bytes_max = 8 * kMiB;  // bytes of requests in flight per connection
   std::int64_t connection_idle_ms = 600'000;      // Kafka's connections.max.idle.ms; -1 = no limit
-  std::uint64_t fetch_session_bytes = 16 * kMiB;  // of a data core, for what consumers read; 0 = no sessions
+  std::uint64_t fetch_session_bytes = 16 * kMiB;  // per data core; 0 disables fetch sessions
   std::uint32_t topics_max = 10'000;
-  std::uint32_t partitions_max = 100'000;  // of the node, over all topics
+  std::uint32_t partitions_max = 100'000;  // total for all topics on the node
 };
 
 // [tuning]
@@ -313,14 +322,17 @@ struct LogConfig {
   LogFormat format = LogFormat::text;
 };
 
-// Groups of a cluster that names no number: equal on all nodes, whatever their cores.
+// The default number of Raft groups in a cluster. It must be equal on all nodes, so it does not depend on the
+// number of cores.
 inline constexpr std::uint32_t kClusterGroupsDefault = 3;
 
 struct Config {
   std::string profile = "laptop";  // name of the profile the tuning came from
   std::string data_dir;
-  std::string wal_dir;       // equals data_dir unless set
-  std::uint32_t groups = 0;  // Raft groups of a new cluster; 0 = kClusterGroupsDefault, or one per data core
+  std::string wal_dir;  // equals data_dir unless set
+  // The initial number of Raft groups. 0 selects kClusterGroupsDefault in a cluster, and one per data core on
+  // a single node.
+  std::uint32_t groups = 0;
   NodeConfig node;
   ClusterConfig cluster;
   KafkaConfig kafka;
@@ -336,12 +348,12 @@ struct Config {
 };
 
 [[nodiscard]] topo::PlacementRequest placement_request(const Config& config);
-// Where this node accepts the other nodes; unset for a single node.
+// Returns the address on which this node listens for other nodes, or nullopt for a single node.
 [[nodiscard]] std::optional<HostPort> peer_listen_address(const Config& config);
 
-// One setting from outside the file: `origin` is how the operator wrote it ("--cores").
+// One setting from the command line. `origin` is the option that set it, such as "--cores".
 struct Override {
-  std::string key;    // dotted, "tuning.cores"
+  std::string key;    // the full path, such as "tuning.cores"
   std::string value;  // as in a file, without quotes
   std::string origin;
 };
@@ -351,11 +363,11 @@ struct ConfigSources {
   std::optional<std::string>
       profile{};  // name of a built-in profile, or a path (contains '/' or ends in .toml)
   std::vector<Override> overrides{};
-  bool only_shown = false;  // the configuration is printed and not used: it may lack data_dir
+  bool only_shown = false;  // the configuration is only printed, so data_dir is optional
 };
 
-// Reads, merges, validates. The error message lists every problem found, one per line, each naming
-// file, line, key, value and what is accepted.
+// Reads, merges and validates the sources. The error message has one line for each problem, with the file,
+// line, key, value and accepted values.
 [[nodiscard]] Result<Config> load_config(const ConfigSources& sources);
 
 // Applies TOML text on top of `config`; `origin` names it in messages. Does not call `validate`.
@@ -364,18 +376,18 @@ struct ConfigSources {
 // Checks ranges that depend on several fields (memory arithmetic, frame and segment sizes, ...).
 [[nodiscard]] Status validate(const Config& config);
 
-// What is accepted but rarely meant, one sentence each.
+// Returns one sentence for each setting that is valid but probably a mistake.
 [[nodiscard]] std::vector<std::string> config_warnings(const Config& config);
 
-// Set while the nodes ran, over the configuration.
+// A dynamic setting that overrides the static configuration.
 struct ChangedSetting {
-  std::string key;   // of the configuration
-  std::string name;  // as Kafka has it, and `esctl config`
+  std::string key;   // the key in the configuration file
+  std::string name;  // the name in the Kafka API and in `esctl config`
   std::string value;
 };
 
-// What is in effect as a TOML file that loads to the same values, each key with a comment. Secrets are not
-// shown.
+// Formats the effective configuration as a TOML file that loads to the same values, with a comment for each
+// key. Secrets are hidden.
 [[nodiscard]] std::string format_config(const Config& config,
                                         const std::vector<ChangedSetting>& changed = {});
 
@@ -387,11 +399,11 @@ enum class Action : std::uint8_t { run, print_plan, check_config, print_config, 
 struct CommandLine {
   Action action = Action::run;
   bool json = false;              // --output json, for print_plan and doctor
-  std::string confirmed_cluster;  // of force_sole_voter
+  std::string confirmed_cluster;  // the cluster id that confirms force_sole_voter
   ConfigSources sources;
 };
 
-// The command line ended here: print `text` and exit with `code`.
+// The result of a command line that runs no action. The caller prints `text` and exits with `code`.
 struct CommandLineExit {
   int code = 0;  // 0 for --help and --version, 2 for a usage error
   std::string text;

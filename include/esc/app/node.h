@@ -1,5 +1,7 @@
-// A whole node: data directory, shards on their threads, housekeeping, orderly start and end.
-// Threading: run() is the main thread.
+// The entry point that runs a node. It opens the data directory, starts a thread for each shard, supervises
+// these threads and shuts them down.
+//
+// Threading: call run_node() on the main thread.
 #pragma once
 
 #include "esc/app/config.h"
@@ -7,8 +9,8 @@
 
 namespace esc::app {
 
-// Runs until SIGTERM or SIGINT, or a failure. Returns the process exit code: 0 after a clean end, 1
-// otherwise (the cause is logged).
+// Runs until SIGTERM, SIGINT or a failure. Returns the exit code, which is 0 after a clean shutdown and 1
+// otherwise. The cause of a failure is in the server log.
 [[nodiscard]] int run_node(const Config& config, const topo::Topology& topology, const topo::Plan& plan);
 
 }  // namespace esc::app

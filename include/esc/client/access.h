@@ -1,5 +1,5 @@
-// How a program gets in: what a properties file of Kafka's Java tools says (--command-config), so that one
-// file serves them and ours. A file of librdkafka and kcat does, too.
+// The TLS and SASL settings of a client, read from a properties file (--command-config). The files of Kafka's
+// Java tools, librdkafka and kcat are all accepted.
 #pragma once
 
 #include <memory>
@@ -16,20 +16,21 @@ namespace esc::client {
 class TokenSource;
 
 struct SaslCredentials {
-  std::optional<auth::Hash> hash;  // nothing: PLAIN
+  std::optional<auth::Hash> hash;  // the SCRAM hash function, or nullopt for PLAIN
   std::string user;
   std::string password;
   std::shared_ptr<TokenSource> tokens{};  // selects OAUTHBEARER, which uses no other field
 };
 
-// A file in any format that the module pki reads, or inline PEM, which takes precedence.
+// The source of a key store or trust store. It is a file in any format that the pki module reads, or inline
+// PEM text, which takes precedence.
 struct StoreSource {
   std::string path{};
   std::string pem{};
   [[nodiscard]] bool empty() const { return path.empty() && pem.empty(); }
 };
 
-// The files are read whenever a server requests a certificate.
+// A client certificate for mTLS. The files are read each time a server requests a certificate.
 struct ClientCertificate {
   StoreSource chain{};
   StoreSource key{};
@@ -40,29 +41,29 @@ struct ClientCertificate {
 struct Access {
   bool tls = false;
   std::string ca_file{};
-  std::string certificates{};  // PEM; both empty: those that the machine trusts
+  std::string certificates{};  // trusted CAs as PEM; if this and ca_file are empty, the system's CAs apply
   std::string ca_password{};
   std::optional<ClientCertificate> client_certificate{};
-  bool checks_host = true;  // the certificate has to name the host that was dialled
+  bool checks_host = true;  // enables host name verification
   std::optional<SaslCredentials> login{};
-  std::vector<std::string> notes{};  // on settings of the file that are unused or probably wrong
+  std::vector<std::string> notes{};  // warnings about unused or probably wrong settings
 };
 
-// An error names the key, and what is understood there.
+// Parses the content of a properties file. An error names the key and its accepted values.
 [[nodiscard]] Result<Access> parse_access(std::string_view saved);
 
 struct AccessFile {
   Access access;
-  bool is_exposed = false;  // it holds a password, and others than its owner may read it
+  bool is_exposed = false;  // the file contains a password and is readable by other users
 };
 [[nodiscard]] Result<AccessFile> read_access(const std::string& path);
-// What the user has to know about the file, one line each.
+// Returns the warnings to print about the file, one line each.
 [[nodiscard]] std::vector<std::string> warnings_of(const AccessFile& file, const std::string& path);
 
-// How all connections of a program get in that has one --command-config for them: as a Speaker names it.
-// Nobody changes it while there is a connection.
+// Returns the process-wide settings, for use as ClientProgram::access. They must not change while a
+// connection is open.
 [[nodiscard]] Access& program_access();
-// Takes it from the file; an empty path names none. Returns its warnings_of().
+// Loads the file into program_access() and returns its warnings. An empty path means that there is no file.
 [[nodiscard]] Result<std::vector<std::string>> use_command_config(const std::string& path);
 
 }  // namespace esc::client

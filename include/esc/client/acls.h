@@ -1,4 +1,4 @@
-// Converts the ACLs in Kafka responses to auth::Acl. Pure.
+// Converts the ACLs in Kafka responses to auth::Acl.
 #pragma once
 
 #include <set>
@@ -9,7 +9,8 @@
 
 namespace esc::client {
 
-// DescribeAcls lists the entries under their resource. In DeleteAcls, one struct is both arguments.
+// Builds an ACL from a resource and one of its entries in a DescribeAcls response. For a DeleteAcls response,
+// pass the same struct as both arguments.
 [[nodiscard]] auth::Acl acl_from(const auto& resource, const auto& entry) {
   return {.type = static_cast<auth::ResourceType>(resource.resource_type),
           .pattern = static_cast<auth::PatternType>(resource.pattern_type),

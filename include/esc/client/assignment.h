@@ -1,4 +1,4 @@
-// Which partitions a member of a consumer group has.
+// Decodes the partition assignment of a consumer group member.
 #pragma once
 
 #include <cstdint>
@@ -10,11 +10,11 @@
 
 namespace esc::client {
 
-// "topic" to its partitions.
+// Maps a topic name to the assigned partitions.
 using Assignment = std::map<std::string, std::vector<std::int32_t>>;
 
-// What consumers agree on (ConsumerProtocolAssignment); members of other kinds have an assignment of their
-// own. Bytes that end early give what came before.
+// Parses Kafka's ConsumerProtocolAssignment, which only the protocol type "consumer" uses. If the input is
+// truncated, returns the part that could be read.
 [[nodiscard]] Assignment parse_assignment(ByteView bytes);
 
 }  // namespace esc::client

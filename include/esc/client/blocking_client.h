@@ -1,7 +1,10 @@
-// One connection, one request at a time, one deadline for everything: for programs that have time to wait.
+// A blocking Kafka client for command-line tools. It sends one request at a time on one connection, and all
+// calls share one deadline.
+//
+// A failed exchange closes the connection, because a message may be partly transferred. All later calls then
+// fail too.
 //
 // Threading: single owner. Memory: ordinary heap.
-// A failure ends the connection, since half a message may be on its way: later calls fail as well.
 #pragma once
 
 #include <cstdint>
@@ -18,29 +21,31 @@
 
 namespace esc::client {
 
-// The program on whose behalf a client speaks.
+// The settings that a program supplies to its clients.
 struct ClientProgram {
   std::string_view client_id;
-  std::string (*explain)(const ClientError&);  // becomes the message of the Error
+  std::string (*explain)(const ClientError&);  // formats the message of an Error
   std::uint32_t message_bytes_max = kMessageBytesMax;
-  const Access* access = nullptr;  // outlives the clients; null: neither TLS nor a login
+  const Access* access = nullptr;  // must outlive the clients; null disables TLS and SASL
 };
 
 class BlockingClient {
  public:
-  // `address` as of Socket. The server has until `deadline` to tell its versions, and to let the speaker in.
+  // Connects to `address` (see Socket::open). The connection must be established by `connected_by`. The
+  // ApiVersions exchange and SASL authentication must finish by `deadline`.
   [[nodiscard]] static Result<BlockingClient> connect(const std::string& address,
                                                       const ClientProgram& speaker, Deadline connected_by,
                                                       Deadline deadline);
 
-  // Sends the request at the highest version both sides speak, `newest` at most, and waits for the answer.
+  // Sends the request and waits for the response. Uses the highest version up to `newest` that both sides
+  // support.
   template <class Response, class Request>
   [[nodiscard]] Result<Reply<Response>> call(const Request& request, std::int16_t newest = INT16_MAX) {
     const auto version = pick_version(versions_.message, Request::kApi, newest);
     if (!version) return failure(Request::kApi, ClientError::Kind::no_version, Errc::unsupported);
     return call_at<Response>(request, *version);
   }
-  // At a version that both are known to speak.
+  // Works like call(), but uses `version`, which both sides must support.
   template <class Response, class Request>
   [[nodiscard]] Result<Reply<Response>> call_at(const Request& request, std::int16_t version) {
     static_assert(Request::kApi == Response::kApi);
@@ -52,18 +57,18 @@ class BlockingClient {
     if (!reply) return unreadable(Request::kApi, reply.error);
     return reply;
   }
-  // False when the server does not offer the API at a version we speak. Always true for escd's own APIs,
+  // Returns whether both sides support a common version of the API. Always returns true for escd's own APIs,
   // which ApiVersions does not list.
   [[nodiscard]] bool offers(wire::ApiKey api) const {
     return pick_version(versions_.message, api, wire::api_info(api).max).has_value();
   }
   [[nodiscard]] const std::string& address() const { return address_; }
-  // For a connection that lives longer than one command's patience.
+  // Replaces the deadline, so that the connection can be used for longer than the original timeout.
   void set_deadline(Deadline deadline) { deadline_ = deadline; }
-  // The connection itself, for who writes requests and reads answers without waiting. Null after a failure.
+  // Returns the socket for non-blocking use, or null after a failure.
   [[nodiscard]] Socket* socket() const { return socket_.get(); }
-  // A SASL session that expires is renewed on the same connection (KIP-368). call() does that by itself. A
-  // user of socket() does it when no request is in flight.
+  // Returns true if the SASL session needs re-authentication (KIP-368). call() handles this automatically.
+  // Code that uses socket() must call reauthenticate_if_due() while no request is in flight.
   [[nodiscard]] bool reauthentication_due() const {
     return reauthenticate_at_ != Deadline::max() && Deadline::clock::now() >= reauthenticate_at_;
   }
@@ -81,7 +86,7 @@ class BlockingClient {
         dialogue_(speaker.client_id) {}
   [[nodiscard]] Status log_in(const SaslCredentials& login);
   [[nodiscard]] Status present_token(TokenSource& tokens, std::string_view message);
-  // One step of it: what the server answers.
+  // Sends one SaslAuthenticate request and returns the server's SASL message.
   [[nodiscard]] Result<std::string> present(std::string_view token);
   [[nodiscard]] Result<ByteView> exchange(wire::ApiKey api, ByteView request);
   [[nodiscard]] std::unexpected<Error> explain_close(wire::ApiKey api, const Socket& socket,
@@ -96,11 +101,11 @@ class BlockingClient {
   ClientProgram speaker_;
   Deadline deadline_;
   Deadline reauthenticate_at_ = Deadline::max();
-  std::chrono::milliseconds session_lifetime_{};  // zero: unlimited
+  std::chrono::milliseconds session_lifetime_{};  // zero if the session does not expire
   bool may_need_authentication_ = false;  // no credentials were sent, and only ApiVersions has had a response
   RequestTracker dialogue_;
   Reply<wire::ApiVersionsResponse> versions_;
-  // A request while it is written and sent. Not cleared: most are short.
+  // The buffer for the current request. It is left uninitialized, because most requests use little of it.
   std::unique_ptr<std::byte[]> request_ = std::make_unique_for_overwrite<std::byte[]>(kRequestBytesMax);
 };
 

@@ -1,7 +1,9 @@
-// The nodes of a cluster for programs that have time to wait: finds who can answer, and connects.
+// A blocking client that finds the right node of a cluster for a request and connects to it.
 //
-// Threading: single owner. Every call ends by its deadline. A mute node gets an equal part of the time, so
-// that it does not use up that of the others.
+// Every call returns by its deadline. The remaining time is divided equally among the nodes still to be
+// tried, so one unresponsive node cannot use all of it.
+//
+// Threading: single owner.
 #pragma once
 
 #include <cstdint>
@@ -16,28 +18,31 @@
 
 namespace esc::client {
 
-// Metadata of these topics, which are not created; of none without names.
+// Requests the metadata of these topics without auto-creating them. An empty list requests no topics.
 [[nodiscard]] Result<Reply<wire::MetadataResponse>> metadata_of(BlockingClient& client,
                                                                 std::span<const std::string> topics);
 
 class BlockingCluster {
  public:
-  // At least one of the addresses should answer.
+  // `addresses` are the bootstrap servers.
   BlockingCluster(std::vector<std::string> addresses, const ClientProgram& speaker)
       : addresses_(std::move(addresses)), speaker_(speaker) {}
 
-  // A node that answers. One that knows no controller is cut off, and taken only when there is no other.
+  // Connects to any responsive node. A node that reports no controller may be isolated, so it is the last
+  // choice.
   [[nodiscard]] Result<BlockingClient> any(Deadline deadline);
-  // Who creates and deletes topics. While there is no controller any node, which says so.
+  // Connects to the controller. If there is none, connects to any node, which then rejects controller
+  // requests.
   [[nodiscard]] Result<BlockingClient> controller(Deadline deadline);
   [[nodiscard]] Result<Coordinator> coordinator_of(std::string_view name, Deadline deadline,
                                                    KeyType type = KeyType::group);
-  // As one node sees the topic, or as the nodes see it together: one names no leader that it does not reach.
+  // Selects whether find_topic() queries one node or merges the metadata of all nodes. The results can
+  // differ, because a node reports only leaders that it can reach.
   enum class View : std::uint8_t { of_one, of_all };
   [[nodiscard]] Result<TopicMap> find_topic(std::string_view topic, Deadline deadline, View view);
 
  private:
-  // Connects to nodes until `use` succeeds with one. Otherwise says why the last one was of no use.
+  // Connects to one node after another until `use` succeeds. Returns the last error if all attempts fail.
   template <class Use>
   [[nodiscard]] Status visit(Deadline deadline, Use use);
   [[nodiscard]] Result<TopicMap> look(BlockingClient& client, const std::string& topic);

@@ -1,5 +1,5 @@
-// What a client knows of a cluster: who leads, who coordinates, and whom to ask next. Whoever has connections
-// asks, and tells what came. Pure.
+// Client-side cluster metadata: partition leaders, coordinators, and the order in which to try nodes. This
+// code does no I/O. The caller sends the requests and passes in the responses.
 #pragma once
 
 #include <chrono>
@@ -18,9 +18,9 @@
 
 namespace esc::client {
 
-// "host:port"; an IPv6 address gets brackets.
+// Returns "host:port", with brackets around an IPv6 address.
 [[nodiscard]] std::string address_text(std::string_view host, std::int32_t port);
-// Of one node; empty when the metadata have no such node, as for the controller while there is none.
+// Returns the address of `node`, or an empty string if the metadata does not list it (for example, id -1).
 [[nodiscard]] std::string address_in(const wire::MetadataResponse& metadata, std::int32_t node);
 
 struct Node {
@@ -28,56 +28,56 @@ struct Node {
   std::string address;
 };
 
-// A topic as one node sees it.
+// The partition leaders of a topic, as reported in a Metadata response.
 struct TopicMap {
-  wire::ErrorCode error = wire::ErrorCode::none;  // why nothing is known of it
-  std::vector<Node> nodes;                        // of the cluster
-  std::vector<std::int32_t> leaders;              // of each partition, by id; -1: none right now
+  wire::ErrorCode error = wire::ErrorCode::none;  // the topic's error code
+  std::vector<Node> nodes;                        // the nodes of the cluster
+  std::vector<std::int32_t> leaders;              // node id for each partition, or -1 without a leader
 
-  // Null when the node does not exist.
+  // Returns null if the node does not exist.
   [[nodiscard]] const Node* node(std::int32_t id) const;
-  // Null when nobody leads the partition right now, or there is no such partition.
+  // Returns null if the partition has no leader or does not exist.
   [[nodiscard]] const Node* leader(std::int32_t partition) const;
-  // There are partitions, and each has a leader.
+  // Returns true if the topic has partitions and each has a leader.
   [[nodiscard]] bool complete() const;
-  // A node names no leader that it does not reach itself: another one may.
+  // Fills in missing leaders from another node's metadata. A node reports only leaders that it can reach.
   void add(const TopicMap& seen_by_another);
 };
 [[nodiscard]] TopicMap map_of(const wire::MetadataResponse& metadata,
                               const wire::MetadataResponse::Topic& topic);
 
-// What a name is of, as FindCoordinator carries it.
+// The key type of a FindCoordinator request.
 enum class KeyType : std::int8_t { group = 0, transactional_id = 1 };
-// `name` outlives the question.
+// Builds a FindCoordinator request. `name` must outlive the request.
 [[nodiscard]] wire::FindCoordinatorRequest ask_for_coordinator(const wire::String& name,
                                                                KeyType type = KeyType::group);
 struct Coordinator {
-  wire::ErrorCode error = wire::ErrorCode::none;  // why there is none
+  wire::ErrorCode error = wire::ErrorCode::none;  // set if no coordinator was found
   std::string address{};
 };
 [[nodiscard]] Coordinator coordinator_in(const wire::FindCoordinatorResponse& answer);
 
-// Whoever is refused stands in the node's log, metrics and audit. So a tool asks this first when it would
-// only like to show more.
+// Builds a request for the client's authorized operations on the cluster. Tools send it before optional
+// requests, because a denied request would appear in the server log, the metrics and the audit log.
 [[nodiscard]] wire::DescribeClusterRequest authorized_operations_request();
 [[nodiscard]] bool may_describe_cluster(const wire::DescribeClusterResponse& answer);
 
-// Whom to ask what every node can answer. Threading: single owner.
+// Chooses the order in which to try nodes, for requests that any node can serve. Threading: single owner.
 class Contacts {
  public:
   using Time = std::chrono::steady_clock::time_point;
-  static constexpr std::size_t kNodesMax = 16;  // that are remembered
+  static constexpr std::size_t kNodesMax = 16;  // the number of remembered addresses
   static constexpr std::chrono::seconds kAvoided{1};
 
-  // Takes over the nodes that are named. A node that is cut off names itself only: the others stay.
+  // Adds the nodes in `metadata`. Known nodes are kept, because an isolated node lists only itself.
   void learn(const wire::MetadataResponse& metadata);
-  // This one does not answer, or knows nothing right now: for a moment the others come first.
+  // Moves a node to the end of the order for the duration kAvoided. Call it after a failed request.
   void avoid(const std::string& address, Time now);
-  // All, the best first: `first` as they stand there, then those that metadata have named.
+  // Returns the addresses in `first`, followed by those learned from metadata. Avoided nodes come last.
   [[nodiscard]] std::vector<std::string> in_order(std::span<const std::string> first, Time now) const;
 
  private:
-  std::vector<std::string> nodes_;  // the newest first
+  std::vector<std::string> nodes_;  // most recently learned first
   std::map<std::string, Time> avoided_until_;
 };
 

@@ -20,7 +20,7 @@ class GrowthEstimate {
   static constexpr std::array<std::int64_t, 4> kAgesMs = {kPeriodMs, 2 * kPeriodMs, 3 * kPeriodMs, kDayMs};
 
   struct Found {
-    std::int64_t offset = -1;  // -1: no record is that recent
+    std::int64_t offset = -1;  // -1 if no record is that recent
     std::int64_t time_ms = -1;
   };
   struct Partition {
@@ -44,7 +44,7 @@ class GrowthEstimate {
       covered_ms_ = std::max(covered_ms_, std::min(now_ms_ - day_ago.time_ms, kDayMs));
   }
 
-  // `bytes` is the present size of the partitions that were added.
+  // Returns the estimate. `bytes` is the current size of the partitions that were added.
   [[nodiscard]] double bytes_per_day(std::int64_t bytes) const {
     if (records_ <= 0) return 0;
     const std::int64_t steady =

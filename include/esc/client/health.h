@@ -1,7 +1,7 @@
-// How a cluster is, judged by what all of its nodes say of themselves. `esctl` and the console ask the nodes,
-// and both go by this judgement. Pure.
+// Evaluates the health of a cluster from the NodeStatus responses of its nodes. `esctl` and the console both
+// collect the responses and use this evaluation. This code does no I/O.
 //
-// Nodes of earlier releases say less. What they do not say is in the notes, and never guessed.
+// Earlier releases report fewer fields. Missing information produces a note and is never guessed.
 #pragma once
 
 #include <cstdint>
@@ -16,31 +16,31 @@ namespace esc::client {
 
 struct NodeReport {
   std::int32_t id = 0;
-  const wire::NodeStatusResponse* status = nullptr;  // null: it does not answer...
-  std::string failure{};                             // ...and why; may be empty
-  std::int64_t heard_ms = 0;                         // the clock here when the answer came
+  const wire::NodeStatusResponse* status = nullptr;  // null if the node did not respond
+  std::string failure{};                             // why the node did not respond; may be empty
+  std::int64_t heard_ms = 0;                         // local wall-clock time of the response
 };
 
 struct Health {
-  // Sentences without an end, each about one thing.
-  std::vector<std::string> unhealthy;  // some group has no leader
-  std::vector<std::string> degraded;   // every group commits, and something has failed
-  std::vector<std::string> notes;      // nothing has failed, and somebody should know
-  // Each of these nodes may be stopped now, one of them: every group goes on without it.
+  // Each string describes one finding, as a sentence without a final period.
+  std::vector<std::string> unhealthy;  // a Raft group has no leader
+  std::vector<std::string> degraded;   // failures that do not prevent any Raft group from committing
+  std::vector<std::string> notes;      // information for the operator that is not a failure
+  // Any one of these nodes can be stopped now, and every Raft group keeps its quorum.
   std::vector<std::int32_t> may_stop;
 };
 
-// How the sentence about a group without a leader ends when that passes by itself.
+// The end of the message about a leaderless Raft group that is expected to recover by itself.
 inline constexpr std::string_view kElecting = "an election is in progress";
 
 [[nodiscard]] Health evaluate_health(std::span<const NodeReport> nodes);
 
-// What an operator may do now, of so many nodes: "any one node may be stopped".
+// Describes health.may_stop for a cluster of size `nodes`, for example "any one node may be stopped".
 [[nodiscard]] std::string stops_text(const Health& health, std::size_t nodes);
 
-// As a sentence begins.
+// Converts the first letter to upper case.
 [[nodiscard]] std::string capitalized(std::string text);
-// "group 1", "groups 0, 1 and 2".
+// Formats a noun with a list of numbers, such as "node 1" or "nodes 1, 2 and 3".
 [[nodiscard]] std::string counted(std::string_view what, std::span<const std::int32_t> numbers);
 
 }  // namespace esc::client

@@ -1,5 +1,6 @@
-// Cuts the bytes of a connection into messages, however they come: a message in many parts, or many at once.
-// Pure. Memory: one block that grows to the longest message. Threading: single owner.
+// A receive buffer that splits a byte stream into size-prefixed Kafka messages. It does no I/O.
+//
+// Memory: one block that grows to fit the largest message. Threading: single owner.
 #pragma once
 
 #include <cstdint>
@@ -18,24 +19,26 @@ class Inbox {
   explicit Inbox(std::uint32_t message_bytes_max = kMessageBytesMax)
       : message_bytes_max_(message_bytes_max) {}
 
-  // Where the next bytes go: room for `bytes` and more. Messages taken before are gone.
+  // Returns at least `bytes` bytes of space to read into. Call filled() after the read. Invalidates the
+  // messages that next() has returned.
   [[nodiscard]] ByteSpan room(std::size_t bytes = 1);
   void filled(std::size_t bytes) { end_ += bytes; }
-  // For bytes that lie elsewhere already.
+  // Copies received bytes into the buffer.
   void append(ByteView bytes);
-  // The next whole message without its size prefix, valid until room() or append().
+  // Returns the next complete message without its size prefix. It is valid until room() or append().
   [[nodiscard]] std::optional<ByteView> next();
-  // Why no further message can be found: close the connection. Null while all is well.
+  // Returns the framing error, or null if there is none. After an error, the caller must close the
+  // connection.
   [[nodiscard]] const char* broken() const { return broken_; }
-  // What comes next is no message but an alert: the server wants TLS.
+  // Returns true if the unread bytes begin with a TLS alert, which means that the server requires TLS.
   [[nodiscard]] bool has_tls_alert() const;
 
  private:
   std::uint32_t message_bytes_max_;
   const char* broken_ = nullptr;
-  std::unique_ptr<std::byte[]> block_;  // not cleared: most of it may never be touched
+  std::unique_ptr<std::byte[]> block_;  // uninitialized, because most of it may never be used
   std::size_t block_bytes_ = 0;
-  std::size_t begin_ = 0;  // of what next() has not given yet
+  std::size_t begin_ = 0;  // offset of the first byte that next() has not returned
   std::size_t end_ = 0;
 };
 

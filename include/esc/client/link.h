@@ -1,6 +1,7 @@
-// One connection to one server on an event loop: requests out, answers in order, a time limit on each.
+// An asynchronous Kafka client connection on an event loop. Requests are pipelined, and each has a timeout.
 //
-// Threading: the loop's. Lifetime: until destructible(), which comes from the loop after close().
+// Threading: the loop's thread. Lifetime: call close(), and run the loop until destructible() returns true
+// before destroying the link.
 #pragma once
 
 #include <cstdint>
@@ -21,13 +22,13 @@ namespace esc::client {
 class Link final : public io::ConnectionHandler {
  public:
   static constexpr std::size_t kRequestBytesMax = 64 * 1024;
-  // The answer's body without header, or null when the connection ended or took too long first.
+  // Receives the response body without its header, or null after a disconnect or a timeout.
   using ResponseHandler = std::function<void(const ByteView* body)>;
 
-  // `host` is a numeric address; `client_id` outlives this.
+  // `host` is an IP address. `client_id` must outlive the link.
   Link(io::Loop& loop, const std::string& host, std::uint16_t port, std::string_view client_id);
 
-  // Requests are no longer than kRequestBytesMax.
+  // Sends a request. Its encoded size must not exceed kRequestBytesMax.
   template <class Request>
   void call(const Request& request, std::int16_t version, Nanos timeout, ResponseHandler handler) {
     if (dead_) return handler(nullptr);
@@ -37,14 +38,14 @@ class Link final : public io::ConnectionHandler {
     out_.emplace_back(bytes.begin(), bytes.end());
     send_next();
   }
-  // Closed, or never opened: throw it away.
+  // Returns true if the connection is closed or could not be established. The link cannot be reused.
   [[nodiscard]] bool dead() const { return dead_; }
   [[nodiscard]] bool destructible() const { return closed_; }
-  // What the server sent that no Kafka server sends; null: nothing like that.
+  // Returns a description of the server's protocol violation, or null if there was none.
   [[nodiscard]] const char* nonsense() const { return nonsense_; }
   [[nodiscard]] std::size_t waiting() const { return calls_.size(); }
   void close();
-  // Fails what has waited too long, and with it the connection.
+  // Closes the connection and fails all pending requests if the oldest request has timed out.
   void check_timeouts();
   [[nodiscard]] Nanos next_deadline() const { return calls_.empty() ? INT64_MAX : calls_.front().deadline; }
 
@@ -72,7 +73,8 @@ class Link final : public io::ConnectionHandler {
   Inbox inbox_;
   std::deque<std::vector<std::byte>> out_;
   std::deque<Call> calls_;
-  // A request while it is written. Not cleared: there are many connections, and most requests are short.
+  // The buffer for encoding a request. It is left uninitialized, because there are many connections and most
+  // requests are short.
   std::unique_ptr<std::byte[]> request_ = std::make_unique_for_overwrite<std::byte[]>(kRequestBytesMax);
 };
 

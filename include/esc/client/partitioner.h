@@ -1,4 +1,4 @@
-// To which partition a key belongs, as Java's producer and those after its model choose. Pure.
+// Maps a record key to a partition in the same way as Kafka's Java producer.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,7 @@
 
 namespace esc::client {
 
-// murmur2 of the bytes, without the sign.
+// Returns the key's murmur2 hash, with the sign bit cleared, modulo `partitions`.
 [[nodiscard]] std::int32_t partition_of(std::string_view key, std::int32_t partitions);
 
 }  // namespace esc::client

@@ -1,5 +1,4 @@
-// What helps when a broker answers with an error. One table for every program that speaks Kafka's protocol.
-// Pure.
+// Classifies Kafka error codes by how a client should retry. All clients in this project share this table.
 #pragma once
 
 #include <cstdint>
@@ -9,14 +8,14 @@
 namespace esc::client {
 
 enum class Remedy : std::uint8_t {
-  none,          // the same question gets the same answer
-  time,          // the same node may answer otherwise in a moment
-  another_node,  // new metadata say which one
+  none,          // a retry would fail in the same way
+  time,          // retry on the same node after a backoff
+  another_node,  // refresh the metadata and retry on the node that it names
 };
 
 [[nodiscard]] Remedy remedy_for(wire::ErrorCode code);
 
-// Asking again is right, where the question does no harm when it comes twice.
+// Returns true if the error is retriable. A retry is safe only if the request is idempotent.
 [[nodiscard]] inline bool passes(wire::ErrorCode code) {
   return remedy_for(code) != Remedy::none;
 }

@@ -1,5 +1,5 @@
-// The requests that are out on one connection: writes them, numbers them, and tells which one an answer is
-// for. Servers answer in the order of the requests. Pure. Threading: single owner.
+// Tracks the requests in flight on one connection. It encodes requests, assigns correlation ids, and checks
+// that responses arrive in request order. It does no I/O. Threading: single owner.
 #pragma once
 
 #include <cstdint>
@@ -13,17 +13,18 @@
 
 namespace esc::client {
 
-// The highest version that both sides speak, `newest` at most; nothing when there is none. Servers do not
-// tell about the APIs that are this project's own: those are taken for known.
+// Returns the highest version up to `newest` that both sides support, or nullopt if there is none.
+// ApiVersions does not list escd's own APIs, so they are assumed to be supported.
 [[nodiscard]] std::optional<std::int16_t> pick_version(const wire::ApiVersionsResponse& server,
                                                        wire::ApiKey api, std::int16_t newest);
 
 class RequestTracker {
  public:
-  // `client_id` outlives this.
+  // `client_id` must outlive the tracker.
   explicit RequestTracker(std::string_view client_id) : client_id_(client_id) {}
 
-  // The whole message, written into `buffer`. Empty when it does not fit; then nothing was asked.
+  // Encodes the request into `buffer`, marks it as in flight, and returns the bytes to send. If the request
+  // does not fit, returns an empty view and changes no state.
   template <class Request>
   [[nodiscard]] ByteView ask(ByteSpan buffer, const Request& request, std::int16_t version) {
     wire::Writer writer(buffer);
@@ -32,8 +33,8 @@ class RequestTracker {
     pending_.push_back({Request::kApi, version, ++number_});
     return writer.written();
   }
-  // The body of the answer to the oldest request, which is done with. Errc::out_of_order: the message answers
-  // another one, or nobody. After an error the connection is of no use any more.
+  // Completes the oldest request and returns the body of its response. Fails with Errc::out_of_order if the
+  // correlation id differs or no request is in flight. After an error, the caller must close the connection.
   [[nodiscard]] wire::Decoded<ByteView> take(ByteView message);
 
  private:

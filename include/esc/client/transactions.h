@@ -1,5 +1,5 @@
-// What readers and tools have to know of transactions: which batches were aborted, and how a coordinator
-// describes one. Pure.
+// Transaction support for consumers and tools. It identifies aborted batches in Fetch responses and converts
+// DescribeTransactions responses. This code does no I/O.
 #pragma once
 
 #include <array>
@@ -18,28 +18,30 @@
 
 namespace esc::client {
 
-// As Fetch and ListOffsets carry it.
+// The isolation level, with the values that Fetch and ListOffsets use.
 enum class Isolation : std::int8_t { read_uncommitted = 0, read_committed = 1 };
-// By Kafka's names, in capitals or not.
+// Parses "read_uncommitted" or "read_committed", ignoring case.
 [[nodiscard]] std::optional<Isolation> isolation_named(std::string_view name);
 
-// Up to where such a reader gets batches.
+// Returns the last stable offset for read_committed, and the high watermark otherwise.
 [[nodiscard]] std::int64_t readable_end(const wire::FetchResponse::Partition& fetched, Isolation isolation);
 
-// The aborted batches in the answer to a read-committed Fetch: those of a listed producer that belong to a
-// transaction, from the listed offset up to its marker.
+// Identifies the aborted batches in a read_committed Fetch response. The response lists the producer and
+// first offset of each aborted transaction. That producer's transactional batches are aborted from this
+// offset up to the next transaction marker.
 class AbortedBatches {
  public:
   explicit AbortedBatches(const wire::FetchResponse::Partition& fetched);
-  // Has to be asked of every batch in its turn, markers included. A marker itself is not aborted.
+  // Returns true if the batch is aborted. Call it for every batch in offset order, including markers. A
+  // marker itself never counts as aborted.
   [[nodiscard]] bool next_is_one(const wire::BatchView& batch);
 
  private:
-  std::vector<wire::FetchResponse::AbortedTransaction> ahead_;  // the next one last
-  std::set<std::int64_t> producers_;                            // whose marker is still to come
+  std::vector<wire::FetchResponse::AbortedTransaction> ahead_;  // not reached yet, in descending offset order
+  std::set<std::int64_t> producers_;                            // producers whose abort marker is still ahead
 };
 
-// Kafka's states in which a transaction holds read-committed consumers up.
+// The transaction states that block read_committed consumers.
 inline constexpr std::array<std::string_view, 3> kOpenStates = {"Ongoing", "PrepareCommit", "PrepareAbort"};
 [[nodiscard]] bool is_open_state(std::string_view state);
 
@@ -51,15 +53,16 @@ struct Transaction {
   std::int16_t producer_epoch = -1;
   std::int32_t timeout_ms = -1;
   WallMs started = -1;
-  std::map<std::string, std::vector<std::int32_t>> partitions{};  // by topic, in their order
+  std::map<std::string, std::vector<std::int32_t>> partitions{};  // sorted partition numbers for each topic
 
   [[nodiscard]] static Transaction of(const wire::DescribeTransactionsResponse::Transaction& described);
   [[nodiscard]] bool is_open() const { return is_open_state(state); }
-  // -1: it is not open, or nobody has told since when. 0: it began later than `now`, by another clock.
+  // Returns how long the transaction has been open, or -1 if it is not open or its start time is unknown.
+  // Returns 0 if clock skew puts the start after `now`.
   [[nodiscard]] std::int64_t open_ms(WallMs now) const;
 };
 
-// The first of these ids, as many as one DescribeTransactions shall name: at least one.
+// Returns the prefix of `ids` that fits into one DescribeTransactions request. It has at least one id.
 [[nodiscard]] wire::Array<wire::String> ids_for_one_request(wire::Array<wire::String> ids);
 
 }  // namespace esc::client

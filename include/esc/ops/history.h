@@ -1,9 +1,10 @@
-// A day of numbers, minute by minute, in one small file of a node, so that they survive its restarts.
-// docs/formats/history.md has its bytes.
+// A small time series store for the console's charts. It keeps one value per series and minute for 24 hours,
+// in a file that survives restarts. docs/formats/history.md describes the format.
 //
-// A number belongs to a series, which has a name of any length. There is room for kSeriesMax of them; one
-// that had no number for a day makes room for another. Threading: one thread. The file is written by a thread
-// of its own: a disk that hangs keeps nobody.
+// The store holds up to kSeriesMax series, with names of any length. The slot of a series is reused after a
+// day without values.
+//
+// Threading: single owner. A background thread writes the file, so a stalled disk does not block the caller.
 #pragma once
 
 #include <cstddef>
@@ -25,10 +26,10 @@ class History {
   static constexpr std::size_t kMarksMax = 512;
   static constexpr std::int64_t kMinuteMs = 60'000;
 
-  // In memory only: what it has is gone with it.
+  // Creates a history that is kept only in memory.
   History();
-  // With what the file has of the last day; one that is damaged or of another form begins anew. Trouble when
-  // it cannot be opened.
+  // Loads the last 24 hours from the file. A corrupt file, or one in another format, is reset. Fails if the
+  // file cannot be opened.
   [[nodiscard]] static Result<std::unique_ptr<History>> open(const std::string& path, WallMs now);
   ~History();
   History(const History&) = delete;
@@ -38,15 +39,15 @@ class History {
     std::string name;
     double value = 0;
   };
-  // All numbers of a minute, counted since 1970. Another time for the same minute, or an earlier one,
-  // replaces what was there.
+  // Stores the values for `minute`, counted from the Unix epoch. A value replaces any earlier value of the
+  // same series and minute.
   void record(std::int64_t minute, const std::vector<Number>& numbers);
-  // Somebody has recorded this minute.
+  // Returns true if this minute has been recorded.
   [[nodiscard]] bool has(std::int64_t minute) const;
-  // From this minute on; NaN where nobody knows.
+  // Returns `count` values of a series, starting at `minute`. Missing values are NaN.
   [[nodiscard]] std::vector<double> read(std::string_view name, std::int64_t minute, std::size_t count) const;
 
-  // Something that happened, as the curves are to be read with it. What the numbers mean is the caller's.
+  // An annotation on the charts, such as a leader change. The caller defines the meaning of the fields.
   struct Mark {
     WallMs at = 0;
     std::int32_t kind = 0;
@@ -56,25 +57,25 @@ class History {
     friend bool operator==(const Mark&, const Mark&) = default;
   };
   void mark(const Mark& mark);
-  // The oldest first; the newest kMarksMax at most.
+  // Returns the most recent marks (at most kMarksMax), oldest first.
   [[nodiscard]] const std::vector<Mark>& marks() const { return marks_; }
 
  private:
   class Scribe;
   struct Row {
     std::int64_t minute = -1;
-    std::vector<float> values;  // by place of the series
+    std::vector<float> values;  // indexed by series slot
   };
 
   void read_file(std::string_view bytes, std::int64_t now);
-  // kSeriesMax: there is no room.
+  // Finds or allocates the slot of a series. Returns kSeriesMax if all slots are in use.
   [[nodiscard]] std::size_t place_of(std::uint64_t series, std::int64_t minute);
 
-  std::vector<std::uint64_t> series_;  // by place: a hash of the name; 0: free
-  std::vector<std::int64_t> last_;     // by place: the newest minute with a number
-  std::vector<Row> rows_;              // by minute, again and again
+  std::vector<std::uint64_t> series_;  // the hash of each slot's name, or 0 for a free slot
+  std::vector<std::int64_t> last_;     // the latest minute with a value, for each slot
+  std::vector<Row> rows_;              // a ring buffer indexed by minute
   std::vector<Mark> marks_;
-  std::uint64_t marks_made_ = 0;  // since the file began
+  std::uint64_t marks_made_ = 0;  // total since the file was created
   std::unique_ptr<Scribe> scribe_;
 };
 

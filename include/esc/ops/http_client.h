@@ -31,15 +31,15 @@ enum class HttpSecurity : std::uint8_t {
 // How the client reaches and verifies a server outside the cluster.
 struct HttpsRoute {
   pki::Certificates cas{};          // replace the system's CAs, unless empty
-  std::string proxy{};              // http://HOST:PORT of a forward proxy that allows CONNECT; empty: none
-  std::string proxy_credentials{};  // USER:PASSWORD; empty: none
+  std::string proxy{};              // http://HOST:PORT of an optional forward proxy that allows CONNECT
+  std::string proxy_credentials{};  // USER:PASSWORD, or empty
 };
 
 // Both time limits begin after the name lookup, which has the limits of the system's resolver.
 struct HttpClientOptions {
   std::string authority;  // HOST, HOST:PORT or [IPV6]:PORT
   HttpSecurity security = HttpSecurity::verified_tls;
-  std::size_t body_bytes_max = 0;  // of the response; its header may have 8 KiB
+  std::size_t body_bytes_max = 0;  // limit for the response body; the header limit is 8 KiB
   Nanos connect_timeout = 0;       // for TCP and the TLS handshake
   Nanos total_timeout = 0;         // until the response is complete
   NodeKey node_key{};              // for HttpSecurity::node_key
@@ -61,7 +61,7 @@ class HttpClient {
   // Call this once. No part of the request except the body may contain a line break. `done` never runs before
   // send() has returned. The connection stays open after the response.
   void send(const HttpClientOptions& options, HttpRequest request, Done done);
-  // Whether the connection was established. If it was not, the server has not seen the request.
+  // Returns whether the connection was established. If it was not, the server has not seen the request.
   [[nodiscard]] bool connected() const;
   // Ends the connection with a FIN after the response, which shows the server that it was read.
   void close();

@@ -1,15 +1,18 @@
-// A small HTTP/1.1 listener for operators: a few read-only pages on a thread of its own.
+// An asynchronous HTTP/1.1 server that serves all connections on one dedicated thread. A slow client does not
+// delay other clients, and HttpLimits bounds every resource.
 //
-// Asynchronous and bounded: one thread serves all connections, nobody waits for a slow client, and every
-// resource has a limit (HttpLimits). GET and HEAD; 404 lists the pages, 405 names the methods, what cannot be
-// understood is answered with 400 (431: too long a header) and closed. Bodies of requests for pages are never
-// read. What is for none of the pages goes to the site, if there is one (http_site.h).
-// No authentication: who reaches the address can read the pages that the site does not guard.
+// The server itself handles pages, which are read-only endpoints such as /metrics. Pages accept GET and HEAD,
+// and request bodies for them are never read. All other requests go to an optional handler, the site
+// (http_site.h). The server does no authentication, so a page is public unless the site guards it.
 //
-// Threading: start() and the destructor on one thread; the pages are made on the server's thread, one at a
-// time. The destructor ends the thread; connections are closed where they are.
-// Errors: start() fails with already_exists (the port is taken), invalid_argument, or io_error; every message
-// names the cause and what to do. Later failures (no descriptors left) are waited out.
+// A 404 response lists the pages, and a 405 response lists the allowed methods. The server responds to a
+// malformed request with 400 and to an oversized header with 431, and then closes the connection.
+//
+// Threading: call start() and the destructor on the same thread. Pages are generated one at a time on the
+// server's thread. The destructor stops that thread and closes all connections immediately.
+//
+// Errors: start() fails with already_exists (the port is in use), invalid_argument or io_error. If accepting
+// a connection fails later, for example for lack of file descriptors, the server pauses and retries.
 #pragma once
 
 #include <cstdint>
@@ -38,31 +41,31 @@ struct HttpField {
 
 struct HttpResponse {
   unsigned status = 200;
-  std::string content_type;  // empty: none
+  std::string content_type;  // the header is omitted if this is empty
   std::string body;
-  std::vector<HttpField> fields{};  // more of them, or others than every answer has
-  std::shared_ptr<void> held{};     // given up when the client has the answer
+  std::vector<HttpField> fields{};  // headers that add to or replace the default headers
+  std::shared_ptr<void> held{};     // a resource that is released after the response is written
 };
 
 struct HttpPage {
-  std::string path;     // "/metrics"; queries are ignored
-  std::string meaning;  // one sentence, for who asks for a page that is not there
+  std::string path;     // such as "/metrics"; the query string is ignored
+  std::string meaning;  // the page's description in a 404 response
   std::function<HttpResponse()> make;
 };
 
 struct HttpLimits {
-  std::uint32_t connections_max = 64;          // more are answered 503 and closed
+  std::uint32_t connections_max = 64;          // further connections get 503 and are closed
   std::uint32_t header_bytes_max = 32 * 1024;  // includes the request line; a token can have 16 KiB
-  std::uint32_t body_bytes_max = 2 * kMiB;     // of a request to the site
-  Nanos request_timeout = 10 * kSecond;        // to send a whole request, from the end of the one before
-  Nanos response_timeout = 30 * kSecond;       // to take a whole response
-  Nanos silence_timeout = 300 * kSecond;       // between two parts of a body that the site takes as they come
+  std::uint32_t body_bytes_max = 2 * kMiB;     // limit for a request to the site
+  Nanos request_timeout = 10 * kSecond;        // time to receive a request, from the end of the previous one
+  Nanos response_timeout = 30 * kSecond;       // time for the client to read a whole response
+  Nanos silence_timeout = 300 * kSecond;       // longest pause in a streamed request body
 };
 
 struct HttpOptions {
-  std::string host;                               // name, IPv4 or IPv6 address; "*": every address
-  std::uint16_t port = 0;                         // 0: any free one
-  const tls::Credentials* credentials = nullptr;  // outlive the server; null: no TLS
+  std::string host;                               // name, IPv4 or IPv6 address, or "*" for all addresses
+  std::uint16_t port = 0;                         // 0 selects a free port
+  const tls::Credentials* credentials = nullptr;  // must outlive the server; null disables TLS
   HttpLimits limits{};
   std::function<void()> prepare_thread;  // runs first on the server's thread; may be empty
   obs::HttpUsage* usage = nullptr;       // outlives the server; may be null
@@ -79,7 +82,7 @@ class HttpServer {
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
-  [[nodiscard]] std::uint16_t port() const;  // the bound one
+  [[nodiscard]] std::uint16_t port() const;  // the bound port
 
  private:
   class Impl;

@@ -1,7 +1,8 @@
-// What answers the requests that are for none of the pages: with bodies, with time to think, or without an
-// end. The pages stay as they are: cheap, and answered at once.
+// The interface between HttpServer and an application, called the site. The site handles all requests except
+// those for the server's simple pages, such as /metrics. Unlike a page, it can read request bodies, respond
+// asynchronously and stream responses.
 //
-// Threading: the server's thread, all of it.
+// Threading: the server's thread, except for HttpSite::begin().
 #pragma once
 
 #include <cstddef>
@@ -22,65 +23,71 @@ namespace esc::ops {
 
 struct HttpRequest {
   std::string method;
-  std::string target;  // path and query as they came, without scheme and host
+  std::string target;  // path and query as received, without scheme and host
   std::vector<HttpField> fields;
   std::string body;
   std::string peer{};  // the IP address at the other end of the connection
 
-  // The value of the first field of that name, whatever its capitals; empty when there is none.
+  // Returns the value of the first header with this name, ignoring case, or an empty string if there is none.
   [[nodiscard]] std::string_view field(std::string_view name) const;
 };
 
-// One request, and the way back to who asked. Give it up without an answer, and the connection ends.
+// One request and its response. The site responds by calling exactly one of respond(), deliver(), begin() and
+// open_socket(). Releasing the exchange without a response closes the connection.
+//
+// A callback never runs before the function that received it has returned.
 class HttpExchange {
  public:
-  // False: the client has gone, or was too slow.
+  // The argument is false if the client has disconnected or timed out.
   using Sent = std::function<void(bool)>;
-  // One whole message, or a part of a body; nothing at the end, or when the client has gone.
+  // Receives a WebSocket message or a part of the request body, or nullopt at the end or after a disconnect.
   using Received = std::function<void(std::optional<std::string>)>;
 
   virtual ~HttpExchange() = default;
   [[nodiscard]] virtual const HttpRequest& request() const = 0;
 
-  // Either this, once...
+  // Sends a complete response.
   virtual void respond(HttpResponse answer) = 0;
 
-  // ...or one of which has to be known whether the client has it all. `written`: it is on its way. The
-  // connection ends with it.
+  // Sends a complete response whose receipt can be checked with confirm(). `written` runs when the response
+  // has been written to the socket. The connection serves no further requests.
   virtual void deliver(HttpResponse answer, Sent written) = 0;
-  // After that. True: the client has ended the connection as one does who has read everything.
+  // Waits for the client to close the connection after deliver(). `taken` receives true after an orderly
+  // close, which shows that the client has read the whole response.
   virtual void confirm(Sent taken) = 0;
-  // Until then: everything is on the client's machine, at least.
+  // Returns true if the client's TCP stack has acknowledged the whole response. Use it while confirm() is
+  // pending.
   [[nodiscard]] virtual bool arrived() = 0;
 
-  // ...or an answer without an end: its head, then parts, one at a time. It ends with the exchange.
+  // Starts a streaming response by sending its header. Use send() for the body. The response ends when the
+  // exchange is destroyed.
   virtual void begin(HttpResponse head, Sent begun) = 0;
-  // ...or a WebSocket, of text messages. `opened` may come with false.
+  // Upgrades the connection to a WebSocket for text messages. `opened` receives false if that fails.
   virtual void open_socket(Sent opened) = 0;
 
-  // `sent`, like the others, never comes before this has returned.
+  // Sends a part of a streaming response, or a WebSocket message. Only one send may be pending.
   virtual void send(std::string part, Sent sent) = 0;
-  // Of a WebSocket, or the next part of a body that streams: one at a time, never before this has returned.
+  // Reads a WebSocket message, or the next part of a streamed request body. Only one read may be pending.
   virtual void receive(Received received) = 0;
-  // The client of an answer without an end has left.
+  // Returns true if the client has disconnected during a streaming response.
   [[nodiscard]] virtual bool gone() const = 0;
-  // Ends the connection; what is being sent or received fails.
+  // Closes the connection. Pending sends and reads fail.
   virtual void close() = 0;
 };
 
 class HttpSite {
  public:
   virtual ~HttpSite() = default;
-  // Once, before the server's thread starts. The context outlives the site, and nothing of it runs any more
-  // when the site is destroyed.
+  // The server calls this once, before its thread starts. The context outlives the site, and is stopped
+  // before the site is destroyed.
   virtual void begin(boost::asio::io_context& context) = 0;
-  // The site answers what is for this page: it knows who may read it.
+  // Returns true if the site handles the requests for this page in order to authorize them.
   [[nodiscard]] virtual bool guards(std::string_view /*path*/) { return false; }
-  // Before the body is read: an answer when it shall not be. 404 without a body is answered with the list of
-  // the pages.
+  // Checks a request before its body is read. Returns a response to reject it, or nullopt to accept it. The
+  // server replaces an empty 404 response with its list of pages.
   [[nodiscard]] virtual std::optional<HttpResponse> reject(const HttpRequest& head) = 0;
-  // Of a body whose length is not known: the site takes it part by part, however long it is. Else it gets
-  // requests with their whole bodies.
+  // Returns true if the site reads a body of unknown length in parts with receive(), without a size limit.
+  // Otherwise, the server reads the whole body before it calls serve().
   [[nodiscard]] virtual bool streams(const HttpRequest& head) = 0;
   virtual void serve(std::shared_ptr<HttpExchange> exchange) = 0;
 };

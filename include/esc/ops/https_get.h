@@ -1,7 +1,6 @@
-// Requests a JSON document by its HTTPS URL, and verifies the server's certificate.
+// Fetches a JSON document over HTTPS, and verifies the server's certificate.
 //
-// Threading: https_get() blocks its caller. Looking up the server's name takes as long as the
-// system lets it.
+// Threading: https_get() blocks its caller. Only the system resolver's timeouts limit the name lookup.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +13,7 @@
 
 namespace esc::ops {
 
-// https://HOST[:PORT]/PATH
+// Returns true if `url` has the form https://HOST[:PORT]/PATH.
 [[nodiscard]] bool is_https_url(std::string_view url);
 
 // The arguments of HttpClient::send().
@@ -26,8 +25,8 @@ struct HttpsCall {
 [[nodiscard]] Result<HttpsCall> https_call(const std::string& url, std::size_t bytes_max, Nanos timeout,
                                            const HttpsRoute& route);
 
-// Refused: no answer within `timeout`, another status than 200 (redirections are not followed), or more than
-// `bytes_max` bytes.
+// Returns the response body. Fails on a timeout, on a status other than 200, or if the body exceeds
+// `bytes_max`. Redirects are not followed.
 [[nodiscard]] Result<std::string> https_get(const std::string& url, std::size_t bytes_max, Nanos timeout,
                                             const HttpsRoute& route = {});
 

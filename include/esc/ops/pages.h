@@ -1,7 +1,8 @@
-// What a node shows to operators and to their machines: /metrics, /livez, /readyz.
+// The monitoring endpoints of a node: /metrics, /livez and /readyz.
 //
-// Threading: the pages are made on the thread of the HttpServer. Making one takes no lock that a data core
-// could want. The registry and what `state` refers to outlive the server.
+// Threading: the responses are generated on the HttpServer's thread, without any lock that could block the
+// threads that serve Kafka clients. The registry and everything that `state` refers to must outlive the
+// server.
 #pragma once
 
 #include <cstdint>
@@ -17,33 +18,33 @@ namespace esc::ops {
 
 inline constexpr std::string_view kMetricsPath = "/metrics";
 
-// Of the process, as far as who sends it traffic is concerned.
+// The readiness of the node, as reported to load balancers.
 enum class NodeState : std::uint8_t {
-  starting,   // reads its disks; no client can connect yet
-  no_leader,  // takes clients, but knows nobody who would serve them
+  starting,   // recovering from disk; clients cannot connect yet
+  no_leader,  // accepts connections, but knows no leader that could serve them
   ready,      // serves clients
-  stopping,   // was told to end: hands over and finishes what is in progress
+  stopping,   // transferring leadership and finishing requests before shutdown
 };
 [[nodiscard]] std::string_view to_string(NodeState state);
 
 struct NodeInfo {
-  std::string version;  // of the build
+  std::string version;
   std::string commit;
   std::string cluster_id{};
-  std::string node{};  // its id
+  std::string node{};  // the node id
   std::string data_directory{};
   std::string log_directory{};
 };
 
-//   /metrics  200, Prometheus' text format 0.0.4: the registry, the process, the node
-//   /livez    200 while the process answers at all; restart it when it does not
-//   /readyz   200 when ready, else 503; route clients elsewhere meanwhile. What a ready node lacks is in
-//             `failure`
+// Returns these pages:
+//   /metrics  The metrics of the registry, the process and the node, in Prometheus text format 0.0.4.
+//   /livez    Always 200. A supervisor should restart a process that does not respond.
+//   /readyz   200 if the node is ready, and 503 otherwise. The JSON field `trouble` lists the problems of
+//             a ready node.
 [[nodiscard]] std::vector<HttpPage> node_pages(obs::Registry& registry, const NodeInfo& info,
                                                std::function<NodeState()> state);
 
-// The metrics that Prometheus' own client libraries give every process (process_*), appended as text. What
-// /proc does not tell is left out.
+// Appends the standard Prometheus process metrics (process_*). Omits those that /proc does not provide.
 void write_process_metrics(std::string& out);
 
 }  // namespace esc::ops

@@ -35,13 +35,13 @@ class TcpClient {
 
   // The timeout begins after the name lookup, which runs on another thread.
   void connect(Nanos timeout, Done done);
-  // Follows connect(). Errc::not_found means that the server speaks TLS but does not have the key.
+  // Starts TLS after connect(). Errc::not_found means that the server supports TLS but does not have the key.
   void start_tls(NodeKey key, Nanos timeout, Done done);
   // Sets one deadline for all the reads and writes that follow.
   void expire_after(Nanos timeout);
   void read_some(ByteSpan buffer, Done done);
   void write_some(ByteView bytes, Done done);
-  // Whether the connection is open and the server has sent nothing that is unread.
+  // Returns true if the connection is open and has no unread data.
   [[nodiscard]] bool idle() const;
 
  private:

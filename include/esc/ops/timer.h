@@ -16,7 +16,7 @@ namespace esc::ops {
 
 class Timer {
  public:
-  // The argument is false if the wait was cancelled. The event loop calls it, even after the destructor.
+  // The argument is false if the wait was canceled. The callback runs even if the timer has been destroyed.
   using Done = std::function<void(bool expired)>;
 
   explicit Timer(boost::asio::io_context& context);
@@ -24,7 +24,7 @@ class Timer {
   Timer(const Timer&) = delete;
   Timer& operator=(const Timer&) = delete;
 
-  // Cancels the previous wait.
+  // Calls `done` after `time`. Cancels any previous wait.
   void wait(Nanos time, Done done);
   void cancel();
 
