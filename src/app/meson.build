@@ -1,4 +1,4 @@
-# The tuning profiles travel inside the binary; fs.read makes an edit of one rebuild it.
+# The tuning profiles are embedded in the binary. fs.read triggers a rebuild when one changes.
 fs = import('fs')
 profile_texts = {}
 foreach profile : ['laptop', 'ci', 'throughput', 'latency']
@@ -6,7 +6,7 @@ foreach profile : ['laptop', 'ci', 'throughput', 'latency']
 endforeach
 config_profiles = configure_file(input: 'config_profiles.cpp.in', output: 'config_profiles.cpp',
                                  configuration: profile_texts)
-# Which commit this is, for --version, esc_build_info and the simulator: a library, for it alone is compiled anew when that changes.
+# The commit id for --version, esc_build_info and the simulator. It is a separate library, so a new commit recompiles only one file.
 build_commit_source = vcs_tag(command: ['git', 'describe', '--always', '--dirty'], fallback: 'unknown',
                               input: 'build_commit.cpp.in', output: 'build_commit.cpp')
 build_commit = declare_dependency(link_with: static_library('esc_commit', build_commit_source, include_directories: include))
