@@ -12,7 +12,7 @@ namespace esc {
 
 namespace {
 
-// The number between the two separators, or at the ends of the text.
+// Removes and returns a number of exactly `digits` digits from the start of `text`.
 std::optional<int> take_number(std::string_view& text, std::size_t digits) {
   const std::string_view number = text.substr(0, digits);
   const auto value = parse_integer(number);
@@ -52,7 +52,7 @@ std::optional<std::int64_t> parse_date(std::string_view text) {
   date.tm_mday = *day;
   date.tm_isdst = -1;
   const std::time_t seconds = universal ? ::timegm(&date) : std::mktime(&date);
-  if (date.tm_mday != *day) return std::nullopt;  // the 30th of February
+  if (date.tm_mday != *day) return std::nullopt;  // a nonexistent date, such as February 30
   return std::int64_t{seconds} * 1000;
 }
 

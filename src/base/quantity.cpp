@@ -136,7 +136,7 @@ std::string format_duration(std::int64_t count, std::int64_t unit_ns) {
 std::string did_you_mean(std::string_view word, std::span<const std::string_view> candidates) {
   std::vector<std::pair<std::size_t, std::string_view>> near;
   for (const std::string_view candidate : candidates) {
-    // The right key in the wrong section is as likely as a slip of the finger.
+    // A correct key in the wrong section counts as one typing error.
     std::size_t distance = edit_distance(word, candidate);
     if (leaf(word) == leaf(candidate)) distance = std::min<std::size_t>(distance, 1);
     distance = std::min(distance, edit_distance(leaf(word), leaf(candidate)) + 1);

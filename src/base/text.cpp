@@ -10,7 +10,7 @@ constexpr std::string_view kHex = "0123456789abcdef";
 
 struct Character {
   std::size_t bytes = 1;
-  std::optional<char32_t> code;  // none: a byte that is no UTF-8
+  std::optional<char32_t> code;  // nullopt for an invalid UTF-8 byte
 };
 
 // The first character (RFC 3629: no overlong forms, no surrogates).
@@ -31,7 +31,7 @@ Character first_character(std::string_view text) {
   return {bytes, code};
 }
 
-// Moves the cursor, ends the line, or turns the direction of what follows.
+// Returns whether the character can move the cursor, end the line or change the text direction.
 bool is_control(char32_t code) {
   return code < 0x20 || (code >= 0x7f && code < 0xa0) || (code >= 0x2028 && code <= 0x202e) ||
          (code >= 0x2066 && code <= 0x2069);
@@ -80,12 +80,12 @@ class Writer {
 std::string_view escape(TextPlace place, std::string_view text, const Character& character,
                         EscapeRoom& room) {
   Writer out(room);
-  // JSON and labels have escapes of their own, which begin with a backslash: one that is meant is doubled.
+  // JSON and labels use backslash escapes themselves, so a literal backslash is doubled.
   const std::string_view backslash = place == TextPlace::line ? "\\" : "\\\\";
   if (text[0] == '"') return out.put("\\\"").text();
   if (text[0] == '\\') return out.put(backslash).put(escaped_byte(text) ? "x5c" : "").text();
   if (text[0] == '\n' && place != TextPlace::line) return out.put("\\n").text();
-  // A command line cannot hold a zero.
+  // NUL stays \x00, because a command-line argument cannot contain it.
   const bool unicode = place == TextPlace::json && character.code && *character.code != 0;
   if (unicode) return out.put("\\u").hex(*character.code, 4).text();
   for (const char c : text.substr(0, character.bytes))
@@ -198,7 +198,7 @@ std::string in_hex(std::string_view bytes) {
 
 std::string_view cut(std::string_view text, std::size_t bytes) {
   if (text.size() <= bytes) return text;
-  // Back to where a character begins; of bytes that are none, any place is right.
+  // Back up to a character boundary. Invalid UTF-8 may be cut anywhere.
   std::size_t end = bytes;
   while (end > 0 && bytes - end < 3 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
   return text.substr(0, end);

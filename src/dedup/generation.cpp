@@ -36,10 +36,11 @@ void Generation::insert(Id id, Offset offset, WallMs time) {
          static_cast<std::uint32_t>(time - base_time_));
 }
 
-// Numbers in registers, and not inlined: out of an Id the compiler makes one store of 16 bytes, by way of the
-// stack, and a load of 16 bytes that were stored in two halves waits until all stores before it are done.
-// Those wait for the cells of other ids, which miss the caches: half of what an id costs was that.
-// The checksum of a chunk is taken when the chunk is full: what a checkpoint has to sum up is short.
+// Takes the id as two integers and is not inlined, so that it stays in registers. With an Id, the compiler
+// stores two halves on the stack and loads them as 16 bytes. That load waits for all earlier stores,
+// including cache misses on other ids' cells, which doubles the cost per id.
+//
+// Each chunk is checksummed when it fills, which leaves little work for a checkpoint.
 [[gnu::noinline]] void Generation::append(std::uint64_t high, std::uint64_t low, std::uint32_t offset_delta,
                                           std::uint32_t time_delta_ms) {
   const std::uint32_t position = count_++;
@@ -57,7 +58,7 @@ void Generation::sum_up() {
   summed_ = count_;
 }
 
-// A cell of the same id moves on to the new entry. The slice that is being filled has its entries in memory.
+// Indexes an entry, reusing the cell of an equal id. The slice is unsealed, so all its entries are in memory.
 void Generation::index(Id id, std::uint32_t position) {
   Table& table = tables_[id.high >> (64 - kTableBits)];
   if (table.full()) table.grow();
@@ -80,7 +81,7 @@ void Generation::index(Id id, std::uint32_t position) {
   }
 }
 
-// Homes keep their order when the table doubles, so this reads and writes in sequence.
+// Doubling preserves the order of home slots, so this reads and writes sequentially.
 void Generation::Table::grow() {
   const std::size_t old_size = size();
   bits += old_size == 0 ? 0 : 1;

@@ -16,7 +16,7 @@ std::optional<Offset> Pending::find(Id id) const {
   return std::nullopt;
 }
 
-// Two numbers, and not inlined: see Generation::append().
+// Takes two integers and is not inlined, for the reason given at Generation::append().
 [[gnu::noinline]] std::optional<Offset> Pending::insert(std::uint64_t high, std::uint64_t low,
                                                         Offset offset) {
   if ((used_ + 1) * 2 > cells_.size()) grow();
@@ -30,7 +30,7 @@ std::optional<Offset> Pending::find(Id id) const {
   return std::nullopt;
 }
 
-// The cells behind a gap move up as far as their homes allow (Knuth, TAOCP 3, 6.4, algorithm R).
+// Uses backward-shift deletion (Knuth, TAOCP 3, 6.4, algorithm R).
 void Pending::erase(Id id) {
   if (used_ == 0) return;
   const std::size_t mask = cells_.size() - 1;

@@ -9,7 +9,7 @@
 namespace esc::dedup {
 namespace {
 
-// Of a window. More would forget in smaller steps and cost more per lookup: each has an index of its own.
+// Slices per window. More slices would evict in smaller steps, but a lookup must probe each one.
 constexpr std::int64_t kSlices = 4;
 constexpr std::int64_t kSliceMsMin = 1000;
 constexpr std::uint64_t kSliceEntriesMin = 1024;
@@ -35,7 +35,7 @@ Found Window::find(Id id, WallMs now, const Limits& limits, EntrySource& source)
       if (generation.time_of(*entry) + limits.window_ms > time) {
         found = {Found::State::duplicate, generation.offset_of(*entry)};
       }
-      return true;  // what older slices have of this id is older still
+      return true;  // older slices hold only older entries
     });
     if (settled) break;
   }

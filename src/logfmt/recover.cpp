@@ -69,9 +69,9 @@ class Recoverer {
   std::vector<std::size_t> unreadable_;  // files without a valid header
   std::size_t end_segment_ = 0;          // candidate that holds the end of the log
   std::uint64_t end_position_ = 0;       // where the next frame would be
-  std::string end_detail_;               // what is there instead
-  std::optional<Damage> hole_;           // from the end to the first whole frame behind it
-  bool hole_proven_ = false;             // by a watermark; otherwise it is a torn tail
+  std::string end_detail_;               // description of the bytes found there
+  std::optional<Damage> hole_;           // gap between the chain's end and the next intact frame
+  bool hole_proven_ = false;             // a watermark covers the gap, so it is not a torn tail
 };
 
 Status Recoverer::check_segment(const SegmentFile& file, const SegmentHeader& header) {
@@ -110,7 +110,7 @@ Status Recoverer::read_headers() {
       return fail(Errc::unsupported,
                   fmt::format("{} at byte 0: format version {}, but this program reads {} to {}",
                               files_[i].name, header.version, kFormatVersionMin, kFormatVersion));
-    // Files get their size before their name, so that a short one has been cut.
+    // A segment is renamed into place only at its full size, so a short file has been truncated.
     if (files_[i].bytes < 2 * kSegmentHeaderBytes)
       return fail(Errc::corruption, fmt::format("{} at byte {}: the file has been truncated to {} bytes",
                                                 files_[i].name, files_[i].bytes, files_[i].bytes));
@@ -181,12 +181,12 @@ void Recoverer::note_indexes(Candidate& segment, const FrameHeader& h) {
   if (!reset) segment.result.last_index_max = log_end_;
 }
 
-// The visitor knows entries, not files: its objection gets the place, and the likely cause.
+// Adds the file, position and likely cause to an error from the visitor.
 std::string Recoverer::explain(const Error& error, const Candidate& segment, std::uint64_t position) const {
   return fmt::format("{} at byte {}: {}{}", name(segment), position, error.message, unreadable_headers());
 }
 
-// A segment that has lost its header may be the one that is missed.
+// Lists the segments with unreadable headers, which may hold the missing frames.
 std::string Recoverer::unreadable_headers() const {
   std::string places;
   for (const std::size_t file : unreadable_)
@@ -200,7 +200,7 @@ std::string Recoverer::describe_lost_start() const {
                      name(oldest), kSegmentHeaderBytes, oldest.header.generation, unreadable_headers());
 }
 
-// The next frame did not fit into the segment that ended: it is the first of the next one.
+// Tries to continue the chain with the first frame of the next segment.
 Result<bool> Recoverer::continue_in_next_segment() {
   if (end_segment_ + 1 == candidates_.size()) return false;
   Candidate& next = candidates_[end_segment_ + 1];
@@ -245,7 +245,7 @@ void Recoverer::note_torn(std::string detail) {
   log_.torn_detail = std::move(detail);
 }
 
-// What is at the place of the next frame: for messages, and as a sign of an unfinished write.
+// Examines the position after the last frame, for error messages and to detect a torn write.
 Status Recoverer::describe_end(Candidate& segment) {
   SegmentReader from = reader(segment.file);
   auto found = from.frame_at(end_position_);

@@ -92,7 +92,7 @@ ConfigurationLog::ConfigurationLog(const Configuration& base, Index index) {
 }
 
 const Configuration* ConfigurationLog::at(Index index) const {
-  // The base is below the log: its content travels with the snapshot.
+  // Skip the base configuration, which is sent with the snapshot.
   for (std::size_t i = 1; i < entries_.size(); ++i) {
     if (entries_[i].index == index) return &entries_[i].configuration;
   }

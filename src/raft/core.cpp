@@ -48,7 +48,7 @@ void Core::tick(Nanos now, Effects& effects) {
   if (!started_) {
     started_ = true;
     reset_election_deadline();
-    if (sole_voter()) election_deadline_ = now;  // nobody to wait for
+    if (sole_voter()) election_deadline_ = now;  // no other voter exists
   } else if (late > config_.timeouts.heartbeat_interval) {
     forgive_pause(late);
   }
@@ -57,7 +57,7 @@ void Core::tick(Nanos now, Effects& effects) {
   } else if (now_ >= election_deadline_) {
     if (may_campaign()) {
       start_pre_vote(effects);
-    } else if (leader_ != NodeId(0)) {  // silent: it may be gone, and another one lead that nobody here knows
+    } else if (leader_ != NodeId(0)) {  // the leader timed out and may have been replaced
       become_follower(hard_state_.term, NodeId(0), effects);
     } else {
       reset_election_deadline();
@@ -74,7 +74,7 @@ void Core::message(const Message& message, Effects& effects) {
     return update_deadline();
   }
   const auto* vote = std::get_if<VoteReply>(&message.payload);
-  if (vote != nullptr && vote->pre_vote && vote->granted) {  // carries the term asked about, not a real one
+  if (vote != nullptr && vote->pre_vote && vote->granted) {  // carries only a proposed term
     on_vote_reply(message, *vote, effects);
     return update_deadline();
   }
@@ -120,8 +120,8 @@ std::expected<Index, Errc> Core::propose_configuration(ConfigurationChange what,
   // One change at a time, and none before a commit of this term: without the second rule single-step
   // changes are unsafe across leaders (Ongaro's correction to the dissertation, raft-dev 2015).
   if (commit_ < term_start_ || configurations_.current_index() > commit_) return std::unexpected(Errc::busy);
-  // Were it the only one to have the entry when it restarts, nobody could be elected: it does not count
-  // itself, and has what the others lack. It hands over first.
+  // A leader must transfer leadership before its removal. If it restarted with the only copy of the entry, it
+  // could neither campaign nor vote for the shorter logs of the others, which could block elections.
   const bool leaves = what.kind == ChangeKind::remove || what.kind == ChangeKind::replace;
   if (leaves && what.node == config_.node) return std::unexpected(Errc::invalid_argument);
   const auto next = change(configurations_.current(), what);
@@ -148,10 +148,10 @@ void Core::persisted(const WriteMark& mark, Effects& effects) {
   const HardState& seen = mark.hard_state;
   const bool newer = seen.term > durable_hard_state_.term ||
                      (seen.term == durable_hard_state_.term && durable_hard_state_.vote == NodeId(0));
-  const Index acknowledged = durable_for_leader();  // before: a durable term may be what was missing
+  const Index acknowledged = durable_for_leader();  // read before the durable term changes
   if (newer) durable_hard_state_ = seen;
-  // A mark of an earlier epoch says nothing about entries: what it covered may have been truncated
-  // and even appended again since. The write that truncated brings its own mark.
+  // A mark of an earlier epoch acknowledges no entries, because they may have been truncated and appended
+  // again. The truncating write has its own mark.
   const bool current = mark.epoch == epoch_ || config_.injected_bug == InjectedBug::stale_mark_counted;
   const Index upto = std::min(mark.index, log_.last_index());
   const bool progressed = current && upto > durable_;
@@ -185,12 +185,12 @@ void Core::peer_unreachable(NodeId peer, Effects& effects) {
     Progress* progress = find_peer(peer);
     if (progress != nullptr && progress->state == ProgressState::replicate) {
       progress->become_probe(progress->received.next());
-      progress->probe_sent = true;  // wait for the next sign of life
+      progress->probe_sent = true;  // wait for the peer's next message
     }
     return;
   }
   if (role_ != Role::follower || peer != leader_ || !started_) return;
-  leader_contact_valid_ = false;  // the lease of stickiness ends with the connection
+  leader_contact_valid_ = false;  // leader stickiness ends with the connection
   if (may_campaign()) start_pre_vote(effects);
   update_deadline();
 }
@@ -200,7 +200,7 @@ void Core::peer_connected(NodeId peer, Effects& effects) {
   if (role_ != Role::leader) return;
   Progress* progress = find_peer(peer);
   if (progress == nullptr || progress->state == ProgressState::regressed) return;
-  // What it had received but not made durable may be gone.
+  // The peer may have lost entries that were not yet durable.
   if (progress->state != ProgressState::snapshot) progress->become_probe(progress->match.next());
   progress->probe_sent = false;
   send_appends_to(*progress, effects);
@@ -285,8 +285,8 @@ void Core::update_deadline() {
   if (unsent_) next_deadline_ = 0;
 }
 
-// This process did not run for a while: its timers ran out, but the others may have spoken. What they
-// said waits in the sockets, so their silence is not held against them yet.
+// Extends the timeouts after this process was paused, because messages from peers may be waiting in the
+// sockets.
 void Core::forgive_pause(Nanos late) {
   if (role_ == Role::leader) {
     quorum_check_after_ = now_ + config_.timeouts.election_timeout_min;
@@ -306,8 +306,8 @@ bool Core::all_durable() const {
   return durable_hard_state_ == hard_state_ && durable_ == log_.last_index();
 }
 
-// A message of an earlier term. Its sender must learn the new one, or it could lead or ask in vain
-// for ever; replies need no answer.
+// Responds to a request from an earlier term with the current term, so that a deposed leader steps down.
+// Stale replies are ignored.
 void Core::on_stale(const Message& message, Effects& effects) {
   if (const auto* append = std::get_if<AppendEntries>(&message.payload)) {
     AppendReply reply;

@@ -50,8 +50,8 @@ bool Core::may_campaign() const {
 
 bool Core::hears_leader() const {
   if (role_ == Role::leader) return true;  // CheckQuorum would have made it step down
-  // Heartbeats reach the followers at slightly different times. Without the allowance, the one whose
-  // timer runs out first would sometimes be refused by one that heard the dead leader a moment later.
+  // Heartbeats reach the followers at slightly different times. Without the allowance, the first follower to
+  // time out could be rejected by one that received the last heartbeat a moment later.
   const Nanos allowance = config_.timeouts.heartbeat_interval / 2;
   return leader_contact_valid_ && now_ - leader_contact_ < config_.timeouts.election_timeout_min - allowance;
 }
@@ -116,8 +116,8 @@ void Core::on_vote_request(const Message& message, const VoteRequest& request, E
   const bool sticky = hears_leader() && !request.transfer;
   if (request.pre_vote) {
     bool granted = message.term > hard_state_.term && !sticky && current;
-    // Two that lost their leader in the same instant would split the real votes. The one with the
-    // lower id yields; the other refuses, unless it has been refused itself or in a later round.
+    // Two simultaneous pre-candidates would split the vote, so the lower id yields. The higher id rejects its
+    // rival, but only in its first round and only if the rival has not rejected it.
     const bool rival = role_ == Role::pre_candidate && message.term == hard_state_.term.next();
     const bool log_equal = request.last_index == log_.last_index() && request.last_term == log_.last_term();
     const bool rejected_us = std::find(rejected_.begin(), rejected_.end(), message.from) != rejected_.end();
@@ -176,7 +176,7 @@ void Core::count_votes(Effects& effects) {
   if (all_durable()) start_campaign(false, effects);
 }
 
-// Something of our own became durable while we do not lead: votes may go out or count now.
+// Sends or counts the votes that were waiting for a local write. Called only on non-leaders.
 void Core::on_own_state_durable(Effects& effects) {
   if (role_ == Role::pre_candidate) return count_votes(effects);
   const bool vote_durable =
@@ -197,7 +197,7 @@ void Core::on_own_state_durable(Effects& effects) {
 
 void Core::on_timeout_now(const Message& message, Effects& effects) {
   if (role_ != Role::follower || message.from != leader_ || !may_campaign()) return;
-  start_campaign(true, effects);  // the leader has vouched for us: no pre-vote
+  start_campaign(true, effects);  // a leadership transfer skips the pre-vote
 }
 
 void Core::become_leader(Effects& effects) {
@@ -221,8 +221,8 @@ void Core::become_leader(Effects& effects) {
   update_deadline();
 }
 
-// A leader that is no longer a voter leads until the entry that removed it is committed
-// (dissertation 4.2.2), tells the others, and leaves.
+// Steps down once the entry that removed this leader is committed (dissertation 4.2.2). A final heartbeat
+// sends the commit index to the peers.
 void Core::step_down_if_removed(Effects& effects) {
   if (configurations_.current().is_voter(config_.node) || configurations_.current_index() > commit_) return;
   broadcast_heartbeat(effects);

@@ -6,7 +6,7 @@
 
 namespace esc::raft {
 
-// A message of the leader of our term.
+// Records a message from the leader of the current term.
 void Core::follow(const Message& message, Effects& effects) {
   ESC_ASSERT_MSG(role_ != Role::leader, "two leaders in one term");
   if (role_ != Role::follower || leader_ != message.from) {
@@ -18,8 +18,8 @@ void Core::follow(const Message& message, Effects& effects) {
   reset_election_deadline();
 }
 
-// What the leader may count: durable here, equal to its log, and with its term on our disk too. A
-// node that could forget the term could also acknowledge an earlier leader after a restart.
+// Returns the highest index that is durable and matches the leader's log. Returns 0 until the term is
+// durable, because a node that lost the term in a restart could also acknowledge an earlier leader.
 Index Core::durable_for_leader() const {
   if (config_.injected_bug == InjectedBug::ack_before_durable) return verified_;
   if (durable_hard_state_.term != hard_state_.term) return Index(0);
@@ -37,7 +37,7 @@ void Core::acknowledge(std::uint64_t round, Effects& effects) {
   append_reply_pending_ = durable_ < log_.last_index() || durable_hard_state_.term != hard_state_.term;
 }
 
-// A committed entry whose term is known here has that term everywhere.
+// Reports a Contradiction and returns true if `term` differs from that of the committed entry at `index`.
 bool Core::contradicts(const Message& message, Index index, Term term, Effects& effects) const {
   const bool known = index <= commit_ && index >= log_.snapshot_index() && log_.term_at(index) != Term(0);
   if (!known || log_.term_at(index) == term) return false;
@@ -65,7 +65,7 @@ void Core::on_append(const Message& message, const AppendEntries& append, Effect
        contradicts(message, committed, append.entries_term, effects)))
     return;
   leader_commit_ = append.commit;
-  // The committed prefix is equal by leader completeness; only what is beyond it needs more than a look.
+  // The committed prefix matches by leader completeness, so only later entries need processing.
   if (last <= commit_) return acknowledge(append.round, effects);
   if (append.prev_index < commit_) return accept_entries(message, append, commit_, effects);
   const bool unchecked =
@@ -108,7 +108,7 @@ void Core::accept_entries(const Message& message, const AppendEntries& append, I
   const bool conflict = have < last && have < log_.last_index();
   if (conflict && config_.injected_bug == InjectedBug::conflict_off_by_one) have = have.next();
   if (have < last) {
-    if (term < log_.term_at(have)) return;  // nonsense: terms never fall along a log
+    if (term < log_.term_at(have)) return;  // invalid, because terms never decrease
     if (append.configuration && configurations_.full())
       return;  // until the driver compacts; it is sent again
     const Index first = have.next();
@@ -131,7 +131,7 @@ void Core::accept_entries(const Message& message, const AppendEntries& append, I
   }
   verified_ = std::max(verified_, last);
   commit_to(std::min(append.commit, verified_), effects);
-  // What has to be written is acknowledged once it is durable; the heartbeats tell what has arrived.
+  // New entries are acknowledged once durable. Until then, heartbeat replies report their receipt.
   const bool respond_now = have >= last || config_.injected_bug == InjectedBug::ack_before_durable;
   if (respond_now && message.from == leader_) acknowledge(append.round, effects);
 }

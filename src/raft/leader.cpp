@@ -12,10 +12,10 @@ namespace {
 constexpr std::size_t kMessagesReserved = kPeersMax + 2;
 // InstallSnapshot is repeated after this many heartbeat rounds (receivers ignore repetitions).
 constexpr std::uint64_t kSnapshotRepeatRounds = 4;
-// A peer that is silent for so long while entries are on their way to it stands still.
+// A peer is stalled if it confirms none of its in-flight entries for this long.
 constexpr Nanos kSilence = 20 * kMillisecond;
-// Followers hear of a commit with the next entries. When none come for so long, a heartbeat tells them:
-// clients ask any node for a topic that they have just created.
+// The delay after which a heartbeat sends a new commit index if no entries have carried it. It is short
+// because clients may query any node for a topic that they have just created.
 constexpr Nanos kCommitUpdate = 2 * kMillisecond;
 
 // The voter to which the leader has sent the most entries; null if no voter is being replicated to.
@@ -37,8 +37,7 @@ Progress* Core::find_peer(NodeId node) {
   return nullptr;
 }
 
-// Brings peers_ in line with the configuration, keeping what is known about those that stay: what another
-// incarnation had acknowledged is gone with its disk.
+// Updates peers_ to match the configuration. A member keeps its progress unless its incarnation has changed.
 void Core::rebuild_peers() {
   const Configuration& configuration = configurations_.current();
   for (std::size_t i = peers_.size(); i-- > 0;) {
@@ -92,7 +91,7 @@ void Core::broadcast_heartbeat(Effects& effects) {
   send_heartbeats(effects);
 }
 
-// Of the present round: what a peer answers says nothing new about messages that were lost.
+// Sends heartbeats without starting a new round, so the replies do not advance loss detection.
 void Core::send_heartbeats(Effects& effects) {
   update_deadline_ = kNever;
   for (const Progress& peer : peers_) {
@@ -127,12 +126,12 @@ void Core::send_appends_to(Progress& peer, Effects& effects) {
   }
 }
 
-// Entries are on their way to it, and it does not answer.
+// Returns whether the peer has stalled with entries in flight.
 bool Core::stands_still(const Progress& peer) const {
   return peer.inflight.count() > 0 && now_ - peer.answered >= kSilence;
 }
 
-// Whether the commit index can advance without this peer, as far as the last heartbeats tell.
+// Returns whether recent replies show that the other voters can commit without this peer.
 bool Core::others_suffice(const Progress& peer) const {
   const Configuration& configuration = configurations_.current();
   std::size_t voters = configuration.is_voter(config_.node) && durable_ >= commit_ ? 1 : 0;
@@ -144,17 +143,16 @@ bool Core::others_suffice(const Progress& peer) const {
   return voters >= configuration.majority();
 }
 
-// What a peer is sent while it stands still, it has to take in at once when it goes on.
+// A stalled peer gets a smaller window, because it must process the whole backlog when it resumes.
 bool Core::window_open(const Progress& peer) const {
   const Limits& limits = config_.limits;
   if (peer.inflight.count() >= limits.inflight_messages_max) return false;
   return peer.inflight.bytes() < (stands_still(peer) ? limits.message_bytes_max : limits.inflight_bytes_max);
 }
 
-// Nobody waits for a peer to get what the others have committed without it, but its catching up takes
-// network, processors and perhaps the disk from the proposals that are waited for. So it always has a message
-// on its way, or as much as one large message when no proposal waits, and more only as it gets two entries
-// for each one committed meanwhile.
+// Throttles a peer that is catching up and is not needed for the majority, because it competes with new
+// proposals for network, CPU and disk. The peer may always have one message in flight, or message_bytes_max
+// if no proposal is pending. Beyond that, it gets two entries for each newly committed one.
 bool Core::has_its_turn(Progress& peer) const {
   if (peer.next > commit_ || !others_suffice(peer)) {
     peer.behind_next = Index(0);
@@ -180,7 +178,7 @@ bool Core::send_append(Progress& peer, Effects& effects) {
     case ProgressState::replicate:
       if (peer.next > log_last) return false;
       if (!window_open(peer)) {
-        peer.behind_next = Index(0);  // it does not save up turns while it stands still
+        peer.behind_next = Index(0);  // a stalled peer earns no catch-up credit
         return false;
       }
       if (!has_its_turn(peer)) return false;
@@ -266,8 +264,7 @@ void Core::advance_commit(Effects& effects) {
   step_down_if_removed(effects);
 }
 
-// What a follower takes for equal to the leader's log is in it: the committed part, or what this leader has
-// sent.
+// Reports a Contradiction and returns true if a follower claims to match entries that this leader lacks.
 bool Core::has_more(NodeId peer, Index received, Effects& effects) const {
   if (received <= log_.last_index()) return false;
   effects.contradiction =
@@ -302,16 +299,16 @@ void Core::on_append_reply(const Message& message, const AppendReply& reply, Eff
 void Core::on_append_rejected(Progress& peer, const AppendReply& reply, Effects& effects) {
   if (peer.state == ProgressState::snapshot || peer.state == ProgressState::regressed) return;
   const Index prev = reply.rejected_prev;
-  if (prev < peer.match || prev == Index(0) || prev > log_.last_index()) return;  // overtaken
+  if (prev < peer.match || prev == Index(0) || prev > log_.last_index()) return;  // stale reply
   if (prev == peer.match) {
-    // Sent after it had reported this very index as durable, so this is no stale answer.
+    // A request from a later round was sent after the peer acknowledged this index, so the peer lost data.
     if (reply.round > peer.match_round) {
       peer.state = ProgressState::regressed;
       effects.regressed_peer = peer.node;
     }
     return;
   }
-  if (peer.state == ProgressState::probe && prev != peer.next.prev()) return;  // of an earlier probe
+  if (peer.state == ProgressState::probe && prev != peer.next.prev()) return;  // earlier probe
   const Index hint = log_.last_at_or_below(std::min(reply.hint_index, prev), reply.hint_term);
   peer.become_probe(std::max(peer.match, std::min(hint, prev.prev())).next());
 }
@@ -330,7 +327,7 @@ void Core::on_heartbeat_reply(const Message& message, const HeartbeatReply& repl
       if (reply.received >= peer->next.prev() && reply.received > Index(0)) {
         peer->become_replicate(reply.received.next());
       } else if (reply.round > peer->activity_round) {
-        peer->probe_sent = false;  // asked after the probe, and still nothing: it was lost
+        peer->probe_sent = false;  // a later heartbeat arrived first, so the probe was lost
       }
       break;
     case ProgressState::replicate:
@@ -358,7 +355,7 @@ void Core::on_snapshot_failed(const Message& message, Effects& effects) {
   Progress* peer = find_peer(message.from);
   if (peer == nullptr || peer->state != ProgressState::snapshot) return;
   peer->last_contact = now_;
-  // Not at once: the next heartbeat round probes, finds the log gone, and asks again.
+  // Delay the retry until the next heartbeat round, which sends InstallSnapshot again.
   peer->become_probe(peer->match.next());
   peer->probe_sent = true;
   peer->activity_round = round_;
@@ -390,9 +387,8 @@ std::expected<void, Errc> Core::transfer_leadership(NodeId to, Effects& effects)
   return {};
 }
 
-// The target may campaign once it has the whole log: nobody's log is then more complete than its own. And
-// what was proposed is committed first: a client that hears "not leader" instead sends again, and its records
-// may be stored twice.
+// Sends TimeoutNow once the target has the whole log, so that it can win, and all proposals are committed.
+// Otherwise clients would retry after a not_leader error and could store their records twice.
 void Core::check_transfer(Effects& effects) {
   if (role_ != Role::leader || transfer_to_ == NodeId(0) || transfer_sent_) return;
   const Progress* peer = find_peer(transfer_to_);
@@ -409,14 +405,14 @@ void Core::finish_transfer(TransferOutcome outcome, Effects& effects) {
   transfer_sent_ = false;
 }
 
-// Acknowledgements do not need our own disk, but a leader that cannot write should not lead.
+// Acknowledgments do not need our own disk, but a leader that cannot write should not lead.
 void Core::check_disk_stall(Effects& effects) {
   const Nanos limit = config_.timeouts.disk_stall;
   if (limit == 0 || transfer_to_ != NodeId(0) || durable_ == log_.last_index()) return;
   if (now_ - write_progress_ < limit) return;
-  write_progress_ = now_;  // when it fails, try again after as long
+  write_progress_ = now_;  // retry a failed transfer after the same interval
   const auto started = transfer_leadership(NodeId(0), effects);
-  static_cast<void>(started);  // nobody fit to take over: keep leading
+  static_cast<void>(started);  // remain leader if no voter is eligible
 }
 
 }  // namespace esc::raft

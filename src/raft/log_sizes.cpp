@@ -21,7 +21,7 @@ void LogSizes::push(Proposal proposal) {
   ring_[tail_ % kCapacity] = proposal;
   ++tail_;
   if (tail_ - oldest_ > kCapacity) oldest_ = tail_ - kCapacity;
-  if (committed_slot_ < oldest_) {  // a follower far ahead of its commit index: the figure becomes a bound
+  if (committed_slot_ < oldest_) {  // the ring overflowed, so uncommitted_bytes() is a lower bound
     committed_slot_ = oldest_;
     committed_total_ = slot(oldest_).total;
   }
@@ -51,13 +51,13 @@ void LogSizes::commit(Index index) {
 LogSizes::Range LogSizes::take(Index prev, Index last, std::uint64_t bytes_max,
                                std::uint32_t entries_max) const {
   ESC_ASSERT(last > prev);
-  if (prev < slot(oldest_).last) {  // forgotten: estimate, and stop where the known part begins
+  if (prev < slot(oldest_).last) {  // estimate the entries that precede the ring
     const std::uint64_t wanted = std::min(last, slot(oldest_).last) - prev;
     const std::uint64_t fit = std::max<std::uint64_t>(bytes_max / entry_bytes_estimate_, 1);
     const std::uint64_t count = std::min({wanted, fit, std::max<std::uint64_t>(entries_max, 1)});
     return {prev + count, count * entry_bytes_estimate_};
   }
-  // The first proposal that ends after prev; the newest ones are asked for most, so search from there.
+  // Find the first proposal that ends after prev. It is usually the newest.
   std::uint64_t first = tail_ - 1;
   if (first > oldest_ && slot(first - 1).last > prev) {
     std::uint64_t low = oldest_;  // slot(low).last <= prev < slot(first).last

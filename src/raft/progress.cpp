@@ -33,8 +33,8 @@ void Progress::become_probe(Index from) {
 void Progress::become_replicate(Index from) {
   state = ProgressState::replicate;
   next = std::max(from, match.next());
-  // Also when an old answer says less than we knew: everything from `next` on is sent again, and must
-  // be freed from the window by what arrives of it.
+  // A stale reply may lower `received`. This is intended, because entries from `next` on are sent again and
+  // their acknowledgments must free the window.
   received = next.prev();
   probe_sent = false;
   inflight.clear();

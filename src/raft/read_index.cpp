@@ -15,7 +15,7 @@ std::expected<void, Errc> Core::read_index(std::uint64_t request, Effects& effec
     effects.reads.push_back({request, Errc::ok, commit_});
     return {};
   }
-  // One round at a time: a request that finds one under way is answered by the next.
+  // Only one round is in flight. A request that arrives during a round waits for the next.
   const bool idle = reads_.empty();
   if (idle) broadcast_heartbeat(effects);
   reads_.push_back({request, idle ? round_ : round_ + 1, commit_});

@@ -11,10 +11,10 @@
 namespace esc::store {
 namespace {
 
-// The page that an uncached write ends in leaves the cache, and the next append reads it back from the disk:
-// small writes are faster through the cache, and leave little in it.
+// Smaller writes do not use uncached mode, because it evicts the partial last page and the next append would
+// have to read it back.
 constexpr std::uint64_t kUncachedBytesMin = DirectBlocks::kAppendBytesMax;
-// An append around the page cache finds space in the file for itself and for more like it.
+// An O_DIRECT append preallocates space for this many appends of its size.
 constexpr std::uint64_t kAppendsAhead = 4;
 
 }  // namespace
@@ -79,7 +79,7 @@ void Appender::next() {
   log_.files.acquire<&Appender::opened>(*file_, op_->state.file, *this);
 }
 
-// The batches that go into this segment, for one write.
+// Selects the batches that fit in this segment for the next write.
 void Appender::plan() {
   stride_ = 0;
   stride_bytes_ = 0;
@@ -95,7 +95,7 @@ void Appender::plan() {
   ESC_ASSERT(stride_ > 0);
 }
 
-// Never the first write of a file, which creates it.
+// Returns whether to use O_DIRECT. The first write, which creates the file, never does.
 bool Appender::goes_direct() const {
   return stride_bytes_ >= log_.files.options.direct_bytes_min && stride_bytes_ < kUncachedBytesMin &&
          segment_->tail != nullptr && segment_->tail_end == extent_.bytes &&
@@ -113,7 +113,7 @@ void Appender::opened(Errc error, int os_error) {
 
 void Appender::write() {
   Segment& segment = *segment_;
-  // Whoever was not appended to since the last sync gets little, and keeps no space.
+  // Preallocate only from the second append since the last sync, so quiet partitions waste no space.
   if (file_->direct && segment.dirty && extent_.bytes + stride_bytes_ > segment.allocated_bytes)
     return allocate();
   // A new file's directory entry must be made durable with the next sync.
@@ -127,7 +127,7 @@ void Appender::write() {
     const std::uint64_t head = extent_.bytes % kBlockBytes;
     op.offset = extent_.bytes - head;
     op.buffer = log_.files.resources.gather(*op_, {segment.tail.get(), head}, stride_);
-    segment.tail_unknown = true;  // zeroes
+    segment.tail_unknown = true;  // the write ends with zero padding
     ++log_.files.resources.counters().direct_writes;
   } else {
     op.offset = extent_.bytes;
@@ -137,8 +137,8 @@ void Appender::write() {
   log_.files.submit<&Appender::written>(op, *this);
 }
 
-// A direct write that makes the file grow has the kernel allocate, change the inode and wait: once for
-// several.
+// Preallocates space for several appends, because each direct write that extends a file must wait for block
+// allocation and an inode update.
 void Appender::allocate() {
   io::DiskOp& op = op_->state.disk;
   op = io::DiskOp{};
@@ -149,7 +149,7 @@ void Appender::allocate() {
   log_.files.submit<&Appender::allocated>(op, *this);
 }
 
-// What is refused here, for want of space or by the file system, the writes ask for themselves.
+// If preallocation fails, it is disabled for this segment and the writes extend the file themselves.
 void Appender::allocated() {
   const io::DiskOp& op = op_->state.disk;
   segment_->allocated_bytes =
@@ -176,8 +176,7 @@ void Appender::written() {
   next();
 }
 
-// With what the next write around the page cache must begin. Files that get little at a time have no use for
-// it.
+// Caches the partial last block, which the next O_DIRECT write must repeat. Small appends do not need it.
 void Appender::remember_tail() {
   Segment& segment = *segment_;
   if (stride_bytes_ < log_.files.options.direct_bytes_min) return segment.tail.reset();
@@ -197,7 +196,7 @@ void Appender::remember_tail() {
 // Seals the file of the segment that is full (unpublished as yet), then creates the next.
 void Appender::roll(Offset base) {
   if (segment_ == nullptr || !segment_->tail_unknown) return open_new(base);
-  // An old life's bytes behind ours: the file must end where the segment ends.
+  // Truncate padding and bytes from an earlier run, so that the file ends where the segment ends.
   log_.files.acquire<&Appender::cut>(segment_->file, op_->state.file, *this);
 }
 
@@ -236,7 +235,7 @@ void Appender::open_new(Offset base) {
     log_.files.submit<&Appender::directory_made>(op, *this);
     return;
   }
-  // An append that met a full disk was not repeated: a snapshot has led past it.
+  // A snapshot has skipped past an append that failed with no_space, so its segments are obsolete.
   if (prepared_used_ < prepared_.size() && prepared_[prepared_used_]->base != base)
     drop_prepared(prepared_used_);
   if (prepared_used_ == prepared_.size()) {
@@ -250,7 +249,7 @@ void Appender::open_new(Offset base) {
   next();
 }
 
-// Their names may come again before the files are gone: hence another generation.
+// Starts a new generation, because the same base offsets may recur before the files are deleted.
 void Appender::drop_prepared(std::size_t kept) {
   if (prepared_.size() <= kept) return;
   log_.row.generation = ++log_.files.generation_max;

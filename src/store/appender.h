@@ -1,7 +1,6 @@
-// The append in progress: gathered writes, one per segment touched. What is written becomes visible only when
-// all of it is written, so that a full disk leaves the log as it was.
-//
-// Threading: one core; one append at a time.
+// Appends batches to a partition log with one vectored write per segment. The batches become visible only
+// after all writes succeed, so a full disk leaves the partition log unchanged. Only one append runs at a
+// time.
 #pragma once
 
 #include <memory>
@@ -19,12 +18,12 @@ class Appender {
   void append(AppendOp& op);
   [[nodiscard]] bool busy() const { return op_ != nullptr; }
   [[nodiscard]] const WriteBack& write_back() const { return write_back_; }
-  // A segment that was not written since the last sync leaves the block that its file ends in to others, who
-  // have more use for it.
+  // Frees the cached last block (Segment::tail) of segments not written since the last sync, for use by
+  // others.
   void give_up_tails();
-  // New segments of an append that met a full disk, for the next one.
+  // Returns the segments created by an append that failed with no_space. The retry reuses them.
   [[nodiscard]] std::vector<std::unique_ptr<Segment>>& prepared() { return prepared_; }
-  // Those behind the first `kept` are not needed any more.
+  // Deletes all prepared segments except the first `kept`.
   void drop_prepared(std::size_t kept = 0);
   [[nodiscard]] const std::vector<std::unique_ptr<Segment>>& prepared() const { return prepared_; }
 
@@ -50,11 +49,11 @@ class Appender {
   LogParts& log_;
   AppendOp* op_ = nullptr;
   std::size_t cursor_ = 0;  // the first batch that is not written
-  std::size_t stride_ = 0;  // batches of one write
+  std::size_t stride_ = 0;  // number of batches in the current write
   std::uint64_t stride_bytes_ = 0;
   Segment* segment_ = nullptr;
-  Extent extent_;                                   // of the segment, with what this append has written
-  CachedFile* file_ = nullptr;                      // of the segment: the one to write through
+  Extent extent_;                                   // the segment's extent, including this append
+  CachedFile* file_ = nullptr;                      // the segment's buffered or O_DIRECT file
   std::vector<std::unique_ptr<Segment>> prepared_;  // not yet published
   std::size_t prepared_used_ = 0;
   WriteBack write_back_;

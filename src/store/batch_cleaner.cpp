@@ -9,7 +9,7 @@
 namespace esc::store {
 namespace {
 
-constexpr std::uint64_t kCompressionWeight = 8;  // of unpacking, roughly
+constexpr std::uint64_t kCompressionWeight = 8;  // approximate cost of compression relative to decompression
 
 }  // namespace
 
@@ -30,7 +30,7 @@ std::expected<bool, Errc> BatchCleaner::note(wire::BatchView batch) {
     const Offset offset = Offset(batch.base_offset()) + record->offset_delta;
     if (offset < settings_.dirty_from || !record->key.has_value()) continue;
     if (map_.put(id_of(*record->key), offset)) continue;
-    // What the map has of this batch already is right all the same: those records are there, and stay.
+    // The keys already added from this batch remain valid, because their records are retained.
     map_end_ = Offset(batch.base_offset()) > settings_.dirty_from ? Offset(batch.base_offset()) : offset;
     return false;
   }
@@ -40,7 +40,7 @@ std::expected<bool, Errc> BatchCleaner::note(wire::BatchView batch) {
 
 bool BatchCleaner::stays(wire::BatchView batch, const wire::Record& record, Verdict& verdict) const {
   const Offset offset = Offset(batch.base_offset()) + record.offset_delta;
-  // A record without a key has no successor. They are refused, but a topic may have become a compacted one.
+  // Keep records without a key, which may have been written before compaction was enabled.
   if (offset >= map_end_ || !record.key.has_value()) return true;
   if (map_.find(id_of(*record.key)) > offset) return false;
   if (record.value.has_value()) return true;
@@ -102,10 +102,10 @@ Errc BatchCleaner::clean(wire::BatchView batch, bool last) {
   return Errc::ok;
 }
 
-// What stays, as one batch, or as two when one would be too large.
+// Emits the retained records as one batch, or splits them if it would be too large.
 Errc BatchCleaner::rewrite(wire::BatchView batch, ByteView records, const Verdict& verdict) {
   auto horizon = wire::delete_horizon(batch);
-  // Beyond the map nothing is known yet of what the tombstones have deleted.
+  // Tombstones beyond the key map have not taken effect yet, so they get no delete horizon.
   if (verdict.tombstones && !horizon.has_value() && Offset(batch.last_offset()) < map_end_)
     horizon = settings_.now_ms + settings_.delete_retention_ms;
   if (verdict.tombstones && horizon.has_value()) tombstones_until_ = std::max(tombstones_until_, *horizon);
@@ -148,7 +148,8 @@ Errc BatchCleaner::rewrite_part(wire::BatchView batch, ByteView records, std::si
   return rewrite_part(batch, records, middle, to, horizon);
 }
 
-// The batch's last record as a tombstone: right whether it was one or has a successor.
+// Emits the batch's last record as a placeholder tombstone. This is safe because the record was either a
+// tombstone or superseded by a later one.
 Errc BatchCleaner::leave_mark(wire::BatchView batch, ByteView records) {
   wire::RecordIterator iterator(records, batch.record_count());
   std::optional<wire::Record> last;
@@ -168,7 +169,8 @@ Errc BatchCleaner::leave_mark(wire::BatchView batch, ByteView records) {
   return rewrite(built, built.payload(), {.kept = 1, .tombstones = false});
 }
 
-// A tombstone for an aborted key would delete its committed value. Kafka leaves batches without records, too.
+// Emits an empty batch as a placeholder, as Kafka does. A tombstone for an aborted key would delete its
+// committed value.
 void BatchCleaner::leave_empty(wire::BatchView batch) {
   std::array<std::byte, wire::kBatchHeaderBytes> empty{};
   wire::write_empty_batch(empty, batch, any() ? batch.base_offset() : settings_.from.value());

@@ -1,17 +1,16 @@
-// What a compaction does with each record batch: which key is newest where, and what stays of a batch.
+// The I/O-free part of log compaction, which determines the records to keep and rewrites their batches. The
+// caller makes two passes over a range of batches, in offset order:
+//   1. Call note() for each batch from `dirty_from` on, until the key map is full.
+//   2. Call clean() for every batch, and collect the output with take().
 //
-// Pure computation, bounded by one batch per call. Two passes over the batches of a range, in order:
-//   note(batch) for those with offsets from `dirty_from`, until it says that the map is full
-//   clean(batch) for all of them; what survives comes out of take()
+// The offset ranges of the output stay contiguous, as segment readers require. The first batch starts at the
+// start of the range, and each batch's lastOffsetDelta is extended to reach the next batch.
 //
-// Offsets stay dense: a batch that survives is stretched up to where the next one begins (last offset delta),
-// and the first one begins where the range begins. So whoever walks segments finds them as he always did.
+// Aborted batches and transaction markers are removed, and their keys are ignored. Committed batches lose
+// their transactional flag. Clients compare a batch's last offset with the start of an aborted range, so they
+// would otherwise skip a batch that was extended into one.
 //
-// Aborted batches and markers go, and say nothing of their keys. Committed ones are no longer marked as
-// transactional: clients hold the start of an aborted range against the last offset of a batch, and would
-// leave out one that is stretched into it.
-//
-// Threading: one owner. Memory: the map, and buffers for one batch uncompressed (wire::PlainRecords).
+// The cleaner is not thread-safe. It holds the key map and buffers for one decompressed batch.
 #pragma once
 
 #include <cstdint>
@@ -33,14 +32,15 @@ namespace esc::store {
 
 struct CleanerSettings {
   Offset from;        // where the range begins
-  Offset dirty_from;  // below it no key occurs twice
+  Offset dirty_from;  // keys are already unique below this offset
   WallMs now_ms = 0;
   std::int64_t delete_retention_ms = 0;
   std::uint64_t map_bytes = 0;
   std::uint64_t keys_max = 0;  // an upper bound of how many keys there can be
   dedup::IdKey hash_key;
   FateOf fate_of{};
-  // Without a survivor for so many offsets a tombstone is left as a mark: a batch spans at most 2^31 of them.
+  // After this many offsets without a retained record, the cleaner emits a placeholder (a tombstone or an
+  // empty batch), because a batch can span at most 2^31 offsets.
   std::int64_t gap_max = std::int64_t{1} << 30;
   std::size_t batch_bytes_max = 1'048'588;  // a batch that grows beyond it is cut in two
 };
@@ -50,29 +50,29 @@ class BatchCleaner {
   explicit BatchCleaner(const CleanerSettings& settings)
       : settings_(settings), map_(settings.map_bytes, settings.keys_max) {}
 
-  // False: no room for all its keys; clean() may follow. Errors: the records cannot be read; busy: see
-  // CompactOp::fate_of.
+  // Adds the batch's keys to the key map. Returns false if the map is full, which ends the first pass. Fails
+  // if the records cannot be decoded, or with busy if the transaction's outcome is unknown.
   [[nodiscard]] std::expected<bool, Errc> note(wire::BatchView batch);
-  // Everything from here on stays as it is: the first offset that the map does not speak for.
+  // Returns the first offset that the key map does not cover. Records from there on are not compacted by key.
   [[nodiscard]] Offset map_end() const { return map_end_; }
 
-  // `last`: the range ends with it.
+  // Removes obsolete records from a batch. `last` is true for the final batch of the range.
   [[nodiscard]] Errc clean(wire::BatchView batch, bool last);
-  // The batches that are ready, one after the other; valid until the next call. The newest survivor comes
-  // with the one behind it, or after the last batch.
+  // Returns the finished batches, concatenated and valid until the next call. A retained batch is finished
+  // only when the next retained batch is known or the range ends.
   [[nodiscard]] ByteSpan take();
 
-  // Bytes that were packed and unpacked since the last call, weighed by what that costs.
+  // Returns the bytes compressed and decompressed since the last call, weighted by CPU cost.
   [[nodiscard]] std::uint64_t take_effort() { return std::exchange(effort_, 0); }
   [[nodiscard]] std::uint64_t records_kept() const { return records_kept_; }
   [[nodiscard]] std::uint64_t records_removed() const { return records_removed_; }
-  // When the last of the tombstones that stay may go; 0: there are none.
+  // Returns the latest delete horizon of the retained tombstones, or 0 if there are none.
   [[nodiscard]] WallMs tombstones_until() const { return tombstones_until_; }
 
  private:
   struct Verdict {
     std::size_t kept = 0;
-    bool tombstones = false;  // stay, and may go one day
+    bool tombstones = false;  // some retained records are tombstones that will expire
   };
   [[nodiscard]] std::expected<ByteView, Errc> records_of(wire::BatchView batch);
   [[nodiscard]] dedup::Id id_of(ByteView key) const { return dedup::siphash128(settings_.hash_key, key); }
@@ -92,15 +92,15 @@ class BatchCleaner {
   const CleanerSettings settings_;
   KeyMap map_;
   Offset map_end_{std::numeric_limits<std::int64_t>::max()};
-  wire::PlainRecords plain_;           // records of the batch at hand
-  std::vector<std::byte> rewritten_;   // the same, what stays
-  std::vector<std::byte> compressed_;  // as a batch
+  wire::PlainRecords plain_;           // decompressed records of the current batch
+  std::vector<std::byte> rewritten_;   // the retained records
+  std::vector<std::byte> compressed_;  // the rewritten batch
   std::vector<std::uint8_t> keep_;
-  std::vector<std::int32_t> offsets_;  // deltas of the records at hand
-  std::vector<std::byte> pending_;     // the newest survivor; empty: none so far
+  std::vector<std::int32_t> offsets_;  // offset deltas of the current batch's records
+  std::vector<std::byte> pending_;     // the last retained batch, if any
   std::vector<std::byte> ready_;
   bool taken_ = false;
-  bool committed_ = false;  // the batch at hand was in a transaction
+  bool committed_ = false;  // the current batch belongs to a committed transaction
   std::uint64_t effort_ = 0;
   std::uint64_t records_kept_ = 0;
   std::uint64_t records_removed_ = 0;

@@ -1,5 +1,5 @@
-// The few header fields of a record batch that the segment files need, readable when only the first
-// bytes of a batch are in memory (wire::BatchView wants all of it).
+// Decodes the header of a Kafka record batch. Unlike wire::BatchView, it does not need the whole batch in
+// memory.
 #pragma once
 
 #include "esc/base/bytes.h"
@@ -15,7 +15,7 @@ using wire::kBatchHeaderBytes;
 struct BatchHeader {
   Offset base_offset;
   Offset last_offset;
-  std::uint64_t bytes = 0;  // the whole batch
+  std::uint64_t bytes = 0;  // size of the whole batch
   std::int32_t leader_epoch = 0;
   std::int8_t magic = 0;
   std::uint32_t crc = 0;
@@ -25,7 +25,7 @@ struct BatchHeader {
   std::int32_t record_count = 0;
 };
 
-// `from` has at least kBatchHeaderBytes. Any bytes give some header; see follows().
+// Decodes kBatchHeaderBytes at `from` without validation. Use follows() to validate the result.
 [[nodiscard]] inline BatchHeader load_batch_header(const std::byte* from) {
   BatchHeader header;
   const auto base = load_be<std::int64_t>(from);
@@ -46,8 +46,8 @@ struct BatchHeader {
   return header;
 }
 
-// Offsets are dense: a batch starts exactly where the one before it ended, and lies wholly within
-// the `bytes_left` of its segment. Catches damage in the fields that the batch's CRC does not cover.
+// Returns whether the batch is well formed, starts at offset `expected` and fits in the remaining
+// `bytes_left` of its segment. This detects damage in fields that the batch CRC does not cover.
 [[nodiscard]] inline bool follows(const BatchHeader& header, Offset expected, std::uint64_t bytes_left) {
   return header.magic == wire::kBatchMagic && header.base_offset == expected &&
          header.bytes >= kBatchHeaderBytes && header.bytes <= bytes_left &&

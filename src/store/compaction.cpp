@@ -10,7 +10,7 @@
 namespace esc::store {
 namespace {
 
-// Not more than so much waits for the disk at the end, where it would hold up others.
+// Output is synced at this interval, because one large final sync would delay other writes.
 constexpr std::uint64_t kSyncBytes = 4 * kMiB;
 constexpr std::uint64_t kPermille = 1000;
 
@@ -109,7 +109,7 @@ void Compaction::next_chunk() {
   next_source();
 }
 
-// The part that the keys in memory speak for ends in the segment with the last of them.
+// Advances to the next segment or phase. If the key map is full, segments beyond its end are left out.
 void Compaction::next_source() {
   if (phase_ == Phase::note && map_full_) {
     while (sources_.back()->base >= cleaner_->map_end()) {
@@ -164,7 +164,7 @@ void Compaction::arrived() {
   write();
 }
 
-// The whole batches of a slice. False: the compaction has ended with an error.
+// Processes the complete batches in a slice. Returns false if the compaction has ended with an error.
 bool Compaction::walk(ByteView bytes, std::uint64_t& at) {
   while (bytes.size() - at >= kBatchHeaderBytes) {
     const BatchHeader header = load_batch_header(&bytes[at]);
@@ -189,7 +189,7 @@ bool Compaction::walk(ByteView bytes, std::uint64_t& at) {
       code = cleaner_->clean(batch, source_ + 1 == sources_.size() && header.bytes == left);
     }
     if (code != Errc::ok) {
-      // Its checksum is right: a client sent it so, or it unpacks to more than we hold.
+      // The CRC is valid, so the client sent malformed records or they exceed the decompression limit.
       log_.files.describe(source(), position_ + at, "the records of the batch cannot be read");
       finish(code == Errc::busy ? code : Errc::unsupported);
       return false;
@@ -225,7 +225,7 @@ void Compaction::cancel() {
 
 // --- the new files -------------------------------------------------------------------------------------
 
-// Writes what is ready, as much as the output takes.
+// Writes as many finished batches as fit in the output segment.
 void Compaction::write() {
   if (cancelled_) return finish(Errc::closed);
   if (ready_.empty()) return chunk_done();
@@ -237,7 +237,7 @@ void Compaction::write() {
     return sync_output(&Compaction::output_full);
   }
   write_bytes_ = 0;
-  // By size only: what time has cut small is put together again.
+  // Roll by size only, which merges small segments that were rolled by time.
   Extent extent = output().extent();
   while (write_bytes_ < ready_.size()) {
     const BatchHeader header = load_batch_header(&ready_[write_bytes_]);
@@ -319,7 +319,7 @@ void Compaction::synced() {
 }
 
 void Compaction::end_outputs() {
-  ESC_ASSERT(!outputs_.empty());  // something of a range always stays
+  ESC_ASSERT(!outputs_.empty());  // the cleaner always emits at least one batch
   sync_output(&Compaction::sync_directory);
 }
 
@@ -363,7 +363,7 @@ void Compaction::swap() {
   row.erase(row.begin(), row.begin() + count);
   for (auto& segment : outputs_) {
     segment->sealed = true;
-    segment->appended_ms = appended_ms;  // whichever of them has these records
+    segment->appended_ms = appended_ms;  // the latest append time of any source
     segment->appended_to = appended_to;
     segment->index.seal();
     segment->write_back_bytes = segment->bytes;
@@ -378,7 +378,7 @@ void Compaction::swap() {
   finish(Errc::ok);
 }
 
-// Nothing is in flight. The last thing this object does.
+// Completes the operation and destroys this object. No I/O may be in flight.
 void Compaction::finish(Errc code) {
   LogParts& log = log_;
   CompactOp& op = op_;
@@ -399,7 +399,7 @@ void Compaction::disk(Step next) {
   log_.files.disk.submit(op);
 }
 
-// Goes on with `next` when the segment's file is open; whoever comes then releases it.
+// Opens and pins the segment's file, then calls `next`. A later step must release the file.
 void Compaction::acquire(Segment& segment, Step next) {
   step_ = next;
   acquiring_ = &segment;

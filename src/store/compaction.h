@@ -1,13 +1,11 @@
-// One compaction of a log's sealed segments, step by step.
+// An incremental compaction of a partition's sealed segments. It has three phases:
+//   note   records the newest offset of each key in the uncompacted range, until the key map is full
+//   clean  reads all segments up to that point and writes the retained records to new, synced files
+//   swap   replaces the old segments in memory; the next checkpoint makes this permanent
 //
-//   note: the newest offset of each key of the part that is not compacted yet, until the memory is used up
-//   clean: everything from the front to there is read again; what survives goes to new files, synced
-//   swap: the log's row of segments changes; the checkpoint after it makes that last
+// After a crash, recovery keeps the files that the checkpoint references and deletes the other set.
 //
-// A crash before that checkpoint leaves the old files, which it names, and new ones, which the next start
-// removes; after it, the other way round.
-//
-// Threading: the log's core. Memory: the keys, one slice, and what BatchCleaner needs for one batch.
+// A compaction runs on the partition's core. It holds one read buffer and a BatchCleaner with its key map.
 #pragma once
 
 #include <memory>
@@ -20,21 +18,21 @@ namespace esc::store {
 
 class Compaction {
  public:
-  // Whether there is enough to do.
+  // Returns whether `rules` call for a compaction now.
   [[nodiscard]] static bool due(const SegmentList& row, const CompactionRules& rules, WallMs now_ms);
-  // It lives in `place` until it has ended, which may be inside this call.
+  // Starts a compaction and stores it in `place`. It resets `place` when it ends, possibly inside this call.
   static void start(std::unique_ptr<Compaction>& place, LogParts& log, CompactOp& op);
   ~Compaction();
-  void go_on();   // after a slice
-  void cancel();  // may end it at once, and with it this object
+  void go_on();   // resumes after CompactOp::slice
+  void cancel();  // may destroy this object before it returns
 
  private:
-  // How many segments from the front may be compacted, and what is in them.
+  // The number and size of the oldest segments that are eligible for compaction.
   struct Range {
     std::size_t segments = 0;
     std::uint64_t bytes = 0;
     std::uint64_t dirty_bytes = 0;
-    WallMs dirty_since = -1;  // when the oldest segment with something dirty began; -1: not known
+    WallMs dirty_since = -1;  // earliest first timestamp of an uncompacted segment, or -1
   };
   enum class Phase : std::uint8_t { note, clean };
   using Step = void (Compaction::*)();
@@ -73,7 +71,7 @@ class Compaction {
   LogParts& log_;
   CompactOp& op_;
   std::unique_ptr<BatchCleaner> cleaner_;
-  std::vector<Segment*> sources_;  // in use, so that they outlive their removal
+  std::vector<Segment*> sources_;  // pinned by Remover::use(), so they stay valid if dropped
   std::vector<std::unique_ptr<Segment>> outputs_;
   std::uint32_t generation_ = 0;
   Phase phase_ = Phase::note;

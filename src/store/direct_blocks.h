@@ -1,8 +1,9 @@
-// Writing around the page cache (O_DIRECT) takes whole blocks: an append begins with what the file's last
-// block holds already, and ends in zeroes. Here are these last blocks, and the buffers in which appends are
-// put together; both are made once, and only what is used takes memory.
+// Aligned memory for O_DIRECT appends to segment files. O_DIRECT writes whole blocks, so an append must
+// repeat the contents of the file's partial last block and end with zero padding. This class provides blocks
+// to cache those contents and buffers to assemble the writes. Both are allocated once and become resident on
+// first use.
 //
-// Threading: one core. Ownership: outlives the blocks it has given out.
+// One core owns the pool, which must outlive the blocks taken from it.
 #pragma once
 
 #include <sys/uio.h>
@@ -19,7 +20,7 @@ namespace esc::store {
 
 class DirectBlocks {
  public:
-  // The largest append, and a block more at either end.
+  // A buffer holds the largest append plus one block at each end.
   static constexpr std::size_t kAppendBytesMax = 256 * kKiB;
   static constexpr std::size_t kBufferBytes = kAppendBytesMax + 2 * kBlockBytes;
 
@@ -30,9 +31,10 @@ class DirectBlocks {
   using Block = std::unique_ptr<std::byte, GiveBack>;
 
   DirectBlocks(std::uint32_t appends_max, std::uint32_t blocks_max);
-  // Null: all are in use.
+  // Returns a free block, or null if all are in use.
   [[nodiscard]] Block take();
-  // `head`, the pieces and zeroes up to the end of the block, in the buffer of this append.
+  // Copies `head` and `pieces` into buffer number `append` and pads the result with zeros to a block
+  // boundary.
   [[nodiscard]] ByteSpan gather(std::uint32_t append, ByteView head, std::span<const iovec> pieces);
 
  private:

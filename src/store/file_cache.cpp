@@ -133,8 +133,7 @@ void FileCache::start(Slot& slot, CachedFile& file) {
 void FileCache::submit_open(Slot& slot, bool exclusive) {
   slot.op = io::DiskOp{};
   slot.op.kind = io::DiskOp::Kind::open;
-  // Whoever reads says how much. Read-ahead is as large as somebody has set it for the device, up to
-  // megabytes, and every durable write waits behind it.
+  // Disable read-ahead. It can be megabytes, depending on the device setting, and would delay durable writes.
   slot.op.flags = {.write = true,
                    .create = slot.file->create,
                    .exclusive = exclusive,
@@ -155,14 +154,14 @@ void FileCache::on_done(Slot& slot) {
   const int os_error = slot.op.os_error;
   if (file.state == CachedFile::State::opening) {
     if (error == Errc::already_exists && slot.op.flags.exclusive) {
-      // Left by an earlier life, before the last crash; the replay writes it anew.
+      // The file is from before a crash, and WAL replay will rewrite it.
       file.existed = true;
       submit_open(slot, false);
       return;
     }
     if (error == Errc::ok) file.handle = slot.op.file;
   }
-  // The slot goes on before anybody is told: they may need one.
+  // Release the slot before running the callbacks, which may need one.
   slot.file = nullptr;
   if (turn_first_ != nullptr) {
     CachedFile& next = *turn_first_;
@@ -177,7 +176,7 @@ void FileCache::on_done(Slot& slot) {
   if (file.state == CachedFile::State::opening) {
     opened(file, error, os_error);
   } else {
-    closed(file);  // an error of close says nothing about synced data, and unsynced files are kept open
+    closed(file);  // close errors are harmless, because unsynced files stay open
   }
 }
 
@@ -219,7 +218,7 @@ void FileCache::closed(CachedFile& file) {
 }
 
 void FileCache::trim() {
-  // Bounded by the free slots; the next release or close goes on.
+  // If no slot is free, the next release or close continues the eviction.
   while (stats_.files_open > open_files_max_ + slots_busy_ && !lru_.empty() && free_ != nullptr) {
     CachedFile& oldest = lru_.pop_front();
     oldest.state = CachedFile::State::closing;

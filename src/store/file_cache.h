@@ -20,14 +20,14 @@ namespace esc::store {
 inline constexpr std::size_t kDirectoryBytesMax = 1000;
 inline constexpr std::size_t kPathBytesMax = 1040;
 
-// Segments that a compaction has written carry a number, so that they lie beside what they replace.
+// Identifies a segment file. The generation lets a rewritten segment coexist with the one that it replaces.
 struct SegmentName {
   Offset base;
-  std::uint32_t generation = 0;  // 0: as it was appended
+  std::uint32_t generation = 0;  // omitted from the file name if 0
   auto operator<=>(const SegmentName&) const = default;
 };
 
-// `<directory>/<base offset, 20 digits>[.<generation>]<suffix>` into `into` (kPathBytesMax), NUL-terminated.
+// Writes `<directory>/<base offset, 20 digits>[.<generation>]<suffix>` and a NUL to `into` (kPathBytesMax).
 void format_segment_path(char* into, const std::string& directory, SegmentName name, const char* suffix);
 [[nodiscard]] std::string segment_path(const std::string& directory, SegmentName name, const char* suffix);
 
@@ -38,32 +38,34 @@ struct CachedFile : ListNode<CachedFile> {
   CachedFile(const std::string& in_directory, SegmentName file_name, bool around_cache)
       : directory(in_directory), name(file_name), direct(around_cache) {}
 
-  const std::string& directory;  // the log's, which outlives its segments
+  const std::string& directory;  // owned by the partition log, which outlives its segments
   const SegmentName name;
   const bool direct;  // O_DIRECT
   io::FileHandle handle{};
   State state = State::closed;
   bool create = false;   // open with create; cleared when it exists
-  bool existed = false;  // create met an old file of the same name, contents and size unknown
+  bool existed = false;  // creation found an old file with unknown contents and size
   bool kept = false;
   std::uint32_t pins = 0;
-  detail::FileWaiter* waiters = nullptr;  // for state open, in order
-  detail::FileWaiter* closer = nullptr;   // waits for state closed
-  CachedFile* next_turn = nullptr;        // in the queue for a slot
+  detail::FileWaiter* waiters = nullptr;  // FIFO list of callbacks waiting for the file to open
+  detail::FileWaiter* closer = nullptr;   // callback waiting for the file to close
+  CachedFile* next_turn = nullptr;        // next file in the queue for a slot
 };
 
 class FileCache {
  public:
   FileCache(io::Disk& disk, io::Files* files, const ResourceLimits& limits, ResourceStats& stats);
 
-  // True: the file is open and pinned. False: `waiter.ready` will be called, pinned when its error is ok.
+  // Pins the file and returns true if it is open. Otherwise, returns false, opens it and calls
+  // `waiter.ready`, with the file pinned on success.
   [[nodiscard]] bool acquire(CachedFile& file, detail::FileWaiter& waiter);
   void release(CachedFile& file);
-  // Kept files stay open until they are no longer kept.
+  // Sets whether the file has unsynced writes, which exempt it from eviction.
   void keep(CachedFile& file, bool kept);
-  // Closes an unpinned file nobody waits for. True: it is closed already; else `waiter.ready` is called.
+  // Closes a file that has no pins or waiters. Returns true if it was already closed, and otherwise calls
+  // `waiter.ready` later.
   [[nodiscard]] bool close(CachedFile& file, detail::FileWaiter& waiter);
-  // The file's segment is being destroyed with its log: closes at once, blocking.
+  // Closes the file with a blocking call. Used when its segment is destroyed.
   void forget(CachedFile& file);
 
  private:

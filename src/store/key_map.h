@@ -1,9 +1,8 @@
-// The newest offset of each key of a part of a log, within a fixed amount of memory.
+// A fixed-size hash map from a record key to its newest offset, used by log compaction.
 //
-// Keys are 128-bit keyed hashes: at 2^32 keys the chance that any two different ones collide is 2^-65. Open
-// addressing with linear probing, 24 bytes a slot, at most 3/4 full.
-//
-// Threading: one owner. Memory: taken in the constructor.
+// Keys are stored as 128-bit keyed hashes, so the probability of any collision among 2^32 keys is 2^-65. The
+// map uses linear probing with 24-byte slots and is at most 3/4 full. It allocates only in the constructor
+// and is not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -17,12 +16,12 @@ namespace esc::store {
 
 class KeyMap {
  public:
-  // At most `memory_bytes`, and no more than `keys_max` keys need.
+  // Sizes the map for `keys_max` keys, but uses at most `memory_bytes`.
   KeyMap(std::uint64_t memory_bytes, std::uint64_t keys_max);
 
-  // Offsets come in ascending order. False: the key is new and there is no room.
+  // Sets the key's offset. Offsets must be ascending. Returns false if the key is new and the map is full.
   [[nodiscard]] bool put(const dedup::Id& key, Offset offset);
-  // -1: not here.
+  // Returns the key's newest offset, or -1 if the key is absent.
   [[nodiscard]] Offset find(const dedup::Id& key) const;
   [[nodiscard]] std::uint64_t keys() const { return used_; }
   [[nodiscard]] std::uint64_t capacity() const { return used_max_; }
@@ -30,14 +29,14 @@ class KeyMap {
  private:
   struct Slot {
     dedup::Id key;
-    std::int64_t offset_plus_one = 0;  // 0: empty, so that fresh memory is an empty map
+    std::int64_t offset_plus_one = 0;  // 0 marks an empty slot, so zeroed memory is an empty map
   };
   static_assert(sizeof(Slot) == 24);
   [[nodiscard]] Slot& slot(const dedup::Id& key) const;
 
   std::uint64_t slot_count_;
   std::uint64_t used_max_;
-  // From calloc: the kernel's zero pages come as they are touched, instead of all at once on a busy core.
+  // The slots come from calloc, which maps zero pages on demand instead of stalling the core to clear them.
   struct Free {
     void operator()(Slot* slots) const { std::free(slots); }
   };

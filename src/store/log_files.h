@@ -1,6 +1,5 @@
-// Where the files of one log are, how its operations get at them, and what went wrong with them last.
-//
-// Threading: one core. Ownership: outlives the log's segments.
+// The directory, I/O helpers and error state of one partition log. One core owns it, and it outlives the
+// segments.
 #pragma once
 
 #include <memory>
@@ -25,12 +24,12 @@ struct LogFiles {
   bool directory_dirty = false;      // files were created since it was synced
   bool parent_dirty = false;         // the directory was created
   bool failed = false;               // a write or sync failed: nothing is written any more
-  std::uint32_t generation_max = 0;  // of all files, also those that are being removed
+  std::uint32_t generation_max = 0;  // highest generation of any file, including dropped ones
   std::string last_error;
 
   [[nodiscard]] std::unique_ptr<Segment> new_segment(SegmentName name, std::uint32_t index_entries);
   void describe(const Segment& segment, std::uint64_t position, const std::string& what);
-  // Describes why a segment's file could not be opened, and says what the operation ends with.
+  // Records a failed open in `last_error` and returns the error code for the operation.
   [[nodiscard]] Errc open_error(const Segment& segment, Errc error, int os_error, bool for_append);
 
   // Runs `(self.*Next)()` when the operation is complete.
@@ -41,8 +40,8 @@ struct LogFiles {
     disk.submit(op);
   }
 
-  // Runs `(self.*Next)(error, os_error)` when the file is open, and pinned when there is no error; inside
-  // this call when it is open already.
+  // Opens and pins the file, then calls `(self.*Next)(error, os_error)`. The callback runs inside this call
+  // if the file is already open. On error, the file is not pinned.
   template <auto Next, class Self>
   void acquire(CachedFile& file, detail::FileWaiter& waiter, Self& self) {
     waiter.context = &self;

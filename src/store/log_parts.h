@@ -1,4 +1,4 @@
-// What the operations of one log share.
+// The state shared by the operations (append, read, sync and compaction) of one partition log.
 #pragma once
 
 #include "log_files.h"

@@ -1,4 +1,4 @@
-// The operations of a log that are in flight. Whoever destroys the log waits for the last of them.
+// Counts the in-flight operations of a partition log, so that PartitionLog::destroy() can wait for them.
 #pragma once
 
 #include <cstdint>
@@ -22,14 +22,14 @@ class Operations {
     ESC_ASSERT(count_ > 0);
     if (waiter_.ready == nullptr) {
       --count_;
-      op.done(op, error);  // may destroy the log, and even delete it
+      op.done(op, error);  // may call destroy() or delete the partition log
       return;
     }
     op.done(op, error);
     if (--count_ == 0) notify();
   }
   [[nodiscard]] bool none() const { return count_ == 0; }
-  // Perhaps inside this call.
+  // Calls the waiter when no operation is in flight, possibly inside this call.
   void await_none(Waiter waiter) {
     waiter_ = waiter;
     if (count_ == 0) notify();

@@ -107,7 +107,7 @@ void Reader::piece_arrived(ReadOp& op) {
   op.arrived += disk.transferred;
   const bool more =
       disk.error == Errc::ok && disk.transferred == disk.buffer.size() && op.arrived < wanted_by(op).size();
-  log_.files.resources.end_piece(disk.buffer.size());  // whoever waits goes first
+  log_.files.resources.end_piece(disk.buffer.size());  // queued reads run first
   if (!more) {
     arrived(op);
   } else if (log_.files.resources.may_read(op)) {
@@ -132,8 +132,8 @@ void Reader::arrived(ReadOp& op) {
     log_.files.describe(segment, state.position + op.arrived, "the file ends too early");
     return end(Errc::corruption);
   }
-  std::uint64_t at = 0;              // of the next batch
-  std::uint64_t first = UINT64_MAX;  // of the first batch to return
+  std::uint64_t at = 0;              // position of the next batch
+  std::uint64_t first = UINT64_MAX;  // position of the first batch to return
   const char* damage = nullptr;
   while (at < bytes.size() && bytes.size() - at >= kBatchHeaderBytes) {
     const BatchHeader header = load_batch_header(&bytes[at]);
@@ -154,11 +154,11 @@ void Reader::arrived(ReadOp& op) {
       }
       first = std::min(first, at);
     }
-    at += header.bytes;  // beyond the buffer when a batch that is not wanted is cut
+    at += header.bytes;  // a skipped batch may extend past the buffer
     state.expected = header.last_offset.next();
   }
   if (first != UINT64_MAX) {
-    // Damage behind good batches is reported when it is asked for.
+    // Damage after valid batches is reported by the read that starts there.
     op.bytes = bytes.subspan(first, at - first);
     if (damage == nullptr)
       log_.files.resources.positions().remember(segment.number, state.expected, state.position + at);
@@ -170,7 +170,7 @@ void Reader::arrived(ReadOp& op) {
     log_.files.describe(segment, state.position + at, damage);
     return end(Errc::corruption);
   }
-  // Closer to the wanted batch now, and this read starts with one.
+  // Continue from the next batch boundary, closer to the requested offset.
   state.position += at;
   if (state.position >= state.end) {
     log_.files.describe(segment, state.position, "the segment does not contain the expected offset");

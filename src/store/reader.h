@@ -1,7 +1,5 @@
-// Reads whole batches at an offset: one disk read in the usual case, more when the index entry is far from
-// the wanted batch. Every byte that is returned was checked.
-//
-// Threading: one core; any number of reads at once.
+// Reads and verifies whole batches from a partition log. A request usually takes one disk read, or more if
+// the nearest index entry is far from the offset. Any number of reads may be in flight on the owning core.
 #pragma once
 
 #include "log_parts.h"
@@ -12,15 +10,15 @@ class Reader {
  public:
   explicit Reader(LogParts& log);
   void read(ReadOp& op);
-  // What one read() from this offset would use of a large buffer.
+  // Returns how many bytes one read() at `from` would use in an unlimited buffer.
   [[nodiscard]] std::uint64_t readable_bytes(Offset from) const;
 
  private:
-  // Where reading begins to get to an offset: the batch there, which contains it or comes before.
+  // The file position and base offset of the batch where a scan for an offset starts.
   struct Place {
     std::uint64_t position;
     Offset batch;
-    bool remembered;  // it contains it
+    bool remembered;  // found in ReadPositions, so this batch contains the offset
   };
   [[nodiscard]] Place place_of(const Segment& segment, Offset offset) const;
   void begin(ReadOp& op, Segment& segment);

@@ -47,7 +47,8 @@ Status check_state(const std::string& directory, const PartitionState& state) {
   return {};
 }
 
-// The replay is about to write there: nothing of an earlier process may land on top of it.
+// Waits for an earlier process's outstanding writes to the file, which could otherwise overwrite replayed
+// data.
 Status await_quiet(io::Files& files, const std::string& path) {
   const auto file = files.open(path, {.write = true});
   if (!file) return std::unexpected(file.error());
@@ -153,13 +154,13 @@ Status Recovery::open_segment(std::size_t at, std::uint64_t file_bytes) {
   return {};
 }
 
-// What the checkpoint does not name.
+// Classifies the files that the checkpoint does not reference.
 Status Recovery::sort_rest() {
   for (const auto& [name, file_bytes] : present_) {
     log_.files.generation_max = std::max(log_.files.generation_max, name.generation);
     if (left_behind(name)) {
       auto segment = log_.files.new_segment(name, 0);
-      segment->released = true;  // the next durable checkpoint has it removed
+      segment->released = true;  // deleted after the next durable checkpoint
       log_.remover.drop(std::move(segment));
     } else if (name.base >= log_.row.next) {
       if (file_bytes > 0)
@@ -175,16 +176,15 @@ Status Recovery::sort_rest() {
   return {};
 }
 
-// Whether a file that the checkpoint does not name is to be removed, because a crash came before that was
-// done.
+// Returns whether an unreferenced file is obsolete and remains only because a crash prevented its deletion.
 bool Recovery::left_behind(SegmentName name) const {
   // Dropped by retention before the checkpoint.
   if (name.base < (state_.segments.empty() ? state_.next_offset : state_.segments.front().base_offset))
     return true;
   // Replaced by a compaction, or by a snapshot.
   if (name.base < state_.compacted_until || name.generation < log_.row.generation) return true;
-  // Written by a compaction, or for a snapshot, that was not finished. What the replay will append again has
-  // the generation of what it follows.
+  // Written by an unfinished compaction or snapshot. Files that replay will rewrite have the current
+  // generation.
   return name.generation != log_.row.generation;
 }
 

@@ -1,4 +1,5 @@
-// Opens a log as the checkpoint describes it. Blocking; the log is new, and of no use after an error.
+// Loads a partition log from its checkpointed state and files, using blocking I/O. The LogParts must be newly
+// constructed, and must be discarded after an error.
 #pragma once
 
 #include <map>
@@ -11,7 +12,7 @@ namespace esc::store {
 
 class Recovery {
  public:
-  // `notes`: what was met in the directory and not touched.
+  // `notes` receives a message for each unexpected file that recovery ignores.
   Recovery(io::Files& files, LogParts& log, const PartitionState& state, std::vector<std::string>& notes)
       : files_(files), log_(log), state_(state), notes_(notes) {}
   [[nodiscard]] Status run();
@@ -28,7 +29,7 @@ class Recovery {
   LogParts& log_;
   const PartitionState& state_;
   std::vector<std::string>& notes_;
-  std::map<SegmentName, std::uint64_t> present_;  // segments that are there: bytes of the .log file
+  std::map<SegmentName, std::uint64_t> present_;  // segments found on disk, with their .log sizes
 };
 
 }  // namespace esc::store

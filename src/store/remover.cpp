@@ -94,14 +94,14 @@ void Remover::next() {
   close();
 }
 
-// Called again when the one or the other is closed.
+// Closes both descriptors. Runs again each time a close completes.
 void Remover::close() {
   FileCache& cache = files_.resources.files();
   if (!cache.close(removing_->file, waiter_) || !cache.close(removing_->direct_file, waiter_)) return;
   open_to_punch();
 }
 
-// A large file gives its space back piece by piece first. What does not work out, the removal does at once.
+// Frees a large file's space in steps. If hole punching fails, the unlink frees the rest at once.
 void Remover::open_to_punch() {
   if (removing_->bytes <= files_.options.punch_bytes) return remove_log_file();
   path_ = removing_->path(".log");

@@ -1,7 +1,6 @@
-// Files that are no part of a log any more. Dropping a segment is logical and instant; its file is removed in
-// the background, one at a time, when nobody uses it and no checkpoint names it.
-//
-// Threading: one core.
+// Deletes the files of segments that were dropped from a partition log. Dropping takes effect immediately in
+// memory. The files are deleted in the background, one at a time, once no operation uses them and no
+// checkpoint references them. All calls run on the partition's core.
 #pragma once
 
 #include <memory>
@@ -17,31 +16,32 @@ class Remover {
  public:
   explicit Remover(LogFiles& files) : files_(files) {}
 
-  // Whoever holds a pointer to a segment says so; until it leaves, the segment stays.
+  // Pins a segment. It is not deleted until the matching leave().
   static void use(Segment& segment) { ++segment.users; }
   void leave(Segment& segment);
 
-  // The last checkpoint may name it.
+  // Drops a segment that the last checkpoint may reference. Deletion waits for the next checkpoint.
   void drop(std::unique_ptr<Segment> segment);
   void drop_all(std::vector<std::unique_ptr<Segment>>& segments);
-  // No checkpoint names it.
+  // Drops a segment that no checkpoint references. Deletion may start immediately.
   void drop_unnamed(std::unique_ptr<Segment> segment);
-  // What is wholly below the row's start; its last segment only if nothing is to be appended to that.
+  // Drops the segments entirely below the log start offset, including the active one only if `last_too` is
+  // set.
   void drop_old(SegmentList& row, bool last_too);
 
-  // A checkpoint begins, which names nothing that was dropped before.
+  // Records the start of a checkpoint, which will not reference the segments dropped so far.
   void begin_checkpoint();
   void checkpoint_durable();
 
-  // Files that open() met and the checkpoint does not name. Nobody knows why they are there:
+  // Registers an unexplained file that recovery found. It is kept until the partition is deleted.
   void leave_alone(SegmentName name) { orphans_.push_back(name); }
-  // Beyond the end, of an earlier life, whose replay writes them anew:
+  // Registers a file beyond the checkpointed end, which WAL replay is expected to rewrite.
   void expect(SegmentName name) { expected_.push_back(name); }
-  // Drops those that the log has passed without having used them: it has ended its segments elsewhere than in
-  // the earlier life, by rules that it learned with a snapshot.
+  // Drops the expected files that appends have passed without reusing them. This happens when a snapshot
+  // changes the roll rules, and with them the segment boundaries.
   void drop_passed(const SegmentList& row);
 
-  // Removes everything that was dropped, and every file that it knows of; `done` afterwards.
+  // Deletes all dropped and registered files, then calls `op.done`.
   void finish(SyncOp& op);
 
   [[nodiscard]] bool busy() const { return removing_ != nullptr; }

@@ -44,7 +44,7 @@ CoreResources::CoreResources(io::Disk& disk, io::Files* files, const ResourceLim
   }
 }
 
-// False: all are in use, or what is in flight is enough.
+// Assigns an iovec array. Returns false if none is free or too many append bytes are in flight.
 bool CoreResources::give_pieces(AppendOp& op) {
   if (free_count_ == 0) return false;
   std::uint64_t bytes = 0;

@@ -1,4 +1,4 @@
-// The inside of Resources.
+// The implementation of store::Resources, which the partition logs of one core share.
 #pragma once
 
 #include <algorithm>
@@ -11,9 +11,9 @@
 
 namespace esc::store {
 
-// Where a reader of a segment stopped: the batch that starts at `offset` is at `position`. A direct-
-// mapped table; an entry is a hint that may be overwritten at any time, but is never wrong, since
-// published bytes do not change and segment numbers are not reused.
+// A direct-mapped cache from (segment, offset) to the file position where a previous read ended. An entry may
+// be evicted at any time but is never stale, because visible bytes never change and segment numbers are not
+// reused.
 class ReadPositions {
  public:
   explicit ReadPositions(std::uint32_t count);
@@ -22,7 +22,7 @@ class ReadPositions {
 
  private:
   struct Slot {
-    std::uint64_t segment = 0;  // 0: empty
+    std::uint64_t segment = 0;  // 0 if the slot is empty
     std::int64_t offset = 0;
     std::uint64_t position = 0;
   };
@@ -31,7 +31,7 @@ class ReadPositions {
   std::uint64_t mask_;
 };
 
-// Operations whose turn has not come, first come first served, linked by their `next`.
+// A FIFO queue of operations, linked through their `next` field.
 template <class Op>
 class Waiting {
  public:
@@ -46,7 +46,7 @@ class Waiting {
 
  private:
   Op* first_ = nullptr;
-  Op* last_ = nullptr;  // when not empty
+  Op* last_ = nullptr;  // valid only if the queue is not empty
 };
 
 class CoreResources final : public Resources {
@@ -54,29 +54,29 @@ class CoreResources final : public Resources {
   CoreResources(io::Disk& disk, io::Files* files, const ResourceLimits& limits);
   [[nodiscard]] const ResourceStats& stats() const override { return stats_; }
 
-  // A gather array for the append, or null: then `resume(op)` is called when its turn has come, with
-  // op.pieces set.
+  // take_pieces() assigns an iovec array to `op.pieces`. If it returns false, the append is queued and
+  // `resume(op)` is called once it has an array.
   void (*resume)(AppendOp& op) = nullptr;
   [[nodiscard]] bool take_pieces(AppendOp& op);
-  void return_pieces(AppendOp& op);  // resumes whose turn has come
-  // For writes around the page cache: the append's batches in whole blocks, behind `head`.
+  void return_pieces(AppendOp& op);  // resumes queued appends
+  // Copies `head` and the append's batches into a block-aligned buffer for O_DIRECT.
   [[nodiscard]] ByteSpan gather(const AppendOp& op, ByteView head, std::size_t pieces);
 
-  // Reads go to the device in pieces, each reader in turn. False: `resume_read(op)` is called when it has
-  // come.
+  // Reads are split into pieces and scheduled round-robin. If may_read() returns false, the read is queued
+  // and `resume_read(op)` is called when it may proceed.
   void (*resume_read)(ReadOp& op) = nullptr;
   [[nodiscard]] bool may_read(ReadOp& op);
-  // Returns how much of `wanted` may go.
+  // Reserves and returns the number of bytes to read now, at most `wanted`.
   [[nodiscard]] std::uint64_t begin_piece(std::uint64_t wanted);
-  void end_piece(std::uint64_t bytes);  // resumes whose turn has come
+  void end_piece(std::uint64_t bytes);  // resumes queued reads
 
-  // One compaction at a time, for the memory it takes.
+  // Returns false if a compaction is running. Only one runs per core, to limit memory use.
   [[nodiscard]] bool begin_compaction() { return !std::exchange(compacting_, true); }
   void end_compaction() { compacting_ = false; }
   [[nodiscard]] std::uint64_t next_segment_number() { return ++segment_number_; }
   [[nodiscard]] FileCache& files() { return cache_; }
   [[nodiscard]] DirectBlocks& direct_blocks() { return direct_blocks_; }
-  // Some file systems know no O_DIRECT.
+  // Returns true if the file system has rejected O_DIRECT.
   [[nodiscard]] bool direct_rejected() const { return direct_rejected_; }
   void reject_direct() { direct_rejected_ = true; }
   [[nodiscard]] ReadPositions& positions() { return positions_; }

@@ -37,7 +37,7 @@ bool RollSchedule::must_roll(const Extent& segment, const BatchRef& batch) const
   return newest > segment.first_timestamp && newest - segment.first_timestamp > rules.ms;
 }
 
-// Offsets below the oldest change that is known were rolled by rules that nobody needs any more.
+// Returns the change in effect at `offset`, or the oldest retained change for an earlier offset.
 const RollSchedule::Change& RollSchedule::change_at(Offset offset) const {
   for (std::size_t i = changes_.size(); i-- > 1;) {
     if (changes_[i].from <= offset) return changes_[i];

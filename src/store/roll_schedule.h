@@ -1,7 +1,7 @@
-// Where the segments of a log end: the rules of rolling, by the offsets from which they hold. Pure.
+// Determines where a partition log rolls to a new segment. It stores each RollRules with its starting offset.
 //
-// It depends on the batches and the segment only, never on how they were grouped into appends: segments are
-// byte-identical on every replica and after every replay, until they are compacted.
+// The result depends only on the batches and the segment, never on how batches were grouped into appends.
+// Segments are therefore byte-identical on every replica and after every replay, until they are compacted.
 #pragma once
 
 #include <vector>
@@ -11,31 +11,31 @@
 
 namespace esc::store {
 
-// Whether the batch would make the segment larger than that, or than its index can say.
+// Returns whether the batch would take a non-empty segment beyond `bytes_max` or the index's offset range.
 [[nodiscard]] bool too_large(const Extent& segment, const BatchRef& batch, std::uint64_t bytes_max);
 
 class RollSchedule {
  public:
   explicit RollSchedule(const RollRules& rules) { set(Offset(0), rules); }
 
-  // From this offset on; takes back what was said of it and of what follows.
+  // Sets the rules from offset `from` on, replacing any rules scheduled at or after it.
   void set(Offset from, const RollRules& rules);
-  // The batch at this offset begins a segment, whatever the rules say.
+  // Forces a new segment at `offset`, regardless of the rules.
   void begin_segment(Offset offset);
-  // What lies below is appended: forgets the rules that were for it alone.
+  // Discards the rules that apply only below `next`, the offset of the next append.
   void passed(Offset next);
 
   [[nodiscard]] const RollRules& at(Offset offset) const { return change_at(offset).rules; }
   [[nodiscard]] const RollRules& newest() const { return changes_.back().rules; }
   [[nodiscard]] bool splits_at(Offset offset) const;
-  // Whether the segment ends before this batch.
+  // Returns whether the batch must start a new segment.
   [[nodiscard]] bool must_roll(const Extent& segment, const BatchRef& batch) const;
 
  private:
   struct Change {
     Offset from;
     RollRules rules;
-    bool begins_segment = false;  // with the batch at `from`
+    bool begins_segment = false;  // a roll is forced at `from`
   };
   [[nodiscard]] const Change& change_at(Offset offset) const;
 

@@ -1,5 +1,4 @@
-// One segment file of a partition: what is known about it in memory, and the blocking scan that
-// rebuilds that when it is opened.
+// The in-memory state of one partition segment file, and the blocking functions that rebuild it at startup.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +12,11 @@
 
 namespace esc::store {
 
-// What decides where a segment ends.
+// The properties of a segment that the roll rules depend on.
 struct Extent {
   Offset base;
   std::uint64_t bytes = 0;
-  WallMs first_timestamp = -1;  // the largest of its first batch; -1: none, or not known
+  WallMs first_timestamp = -1;  // maximum timestamp of the first batch, or -1 if unknown
 };
 
 struct Segment {
@@ -32,7 +31,7 @@ struct Segment {
         direct_file(directory, name, true) {}
   Segment(const Segment&) = delete;
   Segment& operator=(const Segment&) = delete;
-  // Nobody uses it, or the disk is gone with everything that was in flight on it (a simulated crash).
+  // No operation may be using the segment, unless a simulated crash has discarded all pending I/O.
   ~Segment() {
     cache.forget(file);
     cache.forget(direct_file);
@@ -41,7 +40,7 @@ struct Segment {
   FileCache& cache;
   const std::uint64_t number;  // never reused by this core
   const Offset base;
-  // Published: readers see exactly this much.
+  // These fields describe the published batches, which are the ones visible to readers.
   Offset next;  // one past the last offset
   std::uint64_t bytes = 0;
   WallMs max_timestamp = -1;
@@ -53,28 +52,28 @@ struct Segment {
   SegmentIndex index;
 
   CachedFile file;
-  CachedFile direct_file;    // the same around the page cache, for appends only
-  DirectBlocks::Block tail;  // what the last block holds up to `tail_end`; null: not known
+  CachedFile direct_file;    // the same file opened with O_DIRECT, for appends only
+  DirectBlocks::Block tail;  // copy of the partial block that ends at `tail_end`, or null
   std::uint64_t tail_end = 0;
-  std::uint64_t allocated_bytes = 0;  // up to here the file has space for direct appends, or was refused it
+  std::uint64_t allocated_bytes = 0;  // end of the preallocated space; UINT64_MAX if preallocation failed
   bool sealed = false;
-  bool appended_to = false;            // or given an append time, since the log was opened
+  bool appended_to = false;            // written, or append time corrected, since open()
   bool dirty = false;                  // written since the last sync began
   bool syncing = false;                // the running sync covers it
-  bool tail_unknown = false;           // the file may be longer than what this life wrote; cut when sealed
-  bool index_saved = false;            // of a sealed segment
-  bool unnamed = false;                // removed before the last sync began: its checkpoint does not name it
-  bool released = false;               // removed, and that checkpoint is durable
+  bool tail_unknown = false;           // the file may have trailing bytes, which sealing truncates
+  bool index_saved = false;            // the sealed segment's final index was saved
+  bool unnamed = false;                // dropped before the latest checkpoint began
+  bool released = false;               // dropped and no longer in the durable checkpoint
   std::uint32_t users = 0;             // operations that hold a pointer to it
-  std::uint64_t write_back_bytes = 0;  // up to here the kernel was told to start writing
-  std::uint64_t uncached_bytes = 0;    // up to here the pages were told to leave the cache
+  std::uint64_t write_back_bytes = 0;  // writeback has been requested up to here
+  std::uint64_t uncached_bytes = 0;    // page cache eviction has been requested up to here
   std::uint64_t index_saved_bytes = 0;
 
   [[nodiscard]] std::uint32_t generation() const { return file.name.generation; }
   [[nodiscard]] std::string path(const char* suffix) const {
     return segment_path(file.directory, file.name, suffix);
   }
-  // The one that was written since the last sync; the kernel reports a failed write-back to its holders only.
+  // Returns the descriptor with unsynced writes, which is the one that receives writeback errors.
   [[nodiscard]] CachedFile& written_file() { return file.kept ? file : direct_file; }
   [[nodiscard]] Extent extent() const { return {base, bytes, first_timestamp}; }
   // Publishes one more batch at the end.
@@ -85,14 +84,14 @@ struct Segment {
   [[nodiscard]] IndexFile index_file() const;
 };
 
-// Blocking. Reads and checks (chain and CRC) batches from segment.bytes to `bytes`, adding each. The
-// error names the file and the position.
+// Reads the batches between positions segment.bytes and `bytes`, verifies their offsets and CRCs, and adds
+// them to the segment. This call blocks. An error gives the file and position.
 [[nodiscard]] Status scan_segment(io::Files& files, io::FileHandle file, Segment& segment,
                                   std::uint64_t bytes);
 
-// Blocking. Takes from the `.index` file what is good for the first `bytes` of the segment; sets
-// segment.bytes (and what goes with it) to where a scan must go on. A missing or bad index leaves an
-// empty segment: it is only an accelerator. True when all of it was usable.
+// Loads the part of the `.index` file that covers the first `bytes` of the segment, and advances the
+// segment's state to where scan_segment() must continue. A missing or invalid index leaves the segment empty.
+// Returns true if the index covers exactly `bytes`. This call blocks.
 bool load_index(io::Files& files, Segment& segment, std::uint64_t bytes);
 
 }  // namespace esc::store

@@ -33,7 +33,7 @@ void SegmentIndex::note(const IndexEntry& batch) {
   const std::uint32_t last = entries_.empty() ? 0 : entries_.back().position;
   if (batch.position < std::uint64_t{last} + interval_bytes_) return;
   if (entries_.size() == entries_.capacity() || entries_.size() == kIndexEntriesMax) {
-    if (entries_.empty()) return;  // no room was reserved: position 0 serves
+    if (entries_.empty()) return;  // no capacity, so lookups start at position 0
     thin();
     // The interval has doubled; the batch may be too near now.
     const std::uint32_t kept = entries_.empty() ? 0 : entries_.back().position;

@@ -17,15 +17,14 @@
 
 namespace esc::store {
 
-inline constexpr std::uint32_t kIndexEntriesMax = 256;        // of a segment that is being written
-inline constexpr std::uint32_t kIndexEntriesSealedMax = 128;  // of one that no longer grows
-inline constexpr std::uint32_t kIndexEntriesFresh =
-    32;  // of a partition's first segment, until it has some size
+inline constexpr std::uint32_t kIndexEntriesMax = 256;        // limit for the active segment
+inline constexpr std::uint32_t kIndexEntriesSealedMax = 128;  // limit for a sealed segment
+inline constexpr std::uint32_t kIndexEntriesFresh = 32;  // initial capacity for a partition's first segment
 
 struct IndexEntry {
-  std::uint32_t offset_delta = 0;   // of the batch's base offset, from the segment's
-  std::uint32_t position = 0;       // of the batch, in bytes
-  WallMs max_timestamp_before = 0;  // largest of all batches before it
+  std::uint32_t offset_delta = 0;   // the batch's base offset minus the segment's
+  std::uint32_t position = 0;       // the batch's byte position in the file
+  WallMs max_timestamp_before = 0;  // largest timestamp of all earlier batches
 };
 static_assert(sizeof(IndexEntry) == 16);
 
@@ -33,19 +32,19 @@ class SegmentIndex {
  public:
   explicit SegmentIndex(std::uint32_t interval_bytes);
 
-  // Cold: makes room for `entries` in all.
+  // Allocates room for a total of `entries`. Not for the hot path.
   void reserve(std::uint32_t entries);
-  // A batch was appended. Adds an entry when the last one is an interval away. Never allocates.
+  // Adds an entry for an appended batch if it is at least one interval past the last entry. Never allocates.
   void note(const IndexEntry& batch);
-  // Cold: the segment will not grow any more; gives memory back.
+  // Shrinks the index when its segment is sealed. Not for the hot path.
   void seal();
 
-  // The last entry whose batch starts at or before `offset_delta`.
+  // Returns the last entry whose batch starts at or before `offset_delta`.
   [[nodiscard]] IndexEntry floor_offset(std::uint32_t offset_delta) const;
-  // The last entry before which every record is older than `timestamp`.
+  // Returns the last entry before which every record is older than `timestamp`.
   [[nodiscard]] IndexEntry floor_time(WallMs timestamp) const;
 
-  // Cold, for recovery: replaces the entries, keeping those below `bytes`, as many as fit.
+  // Replaces the index with the `entries` below position `bytes`, thinned to fit. Used by recovery.
   void restore(std::span<const IndexEntry> entries, std::uint32_t interval_bytes, std::uint64_t bytes);
   [[nodiscard]] std::span<const IndexEntry> entries() const { return entries_; }
   [[nodiscard]] std::uint32_t interval_bytes() const { return interval_bytes_; }
@@ -57,10 +56,10 @@ class SegmentIndex {
   std::uint32_t interval_bytes_;
 };
 
-// The file beside a segment; docs/formats/segments.md has the bytes.
+// The header of a segment's `.index` file. See docs/formats/segments.md.
 struct IndexFile {
   Offset base_offset;
-  std::uint64_t covered_bytes = 0;  // of the segment, when this was written; the rest describes exactly these
+  std::uint64_t covered_bytes = 0;  // length of the segment prefix that this index describes
   Offset next_offset;
   WallMs max_timestamp = -1;
   std::int32_t epoch_min = 0;
@@ -71,11 +70,11 @@ inline constexpr std::size_t kIndexFileHeaderBytes = 72;
 inline constexpr std::size_t kIndexFileBytesMax =
     kIndexFileHeaderBytes + kIndexEntriesMax * sizeof(IndexEntry);
 
-// Cold. Writes into `into` (kIndexFileBytesMax) and returns the part used.
+// Encodes an index file into `into` (kIndexFileBytesMax bytes) and returns the part used.
 [[nodiscard]] ByteView encode_index_file(const IndexFile& header, std::span<const IndexEntry> entries,
                                          ByteSpan into);
-// Any bytes. Errc::corruption (or unsupported) when they are not a whole, consistent index of the
-// segment at `base_offset`; bytes after it are ignored. `entries` has room for kIndexEntriesMax.
+// Decodes untrusted bytes into `header` and `entries`, which must have room for kIndexEntriesMax. Fails with
+// corruption or unsupported unless they hold a valid index for `base_offset`. Trailing bytes are ignored.
 [[nodiscard]] std::expected<std::span<const IndexEntry>, Errc> decode_index_file(
     ByteView bytes, Offset base_offset, IndexFile& header, std::span<IndexEntry> entries);
 

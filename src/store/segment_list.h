@@ -1,5 +1,5 @@
-// The segments of a log, and what they hold: everything that a checkpoint says of it (PartitionState).
-// Pure, apart from what the segments own.
+// The segments and offsets of a partition log, which a checkpoint saves as PartitionState. It performs no
+// I/O.
 #pragma once
 
 #include <memory>
@@ -15,12 +15,12 @@ struct SegmentList {
   Offset log_start{0};
   Offset next{0};
   std::uint64_t bytes = 0;
-  std::uint32_t generation = 0;  // of the segments that are appended
-  Offset compacted_until{0};     // below it no key occurs twice
-  WallMs tombstones_until = 0;   // the compacted part has tombstones that may go then; 0: none
+  std::uint32_t generation = 0;  // generation for the file names of new segments
+  Offset compacted_until{0};     // keys are unique below this offset
+  WallMs tombstones_until = 0;   // when all compacted tombstones may be removed; 0 if there are none
 
   [[nodiscard]] Segment* active() const { return segments.empty() ? nullptr : segments.back().get(); }
-  [[nodiscard]] Segment* find(Offset offset) const;  // null: it is before the first one
+  [[nodiscard]] Segment* find(Offset offset) const;  // null if the offset precedes the first segment
   [[nodiscard]] WallMs max_timestamp() const;
   void snapshot(PartitionState& into) const;
   [[nodiscard]] Offset retention_point(const RetentionRules& rules) const;

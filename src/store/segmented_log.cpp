@@ -100,8 +100,8 @@ void SegmentedLog::set_log_start(Offset offset) {
   ESC_ASSERT(offset <= row.next);
   if (offset <= row.log_start) return;
   row.log_start = offset;
-  // The last segment stays, even when all of it is below, unless the next batch begins another one. An append
-  // may be under way to it: then it goes when that has ended.
+  // Drop the active segment only if the next batch starts a new one. An in-flight append drops it on
+  // completion.
   parts_.remover.drop_old(row, !appender_.busy() && parts_.rolling.splits_at(row.next));
 }
 
@@ -117,7 +117,7 @@ void SegmentedLog::skip_to(Offset offset) {
 void SegmentedLog::start_over(Offset offset) {
   ESC_ASSERT(idle() && !old_row_);
   appender_.drop_prepared();
-  // The checkpoint still names the old files, whose names may come again: hence another generation.
+  // Use a new generation, so that new files cannot overwrite those that the checkpoint references.
   old_row_ = std::exchange(parts_.row, {.log_start = offset,
                                         .next = offset,
                                         .generation = ++parts_.files.generation_max,

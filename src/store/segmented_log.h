@@ -1,4 +1,5 @@
-// The implementation of PartitionLog: a row of segments, and an object for each kind of work on it.
+// The implementation of PartitionLog. It owns the segment list and delegates each kind of operation to a
+// member.
 #pragma once
 
 #include <memory>
@@ -19,7 +20,7 @@ namespace esc::store {
 class SegmentedLog final : public PartitionLog {
  public:
   SegmentedLog(io::Files* files, io::Disk& disk, const std::string& directory, const Options& options);
-  // Blocking, before anything else.
+  // Loads the checkpointed state. This call blocks and must precede all others.
   [[nodiscard]] Status recover(io::Files& files, const PartitionState& state);
 
   void append(AppendOp& op) override;
@@ -73,7 +74,7 @@ class SegmentedLog final : public PartitionLog {
   TimeFinder time_finder_;
   Syncer syncer_;
   std::unique_ptr<Compaction> compaction_;
-  std::optional<SegmentList> old_row_;  // what start_over() replaces, until it is sure that it does
+  std::optional<SegmentList> old_row_;  // saved by start_over() until keep_new() or return_to_old()
   SyncOp* destroy_ = nullptr;           // waits for the operations in flight
   std::vector<std::string> notes_;
 };

@@ -9,9 +9,9 @@
 namespace esc::store {
 namespace {
 
-// An active segment's index is saved again after so much growth: it bounds what open() must scan.
+// The active segment's index is saved each time it grows by this much, which limits the scan in open().
 constexpr std::uint64_t kIndexSaveBytes = 8 * kMiB;
-// The kernel caches what was written at once as one piece, and keeps a piece of which only a part is to go.
+// Eviction ranges overlap by this much, because the kernel keeps a folio that a range covers only partly.
 constexpr std::uint64_t kCachedPieceBytesMax = 64 * kKiB;
 
 }  // namespace
@@ -29,7 +29,7 @@ void Syncer::sync(SyncOp& op) {
     segment->dirty = false;
   }
   log_.remover.begin_checkpoint();
-  // Cold, once in a segment's life: a partition that has some size gets a full index.
+  // Enlarge the small initial index once it is half full. Doing it here keeps allocation out of append().
   if (Segment* active = log_.row.active(); active != nullptr) {
     SegmentIndex& index = active->index;
     if (index.entries().size() * 2 > index.capacity()) index.reserve(kIndexEntriesMax);
@@ -39,7 +39,7 @@ void Syncer::sync(SyncOp& op) {
 
 void Syncer::next() {
   segment_ = nullptr;
-  // Also those that were dropped since the sync began: its checkpoint names them.
+  // Include segments dropped since the sync began, because its checkpoint still references them.
   for (const auto* row : {&log_.remover.dropped(), &std::as_const(log_.row.segments)}) {
     for (const auto& segment : *row) {
       if (segment->syncing) segment_ = segment.get();
@@ -60,8 +60,8 @@ void Syncer::opened(Errc, int) {
   op = io::DiskOp{};
   op.kind = io::DiskOp::Kind::sync_data;
   op.file = file_->handle;
-  // Small writes went through the cache; whoever reads at the tail reads from memory of ours. The last page
-  // stays: the next append goes on in it.
+  // Evict the pages of small buffered writes, since consumers get recent records from the tail cache. Keep
+  // the last page for the next append.
   const std::uint64_t end = segment_->bytes - segment_->bytes % kBlockBytes;
   op.uncached = !file_->direct;
   op.offset = segment_->uncached_bytes - std::min(segment_->uncached_bytes, kCachedPieceBytesMax);
@@ -137,7 +137,7 @@ void Syncer::save_index(Segment& segment) {
   log_.remover.use(segment);
   index_image_.resize(kIndexFileBytesMax);
   index_image_.resize(encode_index_file(segment.index_file(), segment.index.entries(), index_image_).size());
-  // Told apart by covered bytes if the segment grows while this is written.
+  // If the segment grows during this write, covered_bytes still identifies the indexed prefix.
   segment.index_saved = segment.sealed;
   segment.index_saved_bytes = segment.bytes;
   path_ = segment.path(".index");
@@ -178,8 +178,7 @@ void Syncer::index_written() {
 
 void Syncer::index_closed() {
   log_.remover.leave(*std::exchange(segment_, nullptr));
-  // Without its index the log is as good, only slower to open: a full disk or a lack of file
-  // descriptors is no reason to fail. A failing device is.
+  // A missing index only slows down open(), so ignore a full disk or a lack of descriptors. Fail only on EIO.
   if (index_error_ == Errc::io_error && index_os_error_ == EIO) {
     log_.files.last_error = path_ + ": writing the index failed (EIO)";
     finish(Errc::io_error);

@@ -1,6 +1,5 @@
-// Makes everything appended durable (part of a checkpoint, off the data path), then saves indexes.
-//
-// Threading: one core; one sync at a time.
+// Syncs the written files of a partition log and then saves its indexes. It runs on the partition's core as
+// part of a checkpoint, one sync at a time.
 #pragma once
 
 #include <string>
@@ -33,7 +32,7 @@ class Syncer {
   LogParts& log_;
   SyncOp* op_ = nullptr;
   Segment* segment_ = nullptr;
-  CachedFile* file_ = nullptr;  // of the segment
+  CachedFile* file_ = nullptr;  // the file being synced
   std::string path_;
   std::vector<std::byte> index_image_;
   Errc index_error_ = Errc::ok;

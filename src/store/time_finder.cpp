@@ -8,7 +8,7 @@
 namespace esc::store {
 namespace {
 
-// What precedes a record's key: length, attributes, timestamp delta, offset delta.
+// The maximum size of a record's length, attributes, timestamp delta and offset delta.
 constexpr std::size_t kRecordPrefixBytesMax = 5 + 1 + 10 + 5;
 
 struct RecordPrefix {
@@ -17,7 +17,7 @@ struct RecordPrefix {
   std::int32_t offset_delta = 0;
 };
 
-// False when the bytes are no record.
+// Returns false if the record is malformed.
 bool load_record_prefix(ByteView bytes, RecordPrefix& record) {
   ByteView rest = bytes;
   const auto length = wire::take_varint(rest);
@@ -44,8 +44,7 @@ void TimeFinder::find(TimeOp& op) {
   enter(op, op.from);
 }
 
-// Goes on in the first segment that holds offsets from `from` and a record new enough; ends when there is
-// none.
+// Continues in the first segment with offsets from `from` on and a recent enough record, or ends the search.
 void TimeFinder::enter(TimeOp& op, Offset from) {
   const auto& segments = log_.row.segments;
   const auto found = std::find_if(segments.begin(), segments.end(), [&](const auto& segment) {
@@ -57,7 +56,7 @@ void TimeFinder::enter(TimeOp& op, Offset from) {
   }
   detail::OpState& state = op.state;
   Segment& segment = **found;
-  // Whichever of the two entries is later: both have nothing of interest before them.
+  // Start at the later of the two index entries, because no match can precede either.
   const IndexEntry by_time = segment.index.floor_time(op.timestamp);
   const Offset start = std::max(from, segment.base);
   const IndexEntry by_offset = segment.index.floor_offset(static_cast<std::uint32_t>(start - segment.base));
@@ -137,8 +136,8 @@ void TimeFinder::arrived(TimeOp& op) {
   enter(op, from);
 }
 
-// Looks at the batch at `at`. next: not the one, `at` is behind it (perhaps behind the bytes). more: read
-// again from `at`.
+// Examines the batch at `at`. Returns `next` after advancing `at` (possibly past the buffer), or `more` if
+// the caller must read again from `at`.
 TimeFinder::Walk TimeFinder::walk_batch(TimeOp& op, ByteView bytes, std::uint64_t& at) {
   detail::OpState& state = op.state;
   const std::uint64_t left = bytes.size() - at;
@@ -151,8 +150,8 @@ TimeFinder::Walk TimeFinder::walk_batch(TimeOp& op, ByteView bytes, std::uint64_
     state.expected = behind;
     return Walk::next;
   }
-  if (header.bytes > left && at > 0) return Walk::more;  // with the batch at the front
-  // A batch larger than the scratch is not checked: what is returned is an offset, not its bytes.
+  if (header.bytes > left && at > 0) return Walk::more;  // reread from the start of this batch
+  // Skip the CRC check for a batch larger than the buffer. The search returns only an offset, not the bytes.
   if (header.bytes <= left && !crc_matches(header, bytes.subspan(at, header.bytes))) return Walk::damaged;
   const bool compressed = (header.attributes & wire::kAttributeCodecMask) != 0;
   const bool log_append_time = (header.attributes & wire::kAttributeLogAppendTime) != 0;

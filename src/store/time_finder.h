@@ -1,7 +1,6 @@
-// Finds the first record at or after a time: segment by its newest timestamp, then the time index, then batch
-// headers, then (uncompressed) the records of one batch.
-//
-// Threading: one core; any number of searches at once.
+// Finds the first record in a partition log at or after a timestamp. It selects a segment by maximum
+// timestamp, looks up the time index, and scans the batch headers. If the matching batch is uncompressed, it
+// also scans the records. Any number of searches may be in flight on the owning core.
 #pragma once
 
 #include "log_parts.h"

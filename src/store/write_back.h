@@ -1,4 +1,5 @@
-// Has dirty pages go to the device steadily instead of all at the checkpoint.
+// Starts writeback of a segment's dirty pages as it grows, so that a checkpoint does not flush them all at
+// once.
 #pragma once
 
 #include "log_parts.h"
@@ -8,7 +9,7 @@ namespace esc::store {
 class WriteBack {
  public:
   explicit WriteBack(LogParts& log) : log_(log) {}
-  // The segment has grown. A hint: errors come again from the sync.
+  // Starts writeback if the segment has grown enough. Errors are ignored, because the next sync reports them.
   void start(Segment& segment);
   [[nodiscard]] bool busy() const { return segment_ != nullptr; }
 

@@ -1,4 +1,4 @@
-// What the file system asks of O_DIRECT.
+// Checks the file system's alignment requirement for O_DIRECT.
 #pragma once
 
 #include <string>
@@ -7,8 +7,8 @@
 
 namespace esc::wal {
 
-// Refuses a file whose O_DIRECT writes must be aligned to more than kBlockBytes. Unknown (an older kernel, a
-// simulated file) passes: then the first write would fail, and say so.
+// Fails if O_DIRECT writes to the file need an alignment above kBlockBytes. Succeeds if the alignment is
+// unknown (an older kernel or a simulated file), in which case the first write reports any mismatch.
 [[nodiscard]] Status check_direct_alignment(const std::string& path);
 
 }  // namespace esc::wal

@@ -1,4 +1,4 @@
-// The files of one log's directory: names, blocking creation, and reading them for recovery.
+// Blocking helpers that name, list, create and read the segment files in a WAL directory.
 #pragma once
 
 #include <cstdint>
@@ -16,12 +16,12 @@
 namespace esc::wal {
 
 inline constexpr std::string_view kTemporarySuffix = ".tmp";
-// Release 0.1.0 does not keep the list, and must not leave one behind that is older than the log: it takes a
-// file of this name for an unfinished segment, and removes it before it changes anything. Segments begin
-// at 1.
+// The name of the file list (see file_list.h). It looks like an unfinished segment so that release 0.1.0,
+// which does not maintain the list, deletes it instead of leaving it outdated. Real segment numbers start at
+// 1.
 inline constexpr std::string_view kFileListName = "wal-00000000.seg.tmp";
 
-// "wal-00000017.seg"
+// Returns a name such as "wal-00000017.seg".
 [[nodiscard]] std::string segment_name(std::uint64_t number);
 [[nodiscard]] std::optional<std::uint64_t> segment_number(std::string_view name);
 
@@ -38,8 +38,8 @@ struct DirectoryListing {
 };
 [[nodiscard]] Result<DirectoryListing> list_segments(io::Files& files, const std::string& directory);
 
-// A zero-written file with its header block, synced, renamed into place, directory synced.
-// On failure the temporary file is removed.
+// Creates a zero-filled segment under a temporary name, syncs and renames it, and syncs the directory.
+// Removes the temporary file if writing fails.
 [[nodiscard]] Status create_segment(io::Files& files, const std::string& directory,
                                     logfmt::SegmentHeader header);
 

@@ -42,7 +42,7 @@ Result<OpenSegment> open_segment(io::Files& files, const SegmentPath& path) {
   return opened;
 }
 
-// Follows the frames of one segment as far as they chain, to tell the present ones from the stale.
+// Follows the chain of frames in one segment to distinguish current frames from stale ones.
 class FrameClassifier {
  public:
   explicit FrameClassifier(const DumpedSegment& segment) : segment_(segment) {}
@@ -89,7 +89,7 @@ class FrameClassifier {
   logfmt::FrameHeader last_;
 };
 
-// Which entries later frames void: needs the frames behind, hence a pass of its own.
+// Finds superseded entries. This needs a separate pass because it depends on later frames.
 class Superseded final : public DumpVisitor {
  public:
   void on_segment(const DumpedSegment&) override {}
@@ -104,7 +104,7 @@ class Superseded final : public DumpVisitor {
 
   void finish() {
     std::sort(frames_.begin(), frames_.end(), [](const Range& a, const Range& b) { return a.lsn < b.lsn; });
-    std::uint64_t lowest = UINT64_MAX;  // first index of all frames behind
+    std::uint64_t lowest = UINT64_MAX;  // lowest first index of all later frames
     for (auto frame = frames_.rbegin(); frame != frames_.rend(); ++frame) {
       frame->void_from = lowest <= frame->last ? std::max(lowest, frame->first) : 0;
       lowest = std::min(lowest, frame->first);

@@ -25,7 +25,7 @@ void encode(std::byte* block, const ListedFiles& listed, std::uint64_t sequence)
   store_le(block + sizeof kMagic, kVersion);
   store_le(block + kSequenceAt, sequence);
   store_le(block + kDurableAt, listed.durable.value());
-  // Of more files the newest are listed: what is lost of the others leaves a hole that the frames tell of.
+  // List only the newest files if not all fit. Recovery detects a lost older file as a gap in the frames.
   const std::size_t count = std::min(listed.numbers.size(), kFilesMax);
   store_le(block + kCountAt, static_cast<std::uint64_t>(count));
   const std::uint64_t* const first = listed.numbers.data() + (listed.numbers.size() - count);
@@ -33,7 +33,7 @@ void encode(std::byte* block, const ListedFiles& listed, std::uint64_t sequence)
   store_le(block + kChecksumAt, crc32c({block, kChecksumAt}));
 }
 
-// With its sequence number.
+// Returns the sequence number and the list, or nullopt if the block is invalid.
 std::optional<std::pair<std::uint64_t, ListedFiles>> decode(const std::byte* block) {
   const auto number = [block](std::size_t at) { return load_le<std::uint64_t>(block + at); };
   if (load_le<std::uint32_t>(block) != kMagic || load_le<std::uint32_t>(block + sizeof kMagic) != kVersion ||

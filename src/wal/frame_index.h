@@ -1,9 +1,8 @@
-// Where the entries of the log lie: one record per frame, in order of LSN and of index at once, because a
-// frame that supersedes others takes their records away.
+// An in-memory index from Raft log indexes to WAL frames. Records of superseded frames are removed, so the
+// records are sorted by both LSN and index.
 //
-// Memory: 40 bytes per frame that is on disk and not superseded. A frame takes at least one block, so the
-// bound is 40 bytes per 4 KiB of log: 10 MiB for 1 GiB. The room is reserved at construction, in chunks that
-// are reused before new ones are touched: resident is what the largest number of frames at one time took.
+// A record takes 40 bytes and a frame at least 4 KiB, so 1 GiB of WAL needs at most 10 MiB. The constructor
+// reserves the address space. Freed chunks are reused first, so resident memory follows the peak frame count.
 #pragma once
 
 #include <algorithm>
@@ -17,11 +16,11 @@
 namespace esc::wal {
 
 struct FrameRecord {
-  Index first_index;  // the last one is the next record's first_index - 1
+  Index first_index;  // the frame's entries end before the next record's first_index
   Lsn lsn;
   Term term;
-  std::uint64_t generation;  // of the segment
-  std::uint32_t block;       // in the segment
+  std::uint64_t generation;  // the segment's generation
+  std::uint32_t block;       // block number within the segment
   std::uint32_t payload_bytes;
 };
 static_assert(sizeof(FrameRecord) == 40);
@@ -57,14 +56,14 @@ class FrameIndex {
     slot(end_).record = record;
     ++end_;
   }
-  // A frame with `first_index` or less is kept, perhaps for a part of its entries.
+  // Removes the frames that start at or after `first_index`. A frame that starts earlier is kept.
   void drop_from(Index first_index) {
     while (!empty() && back().first_index >= first_index) {
       --end_;
       if (end_ % kChunk == 0 || empty()) give_back(end_);
     }
   }
-  // Frames of segments that left the log.
+  // Removes the frames of released segments.
   void drop_through_generation(std::uint64_t generation) {
     while (!empty() && front().generation <= generation) {
       ++begin_;
@@ -73,8 +72,7 @@ class FrameIndex {
   }
   void clear() { drop_from(Index{0}); }
 
-  // Position of the record whose frame holds `index`, if the log goes that far. Requires an index not below
-  // the first one.
+  // Returns the position of the last frame that starts at or before `index`. Such a frame must exist.
   [[nodiscard]] std::uint64_t find(Index index) const {
     ESC_ASSERT(!empty());
     ESC_ASSERT(front().first_index <= index);
@@ -88,7 +86,7 @@ class FrameIndex {
   }
 
  private:
-  union Slot {  // not initialised: pages are touched when used
+  union Slot {  // not initialized: pages are touched when used
     Slot() {}
     FrameRecord record;
   };

@@ -1,5 +1,6 @@
-// How many bytes of entries the checkpoint has not released yet, from a bounded number of marks
-// (last index, bytes written up to it). Rounds up: a mark counts until all of it is released.
+// Estimates the WAL bytes that no checkpoint covers yet. It keeps a bounded number of marks, each with an
+// index and the bytes written up to it. The estimate rounds up, because a mark counts until it is fully
+// released.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +13,7 @@ namespace esc::wal {
 
 class LiveBytes {
  public:
-  // `step_bytes`: a mark covers at least this much.
+  // `step_bytes` is the distance between marks.
   explicit LiveBytes(std::uint64_t step_bytes) : step_bytes_(step_bytes) {}
 
   void add(Index last_index, std::uint64_t bytes) {
@@ -34,7 +35,7 @@ class LiveBytes {
       --count_;
     }
   }
-  // Entries from `first` on are superseded: their bytes leave with what is before them.
+  // Marks the entries from `first` on as superseded. Their bytes are released with the preceding entry.
   void truncate(Index first) {
     for (std::size_t i = 0; i < count_; ++i) {
       Mark& mark = marks_[(first_ + i) % kMarks];

@@ -66,7 +66,7 @@ LogFile::LogFile(io::Disk& disk, io::Files& files, io::Clock& clock, const Optio
     slots_[i].op.done = &LogFile::on_op_done;
     slots_[i].op.context = &slots_[i];
   }
-  // The timer only wakes the loop; do_work, which runs every turn, does the rest.
+  // The timer only wakes the event loop, which then calls do_work().
   timer_.fire = [](io::Timer&) {};
   last_had_spare_ = pool_.next_fits(0);
   last_activity_ = clock_.now();
@@ -123,8 +123,8 @@ void LogFile::write(FrameWrite& frame) {
   stats_.payload_bytes += frame.payload_bytes;
 }
 
-// The frame that is written next takes the place of what the log has from `first` on. Until it is durable,
-// what it supersedes is still the log on disk: recycle() waits for it.
+// Records that the next frame supersedes the entries from `first` on. recycle() waits until that frame is
+// durable, because recovery needs the old entries until then.
 void LogFile::supersede_from(Index first) {
   index_.drop_from(first);
   live_bytes_.truncate(first);
@@ -143,26 +143,26 @@ void LogFile::discard_from(Index first) {
 void LogFile::set_commit(Index commit) {
   if (commit <= commit_) return;
   commit_ = commit;
-  // The idle watermark waits for the next frame to carry it, or for more of the kind.
+  // Postpone the idle watermark, because another frame or commit may follow soon.
   last_activity_ = clock_.now();
 }
 
-// What is not in a frame yet, or will be voided by a reset, is not recorded as committed.
+// Returns the commit index for the next frame, excluding unwritten entries and those a pending reset
+// discards.
 Index LogFile::commit_to_record() const {
   if (reset_write_.waiting) return recorded_commit_;
   return std::max(recorded_commit_, std::min(commit_, last_index_));
 }
 
-// The frame goes into the active segment, or is the first of the next spare. What room is left in the
-// segment it did not fit into stays unused.
+// Switches to the next spare if the frame does not fit. The rest of the old segment stays unused.
 void LogFile::make_room(std::uint64_t frame_bytes) {
   if (live_.back().room() >= frame_bytes) return;
   ESC_ASSERT(pool_.next_fits(frame_bytes));
   live_.push_back(pool_.take_spare(clock_.now()));
 }
 
-// Spares are used in their order: one that is too small for the frame that waits, before one that is not,
-// gets a watermark only. Recovery expects a frame in each segment.
+// Skips a spare that is too small for the waiting frame if a later spare is large enough. The skipped spare
+// gets a watermark frame, because spares are used in order and recovery expects a frame in each segment.
 std::uint32_t LogFile::pass_small_spare() {
   if (waiting_bytes_ == 0 || in_flight_ == options_.depth || fits(waiting_bytes_) ||
       !pool_.has_spare_for(waiting_bytes_))
@@ -395,7 +395,7 @@ void LogFile::notify_if_changed() {
   if (changed && notify_ != nullptr) notify_(notify_context_);
 }
 
-// What has not reached a frame before the log failed never will.
+// Fails one hard state or reset write that was still queued when the WAL failed.
 bool LogFile::fail_waiting() {
   if (hard_state_write_.waiting) {
     const HardStateWrite write = hard_state_write_;

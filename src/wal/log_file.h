@@ -1,5 +1,5 @@
-// The log of one group at work: frames into the active segment, completions in order, and the supply
-// of segments behind it. Opening and recovery are in open.cpp.
+// The implementation of wal::Log. It writes frames to the active segment, delivers completions in order and
+// takes new segments from a SegmentPool. Opening and recovery are in open.cpp.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ inline constexpr std::uint64_t kSegmentBytesMin = 64 * kKiB;
 
 class LogFile final : public Log {
  public:
-  // What recovery (or creation) hands over.
+  // The initial state, produced by recovery or by creating a new WAL.
   struct Start {
     SegmentPool::Start pool{};
     std::vector<Segment> live{};  // the last one is active
@@ -32,7 +32,7 @@ class LogFile final : public Log {
     LiveBytes live_bytes;
     std::vector<FrameRecord> frames{};  // entries that can be read back, in order
     std::size_t frames_max = 0;
-    Index last_index{};  // the log goes on behind it
+    Index last_index{};  // the next entry follows this index
     Index commit{};
   };
   LogFile(io::Disk& disk, io::Files& files, io::Clock& clock, const Options& options, Start start);
@@ -148,16 +148,16 @@ class LogFile final : public Log {
   HardStateWrite hard_state_write_;
   ResetWrite reset_write_;
   Index released_;
-  Index last_index_;                   // of the log as the caller sees it
-  Index written_last_;                 // of the log as its frames tell it, in flight ones included
-  std::uint64_t superseding_lsn_ = 0;  // newest frame that voided earlier entries
-  Index commit_;                       // as told by set_commit
+  Index last_index_;                   // last index, taking discard_from() into account
+  Index written_last_;                 // last index in the submitted frames
+  std::uint64_t superseding_lsn_ = 0;  // newest frame that superseded earlier entries
+  Index commit_;                       // the value passed to set_commit()
   Index recorded_commit_;              // highest in any sealed frame
   Index covered_commit_;               // highest in a durable frame
-  std::uint32_t reads_ = 0;            // reads not answered yet
-  EntryRead* rejected_ = nullptr;      // of those, the ones without I/O
-  // Of the frame for which the last answer of can_write() was no because the rest of the active segment is
-  // too small: however little of that is used, the next one is needed now. 0: there is none.
+  std::uint32_t reads_ = 0;            // pending reads
+  EntryRead* rejected_ = nullptr;      // list of pending reads that failed without I/O
+  // The space needed by the frame that can_write() last rejected for lack of room, or 0. If it is nonzero,
+  // the next segment is needed now, even if the active one is mostly empty.
   mutable std::uint64_t waiting_bytes_ = 0;
   std::uint32_t in_flight_ = 0;
   Errc failure_ = Errc::ok;

@@ -1,5 +1,5 @@
-// Reading entries back: one disk read for as many neighbouring frames as fit, each checked against the record
-// of it, their entries moved together.
+// Reads entries from the WAL. One disk read fetches as many adjacent frames as fit. Each frame is checked
+// against the frame index, and the entries are then made contiguous.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,8 +15,7 @@
 namespace esc::wal {
 namespace {
 
-// The part of a payload that holds the entries [first, last]; empty when it is not a sequence of entries that
-// has them.
+// Returns the part of a payload with the entries [first, last], or an empty view if they cannot be found.
 ByteView cut_entries(ByteView payload, Index first, Index last) {
   logfmt::EntryReader reader(payload);
   std::size_t begin = payload.size();
@@ -97,7 +96,7 @@ void LogFile::read(EntryRead& read) {
   disk_.submit(read.op);
 }
 
-// `done` never runs inside read(): do_work answers.
+// Queues the failure for do_work(), because `done` must not run inside read().
 void LogFile::reject(EntryRead& read, Errc why) {
   read.op.error = why;
   read.next = rejected_;
@@ -135,20 +134,21 @@ void LogFile::finish_read(EntryRead& read) {
     read.detail = fmt::format("{}: the read failed (errno {})", place(read.generation, read.op.offset),
                               read.op.os_error);
   } else {
-    // The frames may have been superseded while they were read: what is returned is the log as it is now.
+    // Use the current index, because frames may have been superseded during the read.
     std::uint64_t at = read.frame;
     std::size_t begin = 0;
     read.last = read.first.prev();
     while (take_frame(read, at, begin)) ++at;
     if (read.last < read.first) result = read.detail.empty() ? Errc::not_found : Errc::corruption;
-    // Damage behind good entries is met again, and reported, by the read that starts there.
+    // Damage after valid entries is reported by the read that starts there.
     if (result == Errc::ok) read.detail.clear();
   }
   read.done(read, result);
 }
 
-// Checks the frame at `position` of the index and moves its entries behind those taken before, which start at
-// `begin` of the buffer. False at the end of what was asked for and read, and, with a detail, at damage.
+// Verifies the frame at `position` in the index and appends its entries to the result, which starts at
+// `begin` in the buffer. Returns false at the end of the read, or on damage, in which case it sets
+// `read.detail`.
 bool LogFile::take_frame(EntryRead& read, std::uint64_t position, std::size_t& begin) {
   if (position < index_.begin() || position >= index_.end() || read.last >= read.last_max) return false;
   const FrameRecord& record = index_.at(position);
@@ -183,7 +183,7 @@ bool LogFile::take_frame(EntryRead& read, std::uint64_t position, std::size_t& b
     payload = cut_entries(payload, first, last);
     if (payload.empty()) return damaged("malformed entries in the payload");
   }
-  // The first frame's entries stay where they are; the headers between make the room behind them.
+  // The first frame's entries stay in place. Later entries move down over the frame headers.
   const std::size_t place_of = static_cast<std::size_t>(payload.data() - read.buffer.data());
   if (position == read.frame) begin = place_of;
   std::memmove(read.buffer.data() + begin + read.entries.size(), payload.data(), payload.size());

@@ -74,16 +74,16 @@ class Opener {
   RecoveryReport& report_;
   LogFile::Start start_{.live_bytes =
                             LiveBytes(std::max<std::uint64_t>(options_.bytes_max / 256, 64 * kKiB))};
-  std::vector<std::uint64_t> numbers_;  // of the files given to recovery, in its order
+  std::vector<std::uint64_t> numbers_;  // file numbers, in the order passed to recovery
   std::vector<std::uint64_t> sizes_;
   Index end_;     // last index of the log as of the last frame seen; 0 when it holds nothing
   Index commit_;  // highest commit index seen
-  Index after_;   // what the checkpoint covers
+  Index after_;   // last index that the checkpoint covers
   Term reset_term_;
-  Index known_;       // the log without gap goes to here, what the checkpoint covers included
+  Index known_;       // end of the contiguous entries, including the checkpoint
   Index frames_end_;  // last index in start_.frames
-  // Frames behind missing entries: damage, unless a later frame supersedes them. Then the missing entries
-  // were superseded too, and their segment was recycled.
+  // A frame that follows missing entries. This is corruption unless a later frame supersedes it, in which
+  // case the missing entries were superseded too and their segment was recycled.
   struct Gap {
     logfmt::FrameHeader frame;
     Index missing;
@@ -91,8 +91,8 @@ class Opener {
   std::optional<Gap> gap_;
 };
 
-// The log's own id makes its frames recognisable among the remains of other logs, and unguessable for
-// whoever writes records that look like frames.
+// Returns a random WAL id. It distinguishes this WAL's frames from leftovers of other WALs, and prevents
+// clients from forging frames inside records.
 std::uint64_t draw_log_id(const io::Clock& clock, const Options& options) {
   const auto wall = static_cast<std::uint64_t>(clock.wall_ms());
   const auto now = static_cast<std::uint64_t>(clock.now());
@@ -128,7 +128,7 @@ Status Opener::create(const io::Clock& clock) {
   return {};
 }
 
-// A frame may void entries, but not committed ones.
+// Checks that the frame supersedes no committed entry.
 Status Opener::check_commit(const logfmt::FrameHeader& header) const {
   if (header.kind == logfmt::FrameKind::reset) {
     if (header.last_index > after_.value())
@@ -224,7 +224,7 @@ std::string Opener::explain_gap(const logfmt::RecoveredLog& log) const {
   return message;
 }
 
-// After the last frame: what the log is now.
+// Validates and reports the state of the WAL after the last frame.
 Status Opener::report_end(const logfmt::RecoveredLog& log) {
   if (gap_) return fail(Errc::corruption, explain_gap(log));
   // Entries leave the log only when a checkpoint covers them, so that committed ones are in one or the other.
@@ -240,7 +240,7 @@ Status Opener::report_end(const logfmt::RecoveredLog& log) {
   if (report_.reset_index == after_ && after_.value() > 0) report_.after_term = reset_term_;
   for (const FrameRecord& frame : frames)
     if (frame.first_index <= after_ && after_ <= end_) report_.after_term = frame.term;
-  // Behind the checkpoint the log goes on after a gap.
+  // If the checkpoint is ahead of the WAL, writing continues after the checkpoint.
   if (end_ < after_) frames.clear();
   start_.last_index = std::max(end_, after_);
   start_.commit = commit_;
@@ -252,7 +252,7 @@ Status Opener::recover(const DirectoryListing& listing, Index after,
   std::vector<std::unique_ptr<FileSource>> sources;
   std::vector<logfmt::SegmentFile> inputs;
   for (const SegmentPath& segment : listing.segments) {
-    // For writing, so that nothing of an earlier process changes any more what is read here.
+    // Opening for writing waits for the outstanding writes of an earlier process.
     auto source = FileSource::open(files_, segment.path, {.write = true});
     if (!source) return std::unexpected(source.error());
     inputs.push_back({segment.path, segment.bytes, source->get()});
@@ -330,7 +330,7 @@ Status Opener::open_for_writing(Segment& segment) {
   return files_.sync(segment.file);
 }
 
-// What is there; `created` when that is nothing.
+// Recovers the existing WAL, or sets `report_.created` if there is none.
 Status Opener::read(const DirectoryListing& listing, Index after,
                     const std::function<Status(const RecoveredFrame&)>& on_frame) {
   const auto found = read_file_list(files_, options_.directory);
@@ -343,8 +343,9 @@ Status Opener::read(const DirectoryListing& listing, Index after,
   return check_progress(listed);
 }
 
-// Refuses before anything is created: the next start would take the new files for the log. Whoever has lost
-// the log for good says so by an empty list of files, see docs/reference/log-messages.md.
+// Fails if a checkpoint exists without a WAL. This runs before any file is created, because the next start
+// would accept new files as the WAL. An operator accepts the loss by creating an empty file list (see
+// docs/reference/log-messages.md).
 Status Opener::check_new(Index after) const {
   const auto given_up = files_.exists(file_list_path(options_.directory));
   if (!given_up) return std::unexpected(given_up.error());
@@ -352,7 +353,7 @@ Status Opener::check_new(Index after) const {
   return fail(Errc::invalid_argument, log_is_gone(options_.directory, after));
 }
 
-// Without its newest file a log looks like a shorter one.
+// Checks that all listed files exist. A WAL without its newest file would look valid but shorter.
 Status Opener::check_files(const DirectoryListing& listing, const ListedFiles& listed) const {
   std::string missing;
   for (const std::uint64_t number : listed.numbers) {
@@ -365,7 +366,7 @@ Status Opener::check_files(const DirectoryListing& listing, const ListedFiles& l
                                             missing));
 }
 
-// So does one whose newest file was put back from a copy that is older.
+// Checks that the WAL reaches the listed LSN, which detects a file restored from an older copy.
 Status Opener::check_progress(const ListedFiles& listed) const {
   if (start_.last.lsn >= listed.durable.value() ||
       options_.injected_bug == InjectedBug::damage_taken_for_tail)
@@ -379,7 +380,7 @@ Status Opener::check_progress(const ListedFiles& listed) const {
                   path_of(newest.number), newest.used_bytes, start_.last.lsn, listed.durable.value()));
 }
 
-// Makes the directory durable, too. A node has to start on a full disk: there it does without a list.
+// Writes the file list and syncs the directory. On a full disk, the node starts without a list.
 Status Opener::list_files() {
   ListedFiles listed{.durable = Lsn{start_.last.lsn}, .numbers = {}};
   for (const auto* segments : {&start_.released, &start_.live, &start_.spares})

@@ -1,4 +1,4 @@
-// What the log knows about one segment file, and the bounded queue that holds such records.
+// The in-memory state of a WAL segment file, and a bounded queue of segments.
 #pragma once
 
 #include <cstdint>
@@ -14,21 +14,21 @@ namespace esc::wal {
 
 struct Segment {
   std::uint64_t number = 0;      // in the file's name
-  std::uint64_t generation = 0;  // in its header and in every frame of its present life
+  std::uint64_t generation = 0;  // stored in the header and each frame; changes on recycling
   std::uint64_t bytes = 0;       // size of the file
   std::uint64_t used_bytes = logfmt::kSegmentHeaderBytes;
   io::FileHandle file{};
-  Lsn last_lsn{};             // of its last frame
+  Lsn last_lsn{};             // LSN of the last frame
   Index last_index_max{};     // highest index of any entry in it that is not superseded
   std::uint32_t readers = 0;  // reads in flight: it must not be recycled
   [[nodiscard]] std::uint64_t room() const { return bytes - used_bytes; }
-  // When it is used again.
+  // Returns whether the frame would fit after the segment is recycled.
   [[nodiscard]] bool fits_after_reuse(std::uint64_t frame_bytes) const {
     return bytes - logfmt::kSegmentHeaderBytes >= frame_bytes;
   }
 };
 
-// First in, first out, never more than its capacity, no allocation after construction.
+// A fixed-capacity FIFO queue that does not allocate after construction.
 class SegmentQueue {
  public:
   explicit SegmentQueue(std::size_t capacity) : slots_(capacity) {}

@@ -15,7 +15,7 @@ constexpr std::uint64_t kZeroChunkBytes = 512 * kKiB;
 constexpr Nanos kZeroChunkIntervalMin = 1 * kMillisecond;
 constexpr Nanos kZeroChunkIntervalMax = 40 * kMillisecond;
 constexpr Nanos kDiskFullRetryAfter = 1 * kSecond;
-// A segment used up within this time is fast consumption: one more spare, up to the limit.
+// If a segment fills within this time, the pool keeps one more spare, up to kSparesMax.
 constexpr Nanos kFastConsumption = 1 * kSecond;
 constexpr Nanos kSlowConsumption = 30 * kSecond;
 constexpr std::uint32_t kSparesMax = 12;
@@ -52,7 +52,7 @@ void SegmentPool::adopt_released(const Segment& segment) {
 void SegmentPool::close_all(io::Files& files) {
   spares_.for_each([&files](Segment& segment) { files.close(segment.file); });
   released_.for_each([&files](Segment& segment) { files.close(segment.file); });
-  // The segment in work, whose last step may have completed without do_work having seen it.
+  // Close the segment being prepared. do_work() may not have processed its last completion.
   const bool unseen = op_submitted_ && op_done_;
   const bool opened =
       unseen && op_.error == Errc::ok && (step_ == Step::create || step_ == Step::open_direct);
@@ -145,12 +145,12 @@ std::uint32_t SegmentPool::do_work(Nanos now, bool next_one_soon, Lsn durable) {
 bool SegmentPool::begin(Nanos now, bool next_one_soon) {
   wake_at_ = 0;
   const std::uint64_t wanted = target(now);
-  // A checkpoint releases several at once, and the log will need them again before the next one: while it is
-  // written, nothing is dropped. One more than the target is kept even then: the next peak finds it.
+  // A busy WAL keeps all released segments, because it needs them before the next checkpoint. An idle WAL
+  // keeps one more than the target, for the next burst.
   const bool in_use = now - last_taken_at_ < kSlowConsumption;
   if (!in_use && expected_bytes_ == 0) longest_bytes_ = 0;
-  // The first segments of a log are small, and so are those of before the configuration asked for larger
-  // ones: the frame that waits may need a new one although there are spares.
+  // The waiting frame may need a new segment even if spares exist, because initial segments and those from an
+  // earlier configuration can be too small.
   const std::uint64_t largest_bytes = std::max(longest_bytes_, expected_bytes_);
   const bool lacks_large = largest_bytes > 0 && !has_spare_for(largest_bytes);
   if (!released_.empty()) {
@@ -223,7 +223,7 @@ void SegmentPool::begin_drop(const Segment& segment) {
   write_list(Step::list_dropped);
 }
 
-// Seldom enough to cost nothing, often enough for a file that was put back from a copy to be found too old.
+// Periodically records the durable LSN in the file list, so that recovery can detect an outdated file.
 bool SegmentPool::begin_progress(Nanos now) {
   if (!start_.list.valid() || durable_ == list_.durable()) return false;
   if (now < next_progress_at_) {
@@ -231,7 +231,7 @@ bool SegmentPool::begin_progress(Nanos now) {
     return false;
   }
   next_progress_at_ = now + kProgressEvery;
-  work_ = {};  // the last segment in work is a spare now, and has its file
+  work_ = {};  // the previous segment's file now belongs to spares_
   write_list(Step::list_progress);
   return true;
 }
@@ -266,8 +266,8 @@ void SegmentPool::begin_create() {
   format_path(path2_, work_.number, "");
   op_.path = path_.data();
   op_.path2 = path2_.data();
-  // Zeroes in the page cache would send the first durable write of each block to a worker, which removes
-  // them.
+  // Bypass the page cache. Cached zeros would force the first direct write of each block onto a kernel worker
+  // thread to invalidate them.
   op_.flags = {.write = true, .create = true, .direct = start_.direct};
   submit(Step::create, io::DiskOp::Kind::open);
 }
@@ -324,7 +324,7 @@ void SegmentPool::advance(Nanos now) {
       submit(Step::drop_remove, io::DiskOp::Kind::remove);
       return;
     case Step::drop_remove:
-      // The order of removals is what recovery relies on: one that did not happen stops everything.
+      // Recovery relies on the order of removals, so a failed removal stops the WAL.
       if (fails(error)) return;
       bytes_on_disk_ -= work_.bytes;
       op_.path = options_.directory.c_str();

@@ -1,11 +1,12 @@
-// The supply of segments: spares ready for use, released ones waiting to be recycled, and the
-// background work that turns released or new files into spares, one operation at a time.
+// Supplies the WAL with spare segments. In the background, it recycles segments that a checkpoint has
+// released or creates new files, one disk operation at a time.
 //
-// Invariants: spares are in order of generation, all above any live one. Released segments leave
-// oldest first and one after the other, each step durable before the next begins, so that a crash
-// never leaves a hole in the log. A spare is complete: zero-written or recycled, header durable.
+// A spare is zero-filled or recycled and has a durable header. Spares are ordered by generation (the
+// segment's sequence number), and their generations are above those of all live segments. Released segments
+// are processed oldest first, and each step is durable before the next begins, so a crash never leaves a hole
+// in the WAL.
 //
-// Threading: the log's core. Nothing here allocates after construction.
+// Only the core that owns the WAL uses the pool. It does not allocate after construction.
 #pragma once
 
 #include <array>
@@ -29,42 +30,44 @@ class SegmentPool {
     std::uint64_t next_generation = 0;
     std::size_t segments_max = 0;
     bool direct = true;     // spares are opened O_DIRECT|O_DSYNC
-    io::FileHandle list{};  // of the log's files, just created; not valid when there was no room for it
+    io::FileHandle list{};  // the file list; invalid if the disk was too full to create it
   };
   SegmentPool(io::Disk& disk, const Options& options, const Start& start);
   SegmentPool(const SegmentPool&) = delete;
   SegmentPool& operator=(const SegmentPool&) = delete;
 
-  // At open.
+  // These functions register the segments found when the WAL is opened.
   void adopt_spare(const Segment& segment);
   void adopt_released(const Segment& segment);
   void adopt_live(const Segment& segment);  // only counted and listed
 
-  // The spare that is taken next has room for a frame of so many bytes; 0: there is one.
+  // Returns whether the next spare exists and has room for `frame_bytes`.
   [[nodiscard]] bool next_fits(std::uint64_t frame_bytes) const {
     return !spares_.empty() && spares_.front().room() >= frame_bytes;
   }
-  // So has one of them.
+  // Returns whether any spare has room for `frame_bytes`.
   [[nodiscard]] bool has_spare_for(std::uint64_t frame_bytes) const;
-  // A frame of so many bytes waits; 0: none does. Segments that could not hold it are replaced from now on.
+  // Sets the size of the frame that is waiting for space, or 0 if none is. The pool replaces smaller
+  // segments.
   void expect(std::uint64_t frame_bytes);
   [[nodiscard]] std::size_t spares() const { return spares_.size(); }
   Segment take_spare(Nanos now);
-  // At destruction of the log: closes every file it still holds.
+  // Closes all files. Called when the WAL is destroyed.
   void close_all(io::Files& files);
   void release(const Segment& segment) { released_.push_back(segment); }
 
-  // Advances the background work by at most one operation. `next_one_soon`: the segment being
-  // written is half full or too full for the next frame. Every frame up to `durable` is durable. Returns the
-  // amount of work done.
+  // Advances the background work by at most one operation and returns the amount of work done.
+  // `next_one_soon` is true if the active segment is half full or cannot hold the next frame. `durable` is
+  // the WAL's durable LSN.
   std::uint32_t do_work(Nanos now, bool next_one_soon, Lsn durable);
-  // When do_work has something to do without any completion; 0 = nothing planned.
+  // Returns when do_work() next has scheduled work, or 0 if it has none.
   [[nodiscard]] Nanos wake_at() const { return wake_at_; }
-  // No spare can be made: the disk is full or bytes_max is reached, and nothing is being recycled.
+  // Returns true if no spare is available or being recycled, and a full disk or bytes_max prevents creating
+  // one.
   [[nodiscard]] bool starved() const;
   [[nodiscard]] Errc failure() const { return failure_; }
   [[nodiscard]] bool failed() const { return failure_ != Errc::ok; }
-  // No operation is with the disk; a step whose result nobody took yet counts as idle.
+  // Returns true if no disk operation is in flight, even if do_work() has yet to process a result.
   [[nodiscard]] bool idle() const { return !op_submitted_ || op_done_; }
   [[nodiscard]] std::uint64_t bytes_on_disk() const { return bytes_on_disk_; }
   [[nodiscard]] std::uint64_t created() const { return created_; }
@@ -82,16 +85,16 @@ class SegmentPool {
     rename,
     sync_directory,
     open_direct,
-    list_created,  // the new segment is in the list of files, and can be used
+    list_created,  // add the new segment to the file list before use
     recycle,       // new header on a released segment
     recycle_sync,  // only where O_DIRECT is not available
-    list_dropped,  // an excess segment leaves: first the list
+    list_dropped,  // remove a surplus segment from the file list before deleting it
     drop_close,
     drop_remove,
     drop_sync_directory,
-    abandon_close,  // creation met a full disk
+    abandon_close,  // clean up after ENOSPC during creation
     abandon_remove,
-    list_progress,  // the list says how far the log has come
+    list_progress,  // record the durable LSN in the file list
   };
 
   static void on_done(io::DiskOp& op);
@@ -100,7 +103,7 @@ class SegmentPool {
   void write_list(Step step);
   void list_written();
   [[nodiscard]] std::uint64_t new_segment_bytes() const;
-  // No larger than those that are made now: long frames leave some that are.
+  // Returns false for an oversized segment that was created for large frames that no longer occur.
   [[nodiscard]] bool is_usual(const Segment& segment) const { return segment.bytes <= new_segment_bytes(); }
   [[nodiscard]] bool may_create() const;
   void begin_create();
@@ -138,8 +141,8 @@ class SegmentPool {
   std::array<char, 4096> path_{};
   std::array<char, 4096> path2_{};
 
-  std::uint64_t expected_bytes_ = 0;  // of the frame that waits
-  std::uint64_t longest_bytes_ = 0;   // of the frames that needed larger segments than usual
+  std::uint64_t expected_bytes_ = 0;  // size of the frame that is waiting for space
+  std::uint64_t longest_bytes_ = 0;   // largest recent frame that exceeded the normal segment size
   bool disk_full_ = false;
   Errc failure_ = Errc::ok;
   Nanos retry_at_ = 0;

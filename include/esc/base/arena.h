@@ -1,7 +1,6 @@
-// A bump allocator over blocks that somebody else owns: decoding a request or building a response takes its
-// arrays from here, so the data path never calls malloc. Objects must be trivially destructible.
-//
-// Threading: single owner. Lifetime: everything allocated lives as long as the blocks.
+// A bump allocator over caller-owned blocks. Request decoding and response building use it to avoid malloc on
+// the data path. Objects must be trivially destructible and live as long as the blocks. It is not
+// thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -12,10 +11,11 @@
 
 namespace esc {
 
-// Where an arena that is full finds its next block.
+// Supplies more blocks to a full Arena.
 class ArenaSource {
  public:
-  // At least `bytes`, for as long as the arena is used; empty: there is no more.
+  // Returns a block of at least `bytes` that stays valid while the arena is used, or an empty span on
+  // failure.
   [[nodiscard]] virtual std::span<std::byte> more(std::size_t bytes) = 0;
 
  protected:
@@ -24,13 +24,13 @@ class ArenaSource {
 
 class Arena {
  public:
-  // One block, and nothing behind it.
+  // Creates an arena with one fixed block.
   explicit Arena(std::span<std::byte> block) : block_(block) {}
-  // Grows by the blocks that `room` gives.
+  // Creates an arena that gets blocks from `room` as needed.
   explicit Arena(ArenaSource& room) : room_(&room) {}
 
-  // `count` value-initialised objects, or a null span when there is no room (the caller answers "too large";
-  // an empty request returns a valid empty span with data() != nullptr).
+  // Returns `count` value-initialized objects. If memory runs out, the span's data() is null and the caller
+  // should report that the request is too large. A count of 0 gives an empty span with non-null data().
   template <class T>
   [[nodiscard]] std::span<T> allocate(std::size_t count) {
     static_assert(std::is_trivially_destructible_v<T>);
@@ -44,7 +44,7 @@ class Arena {
   }
 
   void reset() { used_ = 0; }
-  // Of the newest block.
+  // used() and capacity() refer to the current block only.
   [[nodiscard]] std::size_t used() const { return used_; }
   [[nodiscard]] std::size_t capacity() const { return block_.size(); }
 
@@ -56,7 +56,7 @@ class Arena {
     used_ = start + bytes;
     return block_.data() + start;
   }
-  // Goes on with the block that has more left: a long array does not end the use of the one before it.
+  // Allocates from a new block. Later allocations use whichever block has more room, to limit waste.
   [[nodiscard]] std::byte* take_from_new_block(std::size_t bytes) {
     const std::span<std::byte> block = room_->more(bytes);
     if (block.data() == nullptr) return nullptr;

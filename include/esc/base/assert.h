@@ -1,7 +1,7 @@
-// Assertions that stay on in release builds.
+// Assertions that stay enabled in release builds.
 //
-// A broken invariant of our own aborts the process: continuing would risk acknowledged events.
-// Bad input from outside (sockets, disks, operators) is never an assertion; it is an `Error`.
+// A violated internal invariant aborts the process, because continuing would endanger acknowledged records.
+// Report invalid external input (from sockets, disks or operators) with an `Error`, never with an assertion.
 #pragma once
 
 #include <cstdint>

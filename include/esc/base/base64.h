@@ -1,4 +1,4 @@
-// Base64 as RFC 4648 has it (section 4), with padding.
+// Base64 encoding with padding (RFC 4648, section 4).
 #pragma once
 
 #include <optional>
@@ -8,7 +8,8 @@
 namespace esc {
 
 [[nodiscard]] std::string to_base64(std::string_view bytes);
-// Nothing: it is no base64. Padding may be missing; the letters of section 5 (URLs) are taken, too.
+// Decodes `text`, or returns nullopt if it is invalid. Accepts missing padding and the URL-safe alphabet
+// (section 5).
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
 
 }  // namespace esc

@@ -1,20 +1,20 @@
-// Bugs that are planted on purpose, so that the simulator can show that its checkers find them.
+// Deliberate bugs that the simulator injects to prove that its checkers detect them.
 //
-// The simulator and the tests have them. escd does not: it defines kBugInjectionEnabled as false, and the
-// linker drops what stands behind a comparison.
+// Injection works only in the simulator and tests. escd defines kBugInjectionEnabled as false, so every
+// comparison with a BugInjection is false and the linker removes the code that it guards.
 #pragma once
 
 namespace esc {
 
 extern const bool kBugInjectionEnabled;
 
-// The bug that somebody has asked for, if any. `InjectedBug` is an enum with the value `none`.
+// Holds the selected bug, if any. `InjectedBug` is an enum with the value `none`.
 template <class InjectedBug>
 class BugInjection {
  public:
   constexpr BugInjection() = default;
   constexpr BugInjection(InjectedBug injected_bug)
-      : injected_bug_(injected_bug) {}  // options are set like any other
+      : injected_bug_(injected_bug) {}  // implicit, so that an enum value can be assigned
 
   friend bool operator==(const BugInjection& is_injected, InjectedBug injected_bug) {
     return kBugInjectionEnabled && is_injected.injected_bug_ == injected_bug;

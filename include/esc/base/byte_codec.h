@@ -1,5 +1,5 @@
-// A growing little-endian writer and a bounded reader for our own cold formats (checkpoints, metadata
-// commands). The reader never leaves its bytes: past the end it yields zeroes and failed() turns true.
+// A little-endian writer and a bounds-checked reader for internal formats off the hot path, such as
+// checkpoints and metadata commands. A read past the end returns zero or an empty value and sets failed().
 #pragma once
 
 #include <string>
@@ -22,7 +22,7 @@ class ByteWriter {
     store_le(out_.data() + at, value);
   }
   void bytes(ByteView value) { out_.insert(out_.end(), value.begin(), value.end()); }
-  // u32 length, then the bytes.
+  // Writes a u32 length followed by the bytes.
   void blob(ByteView value) {
     number(static_cast<std::uint32_t>(value.size()));
     bytes(value);
@@ -53,7 +53,7 @@ class ByteReader {
   }
   [[nodiscard]] ByteView blob() { return bytes(number<std::uint32_t>()); }
   [[nodiscard]] std::string text() { return std::string(as_text(blob())); }
-  // An element count, refused when fewer than `bytes_each` per element are left.
+  // Reads a u32 element count. Fails and returns 0 if fewer than `bytes_each` bytes per element remain.
   [[nodiscard]] std::uint32_t count(std::size_t bytes_each) {
     const auto n = number<std::uint32_t>();
     if (bytes_each != 0 && n > (bytes_.size() - position_) / bytes_each) failed_ = true;

@@ -1,4 +1,4 @@
-// CRC-32C (Castagnoli), as Kafka's record batches and our own formats use it. ISA-L does the work.
+// CRC-32C (Castagnoli), used by Kafka record batches and the internal formats. It is implemented with ISA-L.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +7,7 @@
 
 namespace esc {
 
-// CRC of `bytes`, continuing from `crc` (the value a previous call returned; 0 to start).
-// crc32c(a+b) == crc32c(b, crc32c(a)).
+// Returns the CRC of `bytes`, continuing from an earlier result `crc`: crc32c(a+b) == crc32c(b, crc32c(a)).
 [[nodiscard]] std::uint32_t crc32c(ByteView bytes, std::uint32_t crc = 0);
 
 }  // namespace esc

@@ -1,8 +1,8 @@
-// The level of a cluster: what its nodes may write to their logs, to their disks and to each other.
+// The cluster's feature level determines which formats nodes may write to disk and send to each other. It is
+// similar to Kafka's metadata.version.
 //
-// A release reads everything up to its own kFeatureLevelMax. It writes only what the cluster's level has, so
-// that every node can read it and a node can be set back to the release before. How a feature uses it:
-// docs/decisions/0033-feature-levels.md.
+// A release reads all formats up to its kFeatureLevelMax but writes only those of the cluster's level. Nodes
+// can therefore run different releases and be downgraded. See docs/decisions/0033-feature-levels.md.
 #pragma once
 
 #include <array>
@@ -14,10 +14,10 @@ namespace esc {
 
 using FeatureLevel = Strong<struct FeatureLevelTag, std::uint16_t>;
 
-inline constexpr FeatureLevel kFeatureLevelFirst{1};  // release 0.1.0: it knows no levels
-inline constexpr FeatureLevel kFeatureLevelMax{4};    // of this release
+inline constexpr FeatureLevel kFeatureLevelFirst{1};  // release 0.1.0, which predates feature levels
+inline constexpr FeatureLevel kFeatureLevelMax{4};    // highest level that this release supports
 
-// What a level brings, for operators: one line per feature that waits for it.
+// A one-line description of a feature for operators, and the feature level that enables it.
 struct FeatureLevelChange {
   FeatureLevel since;
   std::string_view what;

@@ -1,4 +1,5 @@
-// Types that name their fields once, and are written and read in that order: our own cold formats.
+// Serialization for internal formats off the hot path. A type lists its fields once in describe(), and
+// write_fields() and read_fields() process them in that order:
 //
 //   struct Topic {
 //     TopicId id{};
@@ -6,8 +7,9 @@
 //     static void describe(auto& fields, auto& self) { fields(self.id, self.name); }
 //   };
 //
-// Little-endian numbers; enums and strong integers as theirs, a bool as one byte, a double by its bits. Texts
-// and lists have a u32 length, arrays of bytes have none.
+// Integers are little-endian. Enums and strong integers use their underlying type, a bool takes one byte, and
+// a double is stored as its bit pattern. Strings and lists have a u32 length prefix. Fixed byte arrays have
+// none.
 #pragma once
 
 #include <algorithm>
@@ -58,7 +60,7 @@ void write_fields(ByteWriter& writer, const T& value) {
   }
 }
 
-// What does not decode leaves the reader failed.
+// Decodes a T. The caller must check reader.failed() afterward.
 template <class T>
 [[nodiscard]] T read_fields(ByteReader& reader) {
   const auto each = [&reader]<class... F>(F&... fields) { ((fields = read_fields<F>(reader)), ...); };

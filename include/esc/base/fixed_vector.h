@@ -1,7 +1,7 @@
-// A vector with its storage inside: capacity is part of the type, nothing is ever allocated.
+// A fixed-capacity vector with inline storage, for small, trivially copyable values. It never allocates.
 //
-// For small trivially copyable records. Overflow is a broken invariant of the caller (each capacity
-// follows from a named limit), so push_back asserts; ask full() first where the limit is soft.
+// push_back() asserts that there is room, because each capacity is derived from a named limit. Check full()
+// first if the limit can be reached in normal operation.
 #pragma once
 
 #include <array>

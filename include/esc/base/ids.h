@@ -41,8 +41,9 @@ using Lsn = Strong<struct LsnTag, std::uint64_t>;        // WAL frame sequence n
 using NodeId = Strong<struct NodeIdTag, std::uint32_t>;  // cluster member; 0 = none
 using RaftGroupId = Strong<struct RaftGroupIdTag, std::uint32_t>;  // Raft group
 using CoreId = Strong<struct CoreIdTag, std::uint32_t>;            // index of a data core, dense from 0
-using ListenerId = Strong<struct ListenerIdTag, std::uint32_t>;    // of clients, dense from 0 on a node
-// Cluster-wide dense number of a topic partition, allocated by group 0, never reused.
+// index of a client listener on a node, from 0
+using ListenerId = Strong<struct ListenerIdTag, std::uint32_t>;
+// A cluster-wide topic partition number. Raft group 0 allocates them consecutively and never reuses one.
 using PartitionId = Strong<struct PartitionIdTag, std::uint32_t>;
 
 }  // namespace esc

@@ -1,13 +1,13 @@
-// A doubly linked list whose links live in the elements: no allocation, O(1) removal.
+// An intrusive doubly linked list with O(1) removal and no allocation.
 //
 //   struct Waiter : ListNode<Waiter> { ... };
 //   IntrusiveList<Waiter> waiters;
 //
-// An element is in at most one list per ListNode base. The list does not own its elements; an element
-// is unlinked before it dies (nodes are trivially destructible, so that they can live in an Arena).
+// An element is in at most one list per ListNode base, and the list does not own it. Unlink an element before
+// destroying it. ListNode does not do so, because it must be trivially destructible to live in an Arena.
 //
-// Or both end together, in any order: a list that dies touches no element. Cores end one after the other, and
-// the lists of one have requests in them that lie in the memory of another.
+// A list and its elements may also be destroyed together in any order, because the list's destructor accesses
+// no element. Shutdown relies on this, since one core's lists can hold requests in another core's memory.
 #pragma once
 
 #include <cstddef>
@@ -82,7 +82,7 @@ class IntrusiveList {
       node = next;
     }
   }
-  // The first that f(T&) says yes to; null: none.
+  // Returns the first element for which f(T&) is true, or null.
   template <class F>
   [[nodiscard]] T* find_if(F&& f) {
     for (ListNode<T>* node = head_.next_; node != &head_; node = node->next_) {

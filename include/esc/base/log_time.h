@@ -1,5 +1,7 @@
-// The time of a log: that of its entries, which its leaders stamp. It does not go back when their clocks
-// differ a little. When it was far ahead, since a majority of the clocks was, it comes back with them.
+// Log time is a replicated clock, derived from the timestamps that leaders put in Raft log entries. It does
+// not go backward when the leaders' clocks differ slightly. It does go back if it is more than
+// kLogTimeAheadMax ahead of a new entry, which happens after a majority of the clocks was wrong and has been
+// corrected.
 #pragma once
 
 #include <algorithm>
@@ -10,8 +12,8 @@ namespace esc {
 
 inline constexpr WallMs kLogTimeAheadMax = 3'600'000;
 
-// Whether `time` was far ahead of where the log is now. What was remembered at such a time counts from now
-// on.
+// Returns whether `time` is more than kLogTimeAheadMax ahead of the entry timestamp `stamp`. Callers then
+// measure the age of state recorded at `time` from `stamp` instead.
 [[nodiscard]] constexpr bool was_far_ahead(WallMs time, WallMs stamp) {
   return time > stamp && time - stamp > kLogTimeAheadMax;
 }

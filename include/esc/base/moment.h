@@ -1,4 +1,4 @@
-// Points in time and lengths of time as people type them.
+// Parses and formats the times, durations and sizes that users enter and read.
 #pragma once
 
 #include <cstdint>
@@ -8,22 +8,24 @@
 
 namespace esc {
 
-// A length of time in milliseconds: "2h", "90s", "5m", "7 days"; a bare number counts milliseconds.
+// Parses a duration such as "2h", "90s", "5m" or "7 days" into milliseconds. A bare number is in
+// milliseconds.
 [[nodiscard]] std::optional<std::int64_t> parse_length(std::string_view text);
-// In bytes: "64MiB", "1GB", "64M" (a power of two).
+// Parses a size such as "64MiB", "1GB" or "64M" into bytes. Single-letter units are powers of 1024.
 [[nodiscard]] std::optional<std::int64_t> parse_amount(std::string_view text);
 
-// In milliseconds since 1970: "2026-03-01", "2026-03-01 14:30", "2026-03-01T14:30:05Z" (without Z: this
-// machine's time zone), or a length of time before `now_ms`: "2h". Unset when it is none of these.
+// Parses a time into milliseconds since 1970, or returns nullopt. Accepts "2026-03-01", "2026-03-01 14:30",
+// "2026-03-01T14:30:05Z", or a duration before `now_ms` such as "2h". A time without Z is local time.
 [[nodiscard]] std::optional<std::int64_t> parse_moment(std::string_view text, std::int64_t now_ms);
 
-// The value of a topic's setting as the server takes it: "7d" for a key in .ms is 604800000, "64MiB" for one
-// in .bytes 67108864. What is no such value stays as it is.
+// Converts a topic setting with a unit to the number that the server expects. "7d" becomes 604800000 for a
+// key ending in .ms, and "64MiB" becomes 67108864 for one ending in .bytes. Other values are returned
+// unchanged.
 [[nodiscard]] std::string plain_setting(std::string_view key, std::string_view value);
 
-// "3 s", "5 min", "2 days".
+// Formats a duration, such as "3 s", "5 min" or "2 days".
 [[nodiscard]] std::string duration_text(std::int64_t milliseconds);
-// "512 B", "1.5 GiB".
+// Formats a size, such as "512 B" or "1.5 GiB".
 [[nodiscard]] std::string size_text(std::int64_t bytes);
 
 }  // namespace esc

@@ -1,4 +1,5 @@
-// A place in a topic as people type it: "start", "end", an offset, a time, how long ago.
+// A user-specified position in a topic: its start or end, an offset, a time, or a number of records from the
+// end.
 #pragma once
 
 #include <cstdint>
@@ -11,18 +12,18 @@ namespace esc {
 
 struct Point {
   enum class Kind : std::uint8_t { start, end, offset, time, last };
-  // For who has typed something else.
+  // The accepted forms, for error messages.
   static constexpr std::string_view kForms =
       "start, end, an offset, a time like 2026-01-31T14:30Z, an age like 2h, ms:TIME, or last:COUNT";
 
   Kind kind = Kind::end;
-  std::int64_t value = 0;  // the offset, the time in milliseconds, or how many events
+  std::int64_t value = 0;  // the offset, time in milliseconds or record count, depending on `kind`
 
-  // "earliest" and "latest" are Kafka's words. Nothing: it is no place.
+  // Parses one of kForms, or Kafka's "earliest" and "latest". Returns nullopt for other text.
   [[nodiscard]] static std::optional<Point> parse(std::string_view text, WallMs now);
 
-  // The offset in a partition that ends at `end`. `found` is its first event, or, for a time, the first one
-  // that is not older; -1: there is none.
+  // Resolves the position to an offset in a partition whose end offset is `end`. `found` is the partition's
+  // first offset. For Kind::time, it is the first offset at or after that time, or -1 if there is none.
   [[nodiscard]] std::int64_t within(std::int64_t found, std::int64_t end) const;
 };
 

@@ -1,7 +1,7 @@
-// Asks the processor for a cache line that is wanted soon.
+// Prefetches a cache line.
 //
-// A bare __builtin_prefetch does not count as a side effect: GCC 12 takes a function of nothing else for one
-// without any, and drops the calls of it, silently. The empty asm statement is one.
+// GCC 12 considers a function that contains only __builtin_prefetch free of side effects and removes calls to
+// it. The empty asm statement prevents that.
 #pragma once
 
 namespace esc {

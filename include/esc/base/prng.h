@@ -11,13 +11,13 @@ class Prng {
  public:
   explicit Prng(std::uint64_t seed);
   [[nodiscard]] std::uint64_t next();
-  // Uniform in [0, bound); bound > 0.
+  // Returns a uniform value in [0, bound). `bound` must be positive.
   [[nodiscard]] std::uint64_t below(std::uint64_t bound);
-  // Uniform in [low, high], both inclusive.
+  // Returns a uniform value in [low, high].
   [[nodiscard]] std::int64_t between(std::int64_t low, std::int64_t high);
-  // True with probability numerator/denominator.
+  // Returns true with probability numerator/denominator.
   [[nodiscard]] bool chance(std::uint64_t numerator, std::uint64_t denominator);
-  // An independent stream; the same (seed, stream) always gives the same one.
+  // Returns an independent generator. The same seed and `stream` always give the same sequence.
   [[nodiscard]] Prng fork(std::uint64_t stream) const;
 
  private:

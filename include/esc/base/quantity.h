@@ -1,4 +1,4 @@
-// Sizes and durations as people write them, and suggestions for typing mistakes.
+// Parses and formats sizes and durations with units, and suggests corrections for mistyped words.
 #pragma once
 
 #include <cstdint>
@@ -9,23 +9,23 @@
 
 namespace esc {
 
-// "64MiB", "1GB", "4096": bytes. Unset when it is not a size or does not fit.
+// Parses "64MiB", "1GB" or "4096" into bytes. Returns nullopt on invalid text or overflow.
 [[nodiscard]] std::optional<std::int64_t> parse_size(std::string_view text);
 inline constexpr std::string_view kSizeUnits = "B, KiB, MiB, GiB, TiB, kB, MB, GB, TB";
 
-// "10ms", "7d": a whole number of `unit_ns`; a bare number counts `unit_ns`. Unset when it is no duration,
-// does not fit, or is not a whole number of units ("500us" for a key in milliseconds).
+// Parses "10ms" or "7d" into a count of `unit_ns`, which is also the unit of a bare number. Returns nullopt
+// on invalid text, overflow or a fractional result (such as "500us" in milliseconds).
 [[nodiscard]] std::optional<std::int64_t> parse_duration(std::string_view text, std::int64_t unit_ns);
 inline constexpr std::string_view kDurationUnits = "us, ms, s, min, h, d";
 
-// A whole number, perhaps below zero, and nothing else.
+// Parses a signed integer. Returns nullopt if the text contains anything else.
 [[nodiscard]] std::optional<std::int64_t> parse_integer(std::string_view text);
 
-// The shortest exact form: 1048576 -> "1MiB", 1000 -> "1000B"; durations likewise.
+// These functions return the shortest exact form, such as "1MiB" for 1048576 and "1000B" for 1000.
 [[nodiscard]] std::string format_size(std::int64_t bytes);
 [[nodiscard]] std::string format_duration(std::int64_t count, std::int64_t unit_ns);
 
-// The candidates nearest to a mistyped word (edit distance), at most three, joined with " or ".
+// Returns up to three candidates closest to `word` by edit distance, joined with " or ".
 [[nodiscard]] std::string did_you_mean(std::string_view word, std::span<const std::string_view> candidates);
 
 }  // namespace esc

@@ -1,5 +1,5 @@
-// Bytes from the system that nobody can foresee: for passwords, keys, nonces, and names that must not meet.
-// What a node decides by chance comes from its Prng instead, so that the simulator can repeat it.
+// Cryptographically secure random bytes for passwords, keys, nonces and unique names. For randomized
+// behavior, use Prng instead, so that the simulator can reproduce it.
 #pragma once
 
 #include <unistd.h>
@@ -13,7 +13,7 @@
 namespace esc {
 
 [[nodiscard]] inline std::string random_bytes(std::size_t count) {
-  constexpr std::size_t kAtOnce = 256;  // getentropy(3) gives no more
+  constexpr std::size_t kAtOnce = 256;  // the limit of getentropy(3)
   std::string bytes(count, '\0');
   for (std::size_t done = 0; done < count; done += kAtOnce)
     ESC_ASSERT(::getentropy(bytes.data() + done, std::min(kAtOnce, count - done)) == 0);

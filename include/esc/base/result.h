@@ -16,21 +16,21 @@ namespace esc {
 // One table of error codes. A code exists only if some caller reacts to it.
 enum class Errc : std::uint8_t {
   ok = 0,
-  invalid_argument,  // the caller (operator, client) asked for something impossible
+  invalid_argument,  // the operator or client made an invalid request
   not_found,         // file, topic, partition or offset does not exist
   already_exists,    //
   out_of_range,      // an offset or size outside the valid range
   no_space,          // ENOSPC, EDQUOT: retriable once space returns
   io_error,          // EIO and every other failed read, write or sync: never retried
-  corruption,        // bytes that fail their checksum where they must not
+  corruption,        // data that should be intact fails validation
   torn,              // an unfinished write at the tail of a log: expected after a crash
-  unsupported,       // version or feature we do not speak
+  unsupported,       // unsupported version or feature
   too_large,         // exceeds a named limit
   busy,              // back-pressure: a bounded queue or pool is full, try again later
   closed,            // the connection or component is shut down
   not_leader,        // this replica cannot accept the proposal
   timeout,           //
-  stale_epoch,       // from a producer that a newer one with its id has replaced
+  stale_epoch,       // the producer was fenced by a newer epoch
   out_of_order,      // a producer's sequence has a gap
 };
 
@@ -45,7 +45,7 @@ struct Error {
   std::string message;
 };
 
-// What could not be done, and why: errno says it.
+// Returns an Error that combines `what`, the failed action, with the current errno.
 [[nodiscard]] Error system_error(const std::string& what);
 
 template <class T>

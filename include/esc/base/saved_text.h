@@ -12,7 +12,7 @@ namespace esc {
 // mark is recognized by the zero bytes of its ASCII characters. The error names the cause.
 [[nodiscard]] std::expected<std::string, std::string> decode_saved_text(std::string_view bytes);
 
-// Without the spaces, tabs and line ends at both ends.
+// Removes leading and trailing spaces, tabs and line breaks.
 [[nodiscard]] std::string_view strip_blanks(std::string_view text);
 // Changes only ASCII letters.
 [[nodiscard]] std::string lower_case(std::string_view text);

@@ -1,9 +1,8 @@
-// Records from which a Raft group's state is rebuilt: docs/formats/checkpoint.md. A record sets the value of
-// one key in one table, and replaces earlier records of that key. An empty value erases the key.
+// The key-value records in which a checkpoint stores a Raft group's state (see docs/formats/checkpoint.md). A
+// record sets one key in one table and replaces earlier records of that key. An empty value erases the key.
 //
-// A checkpoint writes its records over several event-loop iterations. The budget bounds the work in each.
-//
-// Pure. Threading: one core.
+// A checkpoint is encoded over several event loop iterations, and a byte budget limits the work in each.
+// These classes perform no I/O and are not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +16,7 @@
 
 namespace esc {
 
-// The values are on disk.
+// These values are stored on disk and must not change.
 enum class StateTable : std::uint8_t {
   catalog = 0,
   consumer_groups = 1,
@@ -48,7 +47,7 @@ class StateRecords {
   }
 
   void set_budget(std::uint64_t bytes) { budget_ = static_cast<std::int64_t>(bytes); }
-  // Counts work that costs as much time as writing so many bytes.
+  // Deducts work from the budget, expressed as the equivalent number of bytes written.
   void charge(std::uint64_t bytes) { budget_ -= static_cast<std::int64_t>(bytes); }
   [[nodiscard]] bool budget_used() const { return budget_ <= 0; }
 
@@ -116,7 +115,7 @@ class MapSaver {
   bool tracking_ = false;
   std::set<std::string, std::less<>> changed_;  // since begin()
   std::set<std::string, std::less<>> unsaved_;  // changed before begin()
-  StateRecords* out_ = nullptr;                 // while it saves
+  StateRecords* out_ = nullptr;                 // null unless a save is in progress
   bool everything_ = false;
   std::string next_;  // with `everything_`: the first key that is not saved yet
   std::string key_;

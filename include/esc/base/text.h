@@ -1,13 +1,13 @@
-// Users' text where others read it. Names come from the network as bytes and may hold anything; each output
-// gets them in its own way, and only through here:
+// Escapes untrusted text for output. Names from the network may contain any bytes, so all output of them must
+// go through these functions. TextPlace selects the destination:
 //
-//   json   inside a JSON string (also the quoted values of log lines)
-//   label  inside the value of a Prometheus label
-//   line   on a terminal, in one line
+//   json   a JSON string, or a quoted value in the server log
+//   label  a Prometheus label value
+//   line   a single line on a terminal
 //
-// A byte that is no UTF-8 is shown as \xHH everywhere, and what is a control character as each output can
-// take it. typed() reads \xHH: so a name that was printed can be typed again, and two names never look the
-// same. For the same reason a backslash is shown as \x5c where xHH follows it; any other backslash stays one.
+// Invalid UTF-8 bytes always become \xHH. Control characters use an escape that suits the destination. A
+// backslash becomes \x5c only if xHH follows it. Different names therefore never look the same, and typed()
+// can convert a printed name back.
 #pragma once
 
 #include <array>
@@ -19,32 +19,32 @@ namespace esc {
 
 enum class TextPlace : std::uint8_t { json, label, line };
 
-// Takes the next piece off `text`, which is not empty, and returns how it is written: what needs no escape is
-// a view into `text`, one character that does is written into `room`.
+// take_escaped() removes the next piece from the non-empty `text` and returns its output form. The result is
+// either a view of characters that need no escaping, or one escaped character stored in `room`.
 using EscapeRoom = std::array<char, 24>;
 [[nodiscard]] std::string_view take_escaped(TextPlace place, std::string_view& text, EscapeRoom& room);
 
 void append_escaped(std::string& out, TextPlace place, std::string_view text);
-// With its quotes.
+// Returns `text` as a JSON string, including the quotes.
 [[nodiscard]] std::string json_string(std::string_view text);
-// A name for people. Blanks at its ends are shown as \x20.
+// Escapes a name for display. Leading and trailing spaces become \x20.
 [[nodiscard]] std::string shown(std::string_view name);
-// What was typed, or copied from what shown() or JSON showed.
+// Decodes the \xHH escapes in user input, which may have been copied from shown() or JSON output.
 [[nodiscard]] std::string typed(std::string_view text);
 
-// A name as clients are told it: many drop a whole answer, or worse, for one byte that is no UTF-8. Such a
-// byte is \xHH there, too.
+// Escapes invalid UTF-8 bytes as \xHH for a response to a client. Many clients reject a whole response, or
+// fail, on one invalid byte.
 [[nodiscard]] std::string utf8(std::string_view name);
-// The name that a client means which was told of it so.
+// Reverses utf8() for a name that a client sends back.
 [[nodiscard]] std::string told(std::string_view text);
 
-// UTF-8 without control characters.
+// Returns whether `text` is valid UTF-8 without control characters.
 [[nodiscard]] bool is_text(std::string_view text);
 
-// Two digits for each byte.
+// Returns two hexadecimal digits for each byte.
 [[nodiscard]] std::string in_hex(std::string_view bytes);
 
-// The first `bytes` of it at most, in whole characters.
+// Truncates `text` to at most `bytes` without splitting a UTF-8 character.
 [[nodiscard]] std::string_view cut(std::string_view text, std::size_t bytes);
 
 }  // namespace esc

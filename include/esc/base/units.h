@@ -17,8 +17,8 @@ inline constexpr std::uint64_t kKiB = 1024;
 inline constexpr std::uint64_t kMiB = 1024 * kKiB;
 inline constexpr std::uint64_t kGiB = 1024 * kMiB;
 
-// The unit of every O_DIRECT write and of frame padding. Devices with a larger physical block are
-// refused at startup with a message (statx DIOALIGN).
+// The unit of O_DIRECT writes and WAL padding. A node does not start on a device that requires a larger
+// alignment (statx DIOALIGN).
 inline constexpr std::uint32_t kBlockBytes = 4096;
 
 }  // namespace esc

@@ -1,4 +1,4 @@
-// The machine's own wall clock, for what has no io::Clock: tools, and pages for people.
+// Reads the system wall clock, for code that has no io::Clock, such as command-line tools and web pages.
 #pragma once
 
 #include <chrono>

@@ -1,20 +1,21 @@
-// A slice of the window: ids in the order in which they were committed, and an index of them.
+// A Generation is one time slice of a partition's deduplication window (see window.h). It stores hashed event
+// ids in commit order, with a hash index. A slice is sealed when a newer one begins.
 //
-//   entries   24 bytes each, in order of arrival: exactly the contents of the slice's file. Held in memory
-//             until they are in the file and the slice is sealed.
-//   index     256 tables by the first byte of the hash, each open addressing in groups of 16 cells, filled to
-//             three quarters. A cell is a tag of 8 bits in one array and, in another, the upper 42 bits of
-//             the hash with the position of the entry. The upper bits are the cell's home, so a table grows
-//             in one pass without looking at the entries, and one of 256 grows in some microseconds.
+// Entries take 24 bytes each and have the same layout as the slice's file. They stay in memory, in chunks,
+// until the slice is sealed and written.
 //
-// A miss compares 16 tags at once and touches one cache line, of an array that is a byte per cell; one time
-// in twenty a tag matches by chance, and the cell tells. A cell that matches an id it does not belong to is
-// as rare as 2^-20 per lookup in a full slice; only a match looks at the entry, which may be in the file.
-// (After Abseil's "Swiss tables". Tags and cells in one line, as in Folly's F14, make a miss two to three
-// times as slow: the lines of all cells do not stay in the caches.)
+// The index has 256 open-addressing tables, selected by the first byte of the hash and at most 3/4 full. Each
+// slot takes 9 bytes: an 8-bit tag in one array, and a cell in another with the upper 42 bits of the hash and
+// the entry's position. These bits determine the slot, so a table grows in microseconds without reading
+// entries.
 //
-// Threading: one core; chunks of entries that take_unflushed() has handed out may be read by the device.
-// Memory: index 9 bytes per cell, entries in chunks.
+// As in Abseil's Swiss tables, a lookup compares 16 tags at once, so a miss usually touches one cache line.
+// About one miss in 20 matches a tag and also reads the cell. Only a matching cell requires the entry, which
+// may be on disk, and false matches occur in about 2^-20 of lookups in a full slice. Storing tags and cells
+// together, as Folly's F14 does, makes misses two to three times slower because the tags no longer stay in
+// the CPU cache.
+//
+// One core owns the slice. Disk writes may concurrently read the chunks returned by take_unflushed().
 #pragma once
 
 #include <emmintrin.h>
@@ -33,7 +34,7 @@
 
 namespace esc::dedup {
 
-// As in the file: little-endian, no padding.
+// One stored id, in its file layout (little-endian, no padding).
 struct Entry {
   Id id;
   std::uint32_t offset_delta = 0;  // from the slice's first offset
@@ -42,7 +43,7 @@ struct Entry {
 inline constexpr std::size_t kEntryBytes = 24;
 static_assert(sizeof(Entry) == kEntryBytes);
 
-// Bounds what a slice keeps in memory until it is sealed.
+// Limits the memory of an unsealed slice.
 inline constexpr std::uint32_t kGenerationEntriesMax = 11U << 16;
 
 // Entries in memory, contiguous as in the file.
@@ -56,14 +57,14 @@ class EntryChunk {
   }
 
  private:
-  alignas(Entry) std::byte bytes_[kEntries * kEntryBytes];  // memory that is not used yet is not touched
+  alignas(Entry) std::byte bytes_[kEntries * kEntryBytes];  // uninitialized, so unused pages are not resident
 };
 
-// A part of a slice's file that lies in memory.
+// Entries in memory that the caller must write to a slice's file.
 struct Unflushed {
   std::uint64_t generation = 0;
   std::uint64_t file_offset = 0;
-  std::shared_ptr<const EntryChunk> chunk;  // holds `bytes`
+  std::shared_ptr<const EntryChunk> chunk;  // keeps `bytes` alive
   ByteView bytes;
 };
 
@@ -72,14 +73,14 @@ class Generation {
   Generation(std::uint64_t serial, Offset base_offset, WallMs base_time)
       : serial_(serial), base_offset_(base_offset), base_time_(base_time) {}
 
-  // Numbers the slices of a partition, from 1; names the file.
+  // Returns the slice's number within its partition, starting at 1. It is part of the file name.
   [[nodiscard]] std::uint64_t serial() const { return serial_; }
   [[nodiscard]] Offset base_offset() const { return base_offset_; }
   [[nodiscard]] WallMs base_time() const { return base_time_; }
   [[nodiscard]] std::uint32_t count() const { return count_; }
-  // Log time of the newest entry.
+  // Returns the log time of the newest entry (see base/log_time.h).
   [[nodiscard]] WallMs newest_time() const { return newest_time_; }
-  // Its times were wrong: the newest is `time` at the latest.
+  // Shifts all timestamps back so that none is after `time`. This corrects for a clock that was far ahead.
   void end_by(WallMs time) {
     const WallMs ahead = std::max<WallMs>(newest_time_ - time, 0);
     newest_time_ -= ahead;
@@ -87,9 +88,9 @@ class Generation {
   }
   [[nodiscard]] std::uint64_t memory_bytes() const;
 
-  // False: the deltas do not reach that far, or the slice is full; begin another.
+  // Returns false if a new slice is needed because this one is full or a 32-bit delta would be out of range.
   [[nodiscard]] bool accepts(Offset offset, WallMs time) const;
-  // An id that is here already (its window had passed) is found at its new place from now on.
+  // Adds an id. If the slice has an expired entry for it, lookups find the new entry from now on.
   void insert(Id id, Offset offset, WallMs time);
 
   void prefetch(Id id) const {
@@ -100,10 +101,11 @@ class Generation {
     const Table& table = table_of(id);
     if (table.cells == nullptr) return;
     esc::prefetch(&table.tags[table.home(id.high)]);
-    esc::prefetch(&table.cells[table.home(id.high)]);  // the cells of a group are two lines
+    esc::prefetch(&table.cells[table.home(id.high)]);  // 16 cells span two cache lines
     esc::prefetch(&table.cells[table.home(id.high) + kGroup / 2]);
   }
-  // Calls `try_position(position) -> bool` for each entry that may be this id's until it returns true.
+  // Calls `try_position(position)` for each candidate entry until a call returns true. Returns whether one
+  // did.
   template <class F>
   bool probe(Id id, F&& try_position) const {
     const Table& table = table_of(id);
@@ -119,7 +121,7 @@ class Generation {
       if (free_cells(tags) != 0) return false;
     }
   }
-  // Null when it is in the file only.
+  // Returns the entry, or null if it is only on disk.
   [[nodiscard]] const Entry* entry(std::uint32_t position) const {
     const std::size_t chunk = position / EntryChunk::kEntries;
     return chunks_[chunk] == nullptr ? nullptr : &(*chunks_[chunk])[position % EntryChunk::kEntries];
@@ -130,15 +132,15 @@ class Generation {
   // --- the file ----------------------------------------------------------------------------------
 
   [[nodiscard]] std::uint32_t flushed() const { return flushed_; }
-  // CRC-32C of the flushed() entries as they are in the file; right after they were taken or loaded.
+  // Returns the CRC-32C of the flushed entries. Valid only immediately after take_unflushed() or load().
   [[nodiscard]] std::uint32_t flushed_crc() const { return crc_; }
-  // Appends the entries from flushed() on to `out` and takes them for flushed.
+  // Appends the unflushed entries to `out` and marks them as flushed.
   void take_unflushed(std::vector<Unflushed>& out);
-  // Sealed and in the file: the entries leave memory.
+  // Frees the entries. The slice must be sealed and written to its file.
   void drop_entries() {
     for (auto& chunk : chunks_) chunk.reset();
   }
-  // The next entries of the file, at recovery.
+  // Adds the next entries read from the file during recovery.
   void load(std::span<const Entry> entries);
 
  private:

@@ -1,10 +1,9 @@
-// An event id as it is remembered: a 128-bit keyed hash of the bytes that the client sent.
+// Hashing of event ids, which producers attach to records for deduplication. A node stores only a 128-bit
+// hash.
 //
-// SipHash-2-4 with 128 bits of output (Aumasson, Bernstein, 2012; the reference implementation's
-// SIPHASH_128). At a billion ids in one window the chance that any two different ones collide is below
-// 2^-69. The key is per topic, so equal ids of two topics have nothing in common.
-//
-// Pure values; no allocation.
+// The hash is SipHash-2-4 with 128-bit output (Aumasson and Bernstein 2012; SIPHASH_128 in the reference
+// implementation). The probability of any collision among a billion ids is below 2^-69. Each topic has its
+// own hash key. These functions do not allocate.
 #pragma once
 
 #include <compare>
@@ -18,7 +17,7 @@ struct Id {
   std::uint64_t high = 0;
   std::uint64_t low = 0;
   auto operator<=>(const Id&) const = default;
-  // A record without an event id.
+  // Returns true for the all-zero value, which represents a record without an event id.
   [[nodiscard]] bool none() const { return high == 0 && low == 0; }
 };
 static_assert(sizeof(Id) == 16);
@@ -28,11 +27,11 @@ struct IdKey {
   std::uint64_t k1 = 0;
 };
 
-// The plain hash; the value of no bytes is a value like any other.
+// Returns the unmodified SipHash of `bytes`, which may be empty.
 [[nodiscard]] Id siphash128(const IdKey& key, ByteView bytes);
-// Never none().
+// Hashes an event id. The result is never none().
 [[nodiscard]] Id make_id(const IdKey& key, ByteView bytes);
-// The key of a topic: of its 16-byte id, and of the cluster's name for itself.
+// Derives a topic's hash key from its 16-byte topic id and the cluster id.
 [[nodiscard]] IdKey make_key(ByteView topic_id, ByteView cluster_id);
 
 }  // namespace esc::dedup

@@ -1,11 +1,11 @@
-// What a batch entry of the log carries behind its batch on a topic that drops duplicates: the limits that
-// were in force at the leader, and the id of each record. So a replica, and a replay, needs neither to
-// decompress the batch nor to know the topic's settings, and all of them remember the same.
+// The trailer that follows a record batch in its WAL entry if the topic uses deduplication. It holds each
+// record's hashed event id and the leader's window limits. Followers and WAL replay can therefore build the
+// same state without decompressing the batch or looking up topic settings.
 //
-//   body := batch, zero padding to a multiple of 8, Id[records] (none: 16 zero bytes), window_ms i64,
-//           bytes_max u64
+//   body := batch, zero padding to a multiple of 8, Id[records], window_ms i64, bytes_max u64
 //
-// Little-endian. Pure; views point into the entry.
+// Integers are little-endian. A record without an event id has 16 zero bytes. An IdBlock points into the
+// entry.
 #pragma once
 
 #include <cstring>
@@ -22,16 +22,16 @@ inline constexpr std::size_t kIdBlockAlignment = 8;
 [[nodiscard]] constexpr std::size_t id_block_bytes(std::size_t records) {
   return records * sizeof(Id) + 2 * sizeof(std::uint64_t);
 }
-// Of the whole body of the entry.
+// Returns the size of the entry body, including the batch, padding and trailer.
 [[nodiscard]] constexpr std::size_t body_bytes_with_ids(std::size_t batch_bytes, std::size_t records) {
   return static_cast<std::size_t>(align_up(batch_bytes, kIdBlockAlignment)) + id_block_bytes(records);
 }
 
 class IdBlock {
  public:
-  // Writes padding and block behind a batch that is in place at the front of `body`.
+  // Writes the padding and trailer after the batch, which is already at the start of `body`.
   static void write(ByteSpan body, std::size_t batch_bytes, std::span<const Id> ids, const Limits& limits);
-  // Nothing when the body does not hold the block of that many records behind that batch.
+  // Parses the trailer. Returns nullopt if `body` has no valid trailer for `records` records.
   [[nodiscard]] static std::optional<IdBlock> read(ByteView body, std::size_t batch_bytes,
                                                    std::size_t records);
 

@@ -1,8 +1,8 @@
-// Ids of records that a leader has appended and that are not committed yet, by id. What is committed moves
-// into the Window on every replica; what a leader had appended when it lost its leadership is forgotten.
+// A hash map from event id to offset for records that the leader has appended but not yet committed. It
+// detects duplicates of in-flight records. On commit, every replica adds the ids to its Window. A node
+// discards its pending ids when it loses leadership.
 //
-// Threading: one core. Memory: 24 bytes per cell, at most half of the cells taken; grows to what was ever
-// under way at once.
+// One core owns the map. It has 24-byte cells, is at most half full and never shrinks.
 #pragma once
 
 #include <optional>
@@ -22,14 +22,14 @@ class Pending {
     if (!cells_.empty()) esc::prefetch(&cells_[home(id.low)]);
   }
   [[nodiscard]] std::optional<Offset> find(Id id) const;
-  // The offset of the record that holds the id already, or nothing: then it is the new one's.
+  // Adds the id and returns nullopt. If the id is already present, returns its existing offset instead.
   std::optional<Offset> insert(Id id, Offset offset) { return insert(id.high, id.low, offset); }
   void erase(Id id);
   void clear();
 
  private:
   struct Cell {
-    Id id;  // none(): free
+    Id id;  // none() marks a free cell
     Offset offset;
   };
 

@@ -1,17 +1,15 @@
-// The ids of the records that a partition has committed within its window: slices (generations) by log time,
-// the newest in memory, the older ones in files with an index in memory.
+// The deduplication window of one partition, which holds the event ids of recently committed records. It is
+// divided by time into slices (class Generation). The newest slice is in memory. Older slices are in files
+// and keep only their index in memory.
 //
-// A deterministic function of what is committed: time is that of the log entries, limits travel in them.
-// Every replica therefore holds the same slices, and files of the same contents.
+// Time and limits come from the committed Raft log entries, so every replica has identical slices and files.
+// An id expires exactly `window_ms` after its record, unless `bytes_max` forces the oldest slices out
+// earlier.
 //
-// An id is remembered for exactly `window_ms` after the record that brought it, unless `bytes_max` makes
-// the partition forget whole slices earlier, oldest first.
+// The window performs no I/O. Lookups get on-disk entries from an EntrySource. The owner writes the data from
+// take_unflushed() and deletes the files listed by take_forgotten().
 //
-// The window does no I/O. A lookup that meets an id in a file asks an EntrySource; whoever owns the window
-// writes what take_unflushed() hands out and removes files that forgotten() names.
-//
-// Threading: one core. Memory: 12 to 24 bytes of index per id in files, 24 more for those of the slice
-// being filled.
+// One core owns the window. Each id takes 12 to 24 bytes of index, plus 24 bytes while in the newest slice.
 #pragma once
 
 #include <memory>
@@ -24,7 +22,7 @@
 
 namespace esc::dedup {
 
-// What one id costs against bytes_max: its entry in memory or file, and its share of the index.
+// The size charged against bytes_max for each id, covering its entry and its index slot.
 inline constexpr std::uint64_t kBytesPerId = 40;
 inline constexpr std::uint64_t kBytesMin = 1 * kMiB;
 
@@ -34,9 +32,9 @@ struct Limits {
   bool operator==(const Limits&) const = default;
 };
 
-// An entry that lies in a file.
+// The location of an entry in a slice's file.
 struct Place {
-  std::uint64_t generation = 0;  // serial
+  std::uint64_t generation = 0;  // Generation::serial()
   std::uint32_t position = 0;
   auto operator<=>(const Place&) const = default;
 };
@@ -44,14 +42,14 @@ struct Place {
 class EntrySource {
  public:
   virtual ~EntrySource() = default;
-  // Null: not known yet, ask again later. Valid until the next call.
+  // Returns the entry, valid until the next call. Returns null if it has not been read from disk yet.
   virtual const Entry* read(Place place) = 0;
 };
 
 struct Found {
   enum class State : std::uint8_t { absent, duplicate, unknown };
   State state = State::absent;
-  Offset original{-1};  // of a duplicate
+  Offset original{-1};  // for a duplicate, the offset of the original record
 };
 
 class Window {
@@ -61,19 +59,19 @@ class Window {
   void prefetch(Id id) const {
     for (const auto& generation : generations_) generation->prefetch(id);
   }
-  // As of log time `now`: an earlier value than that of the last commit counts as that. unknown: the source
-  // did not have the entry yet.
+  // Looks up an id at time `now`, adjusted by log_time_after(). Returns `unknown` if `source` has not read a
+  // needed entry yet, in which case the caller retries later.
   [[nodiscard]] Found find(Id id, WallMs now, const Limits& limits, EntrySource& source) const;
 
   // --- commit, on every replica ----------------------------------------------------------------
 
-  // Once per entry of the log, before its ids: moves time on, forgets what has left the window.
+  // Advances the time and removes expired slices. Call it once per Raft log entry, before inserting its ids.
   void begin(WallMs time, const Limits& limits);
   void prefetch_for_insert(Id id) const {
     if (!generations_.empty()) generations_.back()->prefetch_for_insert(id);
   }
   void insert(Id id, Offset offset);
-  // Forgets everything: the partition is gone.
+  // Removes all slices. Called when the partition is deleted.
   void clear();
 
   // --- state -----------------------------------------------------------------------------------
@@ -82,23 +80,21 @@ class Window {
   [[nodiscard]] std::uint64_t ids() const { return ids_; }
   [[nodiscard]] std::size_t generations() const { return generations_.size(); }
   [[nodiscard]] std::uint64_t memory_bytes() const;
-  [[nodiscard]] std::uint64_t expired() const {
-    return expired_;
-  }  // ids forgotten at the end of their window
-  [[nodiscard]] std::uint64_t evicted() const { return evicted_; }  // before it, for bytes_max
+  [[nodiscard]] std::uint64_t expired() const { return expired_; }  // number of ids removed by window_ms
+  [[nodiscard]] std::uint64_t evicted() const { return evicted_; }  // number removed early by bytes_max
 
-  // What the files lack, which then counts as written; to be durable before what save() says about it is.
-  // Sealed slices leave memory with drop_flushed().
+  // Returns the entries not yet in files and marks them as flushed. The caller must make them durable before
+  // the output of save(). drop_flushed() then frees the entries of all but the newest slice.
   [[nodiscard]] std::vector<Unflushed> take_unflushed();
   void drop_flushed();
-  // Serials of slices that no longer exist here since the last call.
+  // Returns the serial numbers of the slices removed since the last call.
   [[nodiscard]] std::vector<std::uint64_t> take_forgotten();
-  // Serials of those that do.
+  // Returns the serial numbers of the current slices.
   [[nodiscard]] std::vector<std::uint64_t> live() const;
 
-  // After take_unflushed() only. The bytes do not hold the ids: those are in the files.
+  // Appends the window's metadata, without the ids, to `out`. Call take_unflushed() first.
   void save(std::vector<std::byte>& out) const;
-  // Into an empty window; load_entries() then takes the contents of each of files(), in order.
+  // Loads saved metadata into an empty window. Then pass the contents of each of files() to load_entries().
   [[nodiscard]] Status load(ByteView state);
   struct File {
     std::uint64_t generation = 0;
@@ -106,11 +102,11 @@ class Window {
     std::uint32_t crc = 0;
   };
   [[nodiscard]] const std::vector<File>& files() const { return files_; }
-  // `bytes`: whole entries, in order; may be a part.
+  // Loads the next part of a slice's file. `bytes` must hold whole entries.
   void load_entries(std::uint64_t generation, ByteView bytes);
-  // False: not what save() has seen.
+  // Finishes loading a slice. Returns false if its entry count or CRC differs from the saved metadata.
   [[nodiscard]] bool finish_loading(std::uint64_t generation);
-  // The same from bytes of another node: only what the files are.
+  // Returns the files listed in saved metadata, such as another node's, without loading them.
   [[nodiscard]] static Result<std::vector<File>> files_of(ByteView state);
 
  private:

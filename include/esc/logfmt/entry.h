@@ -1,10 +1,10 @@
-// The layout of entries inside the payload of a WAL frame. Shared by the log, the replica (which fills and
-// applies them) and the peer protocol (which carries whole payloads).
+// The layout of Raft log entries in the payload of a WAL frame (one checksummed write). The WAL, the replica
+// and the peer protocol all use this layout.
 //
 //   payload := entry*            entry := EntryHeader, body[size], zero padding to a multiple of 8
 //
-// All integers little-endian. Entries of one frame have consecutive indexes and the frame's term.
-// Source: docs/formats/wal.md. Pure: no I/O, no allocation.
+// Integers are little-endian. The entries of a frame have consecutive indexes and the frame's term. This code
+// performs no I/O or allocation. See docs/formats/wal.md.
 #pragma once
 
 #include <cstddef>
@@ -26,39 +26,39 @@ inline constexpr std::uint32_t kEntryAlignment = 8;
 enum class EntryKind : std::uint8_t {
   none = 0,               // never written; an all-zero header is not an entry
   noop = 1,               // the first entry of a leader's term; empty body
-  batch = 2,              // one Kafka record batch, offset and leader epoch stamped
+  batch = 2,              // one Kafka record batch, with its offset and leader epoch filled in
   partition_create = 3,   //
   partition_delete = 4,   //
   partition_config = 5,   // how a partition's segments are rolled from here on
-  metadata = 6,           // a command of group 0
+  metadata = 6,           // a cluster metadata command (Raft group 0 only)
   log_start = 7,          // moves a partition's log start offset
-  configuration = 8,      // members of the group (raft::Configuration)
-  coordinator = 9,        // a command of the consumer groups that this group coordinates
-  producer_ids = 10,      // this group hands out a block of producer ids
+  configuration = 8,      // members of the Raft group (raft::Configuration)
+  coordinator = 9,        // a consumer group coordinator command
+  producer_ids = 10,      // allocates a block of producer ids
   sequence = 11,          // an idempotent producer's sequence advances without a record
-  level = 12,             // the group's log has this level from here on: u16
-  branch = 13,            // a transaction begins or ends to write in this group
-  transactional_id = 14,  // a command of the transactional ids that this group coordinates
+  level = 12,             // sets the feature level (u16) from this entry on
+  branch = 13,            // begins or ends a transaction's writes in this Raft group
+  transactional_id = 14,  // a transaction coordinator command
 };
 inline constexpr std::uint8_t kEntryKindMax = 14;
 
-// From which level on a log has entries of this kind. A kind that is not known here is above all levels.
+// Returns the feature level that introduced `kind`, or a level above kFeatureLevelMax for an unknown kind.
 [[nodiscard]] constexpr FeatureLevel since(EntryKind kind) {
   if (kind <= EntryKind::sequence) return kFeatureLevelFirst;
   if (kind == EntryKind::level) return FeatureLevel(2);
   return static_cast<std::uint8_t>(kind) <= kEntryKindMax ? FeatureLevel(3) : kFeatureLevelMax.next();
 }
 
-// EntryHeader::flags of a batch: the ids of its records lie behind it (esc/dedup/id_block.h).
+// Set in EntryHeader::flags if the batch is followed by its event ids (see esc/dedup/id_block.h).
 inline constexpr std::uint8_t kEntryHasIds = 0x01;
 
 struct EntryHeader {
   std::uint32_t size = 0;  // bytes of body, unpadded
   EntryKind kind = EntryKind::none;
   std::uint8_t flags = 0;
-  std::uint16_t level_max = 0;    // noop: what the release of the leader can do; 0 means 1
+  std::uint16_t level_max = 0;    // in a no-op, the leader's highest supported feature level; 0 means 1
   std::uint32_t partition = 0;    // PartitionId value; 0 when the kind has none
-  std::uint32_t dropped = 0;      // batch: records of the producer's batch that were left out as duplicates
+  std::uint32_t dropped = 0;      // in a batch, the number of records removed as duplicates
   std::uint64_t index = 0;        // Raft log index
   std::int64_t timestamp_ms = 0;  // leader's wall clock at append; the only clock that apply may use
 };
@@ -72,7 +72,7 @@ static_assert(offsetof(EntryHeader, timestamp_ms) == 24);
 static_assert(std::is_trivially_copyable_v<EntryHeader>);
 static_assert(kEntryHeaderBytes % kEntryAlignment == 0);
 
-// Bytes that an entry with a body of `body_bytes` takes in a payload, padding included.
+// Returns the size of an entry with a body of `body_bytes`, including header and padding.
 [[nodiscard]] constexpr std::uint64_t entry_bytes(std::uint64_t body_bytes) {
   return kEntryHeaderBytes + align_up(body_bytes, kEntryAlignment);
 }
@@ -81,7 +81,7 @@ inline void store_entry_header(std::byte* to, const EntryHeader& header) {
   std::memcpy(to, &header, sizeof header);
 }
 
-// Zeroes the padding after a body of `header.size` bytes at `entry + kEntryHeaderBytes`.
+// Zeroes the padding after the entry's body of `body_bytes` bytes.
 inline void zero_entry_padding(std::byte* entry, std::uint32_t body_bytes) {
   const std::uint64_t used = std::uint64_t{kEntryHeaderBytes} + body_bytes;
   std::memset(entry + used, 0, entry_bytes(body_bytes) - used);
@@ -91,7 +91,7 @@ inline void zero_entry_padding(std::byte* entry, std::uint32_t body_bytes) {
 struct EntryView {
   EntryHeader header;
   ByteView body;
-  std::size_t position = 0;  // of the header, within the payload
+  std::size_t position = 0;  // byte position of the header in the payload
 };
 
 // Iterates a payload; never reads outside of it whatever the bytes are. Kinds that are not known here are
@@ -104,7 +104,7 @@ class EntryReader {
  public:
   explicit EntryReader(ByteView payload) : payload_(payload) {}
 
-  // The next entry, or nothing at the end and when the bytes are malformed.
+  // Returns the next entry, or nullopt at the end of the payload or at a malformed entry.
   [[nodiscard]] std::optional<EntryView> next() {
     if (malformed_ || position_ == payload_.size()) return std::nullopt;
     const std::size_t left = payload_.size() - position_;
@@ -118,7 +118,7 @@ class EntryReader {
     position_ += static_cast<std::size_t>(entry_bytes(view.header.size));
     return view;
   }
-  // True when next() stopped before the end of the payload; position() then is that of the bad entry.
+  // Returns true if next() stopped at a malformed entry, which is at position().
   [[nodiscard]] bool malformed() const { return malformed_; }
   [[nodiscard]] std::size_t position() const { return position_; }
 

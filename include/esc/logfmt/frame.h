@@ -1,10 +1,10 @@
-// The bytes of the write-ahead log: the segment header block and the frame header.
+// The on-disk headers of the write-ahead log (WAL), and the functions that seal (checksum) and verify them.
 //
-// A segment is one 4 KiB header block, then frames, each starting on a 4 KiB boundary. A frame is
-// FrameHeader (128 bytes), payload, zero padding to the next boundary. All integers little-endian.
-// docs/formats/wal.md explains the fields and the argument why recovery is right.
+// A segment file is a 4 KiB header block followed by frames. A frame is the unit of writing. It starts on a 4
+// KiB boundary and consists of a 128-byte FrameHeader, a payload and zero padding. Integers are
+// little-endian. docs/formats/wal.md describes the fields and why recovery is correct.
 //
-// Pure: no I/O, no allocation, no state.
+// The functions are stateless and perform no I/O or allocation.
 #pragma once
 
 #include <cstddef>
@@ -20,17 +20,17 @@ namespace esc::logfmt {
 
 inline constexpr std::uint32_t kFrameMagic = 0x46435345;    // "ESCF"
 inline constexpr std::uint32_t kSegmentMagic = 0x53435345;  // "ESCS"
-// Version 1 knew neither commit indexes nor resets; it is still read, what is written is version 2. A program
-// that only knows version 1 refuses version 2.
+// This code writes version 2 and also reads version 1, which has no commit indexes or resets. Programs that
+// support only version 1 reject version 2.
 inline constexpr std::uint16_t kFormatVersion = 2;
 inline constexpr std::uint16_t kFormatVersionMin = 1;
 inline constexpr std::uint32_t kFrameHeaderBytes = 128;
 inline constexpr std::uint32_t kSegmentHeaderBytes = kBlockBytes;
-// Bound of one payload: more is never written, so a larger length is damage.
+// The maximum payload size. A larger length in a header indicates damage.
 inline constexpr std::uint32_t kPayloadBytesMax = 64U * 1024 * 1024;
 
-// Which log a file belongs to. Every header carries it, so that a misdirected write, a file copied
-// from elsewhere, or an older life of the same directory is recognised.
+// Identifies a WAL. Every header contains it, so recovery detects misdirected writes and files from another
+// WAL, including an earlier one in the same directory.
 struct LogIdentity {
   std::uint64_t cluster_id = 0;
   std::uint64_t log_id = 0;  // drawn at random when the log is created
@@ -44,7 +44,7 @@ enum class FrameKind : std::uint8_t {
   entries = 1,     // payload holds entries [first_index, last_index] of `term`
   hard_state = 2,  // no payload: a new (vote_term, voted_for)
   watermark = 3,   // no payload: only a newer durable_lsn or commit_index
-  reset = 4,       // no payload: everything before is void; the log goes on after index last_index of `term`
+  reset = 4,       // no payload; discards all earlier entries after a snapshot through last_index
 };
 
 struct FrameHeader {
@@ -56,21 +56,21 @@ struct FrameHeader {
   std::uint64_t log_id = 0;
   std::uint32_t node = 0;
   std::uint32_t group = 0;
-  std::uint64_t generation = 0;   // of the segment, as in its header
+  std::uint64_t generation = 0;   // copy of SegmentHeader::generation
   std::uint32_t epoch = 0;        // times this log was opened for writing; never decreases along the log
   std::uint32_t block = 0;        // position in the segment, in 4 KiB blocks
   std::uint64_t lsn = 0;          // frame sequence number, dense from 1
-  std::uint64_t term = 0;         // of the entries; reset: of entry last_index
-  std::uint64_t first_index = 0;  // 0 without entries; reset: last_index + 1
-  std::uint64_t last_index = 0;   // 0 without entries; reset: the log holds nothing up to here
+  std::uint64_t term = 0;         // term of the entries; in a reset, the term of last_index
+  std::uint64_t first_index = 0;  // 0 without entries; in a reset, last_index + 1
+  std::uint64_t last_index = 0;   // 0 without entries; in a reset, the snapshot's last index
   std::uint64_t durable_lsn = 0;  // every frame up to this one was durable when this one was sealed
   std::uint64_t vote_term = 0;    // hard state as of this frame, in every frame
   std::uint32_t voted_for = 0;
   std::uint32_t payload_bytes = 0;
   std::uint32_t payload_crc = 0;   // CRC32C of the payload
   std::uint32_t previous_crc = 0;  // header_crc of the frame with lsn - 1; 0 for the first of a log
-  // Every entry up to this index is committed, and in the log that ends with this frame (or released
-  // before); 0 = none known. Never falls along the log. Version 1: always 0.
+  // The Raft commit index, capped at the WAL's last index as of this frame. It never decreases between
+  // frames. It is 0 if unknown, and always 0 in version 1.
   std::uint64_t commit_index = 0;
   std::uint32_t reserved = 0;
   std::uint32_t header_crc = 0;  // CRC32C of the 124 bytes before
@@ -101,10 +101,10 @@ struct SegmentHeader {
   std::uint64_t log_id = 0;
   std::uint32_t node = 0;
   std::uint32_t group = 0;
-  std::uint64_t generation = 0;  // dense over the life of the log: order of use, renewed at recycling
-  std::uint64_t number = 0;      // of the file, as in its name; does not change
+  std::uint64_t generation = 0;  // numbers the segments in order of use; changes on recycling
+  std::uint64_t number = 0;      // the number in the file name; never changes
   std::uint64_t segment_bytes = 0;
-  std::uint32_t epoch = 0;       // of the log when this header was written
+  std::uint32_t epoch = 0;       // FrameHeader::epoch when this header was written
   std::uint32_t header_crc = 0;  // CRC32C of the 60 bytes before
 
   [[nodiscard]] LogIdentity identity() const {
@@ -116,17 +116,17 @@ static_assert(offsetof(SegmentHeader, generation) == 32);
 static_assert(offsetof(SegmentHeader, header_crc) == 60);
 static_assert(std::is_trivially_copyable_v<SegmentHeader>);
 
-// Bytes a frame takes in its segment, padding included.
+// Returns the on-disk size of a frame, including header and padding.
 [[nodiscard]] constexpr std::uint32_t frame_bytes(std::uint32_t payload_bytes) {
   return static_cast<std::uint32_t>(align_up(std::uint64_t{kFrameHeaderBytes} + payload_bytes, kBlockBytes));
 }
 
-// What a block looks like when a frame header is expected there.
+// The result of validating a frame or segment header.
 enum class HeaderState : std::uint8_t {
   valid,
-  absent,       // no magic: zeroes, or the middle of something else
-  damaged,      // magic, but checksum or fields are wrong
-  unsupported,  // checksum right, version not one of ours
+  absent,       // the magic number is missing
+  damaged,      // the magic number is present, but the checksum or a field is invalid
+  unsupported,  // the checksum is valid, but the version is unknown
 };
 [[nodiscard]] std::string_view to_string(HeaderState state);
 
@@ -139,7 +139,7 @@ enum class HeaderState : std::uint8_t {
 // header at `frame` and zeroes the padding up to frame_bytes(). `header` gets both checksums.
 void seal_frame(std::byte* frame, FrameHeader& header);
 
-// `block` has kSegmentHeaderBytes bytes.
+// Computes header_crc and writes the header to `block`, which has kSegmentHeaderBytes bytes.
 void seal_segment_header(std::byte* block, SegmentHeader& header);
 [[nodiscard]] HeaderState read_segment_header(ByteView block, SegmentHeader& header);
 

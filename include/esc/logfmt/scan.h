@@ -1,10 +1,12 @@
-// Reading segment files back: a tolerant walk over one segment, and the recovery of a whole log.
+// Read-only scanning of WAL segment files. SegmentReader iterates over the frames (checksummed writes) of one
+// possibly damaged segment, and recover() reconstructs a whole WAL.
 //
-// Recovery accepts the longest chain of frames (LSN + 1, checksum of the previous frame, epoch not
-// older) and then explains its end. An unacknowledged tail is dropped; a hole below a watermark that
-// says "durable" is corruption. It never writes. docs/formats/wal.md has the argument.
+// Recovery accepts the longest chain in which each frame has the next LSN, the previous frame's checksum and
+// no older epoch. It then examines the frames after the chain. If the watermark (durable_lsn) of one shows
+// that a missing frame was durable, the WAL is corrupt. Otherwise, they are an unacknowledged torn tail and
+// are ignored. See docs/formats/wal.md.
 //
-// Pure: bytes come through SegmentSource. Cold path: allocates and returns Result.
+// All I/O goes through SegmentSource. This code allocates and is not for the hot path.
 #pragma once
 
 #include <cstdint>
@@ -24,29 +26,29 @@ namespace esc::logfmt {
 class SegmentSource {
  public:
   virtual ~SegmentSource() = default;
-  // Bytes read; fewer than asked only at the end of the segment.
+  // Returns the number of bytes read, which is short only at the end of the segment.
   [[nodiscard]] virtual Result<std::uint64_t> read(std::uint64_t offset, ByteSpan into) = 0;
 };
 
-// Something with a frame's magic, found at a block boundary.
+// A possibly damaged frame, recognized by its magic number at a block boundary.
 struct FoundFrame {
   std::uint64_t position = 0;
   HeaderState state = HeaderState::absent;  // never absent
   FrameHeader header{};                     // meaningful when state is valid
   bool payload_ok = false;
-  ByteView payload{};  // until the next call; empty unless payload_ok
+  ByteView payload{};  // valid until the reader's next call; empty unless payload_ok
 };
 
 // Reads a segment in chunks and hands out contiguous views of it.
 class SegmentReader {
  public:
   SegmentReader(SegmentSource& source, std::uint64_t bytes) : source_(&source), bytes_(bytes) {}
-  // [position, position + length), or fewer bytes at the end of the segment. Valid until the next call.
+  // Returns `length` bytes at `position`, or fewer at the end of the segment. Valid until the next call.
   [[nodiscard]] Result<ByteView> view(std::uint64_t position, std::uint64_t length);
-  // What is at `position`; nothing when there is no magic or not enough bytes for a header.
+  // Returns the frame at `position`, or nullopt if there is no magic number or no complete header.
   [[nodiscard]] Result<std::optional<FoundFrame>> frame_at(std::uint64_t position);
-  // The next thing with a magic at or after the walk's position. A good frame is stepped over as a
-  // whole, anything else block by block: what a lost or torn write hides is still found.
+  // Returns the next frame, or nullopt at the end. The reader skips an intact frame as a whole and otherwise
+  // advances block by block, so it also finds the frames after a lost or torn write.
   [[nodiscard]] Result<std::optional<FoundFrame>> next();
   void seek(std::uint64_t position) { position_ = position; }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
@@ -70,11 +72,11 @@ struct SegmentFile {
 enum class SegmentRole : std::uint8_t {
   live,     // holds frames of the log
   spare,    // valid header, no frame yet: next in order of generation
-  unknown,  // unreadable header, but nothing in it that the log needs: may be given a new header
+  unknown,  // has an unreadable header but no needed frames, so it may be recycled
 };
 
 struct RecoveredSegment {
-  std::size_t file = 0;  // position in the input
+  std::size_t file = 0;  // index into the `files` argument of recover()
   SegmentRole role = SegmentRole::unknown;
   std::uint64_t generation = 0;
   std::uint64_t number = 0;
@@ -88,7 +90,7 @@ struct RecoveredLog {
   std::size_t live = 0;                    // how many of them are live
   FrameHeader last;                        // last accepted frame; lsn 0 when there is none
   std::uint64_t log_id = 0;
-  std::uint32_t epoch_max = 0;  // of anything seen, stale frames included
+  std::uint32_t epoch_max = 0;  // highest epoch found, including stale frames
   std::uint64_t generation_max = 0;
   std::uint64_t frames = 0;
   std::uint64_t bytes_scanned = 0;
@@ -96,21 +98,21 @@ struct RecoveredLog {
   std::string torn_detail;
 };
 
-// A hole in the log below a watermark: what is missing, and where whole frames begin again.
+// Describes a hole in the WAL, that is, frames that were durable but are now unreadable.
 struct Damage {
-  std::size_t file = 0;        // position in the input of the place where the next frame should be
-  std::uint64_t position = 0;  // in that file
+  std::size_t file = 0;        // index of the file that should hold the first missing frame
+  std::uint64_t position = 0;  // byte position in that file
   Lsn first_missing;
-  Lsn next_good;     // of the first whole frame behind the hole
-  Index index_next;  // first index of the first whole frame with entries behind the hole; 0 when none was met
+  Lsn next_good;     // first intact frame after the hole
+  Index index_next;  // first intact entry after the hole, or 0 if none was found
 };
 
-// Sees each accepted frame in LSN order; `payload` is valid during the call. An error stops recovery.
+// Receives each accepted frame in LSN order. `payload` is valid during the call. An error stops recovery.
 using FrameVisitor = std::function<Status(const FrameHeader& header, ByteView payload)>;
 
-// `files` is every segment file of the directory, at least one. `identity.log_id` is ignored: it is
-// read from the files. Errors: corruption with file and position; whatever the source returned. `damage`,
-// when given, is set if the corruption is a hole.
+// Recovers a WAL from all of its segment `files` (at least one). `identity.log_id` is ignored and read from
+// the files instead. Fails with a SegmentSource error, or with corruption and the file and position. If the
+// corruption is a hole and `damage` is not null, it receives the details.
 [[nodiscard]] Result<RecoveredLog> recover(std::span<const SegmentFile> files, const LogIdentity& identity,
                                            const FrameVisitor& visitor,
                                            std::optional<Damage>* damage = nullptr,

@@ -1,8 +1,8 @@
-// Who belongs to a group: voters decide, learners only receive the log.
+// The membership of a Raft group. Voters elect the leader and commit entries. Learners only receive the log.
 //
-// Changes are one member at a time (Ongaro's dissertation, section 4.1): any majority of the old
-// set then shares a member with any majority of the new set. A configuration is in force from the
-// moment its entry is appended, committed or not; truncating the entry brings the previous one back.
+// Membership changes one member at a time (Ongaro's dissertation, section 4.1), so any majority of the old
+// set overlaps any majority of the new set. A configuration takes effect when its entry is appended, even
+// before it is committed. Truncating the entry restores the previous configuration.
 #pragma once
 
 #include <cstddef>
@@ -19,10 +19,9 @@ inline constexpr std::size_t kVotersMax = 7;
 inline constexpr std::size_t kLearnersMax = 4;
 inline constexpr std::size_t kPeersMax = kVotersMax + kLearnersMax - 1;
 
-// Which life of a node's data is meant: drawn at random when its directory is created. Whoever comes back
-// under an old id with an empty disk is somebody else: it has forgotten votes and entries that it
-// acknowledged.
-using Incarnation = Strong<struct IncarnationTag, std::uint64_t>;  // 0: not told apart (a group of one node)
+// A random id that is chosen when a node's data directory is created. A node that returns with an empty disk
+// has lost its votes and acknowledged entries, and its new incarnation identifies it as a different member.
+using Incarnation = Strong<struct IncarnationTag, std::uint64_t>;  // 0 if not tracked (single node)
 
 struct MemberIncarnation {
   NodeId node{};
@@ -33,16 +32,16 @@ struct MemberIncarnation {
 struct Configuration {
   FixedVector<NodeId, kVotersMax> voters;      // ascending
   FixedVector<NodeId, kLearnersMax> learners;  // ascending, disjoint from voters
-  // Of members only, ascending; whoever is not named has incarnation 0.
+  // The members' incarnations, sorted by node id. An unlisted member has incarnation 0.
   FixedVector<MemberIncarnation, kPeersMax + 1> incarnations;
 
   [[nodiscard]] bool is_voter(NodeId node) const;
   [[nodiscard]] bool is_learner(NodeId node) const;
   [[nodiscard]] bool contains(NodeId node) const { return is_voter(node) || is_learner(node); }
   [[nodiscard]] Incarnation incarnation_of(NodeId node) const;
-  // Adds, changes, or with 0 removes.
+  // Sets the node's incarnation, or removes it if `incarnation` is 0.
   void set_incarnation(NodeId node, Incarnation incarnation);
-  // How many voters make a majority.
+  // Returns the number of voters that form a majority.
   [[nodiscard]] std::size_t majority() const { return voters.size() / 2 + 1; }
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
@@ -52,27 +51,28 @@ enum class ChangeKind : std::uint8_t {
   add_learner,  // a new member starts here; it cannot vote before it has caught up
   promote,      // a learner that has caught up becomes a voter
   remove,       // a voter or a learner leaves
-  replace,      // a voter or a learner starts anew as a learner: its data are of another incarnation
+  replace,      // a member with a new incarnation rejoins as a learner
 };
 
 struct ConfigurationChange {
   ChangeKind kind = ChangeKind::add_learner;
   NodeId node{};
-  Incarnation incarnation{};  // add_learner, replace
+  Incarnation incarnation{};  // used by add_learner and replace
 };
 
-// The configuration after one change. invalid_argument when it makes no sense (adding a member, promoting a
-// stranger, removing the last voter, replacing by the same), too_large when a limit above is reached.
+// Returns the configuration after one change. Fails with too_large if kVotersMax or kLearnersMax would be
+// exceeded. Fails with invalid_argument if the change adds an existing member, promotes a non-learner,
+// removes a non-member or the last voter, or replaces a member with the same incarnation.
 [[nodiscard]] std::expected<Configuration, Errc> change(const Configuration& from, ConfigurationChange what);
 
-// A configuration with the index of the entry that carries it (0 or the snapshot's for the base).
+// A configuration and the index of its log entry. The base configuration has the snapshot's index, or 0.
 struct ConfigurationEntry {
   Index index{};
   Configuration configuration{};
 };
 
-// The configurations of the log: the base (at or below the snapshot) and one per configuration
-// entry above it. The last one is in force.
+// The configuration history of a Raft log. It holds the base configuration (as of the snapshot) and each
+// later configuration entry. The last one is in effect.
 class ConfigurationLog {
  public:
   static constexpr std::size_t kEntriesMax = 32;
@@ -80,22 +80,22 @@ class ConfigurationLog {
   explicit ConfigurationLog(const Configuration& base = {}, Index index = Index(0));
 
   [[nodiscard]] const Configuration& current() const { return entries_.back().configuration; }
-  // The index of the entry in force.
+  // Returns the log index of the current configuration.
   [[nodiscard]] Index current_index() const { return entries_.back().index; }
-  // Full until the log is compacted past the oldest entries. Meanwhile a leader refuses changes (busy)
-  // and a follower takes no further configuration entry, so the driver should checkpoint and compact.
+  // Returns true if no more configurations fit. A leader then rejects changes with Errc::busy and a follower
+  // ignores configuration entries, so the caller should checkpoint and compact the Raft log.
   [[nodiscard]] bool full() const { return entries_.full(); }
-  // The configuration entry at exactly this index, or null.
+  // Returns the configuration entry at exactly this index, or null.
   [[nodiscard]] const Configuration* at(Index index) const;
-  // The first configuration entry above `index`, or 0.
+  // Returns the index of the first configuration entry after `index`, or 0 if there is none.
   [[nodiscard]] Index next_after(Index index) const;
-  // The configuration in force at `index` (for a snapshot there).
+  // Returns the configuration in effect at `index`, as needed for a snapshot.
   [[nodiscard]] const Configuration& in_force_at(Index index) const;
 
   void append(Index index, const Configuration& configuration);
-  // Forgets entries at and above `from`. Returns whether the current one changed.
+  // Removes the entries at and above `from`. Returns whether the current configuration changed.
   bool truncate(Index from);
-  // Keeps the one in force at `index` as the new base.
+  // Makes the configuration in effect at `index` the new base and removes older ones.
   void compact(Index index);
 
  private:

@@ -1,16 +1,16 @@
-// The Raft consensus core: a pure state machine (Ongaro and Ousterhout 2014; Ongaro's dissertation).
+// The Raft consensus core, a deterministic state machine (Ongaro and Ousterhout 2014; Ongaro's dissertation).
 //
-// It names no clock, thread, file or socket. Inputs are the methods below, time comes only through
-// tick(), randomness only from Config::seed; outputs go to the caller's Effects (see effects.h).
-// It knows which term each index has and never sees an entry's bytes. The same inputs always give the
-// same outputs. Nothing is allocated after construction except when terms change.
+// The core uses no clock, thread, file or socket. Its caller, the driver (module replica), passes inputs to
+// the methods below and performs the I/O that the core requests in Effects (see effects.h). Time comes only
+// from tick() and randomness only from Config::seed. The core tracks the term of each index but never sees
+// entry contents. After construction, it allocates only when the term changes.
 //
-// Durability: the leader writes its disk in parallel with sending. A vote (also for itself), a term
-// and an index count only after the driver has handed back their WriteMark, and messages that promise
-// them are emitted only then; so whatever is in Effects::messages may be sent at once.
+// Durability: the leader writes to disk in parallel with sending. A vote (including the node's own), a term
+// or an entry counts only after the driver has passed its WriteMark to persisted(). The core holds back
+// messages that depend on a write until then, so the driver may send all of Effects::messages immediately.
 //
-// Threading: one owner. Errors of calls are Errc values: not_leader, busy (try again later),
-// invalid_argument, too_large; a broken Raft invariant aborts.
+// The core is not thread-safe. Calls can fail with not_leader, busy (retry later), invalid_argument or
+// too_large. A violated Raft invariant aborts the process.
 #pragma once
 
 #include <cstdint>
@@ -35,10 +35,10 @@ enum class Role : std::uint8_t { follower, pre_candidate, candidate, leader };
 
 struct Proposal {
   std::uint32_t count = 1;  // entries, at least 1
-  std::uint64_t bytes = 0;  // of all of them, as they travel
+  std::uint64_t bytes = 0;  // total size of the entries on the wire
 };
 
-// A snapshot fetch has ended. `installed`: the state up to `index` is durable here.
+// The result of a snapshot fetch. If `installed` is true, the state through `index` is durable on this node.
 struct SnapshotDone {
   bool installed = false;
   Index index{};
@@ -52,49 +52,52 @@ class Core {
 
   // --- inputs ---------------------------------------------------------------------------------
 
-  // `now` never goes back. Call it at next_deadline() at the latest, and before other inputs of a
-  // loop turn so that they see a fresh time. The first call starts the timers; a single voter
-  // campaigns at once. A late call (the process was paused) first gives waiting messages a chance.
+  // Advances the time, which must never decrease. Call it no later than next_deadline(), and before the other
+  // inputs of an event loop iteration. The first call starts the timers, and a sole voter campaigns
+  // immediately. A late call means that the process was paused, so it extends the timeouts to let queued
+  // messages be processed.
   void tick(Nanos now, Effects& effects);
 
-  // A message of a peer. Of AppendEntries the driver keeps the bytes until it has looked at
-  // log_writes, so it clears Effects after each message that carries entries.
+  // Processes a message from a peer. For AppendEntries, the driver must keep the entry bytes until it has
+  // processed Effects::log_writes, so it clears Effects after each message that carries entries.
   void message(const Message& message, Effects& effects);
 
-  // Appends entries at the leader. Returns the index of the first. The bytes are the driver's.
-  // busy: too much is uncommitted, or leadership is being transferred.
+  // Appends entries on the leader and returns the index of the first. The driver keeps their bytes. Fails
+  // with busy if too much data is uncommitted or a leadership transfer is in progress.
   [[nodiscard]] std::expected<Index, Errc> propose(Proposal proposal, Effects& effects);
 
-  // Appends one configuration entry. busy: an earlier change or the no-op of the term is not
-  // committed yet, or the learner to promote is too far behind.
+  // Appends one configuration entry. Fails with busy if an earlier change or this term's no-op is not
+  // committed yet, or if the learner to promote lags too far.
   [[nodiscard]] std::expected<Index, Errc> propose_configuration(ConfigurationChange what, Effects& effects);
 
-  // The write that `mark` came with, and every earlier one, is durable. Marks may be skipped (a later
-  // one covers them) and superseded ones are ignored. A mark is good for the core that gave it out.
+  // Reports that the write identified by `mark` and all earlier writes are durable. The driver may skip
+  // marks, and the core ignores superseded ones. A mark is valid only for the Core that issued it.
   void persisted(const WriteMark& mark, Effects& effects);
 
-  // The state machine has applied up to here (at most commit).
+  // Reports that entries through `index` (at most the commit index) have been applied.
   void applied(Index index);
 
-  // The driver has discarded the log up to here (at most applied): older peers need a snapshot.
+  // Reports that the driver has discarded entries through `index` (at most the applied index). Peers that
+  // lack them will need a snapshot.
   void compacted(Index index);
 
   void snapshot_done(const SnapshotDone& done, Effects& effects);
 
-  // Asks for an index at which a linearizable read may be served (dissertation 6.4). The answer
-  // comes in Effects::reads, for a single voter in this call. busy: the no-op of the term is not
-  // committed yet, or kReadsMax are pending.
+  // Requests an index at which a linearizable read may be served (dissertation 6.4). The result appears in
+  // Effects::reads, immediately for a sole voter. Fails with busy if this term's no-op is not committed yet
+  // or kReadsMax requests are pending.
   [[nodiscard]] std::expected<void, Errc> read_index(std::uint64_t request, Effects& effects);
 
-  // Hands leadership to a voter; node 0 picks the one with the longest log. New proposals are refused
-  // until Effects::transfer tells the outcome.
+  // Transfers leadership to a voter, or to the voter with the longest log if `to` is 0. The core rejects
+  // proposals until it reports the outcome in Effects::transfer.
   [[nodiscard]] std::expected<void, Errc> transfer_leadership(NodeId to, Effects& effects);
 
-  // The connection to a peer broke (RST, FIN). If it was the leader, a pre-vote starts at once.
+  // Reports a closed connection (RST or FIN). If the peer was the leader, a pre-vote starts immediately.
   void peer_unreachable(NodeId peer, Effects& effects);
-  // False: never campaigns (the driver cannot prove the log whole); it still follows and votes.
+  // Sets whether the node may campaign. The driver passes false if it cannot prove that the log is complete.
+  // The node then still follows and votes.
   void set_electable(bool electable) { electable_ = electable; }
-  // A new connection to a peer is up: what was in flight to it is lost.
+  // Reports a new connection to a peer. Messages that were in flight to it are considered lost.
   void peer_connected(NodeId peer, Effects& effects);
 
   // --- observers ------------------------------------------------------------------------------
@@ -115,12 +118,12 @@ class Core {
   [[nodiscard]] const TermRuns& log() const { return log_; }
   [[nodiscard]] const Configuration& configuration() const { return configurations_.current(); }
   [[nodiscard]] const ConfigurationLog& configurations() const { return configurations_; }
-  // Of the leader: one per other member.
+  // Returns the replication progress of each other member. Empty unless this node is the leader.
   [[nodiscard]] const FixedVector<Progress, kPeersMax>& peers() const { return peers_; }
-  // Everything that was committed when the present leader was elected is committed here, too, and what it has
-  // told of since.
+  // Returns true if this node's commit index has reached both the current term and the latest commit index
+  // received from the leader.
   [[nodiscard]] bool caught_up() const;
-  // The mark of everything handed out so far.
+  // Returns the mark that covers all writes requested so far.
   [[nodiscard]] WriteMark mark() const;
 
  private:
@@ -203,7 +206,7 @@ class Core {
   Prng prng_;
   Nanos now_ = 0;
   bool started_ = false;
-  Nanos next_deadline_ = 0;  // 0: tick as soon as possible
+  Nanos next_deadline_ = 0;  // 0 requests a tick as soon as possible
 
   HardState hard_state_;
   HardState durable_hard_state_;
@@ -221,27 +224,27 @@ class Core {
   // follower and candidates
   Nanos election_timeout_ = 0;  // drawn once per term and role change
   Nanos election_deadline_ = 0;
-  Nanos leader_contact_ = 0;  // when the leader was last heard from; see hears_leader()
+  Nanos leader_contact_ = 0;  // time of the leader's last message
   bool leader_contact_valid_ = false;
-  bool pause_forgiven_ = false;               // one grace per election timeout
+  bool pause_forgiven_ = false;               // this timeout was already extended after a pause
   Index verified_;                            // the log equals the current leader's up to here
-  Index leader_commit_;                       // what the current leader has said last; 0: nothing yet
+  Index leader_commit_;                       // leader's last reported commit index, or 0
   NodeId vote_reply_pending_;                 // granted; the reply waits for the disk
-  bool append_reply_pending_ = false;         // ditto for received entries
-  Index snapshot_fetch_;                      // a fetch of at least this index is under way; 0: none
-  FixedVector<NodeId, kVotersMax> granted_;   // votes for us, without our own
-  FixedVector<NodeId, kVotersMax> rejected_;  // who denied the present pre-vote
+  bool append_reply_pending_ = false;         // an AppendReply waits for the disk
+  Index snapshot_fetch_;                      // minimum index of the snapshot being fetched, or 0
+  FixedVector<NodeId, kVotersMax> granted_;   // other nodes that voted for this node
+  FixedVector<NodeId, kVotersMax> rejected_;  // nodes that rejected the current pre-vote
   bool electable_ = true;
-  std::uint32_t pre_vote_rounds_ = 0;  // attempts since a leader was heard
+  std::uint32_t pre_vote_rounds_ = 0;  // attempts since the last message from a leader
   bool campaign_is_transfer_ = false;
   bool votes_requested_ = false;  // requests go out only once our own vote is durable
 
   // leader
-  Index term_start_;  // the no-op of our term
+  Index term_start_;  // index of this term's no-op
   FixedVector<Progress, kPeersMax> peers_;
   bool unsent_ = false;  // Effects had no room for more messages
   Nanos heartbeat_deadline_ = 0;
-  Nanos update_deadline_ = kNever;  // when peers are told of the last commit, unless entries do it
+  Nanos update_deadline_ = kNever;  // when to send the commit index if no entries have carried it
   Nanos quorum_check_after_ = 0;
   Nanos write_progress_ = 0;  // when our own disk last made progress or had nothing to do
   NodeId transfer_to_;
@@ -251,7 +254,7 @@ class Core {
   // reads, oldest first
   struct Read {
     std::uint64_t request = 0;
-    std::uint64_t round = 0;  // confirmed when a majority answered this round
+    std::uint64_t round = 0;  // heartbeat round that a majority must acknowledge
     Index index;
   };
   std::uint64_t round_ = 0;

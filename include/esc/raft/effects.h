@@ -1,11 +1,14 @@
-// What the core wants done. Owned by the caller, reused for ever, never allocates.
+// The output of raft::Core: the writes, messages and notifications that its caller (the driver) must process.
+// The driver owns and reuses one Effects object, which never allocates.
 //
-// Effects accumulate over several inputs until clear(); an input may be given only while has_room().
-// The driver, each turn: (1) starts the writes: `hard_state`, then `log_writes` in their order, and
-// keeps `mark` beside the write; (2) sends `messages`, at once and in parallel with the writes;
-// (3) looks at the rest; (4) clears. When the write and all earlier ones are durable it hands the
-// mark back through Core::persisted(). A turn that has a mark but nothing the WAL must write (a
-// driver whose snapshot install already covered it) hands it back immediately.
+// Effects accumulate until clear(). The driver may give the core an input only while has_room() is true. In
+// each event loop iteration, the driver:
+// 1. starts writing `hard_state` and then `log_writes` in order, and saves `mark` with the write;
+// 2. sends `messages` without waiting for the writes;
+// 3. processes the other fields and calls clear().
+//
+// When the write and all earlier ones are durable, the driver passes the mark to Core::persisted(). It does
+// so immediately if the WAL has nothing to write because a snapshot installation already covered it.
 #pragma once
 
 #include <cstddef>
@@ -24,16 +27,16 @@ inline constexpr std::size_t kLogWritesMax = 32;  //
 inline constexpr std::size_t kReadsMax = 64;      // pending ReadIndex requests at the core
 inline constexpr std::size_t kReadResponsesMax = 2 * kReadsMax;
 
-// What must survive a crash besides the log (Raft figure 2). Vote 0: none in this term.
+// Raft's persistent state other than the log (Raft figure 2). `vote` is 0 if the node has not voted in
+// `term`.
 struct HardState {
   Term term{};
   NodeId vote{};
   friend bool operator==(const HardState&, const HardState&) = default;
 };
 
-// Describes the log and hard state as of a point in the sequence of writes. Truncations start a new
-// epoch, so a completion that a truncation overtook is recognised even when the same (index, term)
-// has been appended again since.
+// Identifies a point in the sequence of writes by the hard state and the last entry. Each truncation starts a
+// new epoch, so the core recognizes a stale completion even if the same index and term were appended again.
 struct WriteMark {
   HardState hard_state{};
   Index index{};
@@ -42,15 +45,15 @@ struct WriteMark {
 };
 
 enum class EntryKind : std::uint8_t {
-  proposal,       // of Core::propose: the driver has the bytes
-  noop,           // of a new leader: the driver writes an empty entry
-  configuration,  // of Core::propose_configuration: the driver encodes `Effects::configuration`
-  received,       // of the AppendEntries just given in: the bytes that came with it, from `first` on
+  proposal,       // from Core::propose; the driver has the bytes
+  noop,           // a new leader's first entry; the driver writes an empty entry
+  configuration,  // from Core::propose_configuration; the driver encodes Effects::configuration
+  received,       // from the AppendEntries just processed; the driver writes its entries from `first` on
   reset,          // after a snapshot: discard the whole log; the next entry is `first` (last = first - 1)
 };
 
-// Append entries first..last, all of `term`, after discarding everything at and above
-// `truncate_from` unless that is 0. Consecutive proposals of a turn are merged into one.
+// A request to append the entries first..last, all of `term`. If `truncate_from` is not 0, the driver first
+// discards the entries at and above it. Consecutive proposals are merged into one LogWrite.
 struct LogWrite {
   EntryKind kind = EntryKind::proposal;
   Index truncate_from{};
@@ -65,13 +68,13 @@ struct ReadResult {
   Index index{};         // serve the read once this index is applied
 };
 
-// Emitted when role, term as leader, or the known leader changes. The last change of a turn wins.
+// Reports a change of the leader, the term or this node's leadership. Effects keeps only the latest change.
 struct LeadershipChange {
   Term term{};
-  NodeId leader{};            // 0: unknown
-  bool is_leader = false;     // this node leads `term`...
-  bool stepped_down = false;  // ...or has just ceased to lead
-  Index noop_index{};         // is_leader: the no-op of the term; assign offsets once this is applied
+  NodeId leader{};            // 0 if unknown
+  bool is_leader = false;     // this node is the leader of `term`
+  bool stepped_down = false;  // this node has just lost leadership
+  Index noop_index{};         // if is_leader, the term's no-op; assign offsets once it is applied
 };
 
 enum class TransferOutcome : std::uint8_t { done, timed_out, aborted };
@@ -80,45 +83,44 @@ struct TransferResult {
   TransferOutcome outcome = TransferOutcome::done;
 };
 
-// The leader has no log for us any more: fetch a snapshot at `index` or later from it and call
-// Core::snapshot_done(). Repeats for a fetch already under way are not emitted.
+// Requests a snapshot because the leader has discarded entries that this node needs. The driver fetches a
+// snapshot at `index` or later and calls Core::snapshot_done(). The request is not repeated during a fetch.
 struct SnapshotRequest {
   NodeId from{};
   Index index{};
   Term index_term{};
 };
 
-// A leader lacks an entry that a follower knows to be committed, or has another one there: a majority has
-// forgotten what it had promised. Nothing may go on from here.
+// A fatal safety violation. The leader lacks an entry that a follower knows to be committed, or has a
+// different entry at that index. This means that a majority lost acknowledged data, and the driver must stop.
 struct Contradiction {
   NodeId with{};  // the leader; or a follower, when this node leads
   Index index{};
-  Term ours{};  // of the entry; 0: there is none
+  Term ours{};  // the entry's term on this node, or 0 if the entry is missing
   Term theirs{};
 };
 
 struct Effects {
   std::optional<HardState> hard_state{};
   FixedVector<LogWrite, kLogWritesMax> log_writes;
-  std::optional<WriteMark> mark{};  // set exactly when something above is
+  std::optional<WriteMark> mark{};  // set if and only if there is a hard state or log write
   FixedVector<Message, kMessagesMax> messages;
-  // The commit index advanced to this. It may be above the local durable index (a majority of
-  // others has it): answer clients and apply, but never checkpoint past Core::durable_index().
+  // The new commit index. It exceeds the local durable index if other nodes form the majority. The driver may
+  // apply entries and respond to clients, but must never checkpoint past Core::durable_index().
   std::optional<Index> commit{};
   FixedVector<ReadResult, kReadResponsesMax> reads;
   std::optional<LeadershipChange> leadership{};
   std::optional<TransferResult> transfer{};
   std::optional<SnapshotRequest> snapshot_request{};
-  std::optional<ConfigurationEntry>
-      configuration{};  // another configuration came into force (maybe uncommitted)
-  // A peer rejects what it had acknowledged as durable: its disk lost data. It is not replicated to
-  // until it is removed and comes back as a new member.
+  std::optional<ConfigurationEntry> configuration{};  // the new configuration, possibly uncommitted
+  // A peer that has lost entries it had acknowledged as durable. The leader stops replicating to it until it
+  // rejoins as a new member.
   NodeId regressed_peer{};
   std::optional<Contradiction> contradiction{};
-  // Room for messages ran out: clear and call Core::tick() with the same time to get the rest.
+  // True if `messages` ran out of room. Call clear(), then Core::tick() with the same time, to get the rest.
   bool more = false;
 
-  // Whether one more input is allowed before clear().
+  // Returns whether the core may receive one more input before clear().
   [[nodiscard]] bool has_room() const {
     return messages.room() >= 2 * kPeersMax + 2 && log_writes.room() >= 4 && reads.room() >= kReadsMax;
   }

@@ -1,5 +1,6 @@
-// Bytes of recent log entries, by proposal: for the limits in bytes and so that messages end where
-// proposals (WAL frames) end. A fixed ring; what it has forgotten is estimated.
+// Tracks the sizes of recent Raft proposals, so that the core can enforce byte limits and end messages on
+// proposal (WAL frame) boundaries. The sizes are kept in a fixed ring, and those of older entries are
+// estimated.
 #pragma once
 
 #include <array>
@@ -16,7 +17,7 @@ class LogSizes {
 
   LogSizes(Index last, std::uint64_t entry_bytes_estimate);
 
-  // The entries after the last known one up to `last` together have `bytes`.
+  // Records a proposal of `bytes` bytes that ends at index `last`.
   void append(Index last, std::uint64_t bytes);
   void truncate(Index from);
   void reset(Index last);
@@ -25,13 +26,13 @@ class LogSizes {
     Index last;
     std::uint64_t bytes = 0;
   };
-  // The longest range after `prev` that ends at `last` or at a proposal's end before it and has at most
-  // `bytes_max` and `entries_max`; at least one proposal, even if that alone is larger.
+  // Returns the longest range after `prev` that is within `bytes_max` and `entries_max` and ends at `last` or
+  // at an earlier proposal boundary. The first proposal is included even if it exceeds the limits.
   [[nodiscard]] Range take(Index prev, Index last, std::uint64_t bytes_max, std::uint32_t entries_max) const;
 
-  // Bytes of the entries in (committed, last]; commit only moves forward between truncations.
+  // Returns the total size of the uncommitted entries.
   [[nodiscard]] std::uint64_t uncommitted_bytes() const { return total_ - committed_total_; }
-  // Whether another append would overwrite an uncommitted proposal.
+  // Returns whether another append would overwrite an uncommitted proposal.
   [[nodiscard]] bool full_of_uncommitted() const { return tail_ - committed_slot_ >= kCapacity - 1; }
   void commit(Index index);
 

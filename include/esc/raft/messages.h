@@ -1,8 +1,8 @@
-// What nodes of a group say to each other. Metadata only: an AppendEntries names an index range, and
-// the driver attaches the bytes of that range from its WAL frames. The wire encoding is not here.
+// The messages exchanged within a Raft group. They hold only metadata. For example, AppendEntries specifies
+// an index range, and the caller of raft::Core attaches the entries from the WAL and encodes the message.
 //
-// Every message of a term is safe to send the moment the core hands it out: what a message promises
-// (a vote, a durable index) has been made durable before.
+// A message may be sent as soon as the core emits it, because any vote or durable index in it is already on
+// disk.
 #pragma once
 
 #include <cstdint>
@@ -14,32 +14,33 @@
 
 namespace esc::raft {
 
-// Raft section 5.3. All entries of one message have the same term, so a range needs no list; a
-// configuration entry travels alone, with its content for the core.
+// Replicates entries (Raft section 5.3). All entries in a message have the same term, so a range describes
+// them. A configuration entry is sent alone and includes its content, which the core needs.
 struct AppendEntries {
-  Index prev_index{};       // the entries are prev_index + 1 .. prev_index + count
-  Term prev_term{};         //
-  Term entries_term{};      // meaningless when count is 0
-  std::uint32_t count = 0;  // 0: a probe of the prefix
-  std::uint64_t bytes = 0;  // of the range as the leader knows it; an estimate for old entries
-  Index commit{};           // the leader's commit index
-  std::uint64_t round = 0;  // heartbeat round of the sender, returned in the reply
-  std::optional<Configuration> configuration{};  // set: count is 1 and this entry carries it
+  Index prev_index{};                            // the entries are prev_index + 1 .. prev_index + count
+  Term prev_term{};                              //
+  Term entries_term{};                           // meaningless when count is 0
+  std::uint32_t count = 0;                       // 0 only probes whether prev_index matches
+  std::uint64_t bytes = 0;                       // total size of the entries; estimated for old entries
+  Index commit{};                                // the leader's commit index
+  std::uint64_t round = 0;                       // heartbeat round of the sender, returned in the reply
+  std::optional<Configuration> configuration{};  // set for a configuration entry (count is 1)
 };
 
-// Answer to AppendEntries: at once when rejected or when nothing had to be written, otherwise when
-// the entries are durable here.
+// The response to AppendEntries. A follower sends it when the entries are durable, or immediately if it
+// rejects them or has nothing to write.
 struct AppendReply {
   bool accepted = false;
   Index received{};         // the local log matches the leader's up to here
-  Index durable{};          // ... and is on stable storage up to here; this is what counts for commit
-  Index rejected_prev{};    // rejected: the prev_index that did not match
-  Index hint_index{};       // rejected: try at or below this index,
-  Term hint_term{};         //           whose term here is this (the whole run is skipped at once)
-  std::uint64_t round = 0;  // of the message answered; 0 when the answer came from the disk
+  Index durable{};          // the matching log is durable up to here; counts toward commit
+  Index rejected_prev{};    // on rejection, the prev_index that did not match
+  Index hint_index{};       // on rejection, the leader retries at or below this index
+  Term hint_term{};         // follower's term at hint_index; lets the leader skip whole terms
+  std::uint64_t round = 0;  // the request's round, or 0 if a disk completion triggered the reply
 };
 
-// Never waits on disk on either side. `round` numbers confirm reads (ReadIndex) and detect loss.
+// Heartbeats and their replies never wait for the disk. The leader uses `round` to confirm reads (ReadIndex)
+// and to detect lost messages.
 struct Heartbeat {
   Index commit{};
   std::uint64_t round = 0;
@@ -50,11 +51,11 @@ struct HeartbeatReply {
   std::uint64_t round = 0;
 };
 
-// Raft section 5.2 and the dissertation's 9.6. A pre-vote asks "would you vote for me" about the
-// term in Message::term without anybody moving to it.
+// Requests a vote (Raft section 5.2) or a pre-vote (dissertation 9.6). A pre-vote checks whether the receiver
+// would vote for the sender in Message::term, without changing any node's term.
 struct VoteRequest {
   bool pre_vote = false;
-  bool transfer = false;  // the leader asked for this election (TimeoutNow): stickiness does not apply
+  bool transfer = false;  // the election follows TimeoutNow, so leader stickiness does not apply
   Index last_index{};
   Term last_term{};
 };
@@ -66,13 +67,14 @@ struct VoteReply {
 // Leadership transfer: campaign now (dissertation 3.10).
 struct TimeoutNow {};
 
-// The log below `index` is gone at the leader: fetch a snapshot at `index` or later from it (the
-// transfer is the drivers' business), then go on with the log. Repeated until it is answered.
+// Instructs a follower to fetch a snapshot at `index` or later, because the leader has discarded the earlier
+// entries. The transfer happens outside raft::Core. The leader repeats the message until it gets a response.
 struct InstallSnapshot {
   Index index{};
   Term index_term{};
 };
-// The fetch failed: the leader probes and asks again. Success is an accepted AppendReply.
+// Reports a failed snapshot fetch, after which the leader probes and retries. A follower reports success with
+// an accepted AppendReply.
 struct SnapshotFailed {};
 
 using Payload = std::variant<AppendEntries, AppendReply, Heartbeat, HeartbeatReply, VoteRequest, VoteReply,
@@ -81,7 +83,7 @@ using Payload = std::variant<AppendEntries, AppendReply, Heartbeat, HeartbeatRep
 struct Message {
   NodeId from{};
   NodeId to{};
-  Term term{};  // the sender's; of a pre-vote request and its granted reply, the term asked about
+  Term term{};  // the sender's term, or the proposed term in a pre-vote request or grant
   Payload payload{};
 };
 

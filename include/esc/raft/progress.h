@@ -1,4 +1,4 @@
-// What the leader knows about one peer, and what it may send to it.
+// The replication progress and flow control state that a Raft leader keeps for each peer.
 #pragma once
 
 #include <array>
@@ -17,7 +17,7 @@ class Inflight {
   static constexpr std::size_t kCapacity = 256;
 
   void push(Index last, std::uint64_t bytes);
-  // Everything up to `index` has arrived.
+  // Removes the messages that end at or before `index`, which the peer has received.
   void free_up_to(Index index);
   void clear() { head_ = tail_, bytes_ = 0; }
   [[nodiscard]] std::size_t count() const { return tail_ - head_; }
@@ -37,25 +37,26 @@ class Inflight {
 enum class ProgressState : std::uint8_t {
   probe,      // the common prefix is unknown: one message at a time
   replicate,  // the prefix is known: pipeline
-  snapshot,   // the log it needs is gone: waiting until a snapshot is installed
-  regressed,  // it lost what it had acknowledged: never again (blueprint: rejoin as a new member)
+  snapshot,   // the peer needs discarded entries and must install a snapshot
+  regressed,  // the peer lost acknowledged entries and must rejoin as a new member
 };
 
 struct Progress {
   NodeId node;
-  Incarnation incarnation;  // of its data: what follows is void for another one
+  Incarnation incarnation;  // id of the peer's data directory; progress is reset if it changes
   ProgressState state = ProgressState::probe;
-  Index match;                       // durable at the peer and equal to ours: counts for commit
-  Index received;                    // known to have arrived (at least match)
+  Index match;                       // highest matching index that is durable on the peer
+  Index received;                    // highest index the peer has received (at least match)
   Index next;                        // the next index to send
-  bool probe_sent = false;           // probe: wait for the answer or the next heartbeat round
-  Nanos last_contact = 0;            // when it was last heard from in this term
-  std::uint64_t round = 0;           // newest heartbeat round it answered
-  std::uint64_t activity_round = 0;  // round current when something was last sent or had arrived
+  bool probe_sent = false;           // a probe awaits a reply or the next heartbeat round
+  Nanos last_contact = 0;            // time of the peer's last message in this term
+  std::uint64_t round = 0;           // newest heartbeat round that the peer acknowledged
+  std::uint64_t activity_round = 0;  // round in which entries were last sent or received
   std::uint64_t match_round = 0;     // round current when `match` last advanced
   Inflight inflight;
-  Nanos answered = 0;  // when entries last arrived there, or were sent while none were on their way
-  // While it gets what is committed already: its `next` and the commit index when that began. 0: it keeps up.
+  Nanos answered = 0;  // when the peer last confirmed entries, or `inflight` became non-empty
+  // The values of `next` and the commit index when the peer began to catch up on committed entries.
+  // `behind_next` is 0 if the peer is not catching up.
   Index behind_next;
   Index behind_commit;
 

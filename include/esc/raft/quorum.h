@@ -1,4 +1,5 @@
-// Quorum arithmetic, apart so that it can be checked against a naive twin.
+// Quorum arithmetic. It is separate from the core so that tests can compare it with a reference
+// implementation.
 #pragma once
 
 #include <cstdint>
@@ -10,8 +11,8 @@ namespace esc::raft {
 
 using VoterValues = FixedVector<std::uint64_t, kVotersMax>;
 
-// The largest value that a majority of the voters has reached; each voter's own value in any order.
-// No voters: 0, so that nothing is ever agreed.
+// Returns the largest value that a majority has reached, given one value per voter in any order. Returns 0 if
+// there are no voters.
 [[nodiscard]] std::uint64_t majority_value(VoterValues values);
 
 }  // namespace esc::raft

@@ -1,5 +1,5 @@
-// The log as the core sees it: which term each index has, stored as runs, and nothing else.
-// A log of a billion entries written by three leaders is three runs.
+// Maps each index of the Raft log to its term, using run-length encoding. For example, a billion entries
+// written in three terms take three runs.
 #pragma once
 
 #include <cstddef>
@@ -21,25 +21,25 @@ class TermRuns {
   [[nodiscard]] Term last_term() const { return runs_.empty() ? snapshot_term_ : runs_.back().term; }
   [[nodiscard]] std::span<const TermRun> runs() const { return runs_; }
 
-  // The term at `index`; 0 below the snapshot or above the end.
+  // Returns the term at `index`, or 0 if the index is before the snapshot or after the last entry.
   [[nodiscard]] Term term_at(Index index) const;
   [[nodiscard]] bool matches(Index index, Term term) const {
     return index <= last_index_ && index >= snapshot_index_ && term_at(index) == term;
   }
-  // The last index of the run that contains `index` (in the log).
+  // Returns the last index of the run that contains `index`, which must be in the log.
   [[nodiscard]] Index run_end(Index index) const;
-  // The largest index at or below `index` whose term is at most `term`; snapshot_index - 1 at the least,
-  // and `index` itself where it is below the snapshot (its term is unknown).
-  // Both sides of a conflict use it, so one round trip skips whole terms (Raft section 5.3).
+  // Returns the largest index at or below `index` whose term is at most `term`, or snapshot_index - 1 if
+  // there is none. An `index` below the snapshot is returned unchanged because its term is unknown. Leader
+  // and follower both use this to skip whole terms when they resolve a conflict (Raft section 5.3).
   [[nodiscard]] Index last_at_or_below(Index index, Term term) const;
 
   // Appends entries up to `last`, all of `term` (never below the last term).
   void append(Index last, Term term);
   // Discards everything at and above `from`.
   void truncate(Index from);
-  // Forgets everything at and below `index`, which is in the log.
+  // Discards the entries through `index`, which must be in the log.
   void compact(Index index);
-  // An empty log after a snapshot.
+  // Empties the log after a snapshot was installed.
   void reset(Index snapshot_index, Term snapshot_term);
 
  private:

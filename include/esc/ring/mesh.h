@@ -1,13 +1,12 @@
-// The mesh: one bounded SPSC ring for every ordered pair of cores, and conditional wake-ups.
+// Message passing between cores. The mesh has one bounded SPSC ring for each ordered pair of cores, including
+// from a core to itself, and wakes a receiver only if it is asleep. An event loop uses it as follows:
 //
-//   turn:   mesh.drain(me, budget, f);  ...work, try_send(me, other, message)...;  mesh.flush(me);
-//   sleep:  if (mesh.prepare_sleep(me)) { wait in the loop; mesh.end_sleep(me); }
+//   iteration:  mesh.drain(me, budget, f);  ...try_send(me, other, message)...;  mesh.flush(me);
+//   sleep:      if (mesh.prepare_sleep(me)) { wait for I/O; mesh.end_sleep(me); }
 //
-// Message: a small trivially copyable struct; bytes travel by reference (a frame pointer that the
-// receiver returns by ring). A core may send to itself.
-// Memory: cores^2 * capacity * sizeof(Message), allocated by the constructor, nothing later.
-// Threading: every call names the calling core and is made on its thread only.
-// Errors: try_send false = that ring is full: back-pressure for the caller, who retries in a later turn.
+// Message is a small, trivially copyable struct. Large data is passed by pointer, and the receiver returns
+// the buffer in another message. The constructor allocates all memory, cores^2 * capacity * sizeof(Message)
+// bytes. Each method takes the calling core's id and must run on that core's thread.
 #pragma once
 
 #include <cstdint>
@@ -42,7 +41,8 @@ class Mesh {
 
   [[nodiscard]] std::uint32_t cores() const { return cores_; }
 
-  // False when the ring is full. The target is woken, if it sleeps, by the next flush(from).
+  // Queues a message. Returns false if the ring is full, in which case the caller retries in a later
+  // iteration. The next flush(from) wakes the target if it is asleep.
   [[nodiscard]] bool try_send(CoreId from, CoreId to, const Message& message) {
     Own& own = own_[checked(from)];
     if (!ring(from, to).try_push(message)) {
@@ -54,11 +54,11 @@ class Mesh {
     return true;
   }
 
-  // Messages that `from` can certainly still send to `to` now.
+  // Returns a lower bound on the number of messages that `from` can send to `to` now.
   [[nodiscard]] std::uint32_t free_slots(CoreId from, CoreId to) { return ring(from, to).free_slots(); }
 
-  // Once at the end of a turn, and before sleeping: wakes the sleepers among the cores fed since the
-  // last flush, each at most once.
+  // Wakes each sleeping core that `from` has sent to since the last flush. Call it at the end of each event
+  // loop iteration and before sleeping.
   void flush(CoreId from) {
     Own& own = own_[checked(from)];
     if (!own.any_fed) return;
@@ -72,8 +72,9 @@ class Mesh {
     }
   }
 
-  // Calls f(CoreId from, const Message&) for at most `budget` messages; returns how many. In order per
-  // sender; the senders take turns in starting, so a loud one cannot starve the others.
+  // Calls f(CoreId from, const Message&) for at most `budget` messages and returns their number. Messages
+  // from one sender arrive in order. Each call starts with a different sender, so a busy one cannot starve
+  // the others.
   template <class F>
   std::uint32_t drain(CoreId core, std::uint32_t budget, F&& f) {
     Own& own = own_[checked(core)];
@@ -88,8 +89,8 @@ class Mesh {
     return budget - left;
   }
 
-  // True: the core may sleep now, and any later message wakes it (end_sleep after waking).
-  // False: messages are waiting; drain them first.
+  // Returns false if messages are waiting. Otherwise, the core may sleep until a message wakes it, and must
+  // then call end_sleep().
   [[nodiscard]] bool prepare_sleep(CoreId core) {
     SleepGate& gate = gates_[checked(core)];
     gate.announce();

@@ -1,10 +1,9 @@
-// A bounded queue from many producer threads to one consumer thread, for housekeeping traffic: log
-// lines, requests for off-core work, their answers. The data path uses SpscRing.
+// A bounded multi-producer, single-consumer queue for background traffic, such as server log lines and work
+// for other threads. The data path uses SpscRing instead.
 //
-// Shape: Vyukov's bounded queue: every slot carries a sequence number that says whose turn it is.
-// Errors: full is back-pressure (try_push false). A producer that is preempted between claiming and
-// publishing a slot hides the messages behind it until it runs again; nothing is lost or reordered.
-// Source: D. Vyukov, "Bounded MPMC queue", 1024cores.net.
+// Each slot has a sequence number that shows whether a producer or the consumer may use it next (D. Vyukov,
+// "Bounded MPMC queue", 1024cores.net). A producer that is preempted between claiming and publishing a slot
+// delays the later messages, but none is lost or reordered.
 #pragma once
 
 #include <atomic>
@@ -36,7 +35,8 @@ class MpscRing {
 
   [[nodiscard]] std::uint32_t capacity() const { return static_cast<std::uint32_t>(mask_ + 1); }
 
-  // Any thread. False when full. Lock-free, not wait-free; not for signal handlers.
+  // Returns false if the ring is full. Any thread may call it, but not a signal handler. It is lock-free, but
+  // not wait-free.
   [[nodiscard]] bool try_push(const T& message) {
     std::uint64_t tail = tail_.load(std::memory_order_relaxed);
     while (true) {
@@ -56,7 +56,7 @@ class MpscRing {
     }
   }
 
-  // Consumer only. False when empty.
+  // Returns false if the ring is empty. Only the consumer may call it.
   [[nodiscard]] bool try_pop(T& message) {
     Slot& slot = slots_[head_ & mask_];
     // Acquire pairs with the producer's release store of turn: the message is written.

@@ -1,9 +1,9 @@
-// The agreement between a core that wants to sleep and the cores that feed it: no wake-up is lost,
-// and none is sent to a core that is awake (a wake costs the sender about 12 us).
+// Coordinates a consumer core that is about to sleep with the cores that send to it. No wake-up is lost, and
+// a running core is not woken (a wake-up costs the sender about 12 us).
 //
-// The sleeper announces, fences, looks at its queues once more, and only then sleeps. The feeder
-// pushes, fences, and looks at the announcement. These are the two halves of Dekker's algorithm:
-// with a sequentially consistent fence on both sides at least one of the two sees the other's store.
+// The consumer sets a flag, executes a fence, and rechecks its queues before it sleeps. A sender pushes,
+// executes a fence, and checks the flag. As in Dekker's algorithm, the sequentially consistent fences
+// guarantee that at least one side sees the other's store.
 #pragma once
 
 #include <atomic>
@@ -27,20 +27,20 @@ inline void full_fence() {
 
 class alignas(kCacheLineBytes) SleepGate {
  public:
-  // The sleeper. After this returns it must look at every queue before it sleeps, and call awake()
-  // when it does not sleep or has slept.
+  // Marks the consumer as sleeping. It must then recheck every queue before it sleeps, and call awake()
+  // afterward whether or not it slept.
   void announce() {
     // Relaxed: the fence orders it before the sleeper's loads; it pairs with the one in claim_wake().
     sleeping_.store(true, std::memory_order_relaxed);
     full_fence();
   }
-  // The sleeper.
+  // Marks the consumer as running.
   void awake() { sleeping_.store(false, std::memory_order_relaxed); }
 
-  // A feeder, after it pushed: true when it must wake the sleeper. Of several feeders one gets true.
+  // Returns true if the sender, which has just pushed, must wake the consumer. Only one sender gets true.
   [[nodiscard]] bool claim_wake() {
     full_fence();  // pairs with the one in announce()
-    // Relaxed: a wake carries no data. The load first, so that an awake core's line stays shared.
+    // Relaxed, because a wake-up carries no data. Loading first keeps a running core's cache line shared.
     return sleeping_.load(std::memory_order_relaxed) && sleeping_.exchange(false, std::memory_order_relaxed);
   }
 

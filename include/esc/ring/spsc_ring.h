@@ -1,10 +1,8 @@
-// A bounded queue from exactly one producer thread to exactly one consumer thread.
+// A bounded single-producer, single-consumer queue of trivially copyable messages.
 //
-// Shape: a power-of-two array with free-running 32-bit positions. Each side keeps a private copy of
-// the other side's position and re-reads the shared one only when the copy says full (or empty), so
-// in steady state a message costs one shared store and the transfer of its own cache line.
-// Ownership: the storage is allocated once, by the constructor. Messages are copied, hence trivial.
-// Errors: full is back-pressure: try_push returns false and the caller keeps its message.
+// It is a power-of-two array, allocated by the constructor, with wrapping 32-bit positions. Each side caches
+// the other's position and reloads it only when the ring appears full or empty. In steady state, a message
+// therefore costs one shared store and the transfer of its own cache line.
 #pragma once
 
 #include <atomic>
@@ -17,7 +15,7 @@
 
 namespace esc::ring {
 
-// Two 64-byte lines: adjacent-line prefetchers pull lines in pairs, so 64 alone still shares falsely.
+// Two 64-byte lines, because adjacent-line prefetching causes false sharing within a pair.
 inline constexpr std::size_t kCacheLineBytes = 128;
 inline constexpr std::uint32_t kCapacityMax = 1u << 24;
 
@@ -37,7 +35,7 @@ class SpscRing {
 
   [[nodiscard]] std::uint32_t capacity() const { return mask_ + 1; }
 
-  // Producer only. False when full.
+  // Returns false if the ring is full. Producer only.
   [[nodiscard]] bool try_push(const T& message) {
     const std::uint32_t tail = producer_.tail.load(std::memory_order_relaxed);  // only we store it
     if (tail - producer_.head_seen > mask_) {
@@ -51,7 +49,7 @@ class SpscRing {
     return true;
   }
 
-  // Producer only: messages that can certainly be pushed now.
+  // Returns a lower bound on the number of messages that can be pushed now. Producer only.
   [[nodiscard]] std::uint32_t free_slots() {
     // Acquire pairs with the consumer's release store of head, as in try_push.
     producer_.head_seen = consumer_.head.load(std::memory_order_acquire);
@@ -78,24 +76,24 @@ class SpscRing {
     return count;
   }
 
-  // Consumer only. False when empty.
+  // Returns false if the ring is empty. Consumer only.
   [[nodiscard]] bool try_pop(T& message) {
     return consume(1, [&](const T& popped) { message = popped; }) == 1;
   }
 
-  // Consumer only: nothing to consume at this moment.
+  // Returns whether the ring is currently empty. Consumer only.
   [[nodiscard]] bool empty() const {
     // Acquire pairs with the producer's release store of tail.
     return producer_.tail.load(std::memory_order_acquire) == consumer_.head.load(std::memory_order_relaxed);
   }
 
  private:
-  // What the producer writes, on its own lines.
+  // The fields that the producer writes, on separate cache lines.
   struct alignas(kCacheLineBytes) Producer {
     std::atomic<std::uint32_t> tail{0};  // next position to write
     std::uint32_t head_seen = 0;         // a past value of head: never ahead of the real one
   };
-  // What the consumer writes, on its own lines.
+  // The fields that the consumer writes, on separate cache lines.
   struct alignas(kCacheLineBytes) Consumer {
     std::atomic<std::uint32_t> head{0};  // next position to read
     std::uint32_t tail_seen = 0;         // a past value of tail

@@ -1,5 +1,5 @@
-// How the mesh wakes a sleeping core. The mesh cannot know the event loop (io is a floor above), so
-// the composition root hands it one of these.
+// The interface through which ring::Mesh wakes a sleeping core. The mesh cannot call the event loop directly,
+// because module io is in a higher layer.
 #pragma once
 
 #include "esc/base/ids.h"
@@ -9,8 +9,7 @@ namespace esc::ring {
 class Waker {
  public:
   virtual ~Waker() = default;
-  // Called on the thread of `from`; ends the sleep of `target` soon. A wake of a core that is awake
-  // is harmless. Never blocks.
+  // Wakes `target` without blocking. Runs on the thread of `from`. Waking a running core is harmless.
   virtual void wake(CoreId from, CoreId target) = 0;
 };
 

@@ -1,19 +1,19 @@
-// The segment files of one topic partition: committed Kafka record batches in offset order, with
+// The on-disk log of one topic partition. It stores committed Kafka record batches in segment files, with
 // sparse indexes by offset and by time.
 //
-// A segment is `<base offset, 20 digits>.log`: concatenated record batches exactly as a consumer
-// receives them. Indexes live in memory, are rebuilt from the segment when it is opened, and a
-// sealed segment's index is persisted beside it (`.index`), checksummed, only as an accelerator.
+// A segment, `<base offset, 20 digits>.log`, holds batches exactly as a consumer receives them. The last
+// segment is active and the others are sealed. Indexes are kept in memory. They are also saved in checksummed
+// `.index` files to speed up open(), but can always be rebuilt from the segment.
 //
-// The contents are a deterministic function of the group's log: replaying the WAL after a crash
-// appends the same batches at the same positions. Nothing here is durable until sync(); the WAL
-// keeps everything since the last checkpoint.
+// Appends are not durable until sync(), which runs as part of the Raft group's checkpoint. The WAL keeps all
+// entries since the last checkpoint, and replay after a crash writes the same batches at the same positions.
 //
-// Threading: one core. The log is the caller's; operations are intrusive and caller-owned. `done`
-// normally runs from the loop, but when nothing has to be read or written (an offset out of range, a
-// sync of a clean log) it runs inside the call: callers loop, they do not recurse.
-// Errors: no_space (retriable, nothing was appended), io_error (the group must stop), corruption
-// (file and position in last_error()).
+// One core owns the partition log. The caller owns each operation struct and keeps it alive until `done`
+// runs. `done` normally runs from the event loop, but runs inside the call if no I/O is needed (for example,
+// for an offset out of range). Callers must therefore loop instead of recursing from `done`.
+//
+// After no_space, nothing was appended and the caller may retry. After io_error, the Raft group must stop.
+// After corruption, last_error() gives the file and position.
 #pragma once
 
 #include <cstdint>
@@ -37,40 +37,40 @@ class Resources;
 class TimeFinder;
 struct Segment;
 
-// Limits of one append.
+// The maximum number of batches in one append.
 inline constexpr std::size_t kAppendBatchesMax = 256;
 // Segment positions are 32 bits in the index.
 inline constexpr std::uint64_t kSegmentBytesMax = 2 * kGiB;
 
-// Where a segment ends. Both look at the batches alone, never at a clock: replicas and replays end their
-// segments alike.
+// The rules for rolling to a new segment. They depend only on the batches and never on a clock, so all
+// replicas and WAL replays roll at the same offsets.
 struct RollRules {
-  std::uint64_t bytes = 256 * kMiB;  // before it would exceed this; at most kSegmentBytesMax
-  // Before the first batch that is newer by more than this than the segment's first one, both by their
-  // largest record timestamps (KIP-33); -1: never.
+  std::uint64_t bytes = 256 * kMiB;  // maximum segment size; at most kSegmentBytesMax
+  // Rolls before a batch whose maximum timestamp is more than `ms` after that of the segment's first batch
+  // (KIP-33). -1 disables rolling by time.
   std::int64_t ms = -1;
   bool operator==(const RollRules&) const = default;
 };
 
 struct Options {
-  std::uint64_t segment_bytes = 256 * kMiB;        // RollRules at first
+  std::uint64_t segment_bytes = 256 * kMiB;        // initial RollRules
   std::int64_t segment_ms = -1;                    //
-  std::uint32_t index_interval_bytes = 32 * 1024;  // at first; doubles whenever a segment's index is full
-  std::uint64_t write_back_bytes = 1 * kMiB;       // start write-back (sync_range) after so many new bytes
-  // Appends of so many bytes below 256 KiB go around the page cache: smaller ones are gathered there, larger
-  // ones leave it by themselves. At least kBlockBytes.
+  std::uint32_t index_interval_bytes = 32 * 1024;  // initial value; doubles when a segment's index is full
+  std::uint64_t write_back_bytes = 1 * kMiB;       // new bytes that trigger writeback (sync_range)
+  // Appends of at least this size and below 256 KiB use O_DIRECT. Smaller appends are combined in the page
+  // cache, and larger ones use uncached buffered writes. Must be at least kBlockBytes.
   std::uint64_t direct_bytes_min = 16 * kKiB;
-  // A file that goes gives its space back in steps of so much: what the device does for a large file at once,
-  // it does before any durable write behind it.
+  // Before a file is deleted, its space is freed by punching holes of this size. Freeing a large file at once
+  // would delay the durable writes queued on the device.
   std::uint64_t punch_bytes = 1 * kMiB;
-  // What the partitions of one core share: open files, gather arrays, read positions (resources.h).
-  // It outlives every log that names it. Without it a log makes a small one of its own.
+  // The resources shared by the partitions of one core (see resources.h), which must outlive the partition
+  // log. If null, the partition log creates a small private set.
   Resources* resources = nullptr;
 };
 
 namespace detail {
 
-// Somebody who waits for a file of the shared cache to be open (or closed).
+// A callback that waits for a file in the shared file cache to open or close.
 struct FileWaiter {
   using Ready = void (*)(FileWaiter&, Errc, int os_error);
   Ready ready = nullptr;
@@ -83,20 +83,20 @@ struct OpState {
   io::DiskOp disk{};
   FileWaiter file{};
   Segment* segment = nullptr;
-  std::uint64_t position = 0;  // in the segment
-  std::uint64_t end = 0;       // of a read: of the segment when it began
+  std::uint64_t position = 0;  // byte position in the segment
+  std::uint64_t end = 0;       // segment size when the read began
   Offset expected{};           // base offset of the batch at `position`
 };
 
 }  // namespace detail
 
-// One committed batch in memory. `bytes` is the whole record batch, stamped.
+// A committed batch in memory. `bytes` is the whole record batch, with its offset and leader epoch filled in.
 struct BatchRef {
   ByteView bytes;
   Offset base_offset;
   Offset last_offset;
   WallMs max_timestamp = 0;
-  // The batch's age counts from here if its records have no timestamps, or possibly wrong ones; else -1.
+  // The append time, which retention uses if the record timestamps are missing or may be wrong. Otherwise -1.
   WallMs appended_ms = -1;
 };
 
@@ -116,21 +116,21 @@ struct AppendOp {
 struct ReadOp {
   using Done = void (*)(ReadOp&, Errc);
   Offset offset;             // the first batch returned contains this offset
-  ByteSpan buffer;           // at most this many bytes
-  bool deleted_too = false;  // also below the log's start, as far as its segment is there
+  ByteSpan buffer;           // destination; its size limits the read
+  bool deleted_too = false;  // allow offsets below the log start offset if their segment still exists
   Done done = nullptr;
   void* context = nullptr;
-  // Results: whole batches only, from the batch that contains `offset`. A part of `buffer`, which need not
-  // begin at its beginning: what lies before was read on the way there.
+  // The result: whole batches, starting with the one that contains `offset`. The view points into `buffer`,
+  // but not necessarily at its start.
   ByteView bytes;
-  // When the first batch did not fit: how large the buffer must be. The operation then ends with ok and
-  // empty `bytes`. Also ok and empty, with 0 here: `offset` is next_offset(). Nothing is returned that was
-  // appended after the operation began.
+  // The required buffer size if the first batch did not fit. The read then succeeds with empty `bytes`. A
+  // read at next_offset() also succeeds with empty `bytes`, but leaves this field 0. A read never returns
+  // batches that were appended after it began.
   std::uint32_t first_batch_bytes = 0;
   // Private while in flight.
   detail::OpState state{};
   Reader* reader = nullptr;
-  std::uint64_t arrived = 0;  // in the buffer
+  std::uint64_t arrived = 0;  // bytes read into the buffer so far
   ReadOp* next = nullptr;
 };
 
@@ -138,20 +138,19 @@ inline constexpr std::size_t kTimeScratchBytesMin = 4 * kKiB;  // 64 KiB is a go
 
 struct TimeOp {
   using Done = void (*)(TimeOp&, Errc);
-  WallMs timestamp = 0;  // first record with timestamp >= this
-  Offset from{0};        // at or behind this offset, and the log's start
-  ByteSpan scratch;      // at least kTimeScratchBytesMin, for reading
+  WallMs timestamp = 0;  // find the first record with at least this timestamp
+  Offset from{0};        // lowest offset to consider; raised to the log start offset
+  ByteSpan scratch;      // read buffer of at least kTimeScratchBytesMin
   Done done = nullptr;
   void* context = nullptr;
-  // Results; offset -1 when no such record is in the files. In a compressed batch the records are not
-  // looked at: its first offset is returned with its largest timestamp, which may be that of a deleted
-  // record.
+  // The result. `offset` is -1 if no record matches. A compressed batch is not decompressed, so the result is
+  // its first offset and its maximum timestamp, which may belong to a deleted record.
   Offset offset{-1};
   WallMs found_timestamp = -1;
   // Private while in flight.
   detail::OpState state{};
   TimeFinder* finder = nullptr;
-  std::uint64_t batch_end = 0;  // when not 0: in the middle of a batch that ends there
+  std::uint64_t batch_end = 0;  // end position of the batch being scanned, or 0
   Offset batch_base{};
   WallMs batch_timestamp = 0;
 };
@@ -164,44 +163,45 @@ struct SyncOp {
   detail::OpState state{};
 };
 
-// What a checkpoint records about a partition; enough to open it again.
+// The partition's state as stored in a checkpoint and passed to PartitionLog::open().
 struct PartitionState {
   Offset log_start_offset{0};
   Offset next_offset{0};  // one past the last appended
   struct Segment {
     Offset base_offset;
     std::uint64_t bytes = 0;
-    std::uint32_t generation = 0;  // of the compaction that wrote it; 0: as it was appended
-    WallMs first_timestamp = -1;   // the largest of its first batch; -1: none, or not known
-    WallMs appended_ms = -1;       // the greatest BatchRef::appended_ms; -1: none, or not known
+    std::uint32_t generation = 0;  // distinguishes rewritten files; 0 until a compaction or other rewrite
+    WallMs first_timestamp = -1;   // maximum timestamp of the first batch, or -1 if unknown
+    WallMs appended_ms = -1;       // largest BatchRef::appended_ms, or -1 if unknown
     bool operator==(const Segment&) const = default;
   };
   std::vector<Segment> segments;  // ascending; the last one is active
-  Offset compacted_until{0};      // below it no key occurs twice
-  WallMs tombstones_until = 0;    // the compacted part has tombstones that may go then; 0: none
+  Offset compacted_until{0};      // keys are unique below this offset
+  WallMs tombstones_until = 0;    // when all compacted tombstones may be removed; 0 if there are none
 };
 
-// What of a log may go by age and size; -1 is no limit. Whole segments only.
+// Retention limits by age and size, where -1 means unlimited. Retention deletes only whole segments.
 struct RetentionRules {
-  std::int64_t ms = -1;     // whose newest record is older
-  std::int64_t bytes = -1;  // as long as the segments behind it have so much
+  std::int64_t ms = -1;     // delete a segment whose newest record is older than this
+  std::int64_t bytes = -1;  // delete a segment if the later ones total at least this size
   WallMs now_ms = 0;
-  bool last_too = false;  // also the segment that is written: nothing is about to be appended
-  // The last segment, and one whose records have no time, are not older than this.
+  bool last_too = false;  // also consider the active segment; set only if no append is pending
+  // Retention treats the active segment and segments without timestamps as written no earlier than this time.
   WallMs since_ms = INT64_MAX;
 };
 
-// How a topic is compacted.
+// A topic's compaction settings.
 struct CompactionRules {
   std::int64_t delete_retention_ms = 86'400'000;  // how long tombstones stay once they are compacted
-  std::int64_t min_lag_ms = 0;                    // segments with a newer record stay as they are
-  std::int64_t max_lag_ms = INT64_MAX;            // one that began longer ago is due, whatever it is worth
-  std::uint32_t dirty_permille = 500;  // of the sealed bytes that are not compacted, before it is worth it
-  Offset until{INT64_MAX};             // segments that reach beyond it stay as they are
+  std::int64_t min_lag_ms = 0;                    // segments with a younger record are not compacted
+  std::int64_t max_lag_ms = INT64_MAX;            // older uncompacted data overrides dirty_permille
+  std::uint32_t dirty_permille = 500;  // uncompacted fraction of sealed bytes that triggers compaction
+  Offset until{INT64_MAX};             // segments that extend past this offset are not compacted
   bool operator==(const CompactionRules&) const = default;
 };
 
-// What has become of a batch's transaction. plain: it had none. A marker counts as aborted.
+// The outcome of a batch's transaction. `plain` means non-transactional. Transaction markers count as
+// aborted.
 enum class BatchFate : std::uint8_t { plain, committed, aborted, unknown };
 using FateOf = std::function<BatchFate(wire::BatchView)>;
 
@@ -214,16 +214,18 @@ struct CompactionResult {
   std::uint64_t records_removed = 0;
 };
 
-// One compaction of the sealed segments, from the first one to where `memory_bytes` of keys reach.
+// A request to compact the sealed segments, starting with the oldest, as far as their keys fit in
+// `memory_bytes`.
 struct CompactOp {
   using Done = void (*)(CompactOp&, Errc);
   CompactionRules rules;
   WallMs now_ms = 0;
-  std::uint64_t memory_bytes = 16 * kMiB;  // for keys: 32 bytes each
+  std::uint64_t memory_bytes = 16 * kMiB;  // size of the key map, at 32 bytes per key
   std::uint64_t hash_key[2] = {};
-  FateOf fate_of{};  // asked for transactional batches; at one that is unknown the compaction ends with busy
-  std::uint32_t slice_bytes = 64 * kKiB;  // read at once; a larger batch is read whole
-  // A slice of work is done, with so many bytes read and written; it goes on with continue_compaction().
+  FateOf fate_of{};  // called for transactional batches; `unknown` ends the compaction with busy
+  std::uint32_t slice_bytes = 64 * kKiB;  // size of each read; a larger batch is read whole
+  // Called after each slice of work with the number of bytes processed. The compaction then pauses until
+  // continue_compaction().
   void (*slice)(CompactOp&, std::uint64_t bytes) = nullptr;
   Done done = nullptr;
   void* context = nullptr;
@@ -234,95 +236,96 @@ struct CompactOp {
 
 class PartitionLog {
  public:
-  // Blocking. `state` is what the checkpoint says; files longer than it says are cut logically (the
-  // replay rewrites the same bytes), shorter or missing ones are Errc::corruption with the path. A fresh
-  // partition has a default PartitionState and needs no file: the directory appears with the first append.
+  // Opens a partition log from its checkpointed `state`. This call blocks. Bytes beyond the checkpointed size
+  // are ignored, because WAL replay rewrites them. A short or missing file fails with Errc::corruption and
+  // its path. A new partition has a default PartitionState, and its first append creates the directory.
   [[nodiscard]] static Result<std::unique_ptr<PartitionLog>> open(io::Files& files, io::Disk& disk,
                                                                   const std::string& directory,
                                                                   const Options& options,
                                                                   const PartitionState& state);
-  // A partition created while running: no file access at all.
+  // Creates an empty partition log without any file access, so it is safe to call on the event loop.
   [[nodiscard]] static std::unique_ptr<PartitionLog> create(io::Disk& disk, const std::string& directory,
                                                             const Options& options);
-  // Only when idle(), or when the disk is gone with everything in flight (a simulated crash). Closes files,
-  // blocking.
+  // Closes the files, which blocks. Requires idle(), unless a simulated crash has discarded all pending I/O.
   virtual ~PartitionLog() = default;
 
-  // One append at a time. After no_space the log is unchanged and the caller may try again.
+  // Appends batches. Only one append may be in flight. After no_space, nothing has changed and the caller may
+  // retry.
   virtual void append(AppendOp& op) = 0;
   [[nodiscard]] virtual bool append_in_progress() const = 0;
-  virtual void read(ReadOp& op) = 0;  // any number at once
-  // What one read() from this offset would use of a large buffer; 0: nothing is there to read.
+  virtual void read(ReadOp& op) = 0;  // reads may run concurrently
+  // Returns how many bytes one read() at `from` would use in an unlimited buffer, or 0 if there is no data.
   [[nodiscard]] virtual std::uint64_t readable_bytes(Offset from) const = 0;
   virtual void find_time(TimeOp& op) = 0;
   // Makes everything appended before the call durable (fdatasync of files written since the last sync, and of
   // the directory when files were created). One at a time.
   virtual void sync(SyncOp& op) = 0;
-  // Something was written, or segments were dropped, since the last sync: a checkpoint may pass over
-  // the logs for which this is false.
+  // Returns true if data was written or segments were dropped since the last sync. Otherwise, a checkpoint
+  // may skip this partition.
   [[nodiscard]] virtual bool needs_sync() const = 0;
 
   [[nodiscard]] virtual Offset log_start_offset() const = 0;
-  [[nodiscard]] virtual Offset next_offset() const = 0;      // end of what is in the files
-  [[nodiscard]] virtual Offset compacted_until() const = 0;  // below it no key occurs twice in the files
-  [[nodiscard]] virtual std::uint64_t bytes() const = 0;     // of all segments
+  [[nodiscard]] virtual Offset next_offset() const = 0;      // offset of the next append
+  [[nodiscard]] virtual Offset compacted_until() const = 0;  // keys are unique below this offset
+  [[nodiscard]] virtual std::uint64_t bytes() const = 0;     // total size of all segments
   [[nodiscard]] virtual WallMs max_timestamp() const = 0;
-  // Writes the state as of the last *completed append* into `into` (for a checkpoint, taken when sync() was
-  // called).
+  // Writes the state as of the last completed append to `into`. A checkpoint calls this together with sync().
   virtual void snapshot(PartitionState& into) const = 0;
 
-  // The batches from offset `from` on are rolled by other rules; none at or behind it has been appended.
-  // Takes back what was said of these offsets before.
+  // Sets the roll rules for batches from offset `from` on, replacing any rules already scheduled for them.
+  // `from` must be at least next_offset().
   virtual void set_rolling(Offset from, const RollRules& rules) = 0;
-  // Of the batch that is appended next.
+  // Returns the roll rules for the next batch.
   [[nodiscard]] virtual const RollRules& rolling() const = 0;
-  // The batch at `offset` begins a segment, whatever the rules say; it has not been appended. So what lies
-  // before it can go as a whole.
+  // Forces a new segment at `offset`, which must be at least next_offset(), so that all earlier records can
+  // be deleted as whole segments.
   virtual void begin_segment(Offset offset) = 0;
 
-  // Pure: the log start offset after dropping what the rules let go.
+  // Returns the log start offset that applying `rules` would give. Changes nothing.
   [[nodiscard]] virtual Offset retention_point(const RetentionRules& rules) const = 0;
-  // The clock was set forward by `step_ms` (or 0), and now shows `now_ms`. Segments that were appended to
-  // since the log was opened do not age by that step, and no append time remains after `now_ms`.
-  // True: a checkpoint has to save a change.
+  // Adjusts append times after the wall clock jumped forward by `step_ms` (possibly 0) to `now_ms`. Segments
+  // written since open() do not age by the jump, and all append times are capped at `now_ms`. Returns true if
+  // a checkpoint must save a change.
   virtual bool correct_append_times(WallMs step_ms, WallMs now_ms) = 0;
-  // Logically drops records below `offset`; whole segments below it become unreachable at once and are
-  // removed from disk in the background after reads that use them ended and after release_removed() (the
-  // checkpoint no longer names them).
+  // Advances the log start offset. Segments entirely below it become unreadable immediately. Their files are
+  // deleted in the background after release_removed(), once no read uses them.
   virtual void set_log_start(Offset offset) = 0;
-  // Drops everything and goes on at `offset`, at or beyond next_offset(): records in between are not to be
-  // had (a snapshot of a log that begins later). Files stay until release_removed(). Only when idle().
+  // Drops all segments and continues at `offset`, which must be at least next_offset(). This is used when a
+  // snapshot starts after the local records. Files remain until release_removed(). Requires idle().
   virtual void skip_to(Offset offset) = 0;
-  // Begins anew at `offset`, before or behind what is there, which is set aside: keep_new() drops it,
-  // return_to_old() puts it back instead of what was appended since. No checkpoint in between. Only when
-  // idle().
+  // Starts an empty log at any `offset` and keeps the old segments as a fallback. Before the next checkpoint,
+  // call keep_new() to drop them, or return_to_old() to restore them and drop the new ones. Requires idle().
   virtual void start_over(Offset offset) = 0;
   virtual void keep_new() = 0;
-  // What was appended came from a log that is compacted up to `until` (PartitionState).
+  // Records that the appended batches came from a replica that was compacted up to `until` (see
+  // PartitionState).
   virtual void set_compacted(Offset until, WallMs tombstones_until) = 0;
   virtual void return_to_old() = 0;
 
-  // Whether compact() has enough to do.
+  // Returns whether `rules` call for a compaction now.
   [[nodiscard]] virtual bool compaction_due(const CompactionRules& rules, WallMs now_ms) const = 0;
-  // Replaces the sealed segments by ones with the newest record of each key only. Only what is synced is
-  // touched, the active segment never. Readers notice nothing; a checkpoint makes it last, release_removed()
-  // removes the old files. Offsets stay what they were. One at a time; busy while another log of
-  // the same resources does it. `done` gets closed when it was cancelled, or when the log's start moved on;
-  // no_space, corruption and
-  // unsupported (a batch whose records cannot be read) leave everything as it was.
+  // Rewrites the sealed, synced segments to keep only the newest record of each key. Offsets are preserved
+  // and reads continue. The next checkpoint makes the result permanent, and release_removed() deletes the old
+  // files.
+  //
+  // Only one compaction may run at a time. A failure leaves the partition log unchanged. The errors include
+  // no_space, corruption and:
+  //   busy         another partition with the same Resources is being compacted
+  //   closed       the compaction was canceled, or retention dropped one of its segments
+  //   unsupported  the records of a batch cannot be decoded
   virtual void compact(CompactOp& op) = 0;
   virtual void continue_compaction() = 0;
-  virtual void cancel_compaction() = 0;  // `done` follows, perhaps inside this call; nothing without one
+  virtual void cancel_compaction() = 0;  // `done` may run inside this call; no-op if not compacting
 
-  // The checkpoint whose snapshot() was taken at the last sync() call is durable. Releases what was dropped
-  // before that call; segments dropped while the checkpoint was being written wait for the next one.
+  // Reports that the checkpoint started with the last sync() is durable, and deletes the segments dropped
+  // before that sync(). Segments dropped later wait for the next checkpoint.
   virtual void release_removed() = 0;
-  // Deletes every file and the directory, in the background; `done` afterwards. The object must stay until
+  // Deletes all segment and index files in the background, then calls `done`. Keep the object alive until
   // then.
   virtual void destroy(SyncOp& op) = 0;
   [[nodiscard]] virtual bool idle() const = 0;  // no operation of any kind in flight
   [[nodiscard]] virtual const std::string& last_error() const = 0;
-  // What open() met in the directory and did not touch: one sentence per file, for the log.
+  // Returns a message for the server log about each unexpected file that open() ignored.
   [[nodiscard]] virtual const std::vector<std::string>& notes() const = 0;
 };
 

@@ -1,9 +1,9 @@
-// What the partition logs of one core share, so that ten thousand idle partitions cost little:
-//   - a bounded set of open segment files (least recently used ones are closed),
-//   - gather arrays for append (an append waits its turn when all are in use),
-//   - a table of read positions, so that a consumer that reads on finds its place without the index.
+// Resources shared by all partition logs on one core, so that thousands of idle partitions cost little:
+//   - an LRU cache of open segment files;
+//   - iovec arrays for appends, which queue when all arrays are in use;
+//   - a cache of read positions, so that sequential consumers skip the index lookup.
 //
-// Threading: one core. Ownership: outlives every PartitionLog that names it.
+// Resources is not thread-safe and must outlive every PartitionLog that uses it.
 #pragma once
 
 #include <cstdint>
@@ -14,36 +14,36 @@
 namespace esc::store {
 
 struct ResourceLimits {
-  // Files written since their last sync are never closed early (the kernel reports a failed write-back
-  // only to those who hold the file), so the process may hold this many plus one per dirty partition.
+  // The limit on open files. Files with unsynced writes always stay open, because the kernel reports
+  // writeback errors only on open descriptors. Each dirty partition may therefore add one file beyond this
+  // limit.
   std::uint32_t open_files_max = 2048;
-  std::uint32_t appends_max = 32;  // in flight; further ones queue. 4 KiB each
-  // Of all appends in flight, unless one alone has more: what the device is given at once delays every
-  // durable write behind it.
+  std::uint32_t appends_max = 32;  // appends in flight (4 KiB each); further ones queue
+  // The limit on append bytes in flight, which only a single large append may exceed. A long device queue
+  // would delay WAL writes.
   std::uint64_t append_bytes_max = 1024 * 1024;
-  // Of all reads in flight, unless there are more appends in flight: readers get as much of the device as
-  // writers, and when there is little to write, little is in the way of a durable write.
+  // The limit on read bytes in flight. It rises to match the append bytes in flight, so readers get as much
+  // bandwidth as writers but barely delay WAL writes under light load.
   std::uint32_t read_bytes = 128 * 1024;
   std::uint32_t opens_max = 16;         // opens and closes in flight; further ones queue
   std::uint32_t read_positions = 4096;  // 24 bytes each; a power of two
-  std::uint32_t direct_blocks =
-      2048;  // files that can be written around the page cache; 4 KiB each, when used
+  std::uint32_t direct_blocks = 2048;   // files that can use O_DIRECT at once; 4 KiB each when in use
 };
 
 struct ResourceStats {
-  std::uint64_t files_open = 0;  // now
+  std::uint64_t files_open = 0;  // currently open
   std::uint64_t opens = 0;       // since start
   std::uint64_t evictions = 0;   // closed because open_files_max was reached
   std::uint64_t position_hits = 0;
   std::uint64_t position_misses = 0;
   std::uint64_t appends_waited = 0;
-  std::uint64_t direct_writes = 0;  // around the page cache
+  std::uint64_t direct_writes = 0;  // writes with O_DIRECT
 };
 
 class Resources {
  public:
-  // `files` closes what is still open when a log is destroyed; it may be null where the process ends
-  // anyway. Both outlive the resources.
+  // Creates the resources. `files` closes open files when a partition log is destroyed, and may be null if
+  // that happens only at process exit. `disk` and `files` must outlive the resources.
   [[nodiscard]] static std::unique_ptr<Resources> create(io::Disk& disk, io::Files* files,
                                                          const ResourceLimits& limits = {});
   virtual ~Resources() = default;

@@ -1,5 +1,5 @@
-// Reads the segment files of a directory as they are, damage included, for `esctl wal dump`.
-// Nothing is written, no log needs to be running or readable as a whole.
+// A read-only scan of a WAL directory for `esctl wal dump`. It reports each segment file, frame (one
+// checksummed write) and entry. It also works on a damaged WAL and needs no running node.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,8 @@
 
 namespace esc::wal {
 
-// What a frame found in a segment is to the log. `stale` frames are remains of the segment's former
-// life, or of a tail that an earlier recovery dropped: normal.
+// The classification of a frame. `stale` frames are normal. They were written before the segment was
+// recycled, or belong to a torn tail that an earlier recovery discarded.
 enum class FrameState : std::uint8_t {
   ok,
   stale,
@@ -31,17 +31,17 @@ struct DumpedSegment {
   std::uint64_t bytes = 0;
   logfmt::HeaderState state = logfmt::HeaderState::absent;
   logfmt::SegmentHeader header;  // meaningful when state is valid
-  std::string problem;           // empty when all is well
+  std::string problem;           // description of the damage, or empty
 };
 
 struct DumpedFrame {
   const DumpedSegment* segment = nullptr;
-  std::uint64_t position = 0;  // in the file
+  std::uint64_t position = 0;  // byte position in the file
   FrameState state = FrameState::ok;
-  logfmt::FrameHeader header;  // as read; to be trusted unless damaged_header
+  logfmt::FrameHeader header;  // unreliable if state is damaged_header
   std::uint64_t frame_bytes = 0;
-  std::string problem;  // what is wrong, in words
-  // Entries from here on are void: a later frame superseded them, or a reset came. 0 when none are.
+  std::string problem;  // description of the problem, or empty
+  // The first index in this frame that a later frame or reset has superseded, or 0 if there is none.
   std::uint64_t superseded_from = 0;
 };
 
@@ -50,14 +50,14 @@ class DumpVisitor {
   virtual ~DumpVisitor() = default;
   virtual void on_segment(const DumpedSegment& segment) = 0;
   virtual void on_frame(const DumpedFrame& frame) = 0;
-  // Entries of frames with a good payload; `position` is the entry's place in the payload.
+  // Receives each entry of a frame with a valid payload. `entry.position` is relative to the payload.
   virtual void on_entry(const DumpedFrame& frame, const logfmt::EntryView& entry) = 0;
-  // The payload passed its checksum, but is not a sequence of entries from `position` on.
+  // Reports a payload that has a valid checksum but cannot be parsed from `position` on.
   virtual void on_malformed_entry(const DumpedFrame& frame, std::size_t position) = 0;
 };
 
-// Segments in order of generation, unreadable ones last; frames by position. Errors: the directory or a
-// file cannot be read. Damage is not an error here, it is told to the visitor.
+// Visits the segments in order of generation (unreadable ones last) and their frames in file order. Damage is
+// reported to the visitor. The call fails only if the directory or a file cannot be read.
 [[nodiscard]] Status scan_directory(io::Files& files, const std::string& directory, DumpVisitor& visitor);
 
 }  // namespace esc::wal

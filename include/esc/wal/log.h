@@ -1,17 +1,19 @@
-// The write-ahead log of one Raft group: a sequence of checksummed frames in recycled, zero-written
-// segment files, written with O_DIRECT and per-write dsync. It is the group's Raft log.
+// The write-ahead log (WAL) that stores the Raft log of one Raft group. It is a sequence of frames in
+// zero-filled, recycled segment files. A frame is one checksummed O_DIRECT|O_DSYNC write, numbered by its
+// LSN.
 //
-// A frame carries the entries [first_index, last_index] of one term, or none (a control frame: hard
-// state, watermark or reset). docs/formats/wal.md has the bytes; esc/logfmt/frame.h the structs.
+// A frame holds the entries [first_index, last_index] of one term. Control frames hold no entries and record
+// the hard state, a reset after a snapshot, or a watermark (the LSN through which frames are known to be
+// durable). See docs/formats/wal.md for the format and esc/logfmt/frame.h for the structs.
 //
-// A frame may start at or below the end of the log: it supersedes everything at and above its first_index (a
-// follower that a new leader corrected). Nothing at or below a recorded commit index is ever superseded.
+// When a new leader overwrites a follower's entries, the new frame supersedes all entries at and above its
+// first_index. Entries at or below a recorded commit index are never superseded.
 //
-// Group commit is the caller's: it fills the next frame while one is in flight and submits when
-// can_write(). Completions arrive in LSN order; a completed frame and all before it are durable.
+// The caller implements group commit by filling the next frame while one is in flight and submitting it when
+// can_write() is true. Frames complete in LSN order. A completed frame and all earlier frames are durable.
 //
-// Threading: one core. Errors: Errc::no_space before a frame is accepted (see space()), io_error
-// or no_space from a failed write: the log is then failed() for good, the process must stop acknowledging.
+// One core owns the WAL. space() reports a shortage of space before frames are accepted. After a write fails
+// with io_error or no_space, failed() stays true and the process must stop acknowledging writes.
 #pragma once
 
 #include <cstdint>
@@ -30,13 +32,13 @@
 
 namespace esc::wal {
 
-// Bugs planted on purpose, so that the simulator can show that its checkers find them. Never set in service.
+// Bugs that the simulator injects to prove that its checkers detect them. Never set in production.
 enum class InjectedBug : std::uint8_t {
   none,
-  vote_not_repeated,      // frames after the one that saved the vote forget it
+  vote_not_repeated,      // only the hard state frame records the vote
   commit_recorded_early,  // frames record everything written as committed
-  damage_taken_for_tail,  // recovery ends the log at the first bad frame, whatever later ones say
-  watermark_early,        // frames say that frames still in flight before them are durable
+  damage_taken_for_tail,  // recovery stops at the first bad frame and ignores later watermarks
+  watermark_early,        // watermarks cover frames that are still in flight
 };
 
 // The largest values of Options::segment_bytes and Options::spares_min that open() accepts.
@@ -50,10 +52,10 @@ struct Options {
   RaftGroupId group{0};
   std::uint64_t segment_bytes = 32 * kMiB;  // a multiple of kBlockBytes, at least 64 KiB
   std::uint64_t initial_segment_bytes =
-      16 * kMiB;                             // of the two segments of a new log; capped by segment_bytes
-  std::uint64_t bytes_max = 1 * kGiB;        // ceiling of all segment files together, spares included
+      16 * kMiB;                             // size of a new WAL's two segments; capped by segment_bytes
+  std::uint64_t bytes_max = 1 * kGiB;        // limit on the total size of all segments, including spares
   std::uint32_t spares_min = 1;              // pre-zeroed segments kept ready; grows with the write rate
-  std::uint32_t depth = 2;                   // frames in flight
+  std::uint32_t depth = 2;                   // maximum number of frames in flight
   Nanos watermark_after = 5 * kMillisecond;  // idle time after which a watermark frame is written
   BugInjection<InjectedBug> injected_bug;
 };
@@ -83,11 +85,13 @@ struct FrameWrite {
   std::uint32_t frame_bytes = 0;  // header + payload, padded
 };
 
-// What recovery shows of the log, in LSN order. `payload` is valid during the call only.
-//   entries: drop everything held at and above first_index, then append the entries above `after`. Frames
-//            that supersede something are shown even when all their entries are at or below `after`.
-//   reset:   drop everything; the log goes on at first_index = last_index + 1 (a snapshot through last_index,
-//            whose last entry was of `term`, was installed). No payload.
+// A frame that recovery passes to the caller, in LSN order. `payload` is valid only during the callback.
+//
+// For Kind::entries, the caller discards its entries at and above first_index, then appends those above the
+// checkpointed index (`after` in Log::open). A superseding frame is passed even if it has no such entries.
+//
+// For Kind::reset, the caller discards all entries. A snapshot ending at last_index and `term` was installed,
+// and the log continues at first_index = last_index + 1. There is no payload.
 struct RecoveredFrame {
   enum class Kind : std::uint8_t { entries, reset };
   Kind kind = Kind::entries;
@@ -95,78 +99,82 @@ struct RecoveredFrame {
   Term term;
   Index first_index;
   Index last_index;
-  // Everything up to here was known to be committed when this frame was sealed; 0 = nothing known. Never
-  // falls, never above the log as of this frame: entries up to it may be applied while the visitor runs.
+  // The commit index when this frame was written, or 0 if unknown. It never decreases and never exceeds
+  // last_index, so the callback may apply entries up to it.
   Index commit;
   ByteView payload;
 };
 
-// A hole below a watermark: what a quarantine would have to refetch. Nothing has been changed on disk.
+// Describes a hole in the WAL, that is, frames that were durable but are now unreadable. The replica would
+// have to fetch them from a peer. Recovery has changed nothing on disk.
 struct Damage {
   std::string segment;         // path
-  std::uint64_t position = 0;  // of the first missing frame, in the file
-  Index index_before;          // last entry before the hole; `after` when the log has none above it
-  Index index_next;            // first entry known behind it; 0 when only control frames were met
+  std::uint64_t position = 0;  // file position of the first missing frame
+  Index index_before;          // last entry before the hole, at least the checkpointed index
+  Index index_next;            // first entry after the hole, or 0 if only control frames follow
   Lsn lsn_first_missing;
-  Lsn lsn_next_good;  // first whole frame behind it
+  Lsn lsn_next_good;  // first intact frame after the hole
 };
 
-// What recovery found.
+// The result of recovery.
 struct RecoveryReport {
   HardState hard_state;
   Lsn last_lsn;       // last valid frame
   Index first_index;  // first entry still in the log; last_index + 1 when there is none
-  Index last_index;   // of the log after all superseding; of a reset when nothing follows it; 0 when none
-  Term last_term;     // of last_index
-  Term after_term;    // of the entry `after`; 0 when the log does not hold it
-  Index commit;       // highest known in any valid frame, control frames included; 0 when unknown
-  Index reset_index;  // of the last reset in the log; 0 when there is none
+  Index last_index;   // last entry that is not superseded, or the index of a final reset; 0 if empty
+  Term last_term;     // term of last_index
+  Term after_term;    // term of the checkpointed entry, or 0 if the WAL does not hold it
+  Index commit;       // highest commit index in any valid frame, or 0 if unknown
+  Index reset_index;  // index of the last reset, or 0 if there is none
   std::uint64_t frames = 0;
   std::uint64_t bytes_scanned = 0;
   bool torn_tail = false;        // an unfinished, never acknowledged write was found and ignored
-  std::string torn_detail;       // file and position, for the log line
+  std::string torn_detail;       // file and position, for the server log
   bool created = false;          // the directory held no log
   std::optional<Damage> damage;  // set when open() failed with Errc::corruption because of a hole
-  std::string warning;           // not empty: works, but not as it should (no O_DIRECT)
+  std::string warning;           // set if the WAL is degraded, such as without O_DIRECT
 };
 
-// Why a node does not start with a new log, although `after` says that there was one.
+// Returns the error message for a WAL that is missing although a checkpoint through `after` exists.
 [[nodiscard]] std::string log_is_gone(const std::string& directory, Index after);
 
 enum class Space : std::uint8_t {
   ok,
-  low,  // a spare could not be created (ENOSPC) and the current segment is nearly full, or
-        // bytes_max is reached: reject new producers; control frames still fit in the reserve
+  // The active segment is nearly full and no spare can be created (ENOSPC or bytes_max). The caller must
+  // reject produce requests. Control frames still fit in the reserved space.
+  low,
 };
 
 struct Stats {
   std::uint64_t frames_written = 0;
   std::uint64_t bytes_written = 0;  // padded frame bytes
   std::uint64_t payload_bytes = 0;
-  std::uint64_t segments_created = 0;  // zero-written anew
+  std::uint64_t segments_created = 0;  // new zero-filled files
   std::uint64_t segments_recycled = 0;
   std::uint64_t bytes_on_disk = 0;
   std::uint64_t watermark_frames = 0;
 };
 
-// Reads entries of the log back, for followers that lag behind the caller's memory. Caller-owned until `done`
-// runs, which is never inside read().
+// A request to read entries from disk, for followers that need entries no longer in memory. The caller keeps
+// it alive until `done` runs, which never happens inside read().
 struct EntryRead {
   using Done = void (*)(EntryRead&, Errc);
-  // In. `buffer` is kBlockBytes-aligned and a multiple of kBlockBytes long.
+  // Inputs. The address and size of `buffer` are multiples of kBlockBytes.
   Index first;
-  Index last_max;  // nothing above is returned
+  Index last_max;  // highest index to return
   ByteSpan buffer;
   Done done = nullptr;
   void* context = nullptr;
-  // Out, with Errc::ok: whole entries [first, last] of one term, as logfmt has them, inside `buffer`. At
-  // least one; as many frames as fit the buffer and lie in one segment.
+  // Outputs on success. `entries` points into `buffer` and holds the entries [first, last] of one term (see
+  // logfmt/entry.h). The read returns at least one entry, from as many frames of one segment as fit.
   Index last;
   Term term;
   ByteView entries;
-  // Out, otherwise. not_found: has(first) is false (any more). corruption: the bytes on disk are not what was
-  // written; io_error: the disk said so; too_large: the frame is larger than the buffer, which needs
-  // `frame_bytes`. `detail` has file and position.
+  // Outputs on failure. `detail` gives the file and position. The errors are:
+  //   not_found   has(first) is false
+  //   corruption  the bytes on disk differ from those written
+  //   io_error    the disk read failed
+  //   too_large   the frame needs a buffer of `frame_bytes`
   std::string detail;
   std::uint32_t frame_bytes = 0;
   // Private to the log while in flight.
@@ -178,22 +186,24 @@ struct EntryRead {
   EntryRead* next = nullptr;
 };
 
-// What an operator does about a log that has failed with this.
+// Returns advice for the operator of a WAL that has failed with `failure`.
 [[nodiscard]] std::string_view remedy(Errc failure);
 
 class Log {
  public:
-  // Blocking. Recovers an existing directory or creates a new one with its first segments.
-  // `after` is what the checkpoint covers; `on_frame` sees, in order of LSN, every frame with an entry above
-  // it, every frame that supersedes something, and every reset. A frame that supersedes a committed entry, or
-  // a gap that neither `after` nor a reset explains, is corruption. A bad frame that a later durable
-  // watermark covers is Errc::corruption with file and position: nothing is truncated, nothing deleted. A bad
-  // frame above the last watermark is a torn tail.
+  // Recovers an existing WAL or creates a new one. This call blocks. `after` is the last index that the
+  // checkpoint covers. `on_frame` receives, in LSN order, each frame with an entry above `after`, each
+  // superseding frame and each reset.
+  //
+  // Fails with Errc::corruption if a frame supersedes a committed entry, if entries are missing that neither
+  // the checkpoint nor a reset covers, or if a later watermark covers a bad frame. The error gives the file
+  // and position, and nothing is truncated or deleted. A bad frame above the last watermark is a torn tail
+  // and is ignored.
   [[nodiscard]] static Result<std::unique_ptr<Log>> open(
       io::Files& files, io::Disk& disk, io::Clock& clock, const Options& options, Index after,
       const std::function<Status(const RecoveredFrame&)>& on_frame, RecoveryReport& report);
-  // The same without a log to write to: of the options only directory and identity count, and nothing on the
-  // disk is changed. A directory that holds no log is reported as `created`.
+  // Runs the same recovery as open() without changing the disk. Uses only the directory and the ids in
+  // `options`. Sets `report.created` if the directory holds no WAL.
   [[nodiscard]] static Status inspect(io::Files& files, const Options& options, Index after,
                                       const std::function<Status(const RecoveredFrame&)>& on_frame,
                                       RecoveryReport& report);
@@ -201,62 +211,65 @@ class Log {
 
   [[nodiscard]] virtual const Options& options() const = 0;
 
-  // True when a frame of `frame_bytes` (padded) may be submitted now: fewer than depth in flight, a
-  // segment has room (or a spare is ready).
+  // Returns whether a frame of `frame_bytes` (padded) may be submitted now. This requires fewer than `depth`
+  // frames in flight and room in the active segment or the next spare.
   [[nodiscard]] virtual bool can_write(std::uint32_t frame_bytes) const = 0;
-  // Requires can_write, and first_index in (recorded commit and released, last_index() + 1]. A first_index at
-  // or below last_index() supersedes everything from there on.
+  // Submits a frame. Requires can_write(). `first_index` must be above both the recorded commit index and the
+  // released index, and at most last_index() + 1. The frame supersedes existing entries from `first_index`
+  // on.
   virtual void write(FrameWrite& frame) = 0;
-  // Last entry of the log: given to write(), durable or not; the index of a reset; `after` when recovery
-  // found less.
+  // Returns the index of the last entry passed to write(), durable or not, or that of a later reset. After
+  // recovery, it is at least the checkpointed index.
   [[nodiscard]] virtual Index last_index() const = 0;
-  // Tells that the caller's log ends before `first` from now on, before the frame that supersedes it is
-  // written. Nothing is written; has() and set_commit() respect it. Optional; write() implies it.
+  // Discards the entries from `first` on in memory, before the superseding frame is written. This affects
+  // has() and set_commit() but writes nothing. The call is optional because write() implies it.
   virtual void discard_from(Index first) = 0;
-  // Every entry through `commit` is committed, and is the one in this log where the log has it. Entries that
-  // have not been given to write() yet count when they are. Every frame sealed afterwards carries it, an idle
-  // watermark follows when no frame does. A caller whose log was truncated in memory must have said so by
-  // discard_from() or write() before a commit index from the new leader. Cheap; a lower index is ignored.
+  // Advances the commit index. The call is cheap and ignores a lower index. Later frames record the index,
+  // capped at the last entry written, and an idle WAL writes a watermark frame for it. The WAL's entries
+  // through `commit` must be the committed ones. After truncating its log, the caller must therefore call
+  // discard_from() or write() before passing the new leader's commit index.
   virtual void set_commit(Index commit) = 0;
-  // Largest frame (padded) that any segment of this log can hold.
+  // Returns the largest supported frame size, including padding.
   [[nodiscard]] virtual std::uint32_t frame_bytes_max() const = 0;
-  // Term and vote; `done` runs when durable. Uses the log's own control frame, at most one pending.
+  // Writes the term and vote in a control frame and calls `done` when it is durable. Only one call may be
+  // pending.
   virtual void save_hard_state(const HardState& state, void (*done)(void* context, Errc), void* context) = 0;
-  // A snapshot through `index`, whose last entry was of `term`, is durable: the whole log is void and goes on
-  // at index + 1. `index` is not below the recorded commit. `done` runs when the reset is durable; at most
-  // one pending; frames may be written behind it as soon as can_write() says so.
+  // Discards all entries and continues at index + 1. A snapshot ending at `index` and `term` must already be
+  // durable, and `index` must not be below the recorded commit index. `done` runs when the reset is durable.
+  // Only one reset may be pending. Further frames may be written as soon as can_write() is true.
   virtual void reset(Index index, Term term, void (*done)(void* context, Errc), void* context) = 0;
 
-  // Entries [first_available(), ...] can be read back as far as they are durable. last_index() + 1 when none.
+  // Returns the oldest entry that can be read once it is durable, or last_index() + 1 if there is none.
   [[nodiscard]] virtual Index first_available() const = 0;
-  // The entry is durable in this log, and a read of it would find it.
+  // Returns whether the entry is durable and available to read().
   [[nodiscard]] virtual bool has(Index index) const = 0;
-  // Term of an entry between first_available() and last_index(), durable or not; 0 when it is not there.
+  // Returns the term of an entry, durable or not, or 0 outside [first_available(), last_index()].
   [[nodiscard]] virtual Term term_at(Index index) const = 0;
-  // Several may be in flight. What is read is the log as of this call; the segment is not recycled meanwhile.
+  // Starts a read. Several may be in flight, and a segment is not recycled while it is read. The result omits
+  // entries that were not durable at this call or that are superseded during the read.
   virtual void read(EntryRead& read) = 0;
 
   [[nodiscard]] virtual Space space() const = 0;
-  // Why the log has failed: io_error, or no_space. The latter meets a log whose blocks are there when a copy
-  // shares them: each write needs a block of its own then.
+  // Returns ok, or the error that stopped the WAL (io_error or no_space). Despite preallocation, no_space can
+  // occur if a reflink copy or file system snapshot shares the blocks, because each write then allocates.
   [[nodiscard]] virtual Errc failure() const = 0;
   [[nodiscard]] bool failed() const { return failure() != Errc::ok; }
   [[nodiscard]] virtual Lsn durable_lsn() const = 0;
   [[nodiscard]] virtual std::uint32_t in_flight() const = 0;
-  // Bytes of frames that the checkpoint has not released yet.
+  // Returns the total size of the frames that release_through() has not released yet.
   [[nodiscard]] virtual std::uint64_t live_bytes() const = 0;
 
-  // Everything up to and including `index` is in a durable checkpoint: segments that hold only such
-  // frames become spares. Never unlinks on the hot path.
+  // Reports that a durable checkpoint covers the entries through `index`. Segments with no later entries
+  // become spares. This call never unlinks files.
   virtual void release_through(Index index) = 0;
-  // Background work: prepares spares, retries after ENOSPC, writes the idle watermark. Called once per loop
-  // turn; cheap when there is nothing to do. Returns the amount of work done.
+  // Prepares spare segments, retries after ENOSPC and writes the idle watermark. Call it once per event loop
+  // iteration. It is cheap when idle. Returns the amount of work done.
   virtual std::uint32_t do_work(Nanos now) = 0;
-  // Called when can_write may have turned true again or space() changed.
+  // Sets a callback that runs when can_write() may have become true or space() has changed.
   virtual void on_writable(void (*notify)(void* context), void* context) = 0;
   [[nodiscard]] virtual const Stats& stats() const = 0;
-  // A log is destroyed when idle (stop calling do_work, wait), or after its disk is gone.
-  // Waits for nothing: true when no write is in flight and no background operation is running.
+  // Returns true if no I/O is in flight. Before destroying the WAL, stop calling do_work() and wait for this,
+  // unless the io::Disk has already been destroyed.
   [[nodiscard]] virtual bool idle() const = 0;
 };
 
