@@ -1,4 +1,4 @@
-// A build without DPDK.
+// Stubs for a build without DPDK.
 #include "esc/dpdk/ports.h"
 
 namespace esc::dpdk {

@@ -30,10 +30,10 @@ namespace {
 
 constexpr std::uint16_t kDescriptors = 512;
 constexpr std::uint16_t kQueuesOfSmallFunction = 16;
-constexpr std::uint32_t kBuffersOfQueue = 2048;  // both rings, and what is gathered
+constexpr std::uint32_t kBuffersOfQueue = 2048;  // enough for both rings and the pending burst
 
-// DPDK would write to the standard error, between the lines of the log. The first thing that it says is kept:
-// what follows are its consequences.
+// Captures DPDK's log output, which would otherwise mix with the server log on stderr. Only the first message
+// is kept, because later ones are its consequences.
 class Complaints {
  public:
   static Complaints& all() {
@@ -58,7 +58,7 @@ class Complaints {
     const std::lock_guard lock(mutex_);
     if (!first_.empty()) return;
     first_ = text.substr(0, text.find('\n'));
-    std::erase(first_, ':');  // in a message it stands before the fix
+    std::erase(first_, ':');  // error messages use a colon to separate cause and fix
   }
   std::mutex mutex_;
   std::string first_;
@@ -113,7 +113,7 @@ Status start_dpdk(const io::Card& card, const std::vector<std::uint32_t>& cpus) 
 bool has_huge_pages() {
   std::error_code error;
   for (const auto& size : std::filesystem::directory_iterator("/sys/kernel/mm/hugepages", error)) {
-    // A node that runs has taken some of them.
+    // Check the total instead of the free pages, because a running node already uses some.
     if (std::uint64_t count = 0; std::ifstream(size.path() / "nr_hugepages") >> count && count > 0)
       return true;
   }
@@ -184,14 +184,14 @@ Status Device::open(const io::PortsWanted& wanted, const std::vector<std::uint32
   return {};
 }
 
-// 0, or a negative errno.
+// Configures and starts the device. Returns 0 or a negative errno.
 int Device::start(std::uint32_t queues) {
   rte_eth_dev_info info{};
   if (const int error = rte_eth_dev_info_get(kNumber, &info); error != 0) return error;
   queues_ =
       static_cast<std::uint16_t>(std::min<std::uint32_t>({queues, info.max_rx_queues, info.max_tx_queues}));
   const int node = rte_eth_dev_socket_id(kNumber);
-  // No caches: those are for DPDK's own threads.
+  // The pool has no caches, because only DPDK's own threads can use them.
   pool_ =
       rte_pktmbuf_pool_create("lane", queues_ * kBuffersOfQueue - 1, 0, 0, RTE_MBUF_DEFAULT_BUF_SIZE, node);
   if (pool_ == nullptr) return -rte_errno;
@@ -238,7 +238,7 @@ Status Device::steer(const io::PortsWanted& wanted, std::uint16_t queue) {
                                      "). Virtual functions of Intel's 700 series have no flow rules.");
 }
 
-// The card must not write into the memory of a process that ends.
+// Stops the card so that it cannot write to the memory of an exiting process.
 Device::~Device() {
   if (started_ && rte_eth_dev_stop(kNumber) == 0) (void)rte_eth_dev_close(kNumber);
 }

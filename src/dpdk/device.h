@@ -1,4 +1,4 @@
-// DPDK itself and its one device, from the start of both to their end.
+// Initializes DPDK and owns its single network device, which the destructor stops.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ namespace esc::dpdk {
 
 class Device {
  public:
-  static constexpr std::uint16_t kNumber = 0;  // DPDK is given no other
+  static constexpr std::uint16_t kNumber = 0;  // DPDK port id of the only device
   static constexpr std::uint32_t kMtu = 1500;
 
   Device() = default;
@@ -23,7 +23,8 @@ class Device {
   [[nodiscard]] Status open(const io::PortsWanted& wanted, const std::vector<std::uint32_t>& cpus,
                             std::vector<std::string>& warnings);
 
-  // Queue i gets the datagrams of port `first_port + i`, and queue 0 all other packets.
+  // Returns the number of queues. Queue i receives UDP port `first_port + i`, and queue 0 also receives all
+  // other packets.
   [[nodiscard]] std::uint16_t queues() const { return queues_; }
   [[nodiscard]] rte_mempool* pool() const { return pool_; }
   [[nodiscard]] const io::LinkAddress& link() const { return link_; }

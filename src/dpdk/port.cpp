@@ -1,4 +1,4 @@
-// Datagrams by one pair of a DPDK device's queues.
+// A datagram port on one receive queue and one transmit queue of a DPDK device.
 #include <rte_ethdev.h>
 #include <rte_mbuf.h>
 
@@ -41,7 +41,7 @@ class QueuePort final : public io::Port {
     gather(std::exchange(next_, nullptr));
   }
 
-  // What the queue does not take is lost.
+  // Drops the packets that do not fit in the transmit queue.
   void flush() override {
     if (gathered_ == 0) return;
     const std::uint16_t taken = rte_eth_tx_burst(Device::kNumber, queue_, outgoing_.data(), gathered_);
@@ -53,7 +53,7 @@ class QueuePort final : public io::Port {
     const std::uint16_t count = rte_eth_rx_burst(Device::kNumber, queue_, incoming_.data(), kBurst);
     for (rte_mbuf* const packet : std::span(incoming_).first(count)) {
       const ByteSpan bytes = bytes_of(packet, packet->data_len);
-      // Nodes whose lane is the kernel's UDP ask.
+      // Peers that use kernel UDP need ARP replies.
       if (io::respond_to_arp(address_, bytes)) {
         packet->ol_flags = 0;
         gather(packet);

@@ -1,4 +1,4 @@
-// Network interfaces, by ioctl: /sys/class/net may be that of another namespace.
+// Queries network interfaces with ioctl, because /sys/class/net may belong to another network namespace.
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <linux/ethtool.h>
@@ -69,7 +69,7 @@ std::optional<Card> card_of(std::uint32_t ip) {
       name = each->ifa_name;
   }
   ::freeifaddrs(all);
-  return find_card(name.substr(0, name.find(':')));  // without the label of a second address
+  return find_card(name.substr(0, name.find(':')));  // strips an alias label, as in eth0:1
 }
 
 std::optional<Card> find_pci_card(const std::string& address) {

@@ -13,7 +13,7 @@
 
 namespace esc::io {
 
-// Part of a long gather list: as many pieces as one kernel send takes.
+// One block of a long gather list. Each block is submitted as one kernel send.
 struct GatherBlock {
   static constexpr std::uint32_t kPieces = 63;
   GatherBlock* next = nullptr;
@@ -23,10 +23,10 @@ struct GatherBlock {
 static_assert(sizeof(GatherBlock) == 1024);
 
 struct Connection : ListNode<Connection> {
-  static constexpr std::uint32_t kInlinePieces = 4;  // a response header and a few batches
+  static constexpr std::uint32_t kInlinePieces = 4;  // enough for a response header and a few batches
 
   ConnectionHandler* handler = nullptr;
-  TransportHandler* link = nullptr;  // the handler of a link to another node, null of clients
+  TransportHandler* link = nullptr;  // equals `handler` on a peer connection; null for clients
   int fd = -1;
   std::uint32_t slot = 0;
   std::uint32_t generation = 0;
@@ -34,27 +34,27 @@ struct Connection : ListNode<Connection> {
 
   bool open = false;  // the slot is in use
   bool connected = false;
-  bool closing = false;    // no more callbacks but on_closed
-  bool detaching = false;  // no more requests; the socket leaves when the kernel has let go of it
-  bool paused = false;     // the owner does not want bytes
+  bool closing = false;    // on_closed is the only remaining callback
+  bool detaching = false;  // the socket is handed over once its kernel requests complete
+  bool paused = false;     // the owner has paused receiving
   bool connect_in_kernel = false;
   bool receive_in_kernel = false;
-  bool receives_short = false;  // one piece, into a short buffer
+  bool receives_short = false;  // the receive is single-shot and uses a small reserve buffer
   bool send_in_kernel = false;
   bool sending = false;              // a send() is not complete
-  bool zero_copy = false;            // allowed, and not found useless yet
-  bool zero_copy_in_kernel = false;  // the send in the kernel is one
+  bool zero_copy = false;            // zero copy is allowed and has not been turned off
+  bool zero_copy_in_kernel = false;  // the submitted send uses zero copy
   std::uint32_t notifications = 0;   // zero-copy sends whose memory the kernel may still read
   Errc close_reason = Errc::closed;
 
-  // What remains of the current send: a window of pieces, then blocks behind it.
+  // The unsent part of the current send. `pieces` is the window being sent, and later blocks follow it.
   iovec* pieces = nullptr;
   std::uint32_t pieces_left = 0;
   GatherBlock* blocks = nullptr;  // the block `pieces` points into, if any, and its successors
   msghdr message{};
   std::array<iovec, kInlinePieces> inline_pieces{};
 
-  // Only while connecting; the kernel reads it at submission.
+  // The destination of a connect request. The kernel reads it at submission.
   union {
     sockaddr_in v4;
     sockaddr_in6 v6;

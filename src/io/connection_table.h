@@ -1,5 +1,5 @@
-// Connection slots and gather blocks: slabs that grow to their high-water mark and are never freed
-// before the loop, so addresses are stable and the data path does not allocate in steady state.
+// Pools of connection slots and gather blocks. They grow in slabs and are freed only with the loop, so
+// addresses are stable and the data path does not allocate in steady state.
 #pragma once
 
 #include <cstdint>
@@ -15,11 +15,11 @@ class ConnectionTable {
   // `growths` counts slabs added after the first.
   ConnectionTable(std::uint32_t connections_max, std::uint64_t& growths);
 
-  // nullptr when all slots are used.
+  // Allocates a slot. Returns null if all slots are in use.
   [[nodiscard]] Connection* take(ConnectionHandler& handler, int fd);
-  // Ends the slot's generation: ids handed out before are stale from now on.
+  // Frees the slot and advances its generation, which makes its existing ids stale.
   void put_back(Connection& connection);
-  // nullptr when the id is stale.
+  // Returns the connection, or null if the id is stale.
   [[nodiscard]] Connection* find(ConnectionId id);
   [[nodiscard]] Connection& at(std::uint32_t slot);
   [[nodiscard]] std::uint32_t open() const { return open_; }

@@ -1,4 +1,4 @@
-// A file descriptor that is closed with its owner.
+// An RAII wrapper that closes a file descriptor on destruction.
 #pragma once
 
 #include <unistd.h>

@@ -108,7 +108,7 @@ void DiskEngine::issue_waiting() {
   }
 }
 
-// Fills one request for what remains of the operation.
+// Prepares one io_uring request for the remainder of the operation.
 void DiskEngine::prepare(DiskOp& op) {
   switch (op.kind) {
     case DiskOp::Kind::open: return prepare_open(op);
@@ -173,8 +173,8 @@ void DiskEngine::prepare_write(DiskOp& op) {
       io_uring_prep_write(&sqe, op.file.fd, rest.data(), clamp_transfer(rest.size()), offset);
     }
   } else {
-    // The pieces are the caller's and stay as they are: after a short write the rest of the torn piece
-    // goes alone, then the whole pieces behind it.
+    // The caller's iovec array must not be modified. After a short write, the rest of the partly written
+    // piece is submitted alone, and the remaining pieces follow.
     std::size_t piece = 0;
     std::uint64_t skip = op.progress;
     while (piece + 1 < op.pieces.size() && skip >= op.pieces[piece].iov_len)
@@ -203,7 +203,7 @@ void DiskEngine::prepare_truncate(DiskOp& op) {
   io_uring_prep_nop(&request(op));
 }
 
-// Two steps when the pages are to leave the cache, too; `progress` says that the first is done.
+// Syncs the file and, with `uncached`, evicts its pages in a second step. `progress` is 1 after the sync.
 void DiskEngine::prepare_sync_data(DiskOp& op) {
   if (op.progress == 0) {
     io_uring_prep_fsync(&worker_request(op), op.file.fd, IORING_FSYNC_DATASYNC);
@@ -213,7 +213,7 @@ void DiskEngine::prepare_sync_data(DiskOp& op) {
   }
 }
 
-// Two steps: open the directory, then sync it; `progress` holds the descriptor + 1 in between.
+// Opens the directory and then syncs it. Between the two steps, `progress` holds the descriptor + 1.
 void DiskEngine::prepare_sync_dir(DiskOp& op) {
   if (op.progress == 0) {
     io_uring_prep_openat(&request(op), AT_FDCWD, op.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
@@ -229,7 +229,7 @@ void DiskEngine::complete(DiskOp& op, std::int32_t result) {
   switch (op.kind) {
     case DiskOp::Kind::write:
       if (result == -EOPNOTSUPP && op.uncached) {
-        uncached_supported_ = false;  // an older kernel or file system: nothing was written, go on without
+        uncached_supported_ = false;  // nothing was written, so retry without RWF_DONTCACHE
         return prepare(op);
       }
       return advance(op, result);
@@ -257,7 +257,7 @@ void DiskEngine::complete(DiskOp& op, std::int32_t result) {
         op.progress = 1;
         return prepare(op);
       }
-      if (op.progress != 0) result = 0;  // what stays in the cache does no harm
+      if (op.progress != 0) result = 0;  // a failed cache eviction is harmless
       break;
     case DiskOp::Kind::close:
     case DiskOp::Kind::truncate:
@@ -269,7 +269,7 @@ void DiskEngine::complete(DiskOp& op, std::int32_t result) {
   finish(op, result < 0 ? -result : 0);
 }
 
-// A transfer moved `result` bytes, met the end of the file, or failed.
+// Handles the result of a read or write, and continues a short transfer.
 void DiskEngine::advance(DiskOp& op, std::int32_t result) {
   const bool reading = op.kind == DiskOp::Kind::read;
   const std::uint64_t size = reading ? op.buffer.size() : write_size(op);
@@ -282,8 +282,8 @@ void DiskEngine::advance(DiskOp& op, std::int32_t result) {
   (reading ? stats_.disk_read_bytes : stats_.disk_write_bytes) += static_cast<std::uint64_t>(result);
   op.transferred = op.progress;
   const bool complete = op.progress == size;
-  if (!complete && !reading && result == 0) return finish(op, EIO);  // accepts nothing, says nothing
-  // A direct read stops between blocks only at the end of the file, and could not go on from there.
+  if (!complete && !reading && result == 0) return finish(op, EIO);  // no progress and no error code
+  // A direct read ends unaligned only at the end of the file, and cannot be continued from there.
   const bool at_end = reading && (result == 0 || (!is_aligned(op.progress, kSectorBytes) && op.file.direct));
   if (complete || at_end) {
     if (!reading) ++stats_.disk_writes;
@@ -321,7 +321,7 @@ void DiskEngine::finish(DiskOp& op, int os_error) {
   op.os_error = os_error;
   op.error = errc_from_errno(os_error);
   if (os_error != 0) ++stats_.disk_errors;
-  issue_waiting();  // before the callback, which may submit: first come, first served
+  issue_waiting();  // queued operations go before any that the callback submits
   op.done(op);
 }
 

@@ -1,5 +1,5 @@
-// Disk operations over the ring: kinds to requests, short transfers continued, a bounded number in
-// the kernel and the rest in line (intrusively, in DiskOp::next).
+// Runs DiskOps as io_uring requests and continues short transfers. At most disk_ops_max operations are in the
+// kernel, and the rest wait in an intrusive queue (DiskOp::next).
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ class DiskEngine {
 
   [[nodiscard]] std::uint32_t in_flight() const { return in_kernel_ + waiting_; }
   [[nodiscard]] std::uint32_t writes_in_flight() const { return writes_in_kernel_; }
-  // How long it has been under way; 0: there is none.
+  // Returns how long the oldest direct write has been in flight, or 0 if there is none.
   [[nodiscard]] Nanos oldest_direct_write() const;
 
  private:
@@ -37,7 +37,7 @@ class DiskEngine {
   void issue_waiting();
   void prepare(DiskOp& op);
   [[nodiscard]] io_uring_sqe& request(DiskOp& op);
-  [[nodiscard]] io_uring_sqe& worker_request(DiskOp& op);  // counted: runs on an io-wq worker
+  [[nodiscard]] io_uring_sqe& worker_request(DiskOp& op);  // for requests that run on an io-wq worker
   void prepare_open(DiskOp& op);
   void prepare_read(DiskOp& op);
   void prepare_write(DiskOp& op);
@@ -52,11 +52,11 @@ class DiskEngine {
   const std::uint32_t in_kernel_max_;
   obs::Histogram* const direct_write_times_;
   LoopStats& stats_;
-  bool uncached_supported_ = true;  // until the kernel says otherwise
+  bool uncached_supported_ = true;  // cleared when the kernel rejects RWF_DONTCACHE
   std::uint32_t in_kernel_ = 0;
   std::uint32_t waiting_ = 0;
   std::uint32_t writes_in_kernel_ = 0;
-  // In the kernel; a few for each group.
+  // A direct write in flight. Each Raft group has only a few at a time.
   struct DirectWrite {
     const DiskOp* op = nullptr;
     Nanos since = 0;

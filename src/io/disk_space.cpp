@@ -9,7 +9,7 @@ namespace {
 DiskSpace measure(const std::string& directory) {
   struct statvfs space{};
   if (directory.empty() || ::statvfs(directory.c_str(), &space) != 0) return {};
-  // File systems without a table of files say that they have none.
+  // File systems without a fixed inode table report 0 inodes.
   const bool no_files = space.f_files > 0 && space.f_favail == 0;
   return {.total_bytes = std::uint64_t{space.f_blocks} * space.f_frsize,
           .free_bytes = no_files ? 0 : std::uint64_t{space.f_bavail} * space.f_frsize,

@@ -18,10 +18,10 @@ constexpr std::uint8_t kProtocolUdp = 17;
 constexpr std::size_t kIpBytes = 20;
 constexpr std::size_t kUdpBytes = 8;
 constexpr std::size_t kArpBytes = 28;
-// From the Ethernet type on: ARP, of Ethernet and IPv4, a question.
+// The fixed bytes of an ARP request for IPv4 over Ethernet, starting at the EtherType.
 constexpr std::array<std::uint8_t, 10> kArpRequest = {0x08, 0x06, 0, 1, 0x08, 0x00, 6, 4, 0, 1};
 
-// RFC 1071.
+// Computes the IPv4 header checksum (RFC 1071).
 std::uint16_t ip_checksum(const std::byte* header) {
   std::uint32_t sum = 0;
   for (std::size_t at = 0; at < kIpBytes; at += 2) sum += load_be<std::uint16_t>(header + at);
@@ -65,7 +65,7 @@ ByteSpan open_envelope(const DatagramAddress& own, ByteSpan packet) {
                       load_be<std::uint8_t>(ip + 9) == kProtocolUdp &&
                       load_be<std::uint32_t>(ip + 16) == own.ip &&
                       load_be<std::uint16_t>(udp + 2) == own.port;
-  // Short packets are padded.
+  // Use the UDP length, because Ethernet pads short packets.
   const std::size_t bytes = load_be<std::uint16_t>(udp + 4);
   if (!is_own || bytes < kUdpBytes || bytes - kUdpBytes > packet.size() - kEnvelopeBytes) return {};
   return packet.subspan(kEnvelopeBytes, bytes - kUdpBytes);

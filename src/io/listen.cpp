@@ -20,13 +20,13 @@
 namespace esc::io {
 namespace {
 
-// A killed process's io_uring gives up its sockets only after the process is gone: 5 to 15 ms later, and more
-// on a busy machine. Whoever is started again at once finds his own port taken.
+// A killed process's io_uring releases its sockets 5 to 15 ms after the exit, or later on a busy machine. A
+// process that restarts immediately therefore finds its port still in use.
 constexpr auto kPortTimeout = std::chrono::seconds(1);
 constexpr auto kPortRetryAfter = std::chrono::milliseconds(2);
 constexpr int kPortsToTry = 8;
 
-// 0, or the error.
+// Returns 0 or an errno.
 int bind_and_listen(int fd, const SocketAddress& address, std::uint32_t backlog) {
   const auto deadline = std::chrono::steady_clock::now() + kPortTimeout;
   for (bool bound = false;;) {
@@ -38,7 +38,7 @@ int bind_and_listen(int fd, const SocketAddress& address, std::uint32_t backlog)
   }
 }
 
-// The port, or the error.
+// Returns the socket's local port or an errno.
 std::expected<std::uint16_t, int> bound_port(int fd) {
   SocketAddress address;
   address.bytes = sizeof address.storage;
@@ -62,11 +62,12 @@ std::unexpected<Error> listen_failure(int error, const std::string& host, std::u
   return fail(errc_from_errno(error), std::move(message));
 }
 
-// A name or a number; an empty host or "*" is every interface. IPv4 comes first, as most clients use it.
+// Resolves a name or IP address; "" and "*" mean all interfaces. IPv4 comes first, because most clients use
+// it.
 Result<std::vector<SocketAddress>> resolve_for_listening(const std::string& host) {
   const std::string name = host.empty() || host == "*" ? "0.0.0.0" : host;
   if (const auto numeric = numeric_address(name, 0)) return std::vector{*numeric};
-  // Whatever /etc/hosts says: half of the clients try the one first, half the other (RFC 6761, 6.3).
+  // Bind both regardless of /etc/hosts, because clients differ in which they try first (RFC 6761, 6.3).
   if (name == "localhost") return std::vector{*numeric_address("127.0.0.1", 0), *numeric_address("::1", 0)};
   auto found = resolve_name(name);
   if (!found) {
@@ -81,9 +82,9 @@ Result<std::vector<SocketAddress>> resolve_for_listening(const std::string& host
   return std::move(*found);
 }
 
-// The socket, or the error.
+// Returns a listening socket or an errno.
 std::expected<ListeningSocket, int> open_socket(const SocketAddress& address, std::uint32_t backlog) {
-  // Blocking on purpose: io_uring answers EAGAIN instead of waiting when O_NONBLOCK is set.
+  // The socket must be blocking, because io_uring returns EAGAIN instead of waiting with O_NONBLOCK.
   const int fd = ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return std::unexpected(errno);
   const int on = 1;  // a restart does not wait for TIME_WAIT
@@ -97,12 +98,13 @@ std::expected<ListeningSocket, int> open_socket(const SocketAddress& address, st
   return ListeningSocket{.fd = fd, .port = *port, .family = address.storage.ss_family};
 }
 
-// /etc/hosts gives localhost an IPv6 address also where the kernel has none.
+// Returns true if the machine lacks the address. For example, localhost includes ::1 even without IPv6
+// support.
 bool lacks_address(int error) {
   return error == EADDRNOTAVAIL || error == EAFNOSUPPORT;
 }
 
-// A socket for each address that this machine has, or the error.
+// Returns a socket for each address that this machine has, or an errno.
 std::expected<std::vector<ListeningSocket>, int> open_all(std::span<SocketAddress> addresses,
                                                           std::uint16_t port, std::uint32_t backlog) {
   std::vector<ListeningSocket> sockets;
@@ -121,12 +123,12 @@ std::expected<std::vector<ListeningSocket>, int> open_all(std::span<SocketAddres
   return std::unexpected(failed);
 }
 
-// --- paths ---
+// --- Unix sockets ---
 
-// 0, or the error.
+// Returns 0 or an errno.
 int listen_at_path(int fd, const std::string& path, std::uint32_t backlog) {
   if (const auto address = path_address(path)) return bind_and_listen(fd, *address, backlog);
-  // Too long for an address: by way of its directory.
+  // The path does not fit in sockaddr_un, so bind through a descriptor of its directory.
   const std::size_t name = path.rfind('/');
   const int directory = ::open(path.substr(0, name + 1).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
   if (directory < 0) return errno;
@@ -140,7 +142,7 @@ Result<ListeningSocket> open_path(const std::string& path, std::uint32_t backlog
   struct stat present{};
   if (::lstat(path.c_str(), &present) == 0 && S_ISSOCK(present.st_mode)) (void)::unlink(path.c_str());
   const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  // The file gets the mode that the socket has when it is bound, so nobody else can open it for a moment.
+  // The file inherits the socket's mode at bind time, so it is never accessible to other users.
   int error = (fd < 0 || ::fchmod(fd, S_IRUSR | S_IWUSR) != 0) ? errno : 0;
   if (error == 0) error = listen_at_path(fd, path, backlog);
   if (error == 0) return ListeningSocket{.fd = fd, .port = 0, .family = AF_UNIX};

@@ -10,7 +10,7 @@
 
 namespace esc::io {
 
-// Shared by the loop and the thread that asks: the loop may be gone before there is an answer.
+// The loop and the lookup thread share this state, because the loop may be destroyed before the lookup ends.
 struct NameLookup {
   std::string host;
   std::vector<SocketAddress> addresses;
@@ -47,7 +47,7 @@ bool start_thread(const std::shared_ptr<NameLookup>& lookup, const std::vector<s
   auto argument = std::make_unique<std::shared_ptr<NameLookup>>(lookup);
   pthread_t thread{};
   const bool started = ::pthread_create(&thread, &attributes, run_lookup, argument.get()) == 0;
-  if (started) (void)argument.release();  // the thread's
+  if (started) (void)argument.release();  // the thread owns it now
   (void)::pthread_attr_destroy(&attributes);
   return started;
 }
@@ -98,7 +98,8 @@ void NameResolver::ask(Entry& entry, Nanos now) {
   }
 }
 
-// A name that has gone has no addresses any more; servers that are silent say nothing about the ones known.
+// Stores a finished lookup. A nonexistent name loses its cached addresses, but a name server failure keeps
+// them.
 void NameResolver::collect(Entry& entry, Nanos now) {
   if (entry.asked == nullptr || !entry.asked->done.load(std::memory_order_acquire)) return;
   const std::shared_ptr<NameLookup> answer = std::exchange(entry.asked, nullptr);

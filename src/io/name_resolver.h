@@ -1,10 +1,12 @@
-// Addresses of host names, for connections. getaddrinfo(3) waits for as long as name servers are silent, so a
-// thread of its own asks, one for each name that is wanted, and the loop looks whether it has an answer.
+// Resolves host names without blocking the event loop. Each lookup calls getaddrinfo(3) on its own thread,
+// and the loop polls for the result.
 //
-// Each dial asks anew, unless the last answer is younger than kResponseAge. Servers that give no answer do
-// not cut a cluster into pieces: after kTimeout the addresses of the last answer are tried.
+// Each connection attempt starts a new lookup unless the last result is younger than kResponseAge. If a
+// lookup takes longer than kTimeout, the previous addresses are used, so that a DNS outage does not partition
+// the cluster.
 //
-// Threading: one loop's thread. Memory: an entry for each name ever asked for, that is, of each peer.
+// Threading: only the loop's thread may call it. Memory: it keeps one entry per name, which means one per
+// peer.
 #pragma once
 
 #include <cstdint>
@@ -27,26 +29,27 @@ class NameResolver {
   static constexpr Nanos kResponseAge = kSecond;
   static constexpr Nanos kTimeout = 200 * kMillisecond;
 
-  // `cpus`: where the threads run; empty: where the caller does.
+  // Lookup threads run on `cpus`, or inherit the caller's affinity if it is empty.
   explicit NameResolver(std::vector<std::uint32_t> cpus) : cpus_(std::move(cpus)) {}
 
-  // A dial begins: asks, if need be.
+  // Starts a lookup unless one is running or the last result is fresh.
   void look_up(const std::string& host, Nanos now);
-  // An address of the name, without its port; the next call gives the next one, in turns. Nothing: there is
-  // no answer yet. Errc::not_found: nobody knows the name; Errc::timeout: no name server has answered.
+  // Returns the name's next address in round-robin order, without a port, or nullopt while the lookup is
+  // pending. The error is Errc::not_found if the name does not exist, and Errc::timeout if no name server
+  // responded.
   [[nodiscard]] std::optional<std::expected<SocketAddress, Errc>> take(const std::string& host, Nanos now);
-  // How many addresses `take` goes through.
+  // Returns the number of addresses that take() cycles through.
   [[nodiscard]] std::size_t addresses(const std::string& host);
-  // The address taken last is a good one: the next dial begins with it.
+  // Records that the address from the last take() works, so the next connection attempt starts with it.
   void keep(const std::string& host);
 
  private:
   struct Entry {
     std::string host;
-    std::shared_ptr<NameLookup> asked;  // under way
+    std::shared_ptr<NameLookup> asked;  // the lookup in progress, if any
     Nanos asked_at = 0;
     Nanos responded_at = -kResponseAge;
-    std::vector<SocketAddress> addresses;  // of the last answer that had any
+    std::vector<SocketAddress> addresses;  // from the last successful lookup
     std::size_t next = 0;
     std::size_t taken = 0;
     Errc failure = Errc::ok;

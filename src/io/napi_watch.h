@@ -1,8 +1,9 @@
-// Whether the kernel has a network card to poll for this loop (NAPI).
+// Detects whether the kernel has a network card queue (NAPI) to busy-poll for this loop.
 //
-// It polls the queues by which the loop's sockets have received in the last minute, and does not tell whether
-// there are any. Without one a wait sleeps at once, which a core that is to spin must not do. So now and then
-// a socket that has just received is asked for its queue; loopback has none.
+// io_uring polls the queues on which the loop's sockets received data in the last minute, but does not report
+// whether any exist. Without a queue, a wait sleeps immediately, which a spinning core must avoid. This class
+// therefore periodically reads the queue id of a socket that has just received data. Loopback sockets have
+// none.
 #pragma once
 
 #include <sys/socket.h>

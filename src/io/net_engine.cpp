@@ -1,4 +1,4 @@
-// Connections: opening, receiving, closing. Sends are in net_send.cpp, host names in net_names.cpp.
+// Opens, receives from and closes connections. See net_send.cpp for sends and net_names.cpp for host names.
 #include "net_engine.h"
 
 #include <sys/socket.h>
@@ -28,7 +28,7 @@ Errc close_reason_of(int error) {
   switch (error) {
     case ETIMEDOUT: return Errc::timeout;
     case ECANCELED: return Errc::closed;
-    default: return Errc::io_error;  // reset, refused, unreachable: all the same to the owner
+    default: return Errc::io_error;  // callers do not distinguish reset, refused and unreachable
   }
 }
 
@@ -128,7 +128,7 @@ void NetEngine::stop_listening(bool for_links) {
     timers_.disarm(listener->retry);
     io_uring_sqe& sqe = ring_.next_sqe(make_tag(RequestKind::ignored));
     io_uring_prep_cancel64(&sqe, make_tag(RequestKind::accept, listener->index), 0);
-    ::shutdown(listener->fd, SHUT_RDWR);  // refuses from now on; the ring still holds the descriptor
+    ::shutdown(listener->fd, SHUT_RDWR);  // close() is not enough while the ring holds the socket
     ::close(listener->fd);
     listener->fd = -1;
   }
@@ -150,13 +150,13 @@ void NetEngine::complete_accept(const Completion& completion) {
   }
   if ((completion.flags & IORING_CQE_F_MORE) != 0 || listener.fd < 0) return;
   if (completion.result >= 0 || is_error_of_one_accept(-completion.result)) return arm_accept(listener);
-  // Out of descriptors or memory: accepting again at once would fail again at once.
+  // The process is out of descriptors or memory, so an immediate retry would fail too.
   timers_.arm(listener.retry, now_ + kAcceptRetry);
 }
 
 // --- opening ---
 
-// Null: all are used. A socket is closed then.
+// Allocates a slot. If none is free, closes `fd` and returns null.
 Connection* NetEngine::take_slot(int fd, ConnectionHandler& handler, Link link) {
   Connection* const connection = table_.take(handler, fd);
   if (connection == nullptr) {
@@ -240,8 +240,8 @@ void NetEngine::arm_receive(Connection& connection) {
   ++stats_.receive_arms;
 }
 
-// Those who hold the ordinary buffers may hold them for long. Whoever sends a short request meanwhile is
-// served all the same, and nobody gets more than one short buffer at a time.
+// Receives once into a small reserve buffer. Small requests are thus served even while other connections hold
+// all regular buffers for a long time.
 void NetEngine::arm_short_receive(Connection& connection) {
   io_uring_sqe& sqe = ring_.next_sqe(tag_of(RequestKind::receive, connection));
   io_uring_prep_recv(&sqe, connection.fd, nullptr, kShortReceiveBytes, 0);
@@ -255,7 +255,7 @@ void NetEngine::arm_any_receive(Connection& connection) {
   arm_short_receive(connection);
 }
 
-// Behind the buffers of clients come the short ones, then those of links.
+// Returns the first loan index of the connection's pool. The order is client, reserve and peer buffers.
 std::uint32_t NetEngine::first_loan(const Connection& connection) const {
   if (connection.link != nullptr) return options_.receive_buffers + kShortReceiveBuffers;
   return connection.receives_short ? options_.receive_buffers : 0;
@@ -285,7 +285,7 @@ void NetEngine::complete_receive(const Completion& completion) {
     }
   }
   if (connection.closing) return close_when_quiet(connection);
-  // An end in the middle of our send is not orderly (and may hide a reset whose error the send consumed).
+  // EOF during a send is not an orderly close. It may hide a reset whose error the send consumed.
   if (completion.result == 0)
     return begin_close(connection, connection.sending ? Errc::io_error : Errc::closed);
   if (completion.result < 0 && completion.result != -ENOBUFS && completion.result != -ECANCELED) {
@@ -295,8 +295,8 @@ void NetEngine::complete_receive(const Completion& completion) {
   if (connection.detaching) return close_when_quiet(connection);
   if (completion.result == -ENOBUFS) ++stats_.receive_starved;
   if (connection.paused) return;
-  // Multishot ended: by starvation, by a cancellation that a resume has overtaken, or because the
-  // completion queue was full.
+  // The multishot receive ended because buffers ran out, a resume followed a pause, or the completion queue
+  // was full.
   if (completion.result != -ENOBUFS) return arm_any_receive(connection);
   if (connection.link != nullptr || connection.receives_short)
     return intake_of(connection).starved.push_back(connection);
@@ -307,13 +307,14 @@ void NetEngine::pause_receive(ConnectionId id) {
   Connection* const connection = table_.find(id);
   if (connection == nullptr || connection->closing || connection->paused || connection->detaching) return;
   connection->paused = true;
-  if (connection->linked()) connection->unlink();  // starved
+  if (connection->linked()) connection->unlink();  // stop waiting for a buffer
   if (connection->receive_in_kernel) cancel_receive(*connection);
 }
 
 void NetEngine::resume_receive(ConnectionId id) {
   Connection* const connection = table_.find(id);
-  if (connection == nullptr || connection->closing || !connection->paused) return;  // nor detaching, then
+  // paused excludes detaching
+  if (connection == nullptr || connection->closing || !connection->paused) return;
   connection->paused = false;
   // If the cancelled receive is still in the kernel, its completion arms the next one.
   if (connection->connected && !connection->receive_in_kernel) arm_receive(*connection);
@@ -347,7 +348,7 @@ void NetEngine::detach(ConnectionId id) {
                  "only an idle connection can be detached");
   ESC_ASSERT(connection->link != nullptr);
   connection->detaching = true;
-  if (connection->linked()) connection->unlink();  // starved
+  if (connection->linked()) connection->unlink();  // stop waiting for a buffer
   if (connection->receive_in_kernel) cancel_receive(*connection);
   close_when_quiet(*connection);
 }
@@ -361,7 +362,7 @@ void NetEngine::begin_close(Connection& connection, Errc reason) {
   if (connection.closing) return;
   connection.closing = true;
   connection.close_reason = reason;
-  if (connection.linked()) connection.unlink();  // starved, or detached but not yet reported
+  if (connection.linked()) connection.unlink();  // from the buffer wait list or closed_
   if (connection.requests_in_kernel()) {
     io_uring_sqe& sqe = ring_.next_sqe(make_tag(RequestKind::ignored));
     io_uring_prep_cancel_fd(&sqe, connection.fd, IORING_ASYNC_CANCEL_ALL);
@@ -379,7 +380,7 @@ void NetEngine::close_when_quiet(Connection& connection) {
 std::uint32_t NetEngine::run_deferred(Nanos now) {
   now_ = now;
   std::uint32_t closings = 0;
-  // A handler that closes others from on_closed adds to the list; the bound leaves them for later.
+  // on_closed may close more connections. The bound defers those to the next call.
   for (const std::uint32_t bound = table_.open(); closings < bound && !closed_.empty(); ++closings) {
     finish(closed_.pop_front());
   }
@@ -387,8 +388,8 @@ std::uint32_t NetEngine::run_deferred(Nanos now) {
   return closings;
 }
 
-// One receive per free buffer. An idle connection among them may leave its buffer unused, but then it has
-// left its list, so the others' turn comes.
+// Restarts one waiting receive per free buffer. An idle connection may not use its buffer, but it leaves the
+// wait list, so the next call serves the others.
 void NetEngine::feed_starved() {
   for (Intake* const intake : {&clients_, &links_}) {
     for (std::uint32_t free = intake->buffers.available(); free > 0 && !intake->starved.empty(); --free)
@@ -398,7 +399,7 @@ void NetEngine::feed_starved() {
     arm_short_receive(clients_.starved.pop_front());
 }
 
-// Frees the slot and says how it ended.
+// Frees the slot and calls on_closed or on_detached.
 void NetEngine::finish(Connection& connection) {
   drop_pieces(connection);
   ConnectionHandler& handler = *connection.handler;

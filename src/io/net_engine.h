@@ -1,7 +1,7 @@
-// Connections over the ring: multishot accept and receive, one send at a time, closing in two steps
-// (cancel what is in the kernel; when it has let go, on_closed).
+// Implements connections with io_uring, using multishot accept and receive and one send at a time. Closing
+// first cancels a connection's kernel requests, and calls on_closed() when they have completed.
 //
-// A slot is freed only by run_deferred(), never inside a callback, so callbacks may call anything.
+// Only run_deferred() frees a slot, so callbacks may safely call any method.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@
 
 namespace esc::io {
 
-// What a connection to another node has beyond those of clients, for which all is empty. See transport.h.
+// The additional settings of a peer connection (see transport.h). Client connections use the defaults.
 struct Link {
   TransportHandler* handler = nullptr;
   std::uint32_t silence_ms = 0;
@@ -62,7 +62,8 @@ class NetEngine {
 
   [[nodiscard]] int socket_of(const Completion& completion) { return owner_of(completion).fd; }
 
-  // Closings whose requests are over, and receives that waited for buffers. Returns closings done.
+  // Finishes closing the connections that have no kernel requests left, and restarts receives that were
+  // waiting for buffers. Returns the number of connections closed.
   std::uint32_t run_deferred(Nanos now);
 
   [[nodiscard]] std::uint32_t connections_open() const { return table_.open(); }
@@ -78,22 +79,22 @@ class NetEngine {
     ListenerId id;
     bool for_links = false;
     AcceptHandler* handler = nullptr;
-    Timer retry;  // after an error that would come back at once
+    Timer retry;  // delays the next accept after an error such as EMFILE
   };
 
-  // What clients, or other nodes, are heard with.
+  // A pool of receive buffers with its wait list. Clients and peers have separate pools.
   struct Intake {
     ReceiveBuffers buffers;
-    IntrusiveList<Connection> starved{};  // want to receive, found no buffer
+    IntrusiveList<Connection> starved{};  // connections that wait for a free buffer
   };
 
-  // A connection to a host name that is not established: it has no socket before there is an address.
+  // A pending connection to a host name. It has no socket until the name is resolved.
   struct NamedDial {
     ConnectionId connection;
     std::string host;
     std::uint16_t port = 0;
-    std::uint32_t silence_ms = 0;    // as of Link
-    std::size_t addresses_left = 0;  // to try when one refuses
+    std::uint32_t silence_ms = 0;    // see Link::silence_ms
+    std::size_t addresses_left = 0;  // addresses that have not been tried yet
   };
 
   void arm_accept(Listener& listener);
@@ -138,12 +139,12 @@ class NetEngine {
   LoopStats& stats_;
   Nanos now_ = 0;
   ConnectionTable table_;
-  Intake clients_;                // lists of connections in the table
-  ReceiveBuffers short_buffers_;  // for clients, when there is no other
+  Intake clients_;                // declared after table_, whose connections it lists
+  ReceiveBuffers short_buffers_;  // reserve for clients when their regular buffers are all in use
   Intake links_;
   GatherPool gather_;
   std::vector<std::unique_ptr<Listener>> listeners_;
-  IntrusiveList<Connection> closed_;  // closing or detaching, nothing in the kernel
+  IntrusiveList<Connection> closed_;  // closing or detaching, with no kernel requests left
   NameResolver names_;
   std::vector<NamedDial> named_;
   Timer name_timer_;  // armed while names are being looked up

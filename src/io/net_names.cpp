@@ -12,7 +12,7 @@ namespace esc::io {
 
 namespace {
 
-constexpr Nanos kLookEvery = 2 * kMillisecond;  // for answers of names that are being looked up
+constexpr Nanos kLookEvery = 2 * kMillisecond;  // polling interval for pending lookups
 
 }  // namespace
 
@@ -70,7 +70,7 @@ void NetEngine::try_next_address(Connection& connection, NamedDial& dial) {
   ESC_ASSERT(!connection.requests_in_kernel());
   if (connection.fd >= 0) ::close(std::exchange(connection.fd, -1));
   const auto address = names_.take(dial.host, now_);
-  if (!address || !*address) return begin_close(connection, Errc::io_error);  // a new answer is on its way
+  if (!address || !*address) return begin_close(connection, Errc::io_error);  // a new lookup is pending
   connect_to(connection, dial, **address);
 }
 

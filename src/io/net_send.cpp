@@ -1,8 +1,9 @@
-// The sending half of NetEngine: one gather list per connection, sent in windows.
+// The send path of NetEngine. Each connection has one gather list, which is submitted in windows of several
+// pieces.
 //
-// A zero-copy send completes twice (io_uring_prep_sendmsg_zc(3)): with its result, and, if that says so, with
-// a notification when the kernel does not read the memory any more. The next window need not wait for the
-// notification of the one before; on_sent and on_closed wait for all.
+// A zero-copy send has two completions (io_uring_prep_sendmsg_zc(3)). The first carries the result. If it has
+// IORING_CQE_F_MORE, a notification follows when the kernel stops reading the memory. The next window does
+// not wait for that notification, but on_sent and on_closed wait for all of them.
 #include <linux/tcp.h>
 #include <unistd.h>
 
@@ -21,18 +22,19 @@ namespace esc::io {
 namespace {
 
 constexpr std::uint64_t kSendMax = kGiB;  // below the kernel's 2 GiB cap; larger pieces are continued
-// WAITALL: the kernel itself continues a partial send when the peer makes room.
+// With MSG_WAITALL, the kernel continues a partial send by itself.
 constexpr int kSendFlags = MSG_NOSIGNAL | MSG_WAITALL;
-// Of Linux 6.2, unknown to liburing 2.3.
+// These constants were added in Linux 6.2 and are missing from liburing 2.3.
 constexpr std::uint16_t kReportUsage = 1u << 3;  // IORING_SEND_ZC_REPORT_USAGE
 constexpr std::uint32_t kCopied = 1u << 31;      // IORING_NOTIF_USAGE_ZC_COPIED
 
-// The socket, the kernel or a limit on pinned memory does not allow it; a plain send may well succeed.
+// Returns true if the socket, the kernel or the pinned memory limit prevents zero copy. A normal send may
+// still succeed.
 bool rejects_zero_copy(int result) {
   return result == -EOPNOTSUPP || result == -EINVAL || result == -ENOMEM || result == -ENOBUFS;
 }
 
-// All zero when the socket has none.
+// Returns the socket's TCP_INFO, or zeros if it is unavailable.
 tcp_info tcp_info_of(int fd) {
   tcp_info info{};
   socklen_t bytes = sizeof info;
@@ -49,10 +51,10 @@ void NetEngine::send(ConnectionId id, std::span<const iovec> pieces) {
   ESC_ASSERT_MSG(!connection->detaching, "a send on a connection that is being detached");
   connection->sending = true;
   load_pieces(*connection, pieces);
-  if (connection->connected) prepare_send(*connection);  // else complete_connect does
+  if (connection->connected) prepare_send(*connection);  // otherwise complete_connect() sends
 }
 
-// Copies the piece array: into the slot when short, else into pooled blocks.
+// Copies the iovec array into the slot if it is short, and into pooled blocks otherwise.
 void NetEngine::load_pieces(Connection& connection, std::span<const iovec> pieces) {
   ESC_ASSERT(connection.blocks == nullptr);
   if (pieces.size() <= Connection::kInlinePieces) {
@@ -81,7 +83,7 @@ void NetEngine::prepare_send(Connection& connection) {
   io_uring_sqe& sqe = ring_.next_sqe(make_tag(RequestKind::send, connection.slot, connection.generation));
   connection.zero_copy_in_kernel = wants_zero_copy(connection);
   if (connection.pieces_left <= 1 && !connection.zero_copy_in_kernel) {
-    // No piece at all is a send of nothing: it completes through the loop like any other.
+    // An empty list becomes a zero-length send, so that it also completes through the loop.
     const iovec piece = connection.pieces_left == 1 ? connection.pieces[0] : iovec{};
     io_uring_prep_send(&sqe, connection.fd, piece.iov_base, std::min<std::uint64_t>(piece.iov_len, kSendMax),
                        kSendFlags);
@@ -186,7 +188,7 @@ void NetEngine::finish_send(Connection& connection) {
   connection.handler->on_sent();
 }
 
-// `usage`: whether the bytes went out without a copy, see IORING_SEND_ZC_REPORT_USAGE.
+// Handles a zero-copy notification. `usage` shows whether the kernel copied (IORING_SEND_ZC_REPORT_USAGE).
 void NetEngine::complete_notification(Connection& connection, std::int32_t usage) {
   ESC_ASSERT(connection.notifications > 0);
   --connection.notifications;
@@ -194,7 +196,7 @@ void NetEngine::complete_notification(Connection& connection, std::int32_t usage
   if (connection.zero_copy && (static_cast<std::uint32_t>(usage) & kCopied) != 0) {
     connection.zero_copy = false;
     end_zero_copy(connection, true);
-    if (connection.closing) return;  // by the handler
+    if (connection.closing) return;  // the handler closed the connection
   }
   if (connection.notifications == 0 && !connection.send_in_kernel) finish_send(connection);
 }
@@ -205,14 +207,13 @@ void NetEngine::end_zero_copy(Connection& connection, bool copied) {
   connection.link->on_zero_copy_ended(copied);
 }
 
-// An orderly close would go on sending, and reading our memory, until the other machine has acknowledged all
-// or a time has passed. Dissolving the association (connect(2), AF_UNSPEC) resets it and throws away what is
-// queued, at once, whoever else still holds the socket, such as requests of a ring that is being torn down.
-// The notifications follow.
+// Resets the connection so that the kernel stops reading zero-copy memory. An orderly close would keep
+// sending until the peer acknowledged everything or timed out. connect(2) with AF_UNSPEC discards the send
+// queue immediately, even if pending io_uring requests still hold the socket. The notifications follow.
 void NetEngine::abandon_unacknowledged(Connection& connection) {
   if (connection.fd < 0) return;
   const sockaddr nobody{.sa_family = AF_UNSPEC, .sa_data = {}};
-  const linger reset{.l_onoff = 1, .l_linger = 0};  // should the kernel refuse that (EBUSY)
+  const linger reset{.l_onoff = 1, .l_linger = 0};  // fallback if connect() fails with EBUSY
   (void)::setsockopt(connection.fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
   (void)::connect(connection.fd, &nobody, sizeof nobody);
   ::close(std::exchange(connection.fd, -1));

@@ -1,4 +1,4 @@
-// OpenFlags in the language of open(2); shared by the asynchronous and the blocking implementation.
+// Converts OpenFlags to open(2) flags, for both the asynchronous and the blocking implementation.
 #pragma once
 
 #include <fcntl.h>

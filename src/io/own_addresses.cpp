@@ -11,10 +11,10 @@
 namespace esc::io {
 namespace {
 
-// The kernel knows best: it also allows addresses that no interface has (ip_nonlocal_bind).
+// Tests with bind(), because the kernel may also allow addresses that no interface has (ip_nonlocal_bind).
 bool can_listen(const SocketAddress& address) {
   const int fd = ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return errno != EAFNOSUPPORT;  // other errors say nothing about the address
+  if (fd < 0) return errno != EAFNOSUPPORT;  // other errors are unrelated to the address
   const bool bound = ::bind(fd, address.get(), address.bytes) == 0 || errno != EADDRNOTAVAIL;
   ::close(fd);
   return bound;

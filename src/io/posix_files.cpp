@@ -29,7 +29,7 @@ std::unexpected<Error> system_failure(int error, const std::string& action, cons
   return fail(errc_from_errno(error), std::move(message));
 }
 
-// For messages: the name behind a descriptor.
+// Returns the path of an open file, for error messages.
 std::string path_of(FileHandle file) {
   const std::string link = "/proc/self/fd/" + std::to_string(file.fd);
   std::array<char, PATH_MAX> target;
@@ -67,18 +67,17 @@ Result<DirectoryEntry> describe(int directory, const std::string& directory_path
       .name = name, .bytes = static_cast<std::uint64_t>(info.st_size), .is_directory = S_ISDIR(info.st_mode)};
 }
 
-// A direct write outlives its process: the device may finish it long after a successor has read the file and
-// written to the same place. The kernel counts those of an inode until they are complete, and fallocate is
-// the cheapest call that waits until there are none (inode_dio_wait, in ext4_fallocate and
-// xfs_file_fallocate), before it looks at the range: the first block, which a file has that was written, so
-// that nothing is allocated. fsync knows of the page cache and the device's cache only, and reads overtake
-// writes in flight.
+// Waits for direct writes that a killed process left in flight. The device could otherwise complete one long
+// after the new process has read or overwritten the same range. fallocate is the cheapest call that waits for
+// all direct writes of an inode (inode_dio_wait in ext4_fallocate and xfs_file_fallocate). It waits before it
+// examines the range, and the first block of a written file already exists, so nothing is allocated. fsync is
+// not enough because it only flushes caches, and reads do not wait for writes in flight.
 //
-// Nothing else outlives its process: the threads that do buffered writes, syncs and renames for io_uring
-// belong to it, and its lock on the data directory stays until the last of them has ended.
+// No other operation outlives its process. The io_uring workers for buffered writes, syncs and renames belong
+// to the process, which holds the data directory lock until they have all exited.
 void await_direct_writes(int fd) {
-  // Errors do not matter: XFS asks for space that it then does not need, but only after it has waited. File
-  // systems without fallocate promise nothing.
+  // Errors are ignored. XFS may fail to reserve space, but only after the wait. File systems without
+  // fallocate give no guarantee.
   (void)restart_after_eintr(
       [&] { return ::fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(kBlockBytes)); });
 }
@@ -109,7 +108,7 @@ Result<std::vector<DirectoryEntry>> PosixFiles::list(const std::string& director
   return entries;
 }
 
-// Each new level is synced into its parent: a directory that vanishes in a crash takes its files along.
+// Syncs the parent of each new directory, because a crash could otherwise lose the directory and its files.
 Status PosixFiles::make_directories(const std::string& path) {
   if (path.empty()) return fail(Errc::invalid_argument, "cannot create a directory with an empty name");
   std::size_t end = 0;
@@ -152,7 +151,7 @@ Result<FileHandle> PosixFiles::open(const std::string& path, OpenFlags flags) {
 
 void PosixFiles::close(FileHandle file) {
   ESC_ASSERT(file.valid());
-  (void)::close(file.fd);  // what had to be durable was synced, with its error reported there
+  (void)::close(file.fd);  // an earlier sync has reported any error that affects durability
 }
 
 Result<std::uint64_t> PosixFiles::size(FileHandle file) {
@@ -167,7 +166,7 @@ Result<std::uint64_t> PosixFiles::read(FileHandle file, std::uint64_t offset, By
     const ssize_t count = restart_after_eintr([&] {
       return ::pread(file.fd, into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
     });
-    // A direct read stops between sectors only at the end, and going on from there is EINVAL.
+    // A direct read ends unaligned only at the end of the file, and continuing fails with EINVAL.
     if (count < 0 && errno == EINVAL && done > 0 && !is_aligned(offset + done, 512)) break;
     if (count < 0) return system_failure(errno, "cannot read", file);
     if (count == 0) break;

@@ -77,7 +77,7 @@ void ReceiveBuffers::give_back(std::uint32_t buffer) {
   ESC_ASSERT_MSG(is_lent_[buffer], "a receive buffer was released twice");
   is_lent_[buffer] = false;
   --lent_;
-  if (count_ - lent_ > offered_) return spare_.push_back(buffer);  // the kernel has its share
+  if (count_ - lent_ > offered_) return spare_.push_back(buffer);  // the kernel's ring is full
   provide(buffer);
 }
 

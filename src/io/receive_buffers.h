@@ -1,8 +1,8 @@
-// A provided-buffer ring: the kernel picks a buffer per receive, we lend it to the handler and give
-// it back to the kernel on release.
+// An io_uring provided-buffer ring. The kernel selects a buffer for each receive. The buffer is lent to the
+// handler and becomes available again on release.
 //
-// Each buffer is in one of four places: with the kernel, in a completion not yet seen, lent, or spare. The
-// kernel has at most so many at a time, and takes them in turn: memory that was never lent is never touched.
+// A buffer is in the kernel's ring, in an unprocessed completion, lent, or spare. The kernel cycles through
+// at most `offered` buffers, so the memory of the spare ones stays untouched until it is needed.
 #pragma once
 
 #include <algorithm>
@@ -19,7 +19,7 @@ class ReceiveBuffers {
  public:
   ReceiveBuffers(std::uint16_t group, std::uint32_t count, std::uint32_t buffer_bytes)
       : ReceiveBuffers(group, count, buffer_bytes, count) {}
-  // The kernel has `offered` of them, a power of two.
+  // The kernel's ring holds at most `offered` of the `count` buffers. `offered` must be a power of two.
   ReceiveBuffers(std::uint16_t group, std::uint32_t count, std::uint32_t buffer_bytes, std::uint32_t offered)
       : group_(group), count_(count), buffer_bytes_(buffer_bytes), offered_(offered) {}
   ReceiveBuffers(const ReceiveBuffers&) = delete;
@@ -29,13 +29,13 @@ class ReceiveBuffers {
   [[nodiscard]] Status open(SubmissionRing& ring);
 
   [[nodiscard]] std::uint16_t group() const { return group_; }
-  // Buffers not lent: an upper bound of what the kernel can use right now.
+  // Returns an upper bound on the number of buffers that the kernel can use now.
   [[nodiscard]] std::uint32_t available() const { return std::min(count_ - lent_, offered_); }
   [[nodiscard]] std::uint32_t lent() const { return lent_; }
 
-  // A completion carried this buffer.
+  // Marks the buffer of a completion as lent and returns its received bytes.
   [[nodiscard]] ByteView lend(std::uint32_t buffer, std::uint32_t bytes);
-  // Back to the kernel.
+  // Returns a lent buffer to the kernel or to the spare list.
   void give_back(std::uint32_t buffer);
   [[nodiscard]] static std::uint32_t buffer_of(const Completion& completion) {
     return completion.flags >> IORING_CQE_BUFFER_SHIFT;
@@ -55,7 +55,7 @@ class ReceiveBuffers {
   std::byte* memory_ = nullptr;          // count_ buffers, mapped
   io_uring_buf_ring* shared_ = nullptr;  // offered_ descriptors, mapped
   std::vector<bool> is_lent_;
-  std::vector<std::uint32_t> spare_;  // the newest is used first
+  std::vector<std::uint32_t> spare_;  // buffers not offered to the kernel, in LIFO order
 };
 
 }  // namespace esc::io

@@ -1,4 +1,5 @@
-// The kernel lets go of the sockets of a process that was killed a moment after it has ended.
+// A retry helper for restarts. The kernel releases a killed process's sockets slightly after the process
+// exits.
 #pragma once
 
 #include <unistd.h>
@@ -7,7 +8,7 @@
 
 namespace esc::io {
 
-// Repeats a system call for up to two seconds while it fails with `busy`. Returns what it returned last.
+// Retries a system call for up to two seconds while it fails with the errno `busy`. Returns the last result.
 template <class Call>
 [[nodiscard]] int when_released(int busy, Call call) {
   constexpr int kAttempts = 200;

@@ -12,7 +12,7 @@
 namespace esc::io {
 namespace {
 
-// A silent peer is probed after a minute and given up after two.
+// An idle connection is probed after one minute and dropped after two without a response.
 constexpr int kKeepAliveIdleSeconds = 60;
 constexpr int kKeepAliveIntervalSeconds = 15;
 constexpr int kKeepAliveProbes = 4;
@@ -21,7 +21,7 @@ void set_option(int fd, int level, int option, int value) {
   (void)::setsockopt(fd, level, option, &value, sizeof value);
 }
 
-// As the socket was bound, which may be by another path than people know.
+// Returns only the file name of a Unix socket, because it may have been bound through /proc/self/fd.
 std::string file_name_of(int fd) {
   sockaddr_un address{};
   socklen_t bytes = sizeof address - 1;  // the rest stays zero and ends the path

@@ -1,4 +1,4 @@
-// Blocking, cold socket work: addresses, options.
+// Synchronous helpers for socket addresses and options, used outside the hot path.
 #pragma once
 
 #include <netinet/in.h>
@@ -23,26 +23,27 @@ struct SocketAddress {
   }
 };
 
-// Numeric IPv4 or IPv6. Errc::invalid_argument otherwise.
+// Parses an IPv4 or IPv6 address. Returns Errc::invalid_argument for anything else.
 [[nodiscard]] std::expected<SocketAddress, Errc> numeric_address(const std::string& host, std::uint16_t port);
-// Of a Unix socket. Errc::too_large: the path is too long for an address.
+// Returns the address of a Unix socket, or Errc::too_large if the path does not fit.
 [[nodiscard]] std::expected<SocketAddress, Errc> path_address(const std::string& path);
-// Every address of a name, in the order in which getaddrinfo(3) would try them, without ports; or its error.
-// May wait for name servers.
+// Returns all addresses of a name, without ports and in getaddrinfo(3) order, or the getaddrinfo error code.
+// May block on name servers.
 [[nodiscard]] std::expected<std::vector<SocketAddress>, int> resolve_name(const std::string& host);
-// The error of resolve_name says that there is no such name, and not that nobody could be asked.
+// Returns true if an error from resolve_name() means that the name does not exist, as opposed to a name
+// server failure.
 [[nodiscard]] bool is_unknown_name(int error);
-// "192.0.2.1:9092", "[2001:db8::1]:9092"; of a Unix socket, whose clients have no address, the name of its
-// file. Empty when the socket is not connected.
+// Returns the peer's address, such as "192.0.2.1:9092" or "[2001:db8::1]:9092". Returns the file name for a
+// Unix socket, and an empty string if the socket is not connected.
 [[nodiscard]] std::string peer_of(int fd);
-// When the other machine is given up.
+// Settings for detecting a dead peer.
 struct Liveness {
-  std::uint32_t timeout_ms = 0;  // without an acknowledgement
-  bool watched = false;          // probed every second when idle, not once a minute
+  std::uint32_t timeout_ms = 0;  // TCP_USER_TIMEOUT
+  bool watched = false;          // send keepalive probes after one idle second instead of one minute
 };
-// A TCP socket for a connection to this address, tuned. Errc::busy: no descriptor is free.
+// Creates and tunes a TCP socket for connecting to `address`. Returns Errc::busy if no descriptor is free.
 [[nodiscard]] std::expected<int, Errc> open_stream(const SocketAddress& address, Liveness liveness);
-// Latency and liveness options of an established connection; failures are ignored (not TCP, say).
+// Sets TCP_NODELAY, the user timeout and keepalive. Failures are ignored, because the socket may not be TCP.
 void tune_stream(int fd, Liveness liveness);
 
 }  // namespace esc::io

@@ -17,21 +17,20 @@ namespace esc::io {
 
 namespace {
 
-// A kernel that does not take our submissions within this many attempts is broken beyond repair.
+// The process aborts if the kernel accepts no submission in this many attempts.
 constexpr int kSubmitAttemptsMax = 1000;
-// Of Linux 6.15, unknown to liburing 2.3: a thread that waits for clients does not count as one that waits
-// for a disk.
+// These flags keep a wait from being counted as iowait. They were added in Linux 6.15 and are missing from
+// liburing 2.3.
 constexpr unsigned kEnterNoIowait = 1u << 7;     // IORING_ENTER_NO_IOWAIT
 constexpr unsigned kFeatureNoIowait = 1u << 17;  // IORING_FEAT_NO_IOWAIT
 
-// Of Linux 6.9, likewise.
+// Added in Linux 6.9 and also missing from liburing 2.3.
 constexpr unsigned kRegisterNapi = 27;  // IORING_REGISTER_NAPI
 struct NapiSettings {                   // io_uring_napi
   std::uint32_t busy_poll_us = 0;
   std::array<std::uint32_t, 3> defaults{};
 };
 
-// "6.1": a number of two parts, so that releases compare.
 bool kernel_is_at_least(int major, int minor) {
   utsname name{};
   int found_major = 0;
@@ -45,7 +44,7 @@ Status explain_setup_failure(int error) {
   const std::string reason = std::strerror(error);
   switch (error) {
     case ENOSYS:
-      // Podman's way to forbid it.
+      // Podman blocks io_uring by returning ENOSYS.
       if (kernel_is_at_least(6, 1)) {
         return fail(
             Errc::unsupported,
@@ -92,7 +91,7 @@ Status SubmissionRing::open() {
     return fail(Errc::invalid_argument, "io_uring queue sizes must be powers of two");
   }
   io_uring_params params{};
-  // Starts disabled, so that the thread that will own it can be another than the one that makes it.
+  // The ring starts disabled, so that a thread other than its creator can become its owner.
   params.flags = IORING_SETUP_R_DISABLED | IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN |
                  IORING_SETUP_TASKRUN_FLAG | IORING_SETUP_SUBMIT_ALL | IORING_SETUP_CQSIZE;
   params.cq_entries = options_.completion_entries;
@@ -110,7 +109,7 @@ Status SubmissionRing::open() {
     if (io_uring_opcode_supported(probe, opcode) != 0) opcodes_ |= std::uint64_t{1} << opcode;
   }
   io_uring_free_probe(probe);
-  // An empty table, filled by register_memory; refused without enough locked memory, which costs only speed.
+  // register_memory() fills this table. A failure (too little locked memory) only reduces performance.
   regions_possible_ = io_uring_register_buffers_sparse(&ring_, kRegisteredRegions) == 0;
   return {};
 }
@@ -119,11 +118,11 @@ void SubmissionRing::start() {
   if (started_) return;
   started_ = true;
   owner_thread_ = gettid();
-  // Not io_uring_enable_rings(): the shared library of liburing 2.3 forgets to export it.
+  // The shared library of liburing 2.3 does not export io_uring_enable_rings().
   const int result =
       io_uring_register(static_cast<unsigned>(ring_.ring_fd), IORING_REGISTER_ENABLE_RINGS, nullptr, 0);
   ESC_ASSERT_MSG(result == 0, "cannot enable the io_uring");
-  // Optional comfort: without it every enter looks the descriptor up.
+  // This optional step saves a descriptor lookup in every io_uring_enter.
   (void)io_uring_register_ring_fd(&ring_);
   limit_workers();
 }
@@ -136,8 +135,8 @@ bool SubmissionRing::poll_cards(Nanos time) {
 }
 
 void SubmissionRing::limit_workers() {
-  // Both need the owner's task, hence not in open(). Failure leaves the kernel's defaults: no harm
-  // to correctness.
+  // Both settings must be made on the owner's thread, so open() cannot make them. A failure keeps the
+  // kernel's defaults and does not affect correctness.
   unsigned limits[2] = {options_.worker_threads_max, options_.worker_threads_max};
   if (options_.worker_threads_max > 0) (void)io_uring_register_iowq_max_workers(&ring_, limits);
   if (options_.worker_cpus.empty()) return;
@@ -164,8 +163,8 @@ io_uring_sqe& SubmissionRing::next_sqe(std::uint64_t tag) {
   return *sqe;
 }
 
-// EINTR, EAGAIN, EBUSY and ETIME are passing: the next turn submits or waits again. EBADR means that
-// completions were lost (no memory for the overflow list), after which nothing can be trusted.
+// EINTR, EAGAIN, EBUSY and ETIME are transient, and the next iteration retries. EBADR is fatal because it
+// means that completions were lost (no memory for the overflow list).
 void SubmissionRing::check(int result) {
   if (result >= 0) return;
   ESC_ASSERT_MSG(result == -EINTR || result == -EAGAIN || result == -EBUSY || result == -ETIME,
@@ -181,7 +180,7 @@ void SubmissionRing::submit_and_collect() {
   start();
   const unsigned flags = __atomic_load_n(ring_.sq.kflags, __ATOMIC_RELAXED);
   if ((flags & IORING_SQ_CQ_OVERFLOW) != 0) ++stats_.completion_overflows;
-  // With nothing to submit and nothing deferred, a spinning turn costs no system call.
+  // Skip the system call if there is nothing to submit and no deferred work.
   if (io_uring_sq_ready(&ring_) == 0 && (flags & (IORING_SQ_CQ_OVERFLOW | IORING_SQ_TASKRUN)) == 0) return;
   check(io_uring_submit_and_get_events(&ring_));
 }
@@ -218,7 +217,7 @@ std::span<const Completion> SubmissionRing::take_completions() {
 }
 
 void SubmissionRing::cancel_all() {
-  // On another thread the owner has exited, which cancelled its requests; see io_uring(7).
+  // If another thread calls this, the owner has exited, which canceled its requests (io_uring(7)).
   if (!opened_ || !started_ || gettid() != owner_thread_) return;
   io_uring_sync_cancel_reg everything{};
   everything.fd = -1;

@@ -1,6 +1,7 @@
-// The io_uring instance of one loop: setup, submission slots, waiting, completions in batches.
+// Wraps the io_uring instance of one event loop. It handles setup, submission, waiting and batches of
+// completions.
 //
-// Threading: made on any thread, started (bound) by the first thread that submits or waits; see
+// Threading: any thread may create it. The first thread that submits or waits becomes its owner; see
 // IORING_SETUP_SINGLE_ISSUER in io_uring_setup(2).
 #pragma once
 
@@ -25,7 +26,7 @@ struct Completion {
 class SubmissionRing {
  public:
   static constexpr std::uint32_t kBatch = 64;              // completions copied out at once
-  static constexpr std::uint32_t kRegisteredRegions = 16;  // registered memory regions
+  static constexpr std::uint32_t kRegisteredRegions = 16;  // limit on registered memory regions
 
   SubmissionRing(const LoopOptions& options, LoopStats& stats) : options_(options), stats_(stats) {}
   SubmissionRing(const SubmissionRing&) = delete;
@@ -33,30 +34,31 @@ class SubmissionRing {
   ~SubmissionRing();
 
   [[nodiscard]] Status open();
-  // Binds the ring to the calling thread; no-op when done.
+  // Binds the ring to the calling thread. Later calls do nothing.
   void start();
 
-  // A submission slot with its tag; the caller fills it with an io_uring_prep_* helper at once. When the
-  // queue is full, what is in it goes to the kernel first.
+  // Returns a submission entry with its tag set, which the caller must fill immediately with an
+  // io_uring_prep_* helper. A full queue is submitted first.
   [[nodiscard]] io_uring_sqe& next_sqe(std::uint64_t tag);
 
   void submit();
-  // Submits if there is anything, and lets the kernel run its pending task work for this ring.
+  // Submits any queued requests and lets the kernel run this ring's pending task work.
   void submit_and_collect();
-  // The same, then sleeps until a completion, at most `wait_ns`. `for_disk`: the kernel may count this as
-  // waiting for a disk, and keep the CPU's clock up for the answer.
+  // Does the same, and then waits up to `wait_ns` for a completion. If `for_disk` is true, the kernel may
+  // count the wait as iowait and keep the CPU frequency high.
   void submit_and_wait(Nanos wait_ns, bool for_disk);
-  // Up to kBatch completions, copied so that callbacks may submit; empty when there are none.
+  // Returns up to kBatch completions. They are copies, so callbacks may submit new requests.
   [[nodiscard]] std::span<const Completion> take_completions();
 
-  // Index for *_FIXED operations when [data, data + bytes) lies in registered memory, else -1.
+  // Returns the buffer index for *_FIXED operations, or -1 if the range is not in registered memory.
   [[nodiscard]] int registered_index(const void* data, std::uint64_t bytes) const;
   void register_memory(ByteSpan region);
 
-  // Before teardown: the kernel lets go of all memory that requests point to.
+  // Cancels all requests before teardown, so that the kernel stops using their memory.
   void cancel_all();
 
-  // From now on waits poll network cards first. False: the kernel cannot.
+  // Makes each wait busy-poll the network cards for `time` first. Returns false if the kernel does not
+  // support it.
   [[nodiscard]] bool poll_cards(Nanos time);
 
   [[nodiscard]] bool supports(unsigned opcode) const;
@@ -73,7 +75,7 @@ class SubmissionRing {
   bool opened_ = false;
   bool started_ = false;
   int owner_thread_ = 0;
-  bool can_wait_idle_ = false;  // without being counted as iowait
+  bool can_wait_idle_ = false;  // the kernel supports IORING_ENTER_NO_IOWAIT
   std::uint64_t opcodes_ = 0;   // bit per supported opcode
   std::array<Completion, kBatch> batch_{};
   std::array<ByteSpan, kRegisteredRegions> regions_{};

@@ -1,7 +1,7 @@
-// The 64 bits a completion carries back: what kind of request it was, and whose.
+// Encodes the 64-bit user_data of an io_uring request, which identifies the request's kind and owner.
 //
-// Layout: kind in the top 8 bits; below it either a pointer (user addresses fit in 56 bits) or a
-// 24-bit slot and a 32-bit generation.
+// The top 8 bits hold the kind. The rest holds either a pointer (user addresses fit in 56 bits) or a 24-bit
+// slot and a 32-bit generation.
 #pragma once
 
 #include <cstdint>
@@ -11,16 +11,16 @@
 namespace esc::io {
 
 enum class RequestKind : std::uint8_t {
-  ignored,        // nobody waits for it (cancellations)
-  disk,           // pointer: DiskOp
-  accept,         // slot: listener
-  receive,        // slot, generation: connection
-  send,           // slot, generation: connection
-  connect,        // slot, generation: connection
+  ignored,        // the completion is discarded, as for cancellations
+  disk,           // carries a DiskOp pointer
+  accept,         // carries the listener's index as the slot
+  receive,        // carries the connection's slot and generation
+  send,           // same as `receive`
+  connect,        // same as `receive`
   wake_event,     // the eventfd was written
-  wake_message,   // posted here by another loop's ring message
-  wake_rejected,  // pointer: the loop that our ring message did not reach
-  port,           // datagrams have come
+  wake_message,   // posted by another loop with MSG_RING
+  wake_rejected,  // a MSG_RING failed; carries a pointer to the target loop
+  port,           // the datagram port is readable
 };
 
 inline constexpr std::uint32_t kTagSlotBits = 24;

@@ -1,4 +1,5 @@
-// Links between nodes over TCP: connections of the engine with receive buffers and a patience of their own.
+// Implements Transport with NetEngine's TCP connections. Peer connections have their own receive buffers and
+// timeout.
 #pragma once
 
 #include <string>

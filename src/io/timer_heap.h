@@ -13,15 +13,15 @@ class TimerHeap {
  public:
   explicit TimerHeap(std::uint32_t expected) { heap_.reserve(expected); }
 
-  // Arms, or moves an armed timer.
+  // Arms the timer, or changes its deadline if it is already armed.
   void arm(Timer& timer, Nanos deadline);
   void disarm(Timer& timer);
   [[nodiscard]] bool empty() const { return heap_.empty(); }
   [[nodiscard]] std::uint32_t size() const { return static_cast<std::uint32_t>(heap_.size()); }
-  // INT64_MAX when empty.
+  // Returns the earliest deadline, or INT64_MAX if the heap is empty.
   [[nodiscard]] Nanos next_deadline() const { return heap_.empty() ? INT64_MAX : heap_.front()->deadline; }
-  // Fires what is due at `now`, earliest first; a timer that re-arms itself for the past fires in the
-  // next call, so the work is bounded. Returns how many fired.
+  // Fires the timers that are due at `now`, earliest first, and returns their number. To bound the work, a
+  // timer that re-arms itself with a past deadline fires in the next call.
   std::uint32_t fire_due(Nanos now);
 
  private:

@@ -1,4 +1,4 @@
-// Datagrams by the kernel's UDP: one system call for all that a turn sends, and one for what has come.
+// A datagram port on a kernel UDP socket. It sends and receives in batches, with one system call for each.
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -16,13 +16,13 @@ namespace {
 
 constexpr std::uint32_t kBatch = 32;
 constexpr std::uint32_t kRoomMax = 17 * 1024;
-constexpr int kSocketBufferBytes = 4 << 20;  // as far as net.core.rmem_max and wmem_max allow
+constexpr int kSocketBufferBytes = 4 << 20;  // capped by net.core.rmem_max and wmem_max
 
 sockaddr_in socket_address(std::uint32_t ip, std::uint16_t port) {
   return {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(ip)}, .sin_zero = {}};
 }
 
-// Datagrams with their memory, as sendmmsg and recvmmsg take them.
+// Buffers and message headers for sendmmsg and recvmmsg.
 struct Batch {
   explicit Batch(std::uint32_t room)
       : memory(std::make_unique_for_overwrite<std::byte[]>(std::size_t{kBatch} * room)) {
@@ -60,7 +60,7 @@ class UdpPort final : public Port {
     if (++gathered_ == kBatch) flush();
   }
 
-  // One that is refused is lost; those behind it may go elsewhere.
+  // Drops a datagram that the kernel rejects and continues, because the rest may have other destinations.
   void flush() override {
     for (std::uint32_t done = 0; done < gathered_;) {
       const int sent = ::sendmmsg(socket_.get(), &out_.messages[done], gathered_ - done, 0);
@@ -98,7 +98,7 @@ Result<std::unique_ptr<Port>> open_udp_port(const PortsWanted& wanted, std::uint
                                     " is not available (" + why +
                                     "): choose another tuning.net.datagram_port, or 0 for any free port");
   }
-  // A lost fragment would cost the whole datagram, and ports that bypass the kernel take none.
+  // Disable fragmentation. One lost fragment loses the datagram, and kernel-bypass ports drop fragments.
   const int never_fragment = IP_PMTUDISC_PROBE;
   (void)::setsockopt(socket.get(), IPPROTO_IP, IP_MTU_DISCOVER, &never_fragment, sizeof never_fragment);
   for (const int option : {SO_RCVBUF, SO_SNDBUF})

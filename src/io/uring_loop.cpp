@@ -1,4 +1,4 @@
-// UringLoop: composes the ring, the disk and net engines, the timers and the wake-ups.
+// Implements UringLoop by combining the ring, the disk and network engines, the timers and the wake-ups.
 #include "esc/io/uring_loop.h"
 
 #include <poll.h>
@@ -28,8 +28,8 @@ namespace esc::io {
 
 namespace {
 
-constexpr std::uint32_t kBatchesPerPoll = 8;  // bounds the callbacks of one turn
-constexpr Nanos kNap = 100 * kMicrosecond;    // between looks at a port that wakes nobody
+constexpr std::uint32_t kBatchesPerPoll = 8;  // bounds the callbacks per iteration
+constexpr Nanos kNap = 100 * kMicrosecond;    // polling interval for a port without a descriptor
 
 Nanos read_clock(clockid_t clock) {
   timespec time{};
@@ -58,7 +58,7 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
     if (port_ != nullptr) port_->flush();
     ring_.submit();
   }
-  // The kernel would not give way to the worker that finishes a write: see spin_yield.
+  // Busy polling in the kernel would not yield to the worker that completes a write; see spin_yield.
   bool polls_card() const override { return cards_.seen(now_) && disk_.writes_in_flight() == 0; }
   void wake() override;
   void wake_from(Loop& sender) override;
@@ -128,7 +128,7 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   Nanos now_;
   int wake_fd_ = -1;
   std::uint64_t wake_value_ = 0;  // target of the eventfd read
-  // Order matters: at destruction the engines go before the ring and the timers they use.
+  // The engines are declared last, so they are destroyed before the ring and timers that they use.
   TimerHeap timers_;
   SubmissionRing ring_;
   DiskEngine disk_;
@@ -147,14 +147,14 @@ Status UringLoopImpl::open() {
   }
   if (Status status = ring_.open(); !status) return status;
   if (Status status = net_.open(); !status) return status;
-  // Blocking on purpose: io_uring answers EAGAIN instead of waiting when O_NONBLOCK is set.
+  // The eventfd must be blocking, because io_uring returns EAGAIN instead of waiting with O_NONBLOCK.
   wake_fd_ = ::eventfd(0, EFD_CLOEXEC);
   if (wake_fd_ < 0) {
     return fail(Errc::io_error,
                 std::string("cannot create an eventfd: ") + std::strerror(errno) + "; raise RLIMIT_NOFILE");
   }
   listen_for_wakes();
-  // While the kernel polls, nobody would look at a port that wakes nobody.
+  // A port without a descriptor would not be served while the kernel busy-polls.
   may_poll_cards_ = options_.poll_cards > 0 && (port_ == nullptr || port_->descriptor() >= 0) &&
                     ring_.poll_cards(options_.poll_cards);
   return {};
@@ -188,16 +188,16 @@ void UringLoopImpl::look_for_card(int socket) {
 
 void UringLoopImpl::wake() {
   const std::uint64_t one = 1;
-  // Cannot fail in a way that matters: a full counter already is a wake-up.
+  // A failure is harmless, because a full counter already wakes the loop.
   [[maybe_unused]] const ssize_t written = ::write(wake_fd_, &one, sizeof one);
 }
 
 void UringLoopImpl::wake_from(Loop& sender) {
-  // The loops of a node are of one kind, and create() is the only maker of this kind.
+  // The cast is safe because all loops of a node come from create().
   auto& from = static_cast<UringLoopImpl&>(sender);
   io_uring_sqe& sqe = from.ring_.next_sqe(make_tag(RequestKind::wake_rejected, this));
   io_uring_prep_msg_ring(&sqe, ring_.fd(), 0, make_tag(RequestKind::wake_message), 0);
-  sqe.flags |= IOSQE_CQE_SKIP_SUCCESS;  // the sender hears of it only when it fails
+  sqe.flags |= IOSQE_CQE_SKIP_SUCCESS;  // the sender gets a completion only on failure
   ++from.stats_.wakes_sent;
 }
 
@@ -224,7 +224,7 @@ std::uint32_t UringLoopImpl::poll(Nanos wait_until) {
 void UringLoopImpl::submit_and_maybe_wait(Nanos wait_until, bool work_waits) {
   const Nanos deadline = std::min(wait_until, timers_.next_deadline());
   if (!work_waits && deadline > now_) {
-    // now() may be stale by a whole turn of the caller's work.
+    // Read the clock again, because now() predates the caller's work in this iteration.
     const Nanos wait_ns = deadline - read_clock(CLOCK_MONOTONIC);
     if (wait_ns > 0) {
       ++stats_.waits;

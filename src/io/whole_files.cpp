@@ -7,7 +7,7 @@ namespace {
 
 constexpr const char* kTemporarySuffix = ".tmp";
 
-// Closes on every way out.
+// Closes the file when it goes out of scope.
 class OpenFile {
  public:
   OpenFile(Files& files, FileHandle file) : files_(files), file_(file) {}

@@ -1,5 +1,5 @@
-// Datagrams by AF_XDP: packets lie in memory that is shared with the card's driver, and four rings say whose
-// each piece is. See Documentation/networking/af_xdp.rst of Linux.
+// A datagram port on an AF_XDP socket. Packets are stored in chunks of memory shared with the driver, and
+// four rings transfer ownership of the chunks. See Documentation/networking/af_xdp.rst in Linux.
 #include <linux/capability.h>
 #include <linux/if_xdp.h>
 #include <sys/mman.h>
@@ -24,7 +24,7 @@ namespace {
 constexpr std::uint32_t kChunkBytes = 4096;
 constexpr std::uint32_t kChunks = 512;  // for each direction; a ring has room for all chunks that use it
 constexpr std::uint32_t kReceivedAtOnce = 64;
-constexpr std::uint32_t kSentAtOnce = 32;  // by the kernel, when it copies
+constexpr std::uint32_t kSentAtOnce = 32;  // packets that the kernel sends per call in copy mode
 
 class Mapping {
  public:
@@ -35,7 +35,7 @@ class Mapping {
   Mapping(const Mapping&) = delete;
   Mapping& operator=(const Mapping&) = delete;
 
-  // `fd` -1: of memory.
+  // Maps `fd`, or anonymous memory if `fd` is -1.
   [[nodiscard]] bool map(std::size_t bytes, int fd, std::uint64_t offset) {
     const int flags = MAP_POPULATE | (fd < 0 ? MAP_PRIVATE | MAP_ANONYMOUS : MAP_SHARED);
     void* const at = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, flags, fd, static_cast<off_t>(offset));
@@ -48,7 +48,7 @@ class Mapping {
   ByteSpan bytes_;
 };
 
-// This side either fills it or empties it; the kernel is the other side.
+// A ring shared with the kernel. This process is either its producer or its consumer.
 template <class Entry>
 class XdpRing {
  public:
@@ -111,7 +111,7 @@ class XdpPort final : public Port {
     unsent_ = true;
   }
 
-  // What the card does not take now, because it is down or busy, stays for the next call that has more.
+  // If the card is down or busy, packets stay in the ring until a later flush that has new packets.
   void flush() override {
     if (!std::exchange(unsent_, false) && !spare_.empty()) return;
     outgoing_.publish();
@@ -156,7 +156,7 @@ bool XdpPort::share_memory(std::uint32_t receive_chunks) {
   const int fd = socket_.get();
   if (!memory_.map(length, -1, 0)) return false;
   xdp_umem_reg memory;
-  std::memset(&memory, 0, sizeof memory);  // newer kernels read what is padding here
+  std::memset(&memory, 0, sizeof memory);  // newer kernels interpret the padding bytes
   memory.addr = reinterpret_cast<std::uintptr_t>(memory_.at(0));
   memory.len = length;
   memory.chunk_size = kChunkBytes;
@@ -210,7 +210,7 @@ Status XdpPort::open(const PortsWanted& wanted, std::uint32_t queue) {
                : "): check that no other program has an AF_XDP socket on this queue"));
 }
 
-// The names of those that are missing.
+// Returns the names of the required capabilities that this process lacks.
 std::string missing_capabilities() {
   __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
   std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> sets{};

@@ -21,7 +21,7 @@ int bpf(bpf_cmd command, bpf_attr& attributes) {
   return static_cast<int>(::syscall(SYS_bpf, command, &attributes, sizeof attributes));
 }
 
-// The kernel refuses what is not zero in fields that the command does not have.
+// Returns zeroed attributes. The kernel rejects nonzero bytes in fields that a command does not use.
 bpf_attr no_attributes() {
   bpf_attr attributes;
   std::memset(&attributes, 0, sizeof attributes);
@@ -38,7 +38,7 @@ bpf_insn instruction(int code, int to, int from, std::size_t offset, std::uint32
   return made;
 }
 
-// Each test jumps to the end, where the packet is left to the kernel.
+// Assembles the program. Each failed check jumps to the end, which passes the packet to the kernel.
 std::vector<bpf_insn> assemble(const PortsWanted& wanted, int sockets) {
   constexpr int kContext = BPF_REG_1;
   constexpr int kQueue = BPF_REG_2;
@@ -78,7 +78,7 @@ std::vector<bpf_insn> assemble(const PortsWanted& wanted, int sockets) {
   compute(BPF_ALU | BPF_END | BPF_TO_BE, kField, 0, 16);
   compute(BPF_ALU | BPF_SUB, kField, 0, wanted.first_port);
   leave_if(BPF_JMP32 | BPF_JNE | BPF_X, kQueue, 0);
-  // bpf_redirect_map(sockets, queue, what happens without such a socket)
+  // bpf_redirect_map(sockets, queue, XDP_PASS if the queue has no socket)
   compute(BPF_LD | BPF_DW, BPF_REG_1, BPF_PSEUDO_MAP_FD, static_cast<std::uint32_t>(sockets));
   compute(0, 0, 0, 0);
   compute(BPF_ALU64 | BPF_MOV, BPF_REG_3, 0, XDP_PASS);

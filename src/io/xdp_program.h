@@ -1,4 +1,4 @@
-// The program in a card's driver that hands the lanes' datagrams to their AF_XDP sockets, loaded by bpf(2).
+// The XDP program that redirects peer datagrams to their AF_XDP sockets. It is loaded with bpf(2).
 #pragma once
 
 #include <cstdint>
@@ -8,11 +8,11 @@
 
 namespace esc::io {
 
-// The largest MTU whose packets fill one buffer in all known drivers. That of `ice` is the lowest.
+// The largest MTU at which a packet fits in one buffer in all known drivers. `ice` has the lowest limit.
 inline constexpr std::uint32_t kXdpBufferMtu = 3046;
 
-// Attached as long as it lives. A datagram is taken when it is for port `first_port + q` and arrives on queue
-// q.
+// The program stays attached for the lifetime of this object. It redirects a datagram that is addressed to
+// port `first_port + q` and arrives on queue q.
 class XdpProgram {
  public:
   [[nodiscard]] Status attach(const PortsWanted& wanted);
@@ -21,7 +21,7 @@ class XdpProgram {
  private:
   [[nodiscard]] Status load_and_link(const PortsWanted& wanted, std::uint32_t flags);
 
-  Descriptor sockets_;  // by queue
+  Descriptor sockets_;  // BPF map from queue to socket
   Descriptor program_;
   Descriptor link_;
 };

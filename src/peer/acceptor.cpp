@@ -11,12 +11,12 @@
 
 namespace esc::peer {
 
-// A socket that has not said Hello yet, or that is about to change hands.
+// A connection that is waiting for its Hello or is being detached.
 class Acceptor::Pending final : public io::TransportHandler {
  public:
   explicit Pending(Acceptor& acceptor) : acceptor_(acceptor) {}
 
-  // False when the transport has no slot for it (the socket is closed then).
+  // Adopts the socket. If the transport has no free slot, closes the socket and returns false.
   bool begin(io::AcceptedSocket socket) {
     const auto adopted = acceptor_.env_.transport.adopt(socket, *this, 0);
     if (!adopted) return false;
@@ -31,7 +31,7 @@ class Acceptor::Pending final : public io::TransportHandler {
     acceptor_.env_.transport.close(connection_);
   }
   [[nodiscard]] bool free() const { return state_ == State::free; }
-  // Of a Hello that has not come.
+  // Returns the deadline for the Hello, or the maximum time if none is expected.
   [[nodiscard]] Nanos deadline() const {
     return state_ == State::waiting ? deadline_ : std::numeric_limits<Nanos>::max();
   }
@@ -45,7 +45,7 @@ class Acceptor::Pending final : public io::TransportHandler {
   }
   void take(ByteView bytes) {
     if (state_ == State::closing) return;
-    const std::size_t wanted = kHelloBytes - have_;  // nothing when it is leaving
+    const std::size_t wanted = kHelloBytes - have_;  // 0 while detaching
     if (bytes.size() > wanted) return garbage();
     std::ranges::copy(bytes, bytes_.begin() + static_cast<std::ptrdiff_t>(have_));
     have_ += bytes.size();
@@ -91,7 +91,7 @@ void Acceptor::on_accepted(io::AcceptedSocket socket) {
   ++stats_.accepted;
   if (shut_down_) return discard_->drop(socket);
   auto slot = std::ranges::find_if(pending_, [](const auto& pending) { return pending->free(); });
-  // As many as there have ever been at once: every turn looks at all of them.
+  // Slots are created on demand, because every loop iteration scans all of them.
   if (slot == pending_.end() && pending_.size() < kPendingMax) {
     pending_.push_back(std::make_unique<Pending>(*this));
     slot = std::prev(pending_.end());

@@ -11,10 +11,11 @@
 
 namespace esc::peer {
 
-// In the incarnation field of a Challenge that refuses: the acceptor has a link to another node with this id.
+// A rejecting Challenge has this incarnation if the acceptor is connected to another node with the dialer's
+// id.
 constexpr std::uint64_t kTwinMark = 1;
 
-// --- beginning and end ---
+// --- opening and closing ---
 
 Errc Links::Channel::dial(Peer& peer) {
   ESC_ASSERT(free());
@@ -52,7 +53,7 @@ Errc Links::Channel::accept(Peer* peer, const Hello& hello, io::AcceptedSocket s
   ESC_ASSERT(free());
   ESC_ASSERT(peer != nullptr || rejection != Rejection::none);
   const LinkOptions& options = links_.options_;
-  // `twin` is for people: on the wire it is what release 0.1.0 knows.
+  // Release 0.1.0 does not know `twin`, so it is sent as `direction`.
   const Rejection said = rejection == Rejection::twin ? Rejection::direction : rejection;
   const auto connection = links_.env_.transport.adopt(socket, *this, options.silence_timeout_ms);
   if (!connection) return connection.error();
@@ -66,7 +67,7 @@ Errc Links::Channel::accept(Peer* peer, const Hello& hello, io::AcceptedSocket s
                          .version_min = links_.version_min_,
                          .version_max = options.version_max,
                          .cluster_id = options.cluster_id};
-  // The mark tells a node that only asked why it is not dialled. Older releases ignore it.
+  // The mark lets a dialer with the higher id distinguish the two cases. Older releases ignore it.
   if (rejection == Rejection::twin) challenge_.incarnation = kTwinMark;
   if (rejection == Rejection::none) {
     challenge_.version = common_version(hello, links_.version_min_, options.version_max);
@@ -83,7 +84,8 @@ Errc Links::Channel::accept(Peer* peer, const Hello& hello, io::AcceptedSocket s
   return Errc::ok;
 }
 
-// While two secrets hold, the nodes that know the old one only are those that nobody has been at yet.
+// During a rotation, the old secret is tried first, because nodes that are not yet updated have only that
+// one.
 ByteView Links::Channel::secret_for(const Peer& peer) const {
   const std::string& previous = links_.options_.previous_secret;
   return previous.empty() || peer.knows_new_secret ? links_.secret() : as_bytes(previous);
@@ -146,7 +148,7 @@ void Links::Channel::fail_handshake(std::string_view what) {
   close(Errc::io_error);
 }
 
-// Takes what belongs to the handshake; returns the rest.
+// Consumes the handshake bytes and returns the rest.
 ByteView Links::Channel::take_handshake(ByteView bytes) {
   const std::size_t wanted = state_ == State::hello_sent ? kChallengeBytes : kConfirmBytes;
   const ByteView taken = bytes.first(std::min(bytes.size(), wanted - handshake_have_));
@@ -162,7 +164,7 @@ ByteView Links::Channel::take_handshake(ByteView bytes) {
   return bytes.subspan(taken.size());
 }
 
-// The dialler's side.
+// Handles the Challenge on the dialing node.
 void Links::Channel::handle_challenge() {
   const auto challenge = decode_challenge(handshake_in_);
   if (!challenge) return fail_handshake("the server at this address is not an escd node");
@@ -177,7 +179,7 @@ void Links::Channel::handle_challenge() {
                std::to_string(challenge_.version_max);
     const bool asked = challenge_.rejection == Rejection::direction && !links_.dials(peer_->address.node) &&
                        challenge_.incarnation != kTwinMark;
-    // Who is right to dial is not refused for that, but for a node of the same id that has a link.
+    // A node that is allowed to dial gets `direction` only if its id is a duplicate.
     const Rejection why =
         challenge_.rejection == Rejection::direction ? Rejection::twin : challenge_.rejection;
     if (!asked) links_.log_rejection(peer_, peer_->address.node, why, true, detail);
@@ -204,7 +206,7 @@ void Links::Channel::handle_challenge() {
   links_.authenticated(*this);
 }
 
-// The dialler does not like the Challenge: it says why and lets the other side close.
+// Rejects the Challenge. The dialer sends the reason and lets the acceptor close the connection.
 void Links::Channel::reject(Rejection rejection) {
   ++links_.stats_.handshake_failures;
   rejected_ = true;
@@ -219,14 +221,14 @@ void Links::Channel::reject(Rejection rejection) {
   send_block(kConfirmBytes);
 }
 
-// The acceptor may have two, and does not know at first which one its peer knows: it takes the other one
-// next.
+// Switches to the other secret for the next handshake. One mismatch is normal during a rotation and is not
+// logged.
 void Links::Channel::take_wrong_secret(NodeId node, bool by_peer) {
   peer_->knows_new_secret = !peer_->knows_new_secret;
   if (++peer_->wrong_secrets > 1) links_.log_rejection(peer_, node, Rejection::secret, by_peer, {});
 }
 
-// The acceptor's side.
+// Handles the Confirm on the accepting node.
 void Links::Channel::handle_confirm() {
   const auto confirm = decode_confirm(std::span(handshake_in_).first<kConfirmBytes>());
   if (!confirm) return fail_handshake("the last handshake message is malformed");
@@ -254,14 +256,14 @@ void Links::Channel::go_up() {
     assembly_ = std::make_unique_for_overwrite<std::byte[]>(bytes);
   }
   assembled_ = 0;
-  // Within one machine the kernel copies in any case.
+  // The kernel always copies on loopback.
   const std::string other_side = links_.env_.transport.peer_address(connection_);
   if (!other_side.starts_with("127.") && !other_side.starts_with("[::1]"))
     links_.env_.transport.allow_zero_copy(connection_);
   begin_datagram();
   links_.handler_.on_link_up(peer_->address.node);
   if (held_.empty()) return;
-  // Moved out: what the handler does now may close this channel.
+  // Move the buffers out first, because the handler may close this channel.
   const std::vector<Held> held = std::move(held_);
   held_.clear();
   for (const Held& each : held) consume(each.bytes, each.loan);
@@ -295,7 +297,7 @@ void Links::Channel::send(std::span<const Outgoing> messages) {
   std::size_t at = 0;
   for (const Outgoing& outgoing : messages) {
     const HeaderSpan header(headers_.data() + at, kHeaderBytes);
-    // Headers without payload between them are neighbours: one piece.
+    // Merge adjacent headers into one iovec.
     const bool joins =
         !pieces.empty() &&
         static_cast<std::byte*>(pieces.back().iov_base) + pieces.back().iov_len == header.data();
@@ -359,7 +361,7 @@ void Links::Channel::take_messages(ByteView bytes) {
   assembled_ = bytes.size();
 }
 
-// Completes the message begun in the assembly buffer as far as the bytes go; returns the rest.
+// Appends to the partial message in the reassembly buffer and returns the unused bytes.
 ByteView Links::Channel::assemble(ByteView bytes) {
   const auto take = [&](std::size_t total) {
     const std::size_t count = std::min(bytes.size(), total - assembled_);
@@ -387,7 +389,7 @@ void Links::Channel::deliver(const Header& header, ByteView payload) {
   if (!is_sound(header, payload) || is_for_datagram(header, payload)) return;
   hand_over(header, payload);
   if (datagram_path_ == nullptr) return;
-  take_path_messages();  // those that have overtaken it
+  take_path_messages();  // delivers datagrams that were waiting for this message
   watch_datagram();
 }
 

@@ -1,10 +1,11 @@
-// One connection of a link: dialled or accepted, handshake, then messages.
+// A Channel is one TCP connection to a peer node. It performs the handshake and then carries messages. Its
+// states are:
+//   outgoing:  connecting -> hello_sent -> ready -> up
+//   incoming:            challenge_sent -> ready -> up
 //
-//   dialled:   connecting -> hello_sent -> ready -> up
-//   accepted:                challenge_sent -> ready -> up
-//
-// `ready` is authenticated, but its own last send, or the connection it replaces, is not over yet; bytes
-// that arrive meanwhile are held. `rejecting`: a refusal is on its way, the other side closes.
+// A `ready` channel is authenticated, but waits for its last handshake send to complete or for the previous
+// connection to close. It buffers any bytes that arrive meanwhile. A `rejecting` channel has sent a rejection
+// and waits for the peer to close.
 #pragma once
 
 #include <array>
@@ -19,27 +20,27 @@
 
 namespace esc::peer {
 
-// Put back when there is a link.
+// Allows one log message per outage. The limiter is reset when a link comes up.
 inline constexpr obs::LogLimiter kOncePerOutage{.burst = 1, .interval = std::numeric_limits<Nanos>::max()};
 
 struct Links::Peer {
   PeerAddress address;
-  PeerAddress other;            // where it is looked for when it is not there; without a port: nowhere
-  bool elsewhere = false;       // it is the other one's turn
-  bool astray = false;          // the last dial led to nobody, or to another node: it may dial itself
-  Channel* active = nullptr;    // up, or was until it closes
-  Channel* next = nullptr;      // ready
-  Channel* dialling = nullptr;  // connecting or hello_sent
-  Nanos retry_at = 0;           // of the node that does not dial: to ask
-  std::uint32_t attempts = 0;   // dialled in vain since the last link that lasted
+  PeerAddress other;            // fallback address; unused if its port is 0
+  bool elsewhere = false;       // the next attempt uses `other`
+  bool astray = false;          // the last attempt did not find the peer, so the peer may dial this node
+  Channel* active = nullptr;    // the established channel, until it has finished closing
+  Channel* next = nullptr;      // an authenticated channel that waits to become `active`
+  Channel* dialling = nullptr;  // an outgoing channel that is not authenticated yet
+  Nanos retry_at = 0;           // time of the next attempt; see also LinkOptions::ask_after
+  std::uint32_t attempts = 0;   // failed attempts since the last stable link
   Nanos up_since = 0;
-  std::uint16_t version_max = 0;  // as of its last link
+  std::uint16_t version_max = 0;  // from the peer's last handshake
   bool removed = false;
-  Nanos doubted_since = 0;          // the link lives, although somebody else says to be this peer
-  Nanos claimed_at = 0;             // when that was said last
-  bool knows_new_secret = false;    // of two that hold here
-  std::uint32_t wrong_secrets = 0;  // in a row
-  bool zero_copy_said = false;      // that it is of no use here
+  Nanos doubted_since = 0;          // when a second connection first claimed this peer's id
+  Nanos claimed_at = 0;             // time of the latest such claim
+  bool knows_new_secret = false;    // selects the secret to try during a rotation
+  std::uint32_t wrong_secrets = 0;  // consecutive handshakes that failed on the secret
+  bool zero_copy_said = false;      // peer_zero_copy_off has been logged
   obs::LogLimiter rejection_limiter{.burst = 1, .interval = 10 * kSecond};
   obs::LogLimiter twin_limiter{.burst = 1, .interval = 60 * kSecond};
   [[nodiscard]] const PeerAddress& target() const { return elsewhere ? other : address; }
@@ -65,11 +66,11 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   Channel& operator=(const Channel&) = delete;
 
   [[nodiscard]] Errc dial(Peer& peer);
-  // `peer` may be null with a refusal.
+  // Adopts the socket and sends the Challenge. `peer` may be null if the connection is rejected.
   [[nodiscard]] Errc accept(Peer* peer, const Hello& hello, io::AcceptedSocket socket, Rejection rejection);
   void close(Errc reason);
   void go_up();
-  // Ready; the connection in whose place it shall come has not ended.
+  // Sets how long a `ready` channel waits for the previous connection to close.
   void wait_until(Nanos deadline) { deadline_ = deadline; }
   void send(std::span<const Outgoing> messages);
 
@@ -77,7 +78,7 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   [[nodiscard]] bool up() const { return state_ == State::up; }
   [[nodiscard]] bool sending() const { return sending_; }
   [[nodiscard]] bool ready() const { return state_ == State::ready && !sending_; }
-  // Of the handshake.
+  // Returns the handshake deadline.
   [[nodiscard]] Nanos deadline() const;
   void expire();
 
@@ -85,7 +86,7 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   [[nodiscard]] bool connecting() const { return state_ == State::connecting; }
   [[nodiscard]] bool dialled() const { return dialled_; }
   [[nodiscard]] bool rejected() const { return rejected_; }
-  // Nobody was there, or somebody else.
+  // Returns true if the failed attempt reached no node, or a node other than the intended peer.
   [[nodiscard]] bool led_astray() const {
     return !rejected_ || challenge_.rejection == Rejection::wrong_node ||
            challenge_.rejection == Rejection::cluster;
@@ -94,9 +95,9 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
     return dialled_ ? challenge_.version_max : hello_.version_max;
   }
   [[nodiscard]] bool encrypted() const { return links_.env_.transport.is_encrypted(connection_); }
-  // What the other side has said.
+  // Returns the settings that the peer reported in the handshake.
   [[nodiscard]] About about() const { return peer_about_; }
-  // Of the other side's data, authenticated.
+  // Returns the incarnation of the peer's replica, which the handshake has authenticated.
   [[nodiscard]] std::uint64_t incarnation() const {
     return dialled_ ? challenge_.incarnation : hello_.incarnation;
   }
@@ -120,7 +121,7 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   void handle_challenge();
   void handle_confirm();
   void reject(Rejection rejection);
-  // The one that the other side knows, as far as is known.
+  // Returns the secret that the peer is believed to have during a rotation.
   [[nodiscard]] ByteView secret_for(const Peer& peer) const;
   void take_wrong_secret(NodeId node, bool by_peer);
   [[nodiscard]] std::string from() const { return links_.env_.transport.peer_address(connection_); }
@@ -137,7 +138,7 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   }
   [[nodiscard]] Nanos now() const { return links_.env_.clock.now(); }
 
-  // channel_datagrams.cpp
+  // The datagram path (small messages over UDP), implemented in channel_datagrams.cpp.
   void begin_datagram();
   void end_datagram();
   void send_beside_datagram_path(std::span<const struct iovec> pieces, std::uint32_t messages);
@@ -145,14 +146,15 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   void on_own_sent();
   void on_datagram(ByteSpan bytes) override;
   void take_path_messages();
-  // Of a message by TCP: it is the lane's own, or has come by it before.
+  // Returns true if a TCP message must not reach the handler, because it controls the datagram path or has
+  // already arrived by datagram.
   [[nodiscard]] bool is_for_datagram(const Header& header, ByteView payload);
   void watch_datagram();
   void on_datagram_timer();
   void log_datagram_path_state();
 
   Links& links_;
-  Peer* peer_ = nullptr;  // null: being refused
+  Peer* peer_ = nullptr;  // may be null while rejecting
   io::ConnectionId connection_;
   State state_ = State::free;
   bool sending_ = false;
@@ -161,7 +163,7 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   Errc close_reason_ = Errc::ok;  // set by close()
   Nanos deadline_ = 0;
 
-  ByteView secret_;  // of the acceptor's proof
+  ByteView secret_;  // the secret used for the acceptor's proof
   Hello hello_;
   Challenge challenge_;
   About peer_about_;
@@ -171,19 +173,20 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   std::vector<Held> held_;
 
   std::array<std::byte, kMessagesPerSend * kHeaderBytes> headers_{};
-  std::unique_ptr<std::byte[]> assembly_;  // kHeaderBytes + payload_bytes_max
+  std::unique_ptr<std::byte[]> assembly_;  // reassembly buffer of kHeaderBytes + payload_bytes_max
   std::size_t assembled_ = 0;
 
-  std::unique_ptr<DatagramPath> datagram_path_;  // of a link that is up, where this node has a port
+  std::unique_ptr<DatagramPath> datagram_path_;  // null unless the link is up and has a datagram port
   io::Timer datagram_timer_;
   DatagramPathState datagram_reported_ = DatagramPathState::none;
-  bool sent_by_datagram_ = false;  // on_sent is due
-  // TCP carries an offer or late parcels. The handler does not know, and its send waits.
+  bool sent_by_datagram_ = false;  // the last send used datagrams, and on_sent is still due
+  // True while TCP sends the datagram offer or resends overdue messages. The handler is unaware of that send,
+  // so its own send is queued in `waiting_`.
   bool own_send_ = false;
   std::vector<struct iovec> waiting_;
   std::uint32_t waiting_messages_ = 0;
   std::vector<struct iovec> resent_;
-  std::array<std::byte, kHeaderBytes + DatagramOffer::kBytes> own_words_{};  // the offer, or a mark
+  std::array<std::byte, kHeaderBytes + DatagramOffer::kBytes> own_words_{};  // the encoded offer or mark
 };
 
 }  // namespace esc::peer

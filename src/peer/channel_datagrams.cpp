@@ -1,4 +1,4 @@
-// A channel's lane: what joins its state machine to the port, the clock and the TCP connection.
+// Connects a channel's DatagramPath to the datagram port, the clock and the TCP connection.
 #include <algorithm>
 #include <limits>
 #include <string>
@@ -32,7 +32,7 @@ void Links::Channel::send_beside_datagram_path(std::span<const struct iovec> pie
   watch_datagram();
 }
 
-// One send by TCP: what the lane gives up, then the handler's messages, if any.
+// Sends the unacknowledged path messages and then any new messages in one TCP send.
 void Links::Channel::resend_by_tcp(std::span<const struct iovec> pieces, std::uint32_t messages) {
   const DatagramPath::TcpResend resent = datagram_path_->resend_by_tcp(messages);
   resent_.clear();
@@ -82,7 +82,7 @@ void Links::Channel::take_path_messages() {
   }
 }
 
-// A node without a lane overhears the offer, and is told nothing else.
+// A node without a datagram path ignores the offer and receives no marks.
 bool Links::Channel::is_for_datagram(const Header& header, ByteView payload) {
   const auto* const service = std::get_if<Service>(&header.message);
   const std::uint16_t kind = service != nullptr ? service->kind : std::uint16_t{0};
@@ -104,7 +104,7 @@ bool Links::Channel::is_for_datagram(const Header& header, ByteView payload) {
 
 // --- time ---
 
-// on_sent comes from the loop, too.
+// Arms the datagram timer. The timer also delivers on_sent, which must be called from the loop.
 void Links::Channel::watch_datagram() {
   const Nanos deadline = sent_by_datagram_ ? now() : datagram_path_->deadline();
   if (deadline == std::numeric_limits<Nanos>::max()) return links_.env_.clock.disarm(datagram_timer_);
@@ -114,7 +114,7 @@ void Links::Channel::watch_datagram() {
 
 void Links::Channel::on_datagram_timer() {
   if (!up()) return;
-  // By the time at which the port was last looked at: what has come since is not late.
+  // Use the cached time of the last port poll, so that an unread acknowledgment does not count as late.
   if (datagram_path_->advance(now())) resend_by_tcp({}, 0);
   log_datagram_path_state();
   const bool sent = std::exchange(sent_by_datagram_, false);
@@ -124,7 +124,7 @@ void Links::Channel::on_datagram_timer() {
   links_.handler_.on_sent(peer_->address.node);
 }
 
-// When it is first used, and once for each outage.
+// Logs when the path first opens, and once for each outage.
 void Links::Channel::log_datagram_path_state() {
   const RaftGroupId group = links_.options_.group;
   const NodeId peer = peer_->address.node;
@@ -148,7 +148,7 @@ void Links::Channel::log_datagram_path_state() {
   }
 }
 
-// --- beginning and end ---
+// --- opening and closing ---
 
 // The offer is the first message of the link.
 void Links::Channel::begin_datagram() {

@@ -10,18 +10,18 @@ namespace esc::peer {
 
 namespace {
 
-// Offsets of the fields all messages have; the rest of the header belongs to the type.
+// Offsets of the common fields. The rest of the header depends on the message type.
 constexpr std::size_t kMagicAt = 0;
-constexpr std::size_t kHeaderCrcAt = 4;  // of all bytes behind it
+constexpr std::size_t kHeaderCrcAt = 4;  // covers the rest of the header
 constexpr std::size_t kVersionAt = 8;
 constexpr std::size_t kTypeAt = 9;
-constexpr std::size_t kKindAt = 10;  // service
+constexpr std::size_t kKindAt = 10;  // service messages only
 constexpr std::size_t kPayloadBytesAt = 12;
 constexpr std::size_t kPayloadCrcAt = 16;
 constexpr std::size_t kFromAt = 20;
 constexpr std::size_t kToAt = 24;
 constexpr std::size_t kGroupAt = 28;
-constexpr std::size_t kTermAt = 32;  // service: the tag
+constexpr std::size_t kTermAt = 32;  // holds the tag in a service message
 constexpr std::size_t kFieldsAt = 40;
 constexpr std::size_t kMembersMax = raft::kVotersMax + raft::kLearnersMax;
 static_assert(kFieldsAt + 52 + 4 * kMembersMax <= kHeaderBytes, "the largest message fits");
@@ -65,7 +65,7 @@ class FieldReader {
   void fail(std::string_view what) {
     if (error_.empty()) error_ = what;
   }
-  // The first error, or that bytes behind the last field are not zero.
+  // Checks that the remaining bytes are zero. Returns the first error, or an empty string.
   [[nodiscard]] std::string_view finish() {
     const auto rest = bytes_.subspan(at_);
     if (std::ranges::any_of(rest, [](std::byte b) { return b != std::byte{0}; }))
@@ -139,7 +139,7 @@ void put(FieldWriter& out, const raft::InstallSnapshot& m) {
 }
 void put(FieldWriter&, const raft::SnapshotFailed&) {}
 
-// Ascending, not 0, as many as the count byte says.
+// Reads `count` node ids, which must be nonzero and ascending.
 template <std::size_t Capacity>
 void get_members(FieldReader& in, std::size_t count, FixedVector<NodeId, Capacity>& into) {
   for (std::size_t i = 0; i < count; ++i) {

@@ -1,7 +1,8 @@
-// The bytes of a lane: the offer that opens it, and the frames that are its datagrams. Byte by byte in
-// docs/formats/datagrams.md.
+// The wire format of the datagram path, which sends small peer messages over UDP. Each node announces its
+// port in an offer over TCP. Each datagram holds one frame. A path message is the data of one send, split
+// into parts of one frame each. docs/formats/datagrams.md specifies the format.
 //
-// Pure. What is read comes from the network and is never trusted.
+// The code does no I/O and treats its input as untrusted.
 #pragma once
 
 #include <array>
@@ -16,7 +17,7 @@ struct evp_cipher_ctx_st;
 
 namespace esc::peer {
 
-// Service messages on TCP that belong to the link itself. They are not counted, and no handler sees them.
+// Service messages that the link uses internally on TCP. They are not numbered and do not reach the handler.
 inline constexpr std::uint16_t kServiceDatagramOffer = 11;
 inline constexpr std::uint16_t kServiceDatagramMark = 12;  // the tag is the number of the next message on TCP
 inline constexpr std::uint16_t kVersionWithDatagram = 3;
@@ -26,59 +27,64 @@ inline constexpr std::uint64_t kFramesPerDatagramKey = std::uint64_t{1} << 23;
 
 inline constexpr std::uint32_t kPathMessageBytesMax = 16 * 1024;
 inline constexpr std::uint32_t kFrameHeadBytes = 36;
-inline constexpr std::uint32_t kFrameTailBytes = 16;    // room for the checksum or the cipher's tag
-inline constexpr std::uint32_t kDatagramRoomMin = 576;  // so that a parcel has 32 frames at most
+inline constexpr std::uint32_t kFrameTailBytes = 16;    // space for the checksum or authentication tag
+inline constexpr std::uint32_t kDatagramRoomMin = 576;  // limits a path message to 32 frames
 inline constexpr std::uint32_t kDatagramRoomMax = kFrameHeadBytes + kPathMessageBytesMax + kFrameTailBytes;
 
 using DatagramKey = std::array<std::byte, 16>;
 
-// How to reach one end of a lane.
+// The parameters that a peer needs to send datagrams to the offering node.
 struct DatagramOffer {
   static constexpr std::size_t kBytes = 40;
   std::uint64_t token = 0;
   io::DatagramAddress address;
   std::uint16_t room = 0;
-  std::optional<DatagramKey> key;  // of the frames to this end, where the link is encrypted
+  std::optional<DatagramKey> key;  // encrypts frames to the offering node; set only on TLS links
   bool rotates_key = false;        // frames use keys that are derived from `key`
   bool operator==(const DatagramOffer&) const = default;
 };
 void encode(const DatagramOffer& offer, std::span<std::byte, DatagramOffer::kBytes> into);
 [[nodiscard]] std::optional<DatagramOffer> decode_offer(ByteView bytes);
-// From the system's random numbers, so that the cluster's secret does not lead to it. None: there are none.
+// Generates a key with the system's random number generator, so that it cannot be derived from the cluster
+// secret. Returns nullopt if the generator fails.
 [[nodiscard]] std::optional<DatagramKey> make_datagram_key();
 
 enum class FrameKind : std::uint8_t { part = 1, acknowledgement = 2, probe = 3, echo = 4 };
 
 struct Frame {
   FrameKind kind = FrameKind::acknowledgement;
-  std::uint64_t acknowledged = 0;  // so many messages of the other direction have been delivered
-  std::uint64_t number = 0;        // part: of its parcel's first message. Probe and echo: when the probe left
-  std::uint8_t index = 0;          // of a part in its parcel
+  std::uint64_t acknowledged = 0;  // number of messages that the frame's sender has received and delivered
+  // In a part, the number of the first peer message in its path message. In a probe or echo, the probe's send
+  // time.
+  std::uint64_t number = 0;
+  std::uint8_t index = 0;  // position of a part in its path message
   std::uint16_t path_message_bytes = 0;
   ByteView body{};
 };
 
-// The frames to one end: checksummed, or encrypted and authenticated with AES-128-GCM when it has a key.
+// Encodes or decodes the frames of one direction. It uses AES-128-GCM if the offer has a key, and a checksum
+// otherwise.
 class FrameSeal {
  public:
   enum class Use : std::uint8_t { write, read };
   FrameSeal(const DatagramOffer& end, Use use, std::uint64_t last_serial = 0);
 
-  // Returns the size of the datagram. `into` has room for head, body and tail.
+  // Encodes a frame and returns its size. `into` must hold kFrameHeadBytes, the body and kFrameTailBytes.
   [[nodiscard]] std::uint32_t write(const Frame& frame, ByteSpan into);
-  // The body stays in the datagram, where it is decrypted. None: damaged, forged or of an unknown kind.
+  // Decodes a frame and decrypts its body in place. Returns nullopt if it is corrupt, forged or of an unknown
+  // kind.
   [[nodiscard]] std::optional<Frame> read(ByteSpan datagram);
 
  private:
   struct Free {
     void operator()(evp_cipher_ctx_st* context) const;
   };
-  // `datagram` without its tag, which follows it.
+  // Encrypts or decrypts a frame. `datagram` excludes the authentication tag, which follows it in memory.
   [[nodiscard]] bool crypt(ByteSpan datagram, ByteView body);
   [[nodiscard]] bool select_key(std::uint64_t serial);
 
   std::uint64_t token_;
-  std::uint64_t serial_;                    // of the last frame written: the cipher's nonce
+  std::uint64_t serial_;                    // serial of the last frame written; used as the nonce
   std::optional<DatagramKey> base_key_;     // set if the key rotates
   std::optional<std::uint64_t> key_epoch_;  // identifies the derived key that the cipher has
   std::unique_ptr<evp_cipher_ctx_st, Free> cipher_;

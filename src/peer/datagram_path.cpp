@@ -76,7 +76,7 @@ DatagramPath::TcpResend DatagramPath::resend_by_tcp(std::uint32_t messages) {
   return resent;
 }
 
-// Every frame acknowledges.
+// Sends a frame. Every frame carries the current acknowledgment.
 void DatagramPath::emit(Frame frame) {
   owed_ = 0;
   acknowledge_at_ = kNever;
@@ -93,7 +93,7 @@ void DatagramPath::emit(Frame frame) {
 
 void DatagramPath::take(ByteSpan datagram, Nanos now) {
   in_place_ = {};
-  if (!out_) return;  // it has overtaken the offer
+  if (!out_) return;  // the datagram arrived before the peer's offer
   const std::optional<Frame> frame = in_.read(datagram);
   if (!frame || frame->acknowledged > sent_ || (frame->kind == FrameKind::part && !take_part(*frame)))
     return setup_.metrics->rejected.add();
@@ -109,7 +109,7 @@ void DatagramPath::take_acknowledgement(std::uint64_t acknowledged) {
   }
 }
 
-// False: no parcel has such a part.
+// Stores one part of a path message. Returns false if its index or size is invalid.
 bool DatagramPath::take_part(const Frame& frame) {
   const std::uint32_t at = frame.index * part_bytes_;
   if (frame.path_message_bytes > kPathMessageBytesMax || at >= frame.path_message_bytes ||
@@ -130,7 +130,7 @@ bool DatagramPath::take_part(const Frame& frame) {
   return true;
 }
 
-// Null: all places are taken, by parcels that will come by TCP as well.
+// Returns the frame's reassembly slot, or null if all are in use. The sender's TCP fallback covers that case.
 DatagramPath::Held* DatagramPath::place_for(const Frame& frame, std::uint32_t frames) {
   Held* free = nullptr;
   for (Held& held : held_) {

@@ -1,18 +1,17 @@
-// The lane of one link: small sends overtake its TCP connection as datagrams, and every message still arrives
-// once and in order.
+// The datagram path of one peer link. It sends small messages over UDP with the link's TCP connection as the
+// fallback, and delivers every message exactly once and in order.
 //
-// Both sides count the messages of a link. A send that goes by the lane is a parcel, named by the number of
-// its first message, and stays open until it is acknowledged. Nothing is repeated by datagram: open parcels
-// are poured into TCP when the oldest is late, or when a send cannot take the lane. A mark on TCP says at
-// which number it goes on, and the receiver skips what it has had.
+// Both sides number the link's messages. One send over UDP is a path message, identified by the number of its
+// first message. The sender retains it until it is acknowledged and never retransmits over UDP. It resends
+// all unacknowledged path messages over TCP when the oldest is overdue or when another send has to use TCP. A
+// mark on TCP announces the next message number, so that the receiver can skip duplicates.
+//   closed -- a full-size probe is echoed --> open -- an acknowledgment is overdue --> closed
 //
-//   closed -- the echo of a probe of full size --> open -- a parcel is late --> closed
+// The echo must also show that TCP is delivering. While TCP is stalled, the node drops incoming path messages
+// too, because a link that fails in only one direction doubles the time to elect a new leader.
 //
-// The echo must also show that TCP delivers. While it does not, the lane takes no parcels either: a link that
-// is dead in one direction only keeps Raft from its next leader for twice as long.
-//
-// Pure: it is told the time, and says when it wants to be asked again. tests/peer/datagram_model_test.cpp is
-// its specification. Memory: 256 KiB, touched as far as parcels are long.
+// The caller supplies the time and calls advance() by deadline(). tests/peer/datagram_model_test.cpp is the
+// executable specification. The object takes 256 KiB, but touches only as much as the messages need.
 #pragma once
 
 #include <sys/uio.h>
@@ -34,57 +33,63 @@ namespace esc::peer {
 class DatagramPath {
  public:
   static constexpr std::size_t kMessagesOpenMax = 8;
-  static constexpr Nanos kAcknowledgeAfter = 200 * kMicrosecond;  // unless an answer takes it along
-  static constexpr Nanos kTimeoutMin = 500 * kMicrosecond;        // else twice the round trip of the probe
+  static constexpr Nanos kAcknowledgeAfter = 200 * kMicrosecond;  // unless another frame is sent first
+  // bounds of the acknowledgment timeout, which is twice the probe's round-trip time
+  static constexpr Nanos kTimeoutMin = 500 * kMicrosecond;
   static constexpr Nanos kTimeoutMax = 5 * kMillisecond;
-  static constexpr Nanos kProbeEveryMin = kMillisecond;  // doubles until a parcel is acknowledged
+  static constexpr Nanos kProbeEveryMin = kMillisecond;  // doubles until a path message is acknowledged
   static constexpr Nanos kProbeEveryMax = 100 * kMillisecond;
-  // A parcel behind a large send would wait for it at the other side, and be late.
+  // How long only TCP is used after a large send. A path message would wait for that send at the receiver and
+  // time out.
   static constexpr Nanos kRestBehindLarge = kMillisecond;
   static constexpr Nanos kTcpStuckAfter = 20 * kMillisecond;
 
-  // From the link's first message on.
+  // The path must be constructed before the link's first message, because it counts all messages.
   DatagramPath(const DatagramSetup& setup, const DatagramOffer& own);
   ~DatagramPath();
   DatagramPath(const DatagramPath&) = delete;
   DatagramPath& operator=(const DatagramPath&) = delete;
-  // The other side has a lane, too. False: it has said so before, or only one of the two encrypts.
+  // Accepts the peer's offer. Returns false if it is a second offer or its encryption does not match.
   [[nodiscard]] bool meet(const DatagramOffer& theirs, Nanos now);
 
   // --- sending; only while TCP has no send in flight ---
 
-  // True: the messages are on their way, and their memory is free. False: they go by TCP, behind
-  // resend_by_tcp().
+  // Tries to send the messages over UDP. If it returns true, their memory may be reused. Otherwise, the
+  // caller must send them over TCP, after the data from resend_by_tcp().
   [[nodiscard]] bool send(std::span<const struct iovec> pieces, std::uint32_t messages, Nanos now);
-  // To be sent by TCP, in this order.
+  // Data that the caller must send over TCP, with the mark first.
   struct TcpResend {
     std::optional<std::uint64_t> mark;
     FixedVector<struct iovec, kMessagesOpenMax> path_messages;  // unchanged until the next send()
   };
-  // So many messages will follow it.
+  // Returns the unacknowledged data to resend. `messages` is the number of new messages that will follow it
+  // on TCP.
   [[nodiscard]] TcpResend resend_by_tcp(std::uint32_t messages);
 
   // --- receiving ---
 
   void take(ByteSpan datagram, Nanos now);
-  // The messages whose turn it is, valid until the next take(); or nothing. To be asked until there is
-  // nothing after each take() and each message by TCP, and each of them is to be told with delivered().
+  // Returns the next messages that can be delivered in order, or an empty view. The bytes are valid until the
+  // next take(). After each take() and each TCP message, call it until it returns an empty view, and call
+  // delivered() once per message.
   [[nodiscard]] ByteView next_message(Nanos now);
   void delivered();
 
   void take_mark(std::uint64_t number) { tcp_received_ = number; }
-  enum class Arrival : std::uint8_t { now, over, not_yet };  // not_yet: TCP has left something out
-  // Of the next message by TCP. When it is `now` it counts as delivered.
+  enum class Arrival : std::uint8_t { now, over, not_yet };  // in order, a duplicate, or after a gap
+  // Classifies the next message on TCP. A result of `now` also counts the message as delivered.
   [[nodiscard]] Arrival arrives_by_tcp(std::size_t bytes);
 
   // --- time ---
 
   [[nodiscard]] Nanos deadline() const;
-  // Probes and acknowledges. True: a parcel is late, and resend_by_tcp() is due.
+  // Sends any due probe or acknowledgment. Returns true if a path message has timed out, in which case the
+  // caller must call resend_by_tcp().
   [[nodiscard]] bool advance(Nanos now);
 
   [[nodiscard]] bool open() const { return open_; }
-  // For how long no probe has come back.
+  // Returns how long the closed path has gone without an echo, or 0 if it is open or the peer has sent no
+  // offer.
   [[nodiscard]] Nanos silence(Nanos now) const {
     return open_ || !out_ ? 0 : now - std::max(closed_at_, echo_at_);
   }
@@ -99,11 +104,11 @@ class DatagramPath {
     Nanos sent_at = 0;
     ByteSpan bytes;
   };
-  // A parcel that is not whole, or has overtaken another message.
+  // A received path message that is incomplete or out of order.
   struct Held {
     std::uint64_t first = 0;
-    std::uint32_t bytes = 0;    // 0: none
-    std::uint32_t missing = 0;  // a bit for each frame
+    std::uint32_t bytes = 0;    // 0 if the slot is free
+    std::uint32_t missing = 0;  // one bit per missing frame
   };
 
   void emit(Frame frame);
@@ -118,30 +123,30 @@ class DatagramPath {
   const DatagramSetup setup_;
   const bool encrypts_;
   FrameSeal in_;
-  std::optional<FrameSeal> out_;  // none: the other side has not offered a lane
+  std::optional<FrameSeal> out_;  // empty until the peer's offer arrives
   io::DatagramAddress to_;
-  std::uint32_t part_bytes_;  // of every frame of a parcel but its last
+  std::uint32_t part_bytes_;  // body size of every part except the last
 
   bool open_ = false;
   Nanos closed_at_ = 0;
   Nanos echo_at_ = 0;
-  std::uint64_t sent_at_probe_ = 0;  // the last one, or when the lane was closed
-  std::uint64_t overdue_ = 0;        // the same of the probe before: an echo is to acknowledge them
+  std::uint64_t sent_at_probe_ = 0;  // sent_ at the last probe, or when the path closed
+  std::uint64_t overdue_ = 0;        // previous sent_at_probe_; an echo must acknowledge this many
   bool tcp_stuck_ = false;
   Nanos probe_at_ = kNever;
   Nanos probe_every_ = kProbeEveryMin;
   Nanos time_limit_ = kTimeoutMin;
   Nanos rests_until_ = 0;
-  std::uint64_t sent_ = 0;           // messages, by either way
+  std::uint64_t sent_ = 0;           // messages sent over UDP or TCP
   std::uint64_t tcp_sent_ = 0;       // the number that the other side expects next on TCP
-  std::uint64_t path_messages_ = 0;  // ever sent: they take their memory in turn
+  std::uint64_t path_messages_ = 0;  // total sent; selects the next open_memory_ slot
   FixedVector<Open, kMessagesOpenMax> open_messages_;
 
   std::uint64_t delivered_ = 0;
   std::uint64_t tcp_received_ = 0;
-  ByteView in_place_;  // a whole parcel in the last datagram
+  ByteView in_place_;  // a complete path message inside the last datagram
   std::array<Held, kMessagesOpenMax> held_{};
-  std::uint32_t owed_ = 0;  // parcels that are delivered and not acknowledged
+  std::uint32_t owed_ = 0;  // path messages delivered but not yet acknowledged
   Nanos acknowledge_at_ = kNever;
 
   std::array<Memory, kMessagesOpenMax> open_memory_;

@@ -1,4 +1,5 @@
-// Where sockets go that nobody wants: only a transport can close one.
+// Closes unwanted sockets. An AcceptedSocket can be closed only after a transport has adopted it, which
+// requires a handler.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +12,7 @@ class Discard final : public io::TransportHandler {
  public:
   explicit Discard(io::Transport& transport) : transport_(transport) {}
   void drop(io::AcceptedSocket socket);
-  // None of the sockets dropped is still open. The Discard may go only then.
+  // Returns true if all dropped sockets have closed. Only then may the object be destroyed.
   [[nodiscard]] bool quiet() const { return open_ == 0; }
 
  private:

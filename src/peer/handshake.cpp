@@ -17,7 +17,7 @@ namespace {
 constexpr std::uint32_t kHelloMagic = 0x48435345;      // "ESCH"
 constexpr std::uint32_t kChallengeMagic = 0x43435345;  // "ESCC"
 constexpr std::uint32_t kConfirmMagic = 0x4b435345;    // "ESCK"
-constexpr std::size_t kCrcAt = 4;                      // of everything behind it
+constexpr std::size_t kCrcAt = 4;                      // covers the rest of the message
 constexpr std::size_t kBodyAt = 8;
 constexpr std::size_t kHelloNonceAt = 40;
 constexpr std::size_t kChallengeNonceAt = 32;
@@ -50,7 +50,7 @@ void store_about(const About& about, std::byte* into) {
   store_le(into + 4, about.payload_blocks_max);
 }
 
-// Of a field that may end in reserved bytes.
+// Decodes an About. `field` may end with reserved bytes, which must be zero.
 std::optional<About> load_about(ByteView field) {
   if (field[2] > std::byte{1} || field[3] != std::byte{0} || !zero(field.subspan(6))) return std::nullopt;
   return About{.groups = load_le<std::uint16_t>(field.data()),
@@ -58,7 +58,7 @@ std::optional<About> load_about(ByteView field) {
                .payload_blocks_max = load_le<std::uint16_t>(field.data() + 4)};
 }
 
-// Those behind `removed` are never sent.
+// Values above `removed` are invalid on the wire.
 std::optional<Rejection> rejection_of(std::uint16_t value) {
   if (value > static_cast<std::uint16_t>(Rejection::removed)) return std::nullopt;
   return static_cast<Rejection>(value);

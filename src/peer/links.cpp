@@ -14,12 +14,12 @@ namespace esc::peer {
 namespace {
 
 constexpr std::size_t kChannelsMax = 64;  // connections at once, handshakes included
-constexpr Nanos kLasting = 2 * kSecond;   // a link that was up so long starts over with short retries
+constexpr Nanos kLasting = 2 * kSecond;   // a link that stays up this long resets the backoff
 constexpr std::uint32_t kDoublingsMax = 16;
 
-// What passes by itself, or follows from what an operator has done, is no error of this node: a node that
-// joins dials before it is added, and one that was removed goes on asking. Groups that the cluster got later
-// wait for the nodes that have not opened them.
+// Returns the log level of a rejection. Transient and operator-initiated cases are not errors. A joining node
+// dials before it is added, a removed node keeps dialing, and a node may not have opened a new Raft group
+// yet.
 obs::LogLevel gravity(Rejection rejection) {
   if (rejection == Rejection::wrong_group) return obs::LogLevel::info;
   const bool expected =
@@ -50,7 +50,7 @@ Links::Links(io::Env env, obs::LogSource log, LinkOptions options, LinkHandler& 
   ESC_ASSERT(options_.retry_min > 0 && options_.retry_min <= options_.retry_max);
   pieces_.reserve(kMessagesPerSend + kPiecesPerSend);
   channels_.reserve(kChannelsMax);
-  unknown_peer_limiter_.burst = 1;  // a node that was removed comes again and again
+  unknown_peer_limiter_.burst = 1;  // a removed node keeps reconnecting
 }
 
 Links::~Links() = default;
@@ -100,7 +100,7 @@ void Links::set_peer(const PeerAddress& address, const PeerAddress& other) {
   peer->attempts = 0;
   peer->elsewhere = peer->astray = false;
   peer->outage_limiter = kOncePerOutage;
-  // Where the other side dials, its address does not matter here.
+  // If the peer is the dialer, its address change needs no new attempt.
   if (!dials(address.node)) return;
   peer->retry_at = 0;
   if (Channel* const old = std::exchange(peer->dialling, nullptr)) old->close(Errc::closed);
@@ -114,7 +114,7 @@ void Links::remove_peer(NodeId node) {
   close_channels(*peer, Errc::closed);
 }
 
-// Also those whose handshake is still going on.
+// Closes all of the peer's channels, including those in the handshake.
 void Links::close_channels(Peer& peer, Errc reason) {
   for (const auto& channel : channels_) {
     if (channel->peer() == &peer) channel->close(reason);
@@ -129,7 +129,7 @@ void Links::close(NodeId node, std::string_view why) {
   close_channels(*peer, Errc::closed);
 }
 
-// --- dialling ---
+// --- dialing ---
 
 bool Links::connected(const Peer& peer) {
   return peer.active != nullptr || peer.next != nullptr || peer.dialling != nullptr;
@@ -158,7 +158,8 @@ void Links::look_elsewhere(Peer& peer) {
   peer.elsewhere = !peer.elsewhere && peer.other.port != 0;
 }
 
-// Doubling with jitter; at once slow when the other side has refused, as that needs an operator.
+// Schedules a retry with exponential backoff and jitter. A rejection usually needs operator action, so it
+// gets the maximum delay.
 void Links::dial_later(Peer& peer, bool rejected) {
   const std::uint32_t doublings = std::min(peer.attempts, kDoublingsMax);
   const Nanos step =
@@ -219,22 +220,22 @@ Rejection Links::evaluate(const Hello& hello) const {
   if (hello.group != options_.group) return Rejection::wrong_group;
   if (std::ranges::find(removed_, hello.from) != removed_.end()) return Rejection::removed;
   const Peer* const peer = find(hello.from);
-  // One that is not where it was looked for may dial itself. A connection on its way has found somebody.
+  // A peer that was not found at its address may dial, unless a newer attempt has already connected.
   const bool sought = peer != nullptr && peer->astray && peer->active == nullptr && peer->next == nullptr &&
                       (peer->dialling == nullptr || peer->dialling->connecting());
   if (hello.from >= options_.self && !sought) return Rejection::direction;
   return peer == nullptr ? Rejection::unknown_node : Rejection::none;
 }
 
-// A link whose other side is gone ends within this time, once something was sent.
+// Returns the time within which a link to a dead peer fails after a send.
 Nanos Links::proof_of_life() const {
   return 2 * Nanos{options_.silence_timeout_ms} * kMillisecond;
 }
 
-// Somebody says to be this peer. When there is a link, either its other side is dead, and it ends as soon as
-// something is sent; or it lives, and there are two.
+// Handles a new connection that claims this peer's id by probing the existing link. Returns true if that link
+// has outlasted proof_of_life(), which means that two nodes have the same id.
 bool Links::lives_elsewhere(Peer& peer) {
-  constexpr Nanos kForgotten = 15 * kSecond;  // a node that nobody dials asks every five
+  constexpr Nanos kForgotten = 15 * kSecond;  // three times the default ask_every
   if (peer.active == nullptr) return false;
   const Nanos now = env_.clock.now();
   if (peer.doubted_since == 0 || now - peer.claimed_at > kForgotten) peer.doubted_since = now;
@@ -249,7 +250,7 @@ void Links::accept(const Hello& hello, io::AcceptedSocket socket) {
   Peer* const known = find(hello.from);
   const bool itself = rejection == Rejection::none || rejection == Rejection::direction;
   if (known != nullptr && itself && lives_elsewhere(*known)) rejection = Rejection::twin;
-  // It asks why nobody dials it; it is dialled now.
+  // The peer is up and waiting to be dialed, so skip the backoff.
   if (rejection == Rejection::direction && known != nullptr && !connected(*known)) known->retry_at = 0;
   report_rejection(known, hello, rejection);
   Channel* const channel = take_channel();
@@ -258,7 +259,7 @@ void Links::accept(const Hello& hello, io::AcceptedSocket socket) {
     return discard_->drop(socket);
   }
   const bool of_peer = rejection == Rejection::none || rejection == Rejection::twin;
-  // The transport is out of slots: it has closed the socket.
+  // On failure, the transport had no free slot and has closed the socket.
   if (channel->accept(of_peer ? known : nullptr, hello, socket, rejection) != Errc::ok)
     log_rejection(known, hello.from, Rejection::busy, false, {});
 }
@@ -266,7 +267,7 @@ void Links::accept(const Hello& hello, io::AcceptedSocket socket) {
 void Links::report_rejection(Peer* peer, const Hello& hello, Rejection rejection) {
   if (rejection == Rejection::none) return;
   ++stats_.handshake_failures;
-  // The channel knows where a twin lives.
+  // The channel logs a duplicate node id, because it has the remote address.
   if (rejection == Rejection::twin || (rejection == Rejection::direction && peer != nullptr)) return;
   std::string detail;
   if (rejection == Rejection::version)
@@ -276,7 +277,7 @@ void Links::report_rejection(Peer* peer, const Hello& hello, Rejection rejection
     detail = "the peer expected node " + std::to_string(hello.to.value());
   if (rejection == Rejection::wrong_group)
     detail = "the peer requested Raft group " + std::to_string(hello.group.value());
-  // A node that joins asks why nobody dials it, before it is added. One with this node's own id is a mistake.
+  // A joining node dials before it is added. A dialer with this node's own id is misconfigured.
   const bool joins = rejection == Rejection::direction && hello.from > options_.self;
   log_rejection(peer, hello.from, joins ? Rejection::unknown_node : rejection, false, detail);
 }
@@ -294,7 +295,7 @@ void Links::authenticated(Channel& channel) {
   if (peer.next != nullptr) peer.next->close(Errc::closed);
   peer.next = &channel;
   if (peer.active != nullptr) {
-    // Who dials gives the old one up. Of who is dialled it is asked for a sign of life.
+    // The dialer closes the old link. The acceptor first tests whether it is still alive.
     if (channel.dialled()) {
       peer.active->close(Errc::closed);
     } else {
@@ -334,12 +335,12 @@ std::uint32_t Links::payload_bytes_max(NodeId node) const {
                      : std::min(options_.payload_bytes_max, blocks * std::uint32_t{kBlockBytes});
 }
 
-// With another number of groups the same consumer group has another coordinator, and there are partitions in
-// groups that one of the nodes does not know. Both have said their number by now, whoever dialled.
+// Returns false if the two nodes report different initial Raft group counts. They would disagree on consumer
+// group coordinators, and one would lack the Raft groups of some partitions. Both sides run this check.
 bool Links::agrees(Peer& peer, const About& theirs) {
   if (theirs.groups == 0 || options_.groups == 0 || theirs.groups == options_.groups) return true;
   ++stats_.handshake_failures;
-  // A new node takes the cluster's number, or its log says what keeps it from that.
+  // A new node adopts the cluster's count, or logs why it cannot.
   const bool settled = options_.settled && options_.settled();
   const bool adapts =
       settled ? !theirs.settled : theirs.settled && handler_.on_other_group_count(theirs.groups);
@@ -467,7 +468,8 @@ void Links::log_failed_handshake(Peer* peer, NodeId node, std::string_view what)
        {"fix", "check that the peer addresses in cluster.nodes belong to running nodes of this cluster"}});
 }
 
-// Once for each outage, whoever dials. It is a warning of group 0 only, which every node has.
+// Logs once per outage, on either side of the link. Only Raft group 0, which every node has, logs at warning
+// level.
 void Links::log_unreachable(Peer& peer, Errc reason) {
   const obs::LogLevel level = options_.group == RaftGroupId(0) ? obs::LogLevel::warn : obs::LogLevel::info;
   log_.log_limited(peer.outage_limiter, level, "peer_unreachable",

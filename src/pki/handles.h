@@ -17,7 +17,8 @@ template <class T, class Free>
   return {object, release};
 }
 
-// Calls one of OpenSSL's d2i functions and removes what it has read. Returns null for other content.
+// Calls one of OpenSSL's d2i functions and removes the decoded prefix from `bytes`. Returns null if decoding
+// fails.
 template <class T>
 [[nodiscard]] T* take_der(T* (*decode)(T**, const unsigned char**, long), std::string_view& bytes) {
   if (bytes.empty()) return nullptr;

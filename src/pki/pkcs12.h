@@ -7,11 +7,11 @@
 
 namespace esc::pki {
 
-// The results may be empty. `store` supplies the passwords and the name.
+// Return the archive's certificates or keys, which may be none. `store` supplies the passwords and the name.
 [[nodiscard]] Result<Certificates> certificates_in(PKCS12& archive, const KeyStore& store);
 [[nodiscard]] Result<std::vector<PrivateKey>> keys_in(PKCS12& archive, const KeyStore& store);
 
-// Returns null if no password of the store fits.
+// Decrypts a PKCS#8 key. Returns null if none of the store's passwords works.
 [[nodiscard]] PrivateKey decrypt_key(const X509_SIG* encrypted, const KeyStore& store);
 
 }  // namespace esc::pki

@@ -1,7 +1,7 @@
-// The node's door for its peers, on core 0: every connection says in its Hello which group it is for, and is
-// handed to the core that owns the group. Private to the shard.
+// The listener for connections from other nodes. The first message of a connection (Hello) names a Raft
+// group, and the connection is passed to the core that owns that Raft group.
 //
-// Threading: core 0. Memory: one small object per connection on its way between cores.
+// Threading: it runs on core 0. Memory: it allocates one PeerHandoff per connection.
 #pragma once
 
 #include <functional>
@@ -11,7 +11,7 @@
 
 namespace esc::shard {
 
-// A peer's connection on its way to its group's core; owned by whoever holds the message.
+// A peer connection in transit to its Raft group's core. The message between the cores owns it.
 struct PeerHandoff {
   peer::Hello hello;
   io::AcceptedSocket socket;

@@ -15,7 +15,7 @@
 namespace esc::shard {
 namespace {
 
-constexpr std::uint32_t kMeshBudget = 256;  // messages per turn
+constexpr std::uint32_t kMeshBudget = 256;  // messages per loop iteration
 constexpr Nanos kDrainTimeout = 5 * kSecond;
 constexpr Nanos kSleepMax = 50 * kMillisecond;
 constexpr ListenerId kClientListener{0};
@@ -82,7 +82,7 @@ Shard::~Shard() {
 // --- the mesh -----------------------------------------------------------------------------------------
 
 void Shard::post(CoreId to, const Message& message) {
-  // Nothing may overtake what waits already.
+  // Preserve the order of messages that are already queued.
   if (!outbox_.empty() || !mesh_.try_send(options_.core, to, message)) outbox_.push_back({to, message});
 }
 
@@ -111,7 +111,8 @@ void Shard::reply(broker::Call& call) {
   }
 }
 
-// What strangers cause waits with their handshakes; without TLS they are on this machine.
+// Work for unauthenticated clients runs on the TLS handshake thread, so that it cannot delay other calls.
+// Without TLS, such clients are expected to be local.
 void Shard::send_to_side_thread(broker::SideCall& call) {
   const bool apart = call.unauthenticated && control_.handshake_thread != nullptr;
   run_on_side_thread(apart ? control_.handshake_thread : control_.side_thread, call);
@@ -137,7 +138,7 @@ std::uint32_t Shard::take_side_calls() {
 
 // --- TLS ------------------------------------------------------------------------------------------------
 
-// Clients go through TLS where a listener has it.
+// Returns the Env for client connections, with a TlsNet if any listener uses TLS.
 io::Env Shard::env_of_clients() {
   if (options_.certificates.empty()) return env_;
   tls_ = std::make_unique<tls::TlsNet>(loop_, loop_, log_,
@@ -192,7 +193,7 @@ void Shard::on_accepted(io::AcceptedSocket socket) {
 void Shard::open_peer_listener() {
   if (options_.core != CoreId(0) || options_.peers.empty()) return;
   peer_listener_ = std::make_unique<PeerListener>(env_, log_, [this](std::unique_ptr<PeerHandoff> visit) {
-    // A group that this node does not have: any other one refuses in its name.
+    // Raft group 0 sends the rejection if this node does not have the requested Raft group.
     const std::uint32_t group = visit->hello.group.value() < options_.groups ? visit->hello.group.value() : 0;
     const CoreId target(group % mesh_.cores());
     if (target == options_.core) return receive_peer(visit.release());
@@ -212,9 +213,9 @@ void Shard::receive_peer(PeerHandoff* visit) {
   target->accept(owned->hello, owned->socket);
 }
 
-// --- the groups' owner -----------------------------------------------------------------------------------
+// --- RaftGroupOwner ---
 
-// Once per node: every node has group 0.
+// Only Raft group 0, which every node has, sets the node's clock offset.
 void Shard::on_clocks(RaftGroupId group, std::optional<WallMs> distance) {
   if (group == RaftGroupId(0))
     control_.clocks.store(distance.value_or(NodeControl::kOwnClock), std::memory_order_relaxed);
@@ -244,12 +245,12 @@ bool Shard::on_other_group_count(std::uint16_t groups) {
   return true;
 }
 
-// False: the process begins again.
+// Compares the node's Raft group count with the cluster's. Returns false if the process must restart now.
 bool Shard::follow_group_count() {
   const auto other = broker::other_groups(broker_);
   if (!other) return true;
   const replica::RaftGroupCount& count = other->count;
-  control_.groups_wanted.store(count.groups, std::memory_order_relaxed);  // published by fail(), or the end
+  control_.groups_wanted.store(count.groups, std::memory_order_relaxed);  // published by fail() or shutdown
   control_.later_groups_wanted.store(count.later, std::memory_order_relaxed);
   if (!other->at_once) return true;
   control_.restarts.store(true, std::memory_order_relaxed);
@@ -264,7 +265,7 @@ Status Shard::open_groups() {
   for (std::uint32_t id = options_.core.value(); id < options_.groups; id += mesh_.cores())
     owned.emplace_back(id);
   if (owned.empty()) return {};
-  // They share it, but each needs room for the frames in flight and the one that is filled.
+  // The Raft groups share the arena, but each needs space for its WAL frames in flight plus one.
   const std::uint64_t bytes =
       std::max(options_.frame_arena_bytes / owned.size() / kBlockBytes * kBlockBytes,
                (std::uint64_t{options_.group.wal.depth} + 1) * options_.group.frame_bytes_max);
@@ -293,7 +294,7 @@ Status Shard::open_groups() {
     group.datagram_path.metrics = &datagram_metrics_;
     const std::uint32_t first_groups = options_.groups - options_.later_groups;
     group.groups = static_cast<std::uint16_t>(first_groups);
-    // The nodes that the cluster has by then found it.
+    // A Raft group that is added later is bootstrapped by the cluster's members at that time.
     if (!options_.peers.empty() && owned[i].value() >= first_groups) group.members = {};
     group.cluster_name = options_.broker.cluster_id;
     group.cluster_secret = options_.cluster_secret;
@@ -309,7 +310,7 @@ Status Shard::open_groups() {
   return {};
 }
 
-// --- the agent --------------------------------------------------------------------------------------------
+// --- the main loop ---
 
 void Shard::pin() {
   if (!options_.cpu) return;
@@ -380,7 +381,7 @@ std::uint32_t Shard::turn(Nanos now) {
   return work;
 }
 
-// Until every group of the node has recovered nothing is written: a refused start changes no file.
+// Nothing is written until all of the node's Raft groups have recovered, so a failed start changes no file.
 std::uint32_t Shard::let_groups_work(Nanos now) {
   if (!control_.all_recovered.load(std::memory_order_acquire)) return 0;
   std::uint32_t work = 0;
@@ -389,9 +390,9 @@ std::uint32_t Shard::let_groups_work(Nanos now) {
 }
 
 std::uint32_t Shard::advance_phase(Nanos now) {
-  // Only when every core is up can broadcasts reach all of them.
+  // Broadcasts require all cores to be running.
   if (!control_.all_recovered.load(std::memory_order_acquire)) return 0;
-  // A stop does not wait for what the start still waits for, such as a leader.
+  // A stop request skips the remaining startup waits, such as the wait for a leader.
   const bool starts = phase_ == Phase::recovered || phase_ == Phase::leading;
   if (starts && control_.stop.load(std::memory_order_acquire)) phase_ = Phase::serving;
   switch (phase_) {
@@ -414,7 +415,7 @@ std::uint32_t Shard::advance_phase(Nanos now) {
       for (const auto& group : groups_) group->begin_handover();
       return 1;
     case Phase::handing_over:
-      // Meanwhile clients are told where to go.
+      // During the handover, the node still directs clients to the new leaders.
       if (!std::all_of(groups_.begin(), groups_.end(),
                        [](const auto& group) { return group->handed_over(); }))
         return 0;
@@ -431,9 +432,9 @@ std::uint32_t Shard::advance_phase(Nanos now) {
       phase_ = Phase::closing;
       return 1;
     case Phase::closing:
-      // Core 0 may have dealt out one more connection before it stopped listening.
+      // Core 0 may have assigned one more connection before it stopped listening.
       if (broker_.connection_count() > 0) broker_.close_all();
-      // Other cores may still need our groups until they have drained, too.
+      // Other cores may need this core's Raft groups until they have drained too.
       if (control_.shards_drained.load(std::memory_order_acquire) < mesh_.cores()) return 0;
       for (const auto& group : groups_) group->begin_shutdown();
       if (!std::all_of(groups_.begin(), groups_.end(), [](const auto& group) { return group->stopped(); }))
@@ -466,7 +467,7 @@ void Shard::begin_serving() {
   control_.wake_main();
 }
 
-// It comes behind the listeners of clients. The node serves them without it, too.
+// Opens the admin socket as the last listener. If that fails, the node still serves clients.
 void Shard::open_own_socket() {
   if (options_.own_socket.empty()) return;
   const auto listener = static_cast<std::uint32_t>(options_.more_listeners.size() + 1);
@@ -478,7 +479,8 @@ void Shard::open_own_socket() {
                                "authenticated administrators can change users"}});
 }
 
-// Once, as soon as the node knows the cluster's users: without any, nobody gets in where a login is needed.
+// Warns if authentication is required but no user exists. The check runs once, when the user list is first
+// known.
 void Shard::look_for_users() {
   if (looked_for_users_) return;
   const std::optional<bool> present = broker::has_users(broker_);
@@ -499,7 +501,7 @@ void Shard::look_for_users() {
 }
 
 void Shard::report_whether_serving(Nanos now) {
-  // That they do not hold is certain only when the catalog is known.
+  // Report authorization as off only when the catalog is up to date.
   const bool authorization_enforced =
       broker_.context().options().authorization == broker::AuthorizationMode::on;
   if (authorization_enforced != control_.authorization_enforced.load(std::memory_order_relaxed) &&
@@ -514,8 +516,8 @@ void Shard::report_whether_serving(Nanos now) {
   control_.wake_main();
 }
 
-// Leaders hand over when their disk hangs, and say nothing of it: the log must tell which node and which
-// disk.
+// Logs disk stalls. A leader with a stalled disk transfers leadership without logging the cause, so this
+// message identifies the node and the disk.
 void Shard::watch_disk(Nanos now) {
   if (now < next_disk_watch_) return;
   next_disk_watch_ = now + kSleepMax;
@@ -544,8 +546,8 @@ Nanos Shard::next_deadline(Nanos now) const {
   return deadline;
 }
 
-// Busy: no waiting. Otherwise the idle strategy decides between polling and sleeping. Only the kernel can
-// poll a network card: then the core spins there, in what is a wait here.
+// Polls the loop, without waiting if there was work. Otherwise, the idle strategy chooses between spinning
+// and sleeping. With NAPI busy polling, the core spins inside the kernel's wait.
 void Shard::wait(std::uint32_t work, Nanos now) {
   if (work > 0) last_work_ = now;
   const bool spin = options_.idle == Idle::spin ||

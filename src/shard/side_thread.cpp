@@ -29,7 +29,7 @@ void SideThread::give(CoreId core, io::Loop& loop, broker::SideCall& call) {
 
 std::vector<broker::SideCall*> SideThread::take(CoreId core) {
   Returned& here = returned_[core.value()];
-  if (!here.any.load(std::memory_order_relaxed)) return {};  // the lock orders what matters
+  if (!here.any.load(std::memory_order_relaxed)) return {};  // the mutex synchronizes `calls`
   const std::lock_guard lock(mutex_);
   here.any.store(false, std::memory_order_relaxed);
   return std::exchange(here.calls, {});

@@ -39,7 +39,7 @@ void SimClock::arm(io::Timer& timer, Nanos deadline) {
   queue(deadline, timer.heap_slot);
 }
 
-// Rare: simulated cores keep their own timers.
+// A linear search is acceptable. Calls are rare because simulated cores manage their own timers.
 void SimClock::disarm(io::Timer& timer) {
   if (!timer.armed()) return;
   const std::size_t erased =

@@ -4,7 +4,7 @@ namespace esc::sim {
 namespace {
 
 constexpr std::uint32_t kSimulatedNet = 10u << 24;
-constexpr std::size_t kArrivedMax = 256;  // while the core stands still
+constexpr std::size_t kArrivedMax = 256;  // limits the receive queue while the core is paused
 
 }  // namespace
 

@@ -122,7 +122,7 @@ int SimDisk::perform(io::DiskOp& op, ByteView bytes) {
   return EINVAL;
 }
 
-// The operations themselves are not touched: a process that died has taken them with it.
+// Does not access the DiskOps, because the crash may already have destroyed them.
 void SimDisk::interrupt(CrashKind kind) {
   for (auto& [id, entry] : in_flight_) {
     if (entry.write) file_system_.write_interrupted(entry.fd, entry.offset, entry.bytes, kind);

@@ -9,7 +9,7 @@
 namespace esc::sim {
 namespace {
 
-// A start takes some hundred operations.
+// The longest delay of a late write. It covers a node's startup, which takes a few hundred operations.
 constexpr std::uint64_t kLateOperationsMax = 1000;
 
 std::string parent_of(const std::string& path) {
@@ -17,7 +17,7 @@ std::string parent_of(const std::string& path) {
   return slash == std::string::npos ? std::string() : path.substr(0, slash);
 }
 
-// The root has no name here.
+// The root directory is represented by the empty string.
 std::string without_root(const std::string& path) {
   return path == "/" ? std::string() : path;
 }
@@ -120,7 +120,7 @@ int FileSystem::write(int fd, std::uint64_t offset, ByteView bytes) {
   if (growth > 0 && capacity_ != UINT64_MAX && used_bytes() + growth > capacity_) return ENOSPC;
   apply(inode.seen, offset, bytes);
   if (h->flags.direct_dsync) {
-    // O_DSYNC covers this write only; what is unstable beneath it stays in order before it.
+    // O_DSYNC covers only this write. Its ordering with an overlapping unsynced write is not modeled.
     for (const Unstable& u : inode.unstable)
       ESC_ASSERT_MSG(u.truncation || u.offset + u.bytes.size() <= offset || u.offset >= end,
                      "a durable write over an unstable one is not modelled");
@@ -135,10 +135,10 @@ void FileSystem::write_interrupted(int fd, std::uint64_t offset, ByteView bytes,
   const Handle* h = handle(fd);
   if (h == nullptr) return;  // closed by a process that was about to end anyway
   Inode& inode = *h->inode;
-  if (offset + bytes.size() > inode.seen.size()) return;  // growth needs metadata that did not make it
+  if (offset + bytes.size() > inode.seen.size()) return;  // the size change was not persisted
   Unstable write{offset, {bytes.begin(), bytes.end()}, false};
   if (kind == CrashKind::process) {
-    // The kernel had it: it completes, at once or later, but nobody flushed it. Or it never left the process.
+    // The write either never reached the kernel, or completes now or later without a sync.
     const std::uint64_t fate = prng_.below(4);
     if (fate < 2) return;
     if (fate == 3 && (h->flags.direct || h->flags.direct_dsync)) {
@@ -151,10 +151,10 @@ void FileSystem::write_interrupted(int fd, std::uint64_t offset, ByteView bytes,
   inode.unstable.push_back(std::move(write));
 }
 
-// Over whatever is there by now, also over what was durable: the device does not know which is newer.
+// Applies a late write. It overwrites even newer durable data, as a real device would.
 void FileSystem::land(const LateWrite& write) {
   Inode& inode = *write.inode;
-  if (write.offset + write.bytes.size() > inode.stable.size()) return;  // cut off meanwhile
+  if (write.offset + write.bytes.size() > inode.stable.size()) return;  // the file has been truncated
   apply(inode.seen, write.offset, write.bytes);
   apply(inode.stable, write.offset, write.bytes);
 }
@@ -163,7 +163,7 @@ void FileSystem::settle(int fd) {
   const Handle& opened = *handle(fd);
   std::erase_if(late_writes_, [&](LateWrite& write) {
     if (write.inode != opened.inode) return false;
-    // Landed, and not flushed by anybody.
+    // The write completes but is not synced.
     apply(write.inode->seen, write.offset, write.bytes);
     write.inode->unstable.push_back({write.offset, std::move(write.bytes), false});
     return true;
@@ -187,7 +187,7 @@ int FileSystem::allocate(int fd, std::uint64_t offset, std::uint64_t length) {
   return write(fd, size, std::vector<std::byte>(offset + length - size));
 }
 
-// Frees the space for used_bytes() only when the file goes.
+// Zeroes the range. used_bytes() counts it until the file is removed.
 int FileSystem::punch(int fd, std::uint64_t offset, std::uint64_t length) {
   const Handle* h = handle(fd);
   if (h == nullptr || !h->flags.write) return EBADF;
@@ -221,7 +221,7 @@ int FileSystem::size(int fd, std::uint64_t& bytes) const {
   return 0;
 }
 
-// --- names ---
+// --- directory entries ---
 
 void FileSystem::apply(Names& names, const NameChange& change) {
   if (!change.from.empty()) names.erase(change.from);
@@ -257,7 +257,7 @@ int FileSystem::sync_directory(const std::string& name) {
   return 0;
 }
 
-// All changes of names so far become stable with it.
+// Renaming a directory also makes all earlier directory changes stable.
 void FileSystem::rename_directory(const std::string& from, const std::string& to) {
   for (const NameChange& change : name_changes_) apply(stable_names_, change);
   name_changes_.clear();
@@ -340,7 +340,7 @@ void FileSystem::cut_power(Inode& inode) {
   inode.seen = inode.stable;
 }
 
-// In each directory the first few of the unstable changes made it.
+// Keeps a random prefix of each directory's unsynced changes.
 void FileSystem::cut_names() {
   std::map<std::string, std::uint64_t> pending;
   for (const NameChange& change : name_changes_) ++pending[change.directory];

@@ -11,7 +11,7 @@
 namespace esc::sim {
 namespace {
 
-// Callbacks of one turn; the rest comes in the next.
+// Callbacks beyond this limit run in the next iteration.
 constexpr std::size_t kCallbacksPerIteration = 64;
 
 std::optional<HostNumber> host_of(const std::string& address) {
@@ -186,7 +186,7 @@ void SimLoop::arm(io::Timer& timer, Nanos deadline) {
   timer.deadline = deadline;
   timer.heap_slot = timer_sequence_++;
   timers_.emplace(std::pair{deadline, timer.heap_slot}, &timer);
-  // Armed by a callback of the network between turns: the core may be asleep.
+  // A network callback may arm a timer while the core sleeps, so schedule a wake-up.
   run_at(std::max(clock_.now() + options_.turn_max, host_clock_.global(deadline)));
 }
 
@@ -249,7 +249,7 @@ std::expected<io::ConnectionId, Errc> SimLoop::attach(const Network::EndPtr& end
 std::expected<io::ConnectionId, Errc> SimLoop::adopt(io::AcceptedSocket socket,
                                                      io::ConnectionHandler& handler) {
   const Network::EndPtr end = network_.take(static_cast<int>(socket.handle));
-  if (end == nullptr) {  // reset meanwhile: the kernel says so when the socket is read
+  if (end == nullptr) {  // already reset; like Linux, report the error on the first read
     auto dead = std::make_shared<Network::End>();
     auto id = attach(dead, handler);
     if (id) network_.fail(dead, Errc::io_error);
@@ -300,7 +300,7 @@ void SimLoop::release(io::ReceiveLoan loan) {
   Buffer& buffer = buffers_[loan.buffer];
   buffer.lent = false;
   --lent_;
-  // Whoever still looks sees that the bytes are gone.
+  // Poison the buffer to expose any use after release.
   std::fill(buffer.bytes.begin(), buffer.bytes.end(), std::byte{0xDD});
   if (starved_.empty()) return;
   const io::ConnectionId next = starved_.front();
@@ -315,7 +315,7 @@ void SimLoop::post_readable(Network::End& end) {
   post({.kind = Ready::Kind::readable, .connection = end.id});
 }
 
-// One buffer's worth, or less: the stream may be cut anywhere.
+// Delivers at most one buffer. The stream may be split at any position.
 void SimLoop::read_some(const Network::EndPtr& end) {
   if (end->paused) return;
   if (end->unread() == 0) {

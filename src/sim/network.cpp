@@ -32,7 +32,7 @@ void Network::block(HostNumber from, HostNumber to) {
   blocked_.insert({from, to});
 }
 
-// What was held back arrives with the next retransmission.
+// Blocked data arrives with the next retransmission.
 void Network::unblock(HostNumber from, HostNumber to) {
   if (blocked_.erase({from, to}) == 0) return;
   const auto soon = [this] { return clock_.now() + prng_.between(kMicrosecond, options_.retransmit_max); };
@@ -78,7 +78,7 @@ void Network::kill(HostNumber host, bool power) {
     end->closing = end->gone = true;
     end->loop = nullptr;
     if (power) {
-      // What has left may still arrive, as far as nothing was lost.
+      // A random prefix of the segments in transit still arrives.
       if (!end->wire.empty()) end->wire.resize(prng_.below(end->wire.size() + 1));
     } else if (const EndPtr peer = end->peer.lock()) {
       if (prng_.chance(1, 2)) end->wire.clear();
@@ -140,7 +140,7 @@ void Network::try_connect(const EndPtr& end, HostNumber to, std::uint16_t port) 
     waiting_dials_.push_back({end, to, port});
     return;
   }
-  if (silent_.contains(to)) return;  // the timeout tells
+  if (silent_.contains(to)) return;  // the attempt will time out
   const auto found = listeners_.find({to, port});
   if (found == listeners_.end()) return fail(end, Errc::io_error);  // refused
   EndPtr accepted = make_end(to, end->host);
@@ -180,7 +180,7 @@ void Network::send(const EndPtr& end, std::span<const struct iovec> pieces) {
   if (end->connected) push(end);
 }
 
-// Moves what the send buffer takes onto the wire.
+// Transmits as many bytes as the send buffer allows.
 void Network::push(const EndPtr& end) {
   if (!end->sending || end->closing) return;
   const std::size_t left = end->unsent.size() - end->unsent_head;
@@ -199,7 +199,7 @@ void Network::push(const EndPtr& end) {
   if (end->unsent_head == end->unsent.size()) finish_send(end);
 }
 
-// The memory was the caller's until now, who promised not to touch it.
+// Completes a send, and asserts that the caller did not modify its memory in the meantime.
 void Network::finish_send(const EndPtr& end) {
   std::size_t at = 0;
   for (const struct iovec& piece : end->pieces) {
@@ -235,7 +235,7 @@ void Network::pump(const EndPtr& end) {
   if (end->gone && end->wire.empty()) ends_.erase(end->fd);
 }
 
-// False: it stays on the wire until something changes.
+// Delivers the first segment in transit. Returns false if it cannot be delivered now.
 bool Network::deliver_head(const EndPtr& end) {
   if (blocked(end->host, end->peer_host) || silent_.contains(end->peer_host)) return false;
   const EndPtr peer = end->peer.lock();
@@ -245,7 +245,7 @@ bool Network::deliver_head(const EndPtr& end) {
     return false;
   }
   Segment& head = end->wire.front();
-  if (peer->unread() >= options_.receive_buffer_bytes) return false;  // consumed() comes back
+  if (peer->unread() >= options_.receive_buffer_bytes) return false;  // consumed() resumes delivery
   if (peer->received_head == peer->received.size()) {
     peer->received.clear();
     peer->received_head = 0;
@@ -289,7 +289,7 @@ void Network::watch_timeout(const EndPtr& end) {
   });
 }
 
-// Keep-alive: the connection ends when the other machine has been out of reach for so long, idle or not.
+// Simulates keepalive. The connection fails if the peer is unreachable for `timeout`, even while idle.
 void Network::watch_peer(const EndPtr& end, Nanos timeout) {
   const bool watched = end->peer_timeout > 0;
   end->peer_timeout = timeout;
@@ -313,11 +313,11 @@ void Network::check_peer(const EndPtr& end) {
 
 // --- closing ---
 
-// The connection of `sender` is unknown at the other side.
+// Sends a reset to `sender`, whose connection no longer exists at the peer.
 void Network::respond_with_reset(const EndPtr& sender) {
   clock_.schedule(clock_.now() + latency(), [this, sender, alive = alive_] {
     if (!*alive) return;
-    // A reset is lost like anything else; the next retransmission would ask for it again.
+    // A blocked reset is lost, and the next retransmission triggers another.
     if (blocked(sender->peer_host, sender->host)) {
       clock_.schedule(clock_.now() + options_.retransmit_max, [this, sender, again = alive_] {
         if (*again && !sender->closing) respond_with_reset(sender);
@@ -337,7 +337,7 @@ void Network::fail(const EndPtr& end, Errc reason) {
   end->loop->post({.kind = SimLoop::Ready::Kind::closed, .connection = end->id});
 }
 
-// By its own side. Bytes that were sent still arrive; unread ones make it a reset, as Linux does.
+// Closes the local endpoint. Sent bytes still arrive. As on Linux, unread bytes cause a reset.
 void Network::close(const EndPtr& end) {
   if (end->closing) return;
   const bool unread = end->unread() > 0;
@@ -354,12 +354,12 @@ void Network::close(const EndPtr& end) {
   }
 }
 
-// The socket is closed: its owner has been told.
+// Releases a closed socket after its owner has been notified.
 void Network::forget(const EndPtr& end) {
   end->gone = true;
   end->loop = nullptr;
   end->sending = false;
-  // Only the wire keeps it.
+  // Keep the endpoint only while it has segments in transit.
   if (end->wire.empty()) {
     ends_.erase(end->fd);
   } else {

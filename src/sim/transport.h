@@ -1,4 +1,4 @@
-// Links between simulated nodes: streams of the same network as those of clients.
+// Implements io::Transport for simulated nodes, on the same simulated network that clients use.
 #pragma once
 
 #include <string>

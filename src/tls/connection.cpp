@@ -13,9 +13,9 @@ namespace esc::tls {
 namespace {
 
 constexpr Nanos kLastWords = kSecond;
-constexpr Nanos kCertificateEvery = 10 * kSecond;  // a client's is looked at again
+constexpr Nanos kCertificateEvery = 10 * kSecond;  // interval for rechecking a client certificate
 
-// The client has looked at the certificate.
+// Returns true if the alert means that the client rejected the server's certificate.
 bool certificate_is_rejected(int reason) {
   switch (reason) {
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
@@ -77,7 +77,7 @@ void Connection::on_received(ByteView bytes, io::ReceiveLoan loan) {
     reject("the client sent plaintext to a TLS listener",
            "set security.protocol=SSL in the client, or connect it to a listener without TLS");
     closing_ = true;
-    // An alert would be the length of an answer to it: Java asks for 336 MB of memory then.
+    // Send no alert. The Java client would read it as a response length and allocate 336 MB.
     return net_.inner_.close(inner_);
   }
   handshake_.receive(bytes, loan);
@@ -114,7 +114,8 @@ void Connection::take_certificate() {
   watch_certificate();
 }
 
-// The certificate is the client's login: when it ends, or its CA is trusted no more, so does the connection.
+// Closes the connection if the certificate that authenticated the client has expired or its CA is no longer
+// trusted.
 void Connection::watch_certificate() {
   const WallMs now = net_.clock_.wall_ms();
   ssl_ctx_st* const context = credentials_->context();
@@ -137,7 +138,7 @@ void Connection::receive(ByteView bytes, io::ReceiveLoan loan) {
   auto plain = std::make_unique_for_overwrite<std::byte[]>(room);
   const ByteView found(plain.get(), session_->receive(bytes, {plain.get(), room}));
   const bool goes_on = session_->state() == Session::State::open;
-  push();  // new keys that the client has asked for, or an alert
+  push();  // sends any key update or alert
   if (found.empty()) {
     net_.inner_.release(loan);
   } else {
@@ -156,7 +157,7 @@ void Connection::send(std::span<const struct iovec> pieces) {
   text_.begin(pieces);
   push();
   if (sending_ || handshake_.is_away() || session_->state() != Session::State::open) return;
-  sending_ = true;  // nothing: it completes through the loop all the same
+  sending_ = true;  // an empty send must also complete through the loop
   net_.inner_.send(inner_, {});
 }
 
@@ -182,7 +183,7 @@ void Connection::on_sent() {
   handler_->on_sent();
 }
 
-// --- the end ---
+// --- closing ---
 
 void Connection::reject(std::string_view reason, std::string_view fix) {
   const std::string client = client_address_ ? *client_address_ : net_.inner_.peer_address(inner_);
@@ -225,7 +226,7 @@ void Connection::reset_on_close() {
   net_.inner_.reset_on_close(inner_);
 }
 
-// Tells the client that this is the end, and not somebody in the middle who cuts the stream.
+// Closes the connection, if possible with close_notify, so that the client can rule out a truncation attack.
 void Connection::part() {
   closing_ = true;
   certificate_ends_ = 0;

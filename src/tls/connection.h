@@ -1,8 +1,8 @@
-// One client that speaks TLS: between its owner's handler and the inner Net.
+// One TLS client connection. It sits between the inner Net and the owner, the handler that works with
+// plaintext.
 //
-//   bytes -> handshake, in steps that run elsewhere -> records -> the owner's handler
-//
-// The owner does not hear of an end during a step.
+// The handshake runs in steps on another thread. If the connection closes during a step, the owner's
+// on_closed() is deferred until the step has finished.
 #pragma once
 
 #include <optional>
@@ -31,11 +31,12 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   void send(std::span<const struct iovec> pieces);
   void close();
   void reset_on_close();
-  // As Session's; the session may be another thread's until the owner has received something.
+  // Return copies of the Session's values, because another thread may be using the session until the owner
+  // receives its first bytes.
   [[nodiscard]] const std::string& peer_subject() const { return peer_subject_; }
   [[nodiscard]] const std::string& peer_alternative_names() const { return peer_alternative_names_; }
 
-  // io::ConnectionHandler, of the inner Net
+  // io::ConnectionHandler, called by the inner Net
   void on_received(ByteView bytes, io::ReceiveLoan loan) override;
   void on_sent() override;
   void on_closed(Errc reason) override;
@@ -57,29 +58,29 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   TlsNet& net_;
   io::ConnectionId id_;
   io::ConnectionId inner_;
-  io::ConnectionHandler* handler_ = nullptr;  // null: nobody's
-  const Credentials* credentials_ = nullptr;  // of the client's listener
+  io::ConnectionHandler* handler_ = nullptr;  // null while this object is unused
+  const Credentials* credentials_ = nullptr;  // the credentials of the client's listener
   std::optional<Session> session_;
   Handshake handshake_;
-  io::Timer timer_;  // of the handshake, of the client's certificate, of the last words
+  io::Timer timer_;  // handshake timeout, certificate recheck or close timeout
 
   // Set when the node sends its first handshake message, because a closed socket has no address.
   std::optional<std::string> client_address_;
-  std::string peer_subject_;  // empty: the client has shown no certificate
+  std::string peer_subject_;  // empty if the client presented no certificate
   std::string peer_alternative_names_;
-  WallMs certificate_ends_ = 0;           // of the client's; 0: there is none to watch
-  ssl_ctx_st* certificate_by_ = nullptr;  // whose CAs it holds by
+  WallMs certificate_ends_ = 0;           // expiry of the client's certificate, or 0 if there is none
+  ssl_ctx_st* certificate_by_ = nullptr;  // the context whose CAs last verified that certificate
 
-  Gathered text_;  // of the owner's send
+  Gathered text_;  // plaintext of the owner's current send
   bool owner_sends_ = false;
   std::vector<std::byte> in_flight_;
   bool sending_ = false;
 
-  bool is_new_ = false;  // nothing has come
+  bool is_new_ = false;  // no bytes have been received yet
   bool closing_ = false;
-  bool awaits_alert_ = false;   // the client has closed, and its last bytes may say why
-  bool abrupt_ = false;         // the client is to see an error
-  std::optional<Errc> closed_;  // by the inner Net
+  bool awaits_alert_ = false;   // the client has closed, and its unread bytes may contain an alert
+  bool abrupt_ = false;         // close with a reset instead of close_notify
+  std::optional<Errc> closed_;  // set when the inner connection has closed
 };
 
 }  // namespace esc::tls

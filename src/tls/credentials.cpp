@@ -11,8 +11,7 @@
 namespace esc::tls {
 namespace {
 
-// Those of TLS 1.2 that keep a recording secret when the key is stolen later, and encrypt and sign at once.
-// TLS 1.3 has no others.
+// The TLS 1.2 cipher suites with forward secrecy and AEAD. TLS 1.3 always provides both.
 constexpr const char* kCiphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
 std::unexpected<Error> reject(const std::string& what) {
@@ -54,8 +53,8 @@ Status Credentials::use(const pki::Identity& identity, const pki::Certificates& 
                                          SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
   SSL_CTX_set_num_tickets(context.get(), 0);
   SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
-  // The buffers: 34 KiB of each connection that is silent. The chain is what the file has: the CAs of clients
-  // are not sent.
+  // Releasing buffers saves 34 KiB per idle connection. NO_AUTO_CHAIN keeps the client CAs out of the
+  // server's certificate chain.
   SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   if (Status status = pki::use_identity(context.get(), identity); !status) return status;
   if (Status status = pki::trust(context.get(), client_cas); !status) return status;

@@ -5,12 +5,13 @@
 namespace esc::tls {
 namespace {
 
-constexpr std::size_t kSendMax = 256 * 1024;  // encrypted at once
-constexpr std::size_t kSealBytes = 64;        // what a record has beside its plaintext, at the most
+constexpr std::size_t kSendMax = 256 * 1024;  // bytes encrypted per call
+constexpr std::size_t kSealBytes = 64;        // upper bound on the overhead of a TLS record
 
 }  // namespace
 
-// Whole records come from where the bytes lie; what is shorter is put together first.
+// Full records are encrypted directly from the caller's memory. Smaller pieces are first combined in
+// `record`.
 void Gathered::encrypt(Session& session, std::byte* record) {
   std::size_t left = 0;
   for (const struct iovec& piece : rest()) left += piece.iov_len;

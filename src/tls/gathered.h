@@ -1,4 +1,4 @@
-// What an owner sends in pieces, on its way into records.
+// Encrypts the gather list of one send into TLS records, one chunk at a time.
 #pragma once
 
 #include <sys/uio.h>
@@ -13,15 +13,15 @@ namespace esc::tls {
 
 class Gathered {
  public:
-  // The array is copied; the bytes stay the owner's, unchanged until done().
+  // Starts a send. The iovec array is copied, but the bytes must stay unchanged until done() is true.
   void begin(std::span<const struct iovec> pieces) {
     pieces_.assign(pieces.begin(), pieces.end());
     next_ = 0;
   }
   [[nodiscard]] bool done() const { return next_ == pieces_.size(); }
-  // What was not encrypted.
+  // Returns the pieces that are not encrypted yet.
   [[nodiscard]] std::span<const struct iovec> rest() const { return std::span(pieces_).subspan(next_); }
-  // Encrypts as much as is sent at once, some 256 KiB. `record` has room for kRecordBytes.
+  // Encrypts the next chunk of about 256 KiB. `record` is a scratch buffer of kRecordBytes.
   void encrypt(Session& session, std::byte* record);
 
  private:

@@ -7,7 +7,7 @@
 namespace esc::tls {
 namespace {
 
-constexpr std::size_t kArrivedMax = 4;  // pieces that wait for a step
+constexpr std::size_t kArrivedMax = 4;  // buffers queued during a step before receiving pauses
 
 }  // namespace
 

@@ -1,7 +1,6 @@
-// The handshake of one connection, in steps that run elsewhere. During a step the session is not this core's:
-// what arrives waits here, and the end of the connection has to wait, too.
-//
-//   receive -> a step, elsewhere -> Owner::on_step -> go_on, or take_rest once the session is open
+// Runs one connection's TLS handshake in steps on another thread. During a step, the core must not access the
+// session, so received bytes are queued and a close is deferred.
+//   receive() -> step on another thread -> Owner::on_step() -> go_on(), or take_rest() when complete
 #pragma once
 
 #include <atomic>
@@ -15,10 +14,10 @@ namespace esc::tls {
 
 class Handshake final : public Step {
  public:
-  // Who owns the session.
+  // The connection that owns the session.
   class Owner {
    public:
-    // The session is back: what it has to say can be sent.
+    // Reports that a step has finished. The owner may access the session again and send its output.
     virtual void on_step() = 0;
 
    protected:
@@ -34,19 +33,19 @@ class Handshake final : public Step {
   Handshake(const Handshake&) = delete;
   Handshake& operator=(const Handshake&) = delete;
 
-  // The session stays where it is until it is open.
+  // Starts a handshake. `session` must stay at the same address until the handshake is complete.
   void begin(io::ConnectionId connection, Session& session);
-  // With what has arrived. A client begins with nothing.
+  // Starts a step with the bytes received so far. A client's first step has no input.
   void work();
   void receive(ByteView bytes, io::ReceiveLoan loan);
   [[nodiscard]] bool is_away() const { return is_away_; }
-  // After a step that has not ended the handshake. False: nothing has come since.
+  // Starts the next step of an unfinished handshake. Returns false if no new bytes have arrived.
   bool go_on();
-  // After the last step: what was not part of the handshake, in order. Some of the pieces are empty.
+  // Returns the bytes that followed the completed handshake, in order. Some pieces may be empty.
   [[nodiscard]] std::vector<Arrived> take_rest();
-  // Nobody waits for the step any more: it need not be done.
+  // Allows the pending step to skip its work because the result is no longer needed.
   void abandon() { is_void_.store(true, std::memory_order_relaxed); }
-  // Everything that still waits. Not during a step.
+  // Releases all queued receive buffers. Must not be called during a step.
   void give_back();
 
   // Step
@@ -61,10 +60,10 @@ class Handshake final : public Step {
   Owner& owner_;
   io::ConnectionId connection_;
   Session* session_ = nullptr;
-  std::vector<Arrived> arrived_;  // during a step
-  std::vector<Arrived> in_step_;  // what the step reads
-  bool is_away_ = false;          // the session is not this core's
-  bool is_full_ = false;          // receiving pauses until the step is back
+  std::vector<Arrived> arrived_;  // bytes received during the current step
+  std::vector<Arrived> in_step_;  // input of the current step
+  bool is_away_ = false;          // a step is in progress
+  bool is_full_ = false;          // receiving is paused until the step finishes
   std::atomic<bool> is_void_ = false;
 };
 

@@ -14,7 +14,7 @@ constexpr std::string_view kOneSecret =
 
 }  // namespace
 
-// --- beginning ---
+// --- opening ---
 
 void Link::begin(io::ConnectionId inner, io::TransportHandler& handler, State state) {
   inner_ = inner;
@@ -118,7 +118,7 @@ void Link::begin_records() {
   state_ = State::open;
   if (!host_.empty()) {
     answered();
-    handler_->on_connected();  // what it sends leaves with the end of the handshake
+    handler_->on_connected();  // its first send is combined with the last handshake message
   }
   push();
   for (const Handshake::Arrived& piece : handshake_.take_rest()) {
@@ -130,7 +130,7 @@ void Link::begin_records() {
   }
 }
 
-// The way that was taken is right.
+// Records that the peer accepted this attempt, and caches the mode if it was the fallback.
 void Link::answered() {
   if (is_second_way_) transport_.remember(host_, port_, way_);
   host_.clear();
@@ -143,7 +143,7 @@ void Link::receive(ByteView bytes, io::ReceiveLoan loan) {
   auto plain = std::make_unique_for_overwrite<std::byte[]>(room);
   const ByteView found(plain.get(), session_->receive(bytes, {plain.get(), room}));
   const Session::State after = session_->state();
-  push();  // an alert
+  push();  // sends any alert
   if (found.empty()) {
     transport_.inner_.release(loan);
   } else {
@@ -166,7 +166,7 @@ void Link::send(std::span<const struct iovec> pieces) {
   text_.begin(pieces);
   push();
   if (sending_ || state_ != State::open) return;
-  sending_ = true;  // nothing: it completes through the loop all the same
+  sending_ = true;  // an empty send must also complete through the loop
   transport_.inner_.send(inner_, {});
 }
 
@@ -193,9 +193,9 @@ void Link::on_sent() {
   handler_->on_sent();
 }
 
-// --- the end ---
+// --- closing ---
 
-// The end of the handshake may still be on its way.
+// The last handshake message may still be in flight. In that case, on_sent() detaches.
 void Link::detach() {
   if (state_ == State::leaves || detaches_) return;
   ESC_ASSERT_MSG(!owner_sends_, "only an idle connection can be detached");
@@ -237,14 +237,14 @@ void Link::end() {
   finish().on_closed(reason);
 }
 
-// Null: there is none, or the node is not there at all.
+// Returns the fallback mode to try, or nullopt if there is none or the peer is unreachable.
 std::optional<Link::Way> Link::other_way(Errc reason) const {
   if (is_second_way_ || session_ == nullptr) return std::nullopt;
   if (session_->state() == Session::State::failed) {
     if (!transport_.keys_->has_previous()) return std::nullopt;
     return way_ == Way::by_secret ? Way::by_previous_secret : Way::by_secret;
   }
-  // Releases without TLS hang up on what they do not understand.
+  // Releases without peer TLS close the connection without a response.
   const bool hung_up = !heard_ && reason != Errc::timeout;
   if (hung_up && transport_.security_.policy == LinkPolicy::prefer) return Way::plain;
   return std::nullopt;
@@ -266,7 +266,7 @@ bool Link::dials_again(Errc reason) {
 }
 
 void Link::explain(Errc reason) {
-  if (session_ == nullptr) return;  // nobody was there
+  if (session_ == nullptr) return;  // no TLS handshake was started
   const std::string peer = host_ + ":" + std::to_string(port_);
   if (session_->state() == Session::State::failed) {
     transport_.complain("the nodes have different cluster secrets", session_->failure().text, peer,

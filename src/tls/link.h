@@ -1,14 +1,13 @@
-// One connection between nodes: between its owner's handler and the inner Transport.
+// One connection between nodes, with or without TLS. It sits between the inner Transport and the owner, the
+// handler that works with plaintext. Its states are:
+//   outgoing:  connects -> shakes_hands -> open,  or  connects -> plain
+//   incoming:  listens  -> shakes_hands -> open,  or  listens  -> plain
 //
-//   dialled:   connects -> shakes_hands -> open     once more in another way, when the other node refuses
-//   this one
-//              connects -> plain
-//   accepted:  listens -> shakes_hands -> open
-//              listens -> plain
+// If the peer rejects an outgoing handshake, the link may retry once with the other secret or in plaintext.
+// In the state `leaves`, the owner has closed the connection, or it has failed and is sending a final alert.
 //
-// `leaves`: its owner has closed it, or it has failed and its last words are on their way.
-// The handshake is worked on elsewhere, in steps. An end during a step counts when the step is back, and what
-// came before it has been read.
+// The handshake runs in steps on another thread. A close during a step is handled after the step has finished
+// and the earlier bytes have been read.
 #pragma once
 
 #include <memory>
@@ -23,11 +22,12 @@
 
 namespace esc::tls {
 
-// A connection that changes hands. Whoever has the AcceptedSocket owns it, until a TlsTransport adopts it.
+// The state of an accepted or detached connection. The holder of the wrapping AcceptedSocket owns it until a
+// TlsTransport adopts it.
 struct Handover {
   io::AcceptedSocket inner;
-  bool is_new = false;               // nothing was heard of it
-  std::unique_ptr<Session> session;  // null: a plain one, or new
+  bool is_new = false;               // no bytes have been received yet
+  std::unique_ptr<Session> session;  // null for a new or plaintext connection
 
   [[nodiscard]] static io::AcceptedSocket wrap(std::unique_ptr<Handover> handover) {
     const ListenerId listener = handover->inner.listener;
@@ -59,7 +59,7 @@ class Link final : public io::TransportHandler, private Handshake::Owner {
   void detach();
   void close();
 
-  // io::TransportHandler, of the inner Transport
+  // io::TransportHandler, called by the inner Transport
   void on_received(ByteView bytes, io::ReceiveLoan loan) override;
   void on_sent() override;
   void on_closed(Errc reason) override;
@@ -88,22 +88,22 @@ class Link final : public io::TransportHandler, private Handshake::Owner {
   TlsTransport& transport_;
   io::ConnectionId id_;
   io::ConnectionId inner_;
-  io::TransportHandler* handler_ = nullptr;  // null: nobody's
-  std::unique_ptr<Session> session_;         // null: plain, or nothing was said yet
+  io::TransportHandler* handler_ = nullptr;  // null while this object is unused
+  std::unique_ptr<Session> session_;         // null for plaintext, and before the handshake starts
   Handshake handshake_;
   State state_ = State::leaves;
 
-  // Where it is being dialled. Empty: the other node has answered, or has dialled itself.
+  // The host being dialed. It is empty for an incoming connection and once the peer has accepted the attempt.
   std::string host_;
   std::uint16_t port_ = 0;
   std::uint32_t silence_ms_ = 0;
   Way way_ = Way::plain;
-  bool is_second_way_ = false;  // there is no third
-  bool heard_ = false;          // something, since it is connected
+  bool is_second_way_ = false;  // this attempt is the single allowed retry
+  bool heard_ = false;          // bytes have been received on this connection
   bool owner_closes_ = false;
-  std::optional<Errc> closed_;  // by the inner Transport
+  std::optional<Errc> closed_;  // set when the inner connection has closed
 
-  Gathered text_;  // of the owner's send
+  Gathered text_;  // plaintext of the owner's current send
   bool owner_sends_ = false;
   bool detaches_ = false;
   std::vector<std::byte> in_flight_;

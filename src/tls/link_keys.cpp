@@ -12,8 +12,8 @@
 namespace esc::tls {
 namespace {
 
-// The only one: a pre-shared key belongs to the hash of its cipher. Every processor that escd runs on has
-// instructions for it.
+// Only one cipher suite is used, because a pre-shared key is bound to its suite's hash. Every supported
+// processor accelerates this suite.
 constexpr std::array<unsigned char, 2> kLinkCipher{0x13, 0x01};
 constexpr const char* kLinkCipherName = "TLS_AES_128_GCM_SHA256";
 // OpenSSL uses a pre-shared key only if its session id context equals that of the connection. A server that
@@ -35,7 +35,8 @@ LinkKey key_of(std::string_view secret, KeyUse use) {
   return {.key = derive(secret, label + " key 1"), .identity = derive(secret, label + " identity 1")};
 }
 
-// As if both sides had spoken before. The caller's; null when there is no memory.
+// Creates the SSL_SESSION that represents a pre-shared key. The caller owns it. Returns null if allocation
+// fails.
 SSL_SESSION* shared_session(SSL* ssl, const LinkKey& key) {
   const SSL_CIPHER* const cipher = SSL_CIPHER_find(ssl, kLinkCipher.data());
   SSL_SESSION* const session = SSL_SESSION_new();
@@ -82,7 +83,7 @@ int find_key(SSL* ssl, const unsigned char* identity, std::size_t length, SSL_SE
   return key == nullptr || *session != nullptr ? 1 : 0;
 }
 
-// A server that shows a certificate does not know the key.
+// A server that presents a certificate does not have the pre-shared key.
 int reject_certificate(X509_STORE_CTX* check, void*) {
   X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_UNTRUSTED);
   return 0;

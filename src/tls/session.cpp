@@ -11,7 +11,7 @@
 
 namespace esc::tls {
 
-// OpenSSL's way to a session's bytes: a BIO whose other side are input_ and output_.
+// An OpenSSL BIO that reads from Session::input_ and appends to Session::output_.
 struct Wire {
   static Session& session_of(BIO* bio) { return *static_cast<Session*>(BIO_get_data(bio)); }
 
@@ -36,7 +36,7 @@ struct Wire {
     return bytes;
   }
 
-  // All that is written has left at once: a flush succeeds. Nothing else is asked for that matters here.
+  // A flush always succeeds because the BIO does not buffer. No other command is needed.
   static long control(BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1 : 0; }
 
   static BIO* open(Session& session) {
@@ -75,7 +75,7 @@ Session::Session(ssl_ctx_st* context, Role role, std::uint64_t sends_per_key)
     SSL_set_accept_state(ssl_.get());
   } else {
     SSL_set_connect_state(ssl_.get());
-    // A server that shows a certificate has to be one that the context trusts.
+    // If the server presents a certificate, the context must trust it.
     SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, nullptr);
   }
 }
@@ -108,7 +108,7 @@ std::string Session::peer_alternative_names() const {
 WallMs Session::peer_ends() const {
   WallMs ends = 0;
   const STACK_OF(X509)* const chain = SSL_get0_verified_chain(ssl_.get());
-  for (int i = 0; i < sk_X509_num(chain); ++i) {  // of none there are -1
+  for (int i = 0; i < sk_X509_num(chain); ++i) {  // the count is -1 for a null chain
     const WallMs own = end_of(sk_X509_value(chain, i));
     ends = ends == 0 ? own : std::min(ends, own);
   }
@@ -148,7 +148,7 @@ void Session::settle(int result) {
 
 void Session::shake_hands(ByteView& bytes) {
   ESC_ASSERT(state_ == State::shakes_hands);
-  ERR_clear_error();  // the queue is the thread's
+  ERR_clear_error();  // the error queue is per thread
   input_ = bytes;
   const int result = SSL_do_handshake(ssl_.get());
   if (result == 1) {
@@ -165,8 +165,8 @@ std::size_t Session::receive(ByteView bytes, ByteSpan plain) {
   input_ = bytes;
   unopened_ += bytes.size();
   std::size_t found = 0;
-  // Without read-ahead OpenSSL takes whole records, one by one: what it has taken before each success is
-  // opened.
+  // Without read-ahead, OpenSSL consumes one record at a time, so all consumed input has been decrypted after
+  // a successful read.
   while (state_ == State::open && found < plain.size()) {
     std::size_t step = 0;
     const int result = SSL_read_ex(ssl_.get(), plain.data() + found, plain.size() - found, &step);
@@ -203,7 +203,7 @@ bool Session::change_key() {
 void Session::end() {
   if (state_ != State::open && state_ != State::ended) return;
   ERR_clear_error();
-  (void)SSL_shutdown(ssl_.get());  // 0: the other side has not answered, and need not
+  (void)SSL_shutdown(ssl_.get());  // the peer's close_notify is not awaited
 }
 
 }  // namespace esc::tls

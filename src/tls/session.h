@@ -1,6 +1,7 @@
-// One side of a TLS connection, over memory: bytes go in and out by calls, and nothing waits.
+// One endpoint of a TLS connection, implemented with OpenSSL on memory buffers. It does no I/O and never
+// blocks.
 //
-// Threading: one thread at a time. The handshake may be worked on by another one than the records.
+// Threading: one thread at a time. The handshake and the later records may be processed on different threads.
 #pragma once
 
 #include <cstdint>
@@ -19,14 +20,14 @@ struct x509_st;
 
 namespace esc::tls {
 
-// RFC 8446, 5.1: what one record takes.
+// The maximum plaintext size of a TLS record (RFC 8446, section 5.1).
 inline constexpr std::size_t kRecordBytes = 16 * 1024;
 // RFC 8446, 5.5 allows 2^24.5 records for one AES-GCM key, and connections live for months.
 inline constexpr std::uint64_t kSendsPerKey = 1u << 23;
-// With which a connection begins that speaks TLS.
+// The first byte of every TLS connection.
 inline constexpr std::byte kHandshakeRecord{0x16};
 
-// When the certificate is valid no more.
+// Returns the certificate's expiry time.
 [[nodiscard]] WallMs end_of(const x509_st* certificate);
 
 class Session {
@@ -34,53 +35,57 @@ class Session {
   enum class State : std::uint8_t {
     shakes_hands,
     open,
-    ended,   // the other side has said that it sends nothing more
-    failed,  // failure() says why; output() may have an alert for the other side
+    ended,   // the peer has sent close_notify
+    failed,  // failure() gives the cause; output() may hold an alert for the peer
   };
 
-  // A client begins: its first shake_hands() has no bytes yet.
+  // A client starts the handshake by calling shake_hands() with no input.
   enum class Role : std::uint8_t { server, client };
 
   explicit Session(ssl_ctx_st* context, Role role = Role::server, std::uint64_t sends_per_key = kSendsPerKey);
-  Session(const Session&) = delete;  // OpenSSL knows where it is
+  Session(const Session&) = delete;  // OpenSSL holds a pointer to this object
   Session& operator=(const Session&) = delete;
 
-  // Before the handshake. The other side's certificate has to hold at this time.
+  // Sets the client certificate policy. Call it before the handshake. The certificate must be valid at `now`.
   void ask_for_certificate(CertificatePolicy policy, WallMs now);
 
   [[nodiscard]] State state() const { return state_; }
-  // Takes from the front of `bytes` what belongs to the handshake. What is left when it ends are records.
+  // Consumes handshake data from the front of `bytes`. Any bytes that remain after the handshake are input
+  // for receive().
   void shake_hands(ByteView& bytes);
-  // How much plaintext receive() may find at the most, with what is left of an unfinished record.
+  // Returns an upper bound on the plaintext that receive() can produce from `bytes` and any buffered partial
+  // record.
   [[nodiscard]] std::size_t room_for(ByteView bytes) const { return unopened_ + bytes.size(); }
-  // Takes all of `bytes` and writes what they say to `plain`; returns its length.
+  // Consumes all of `bytes`, decrypts the complete records into `plain`, and returns the plaintext length.
   [[nodiscard]] std::size_t receive(ByteView bytes, ByteSpan plain);
-  // Records for the other side: full ones, and a shorter one at the end. With TLS 1.3 the key changes after
-  // `sends_per_key` calls.
+  // Encrypts `plain` into output(). All records except the last are full. With TLS 1.3, the key is updated
+  // after `sends_per_key` calls.
   void send(ByteView plain);
-  // How often send() was called since the key was new.
+  // Returns the number of send() calls since the last key update.
   [[nodiscard]] std::uint64_t sends_by_key() const { return sends_by_key_; }
-  // TLS 1.3: what is sent from here on is encrypted by another key. False: not now.
+  // Updates the sending key (TLS 1.3 KeyUpdate). Returns false if that is not currently possible.
   bool change_key();
-  // Tells the other side that nothing more comes.
+  // Adds a close_notify alert to output().
   void end();
 
-  // --- the other side's certificate, once the session is open ---
-  // Its subject, an X.501 Name in DER; empty: it has shown none.
+  // --- the peer's certificate, available once the session is open ---
+  //
+  // Returns the subject as a DER-encoded X.501 Name, or an empty string if there is no certificate.
   [[nodiscard]] std::string peer_subject() const;
-  // The DER of its subjectAltName extension; empty if it has none.
+  // Returns the DER-encoded subjectAltName extension, or an empty string if there is none.
   [[nodiscard]] std::string peer_alternative_names() const;
-  // When it, or one of those between it and its CA, is valid no more; 0: it has shown none.
+  // Returns the earliest expiry time in the verified chain, or 0 if there is no certificate.
   [[nodiscard]] WallMs peer_ends() const;
-  // Whether it holds by the CAs of this context. Some 0.1 ms.
+  // Verifies the certificate against the CAs of `context`, which takes about 0.1 ms.
   [[nodiscard]] bool peer_holds(ssl_ctx_st* context, WallMs now) const;
 
-  // What is to be sent to the other side. Any call above may add to it, receive() too.
+  // Returns the bytes to send to the peer. Any of the operations above, including receive(), may append to
+  // them.
   [[nodiscard]] std::vector<std::byte>& output() { return output_; }
 
   struct Failure {
     int reason = 0;         // SSL_R_...
-    std::string_view text;  // OpenSSL's
+    std::string_view text;  // OpenSSL's error text
   };
   [[nodiscard]] const Failure& failure() const { return failure_; }
 
@@ -89,13 +94,14 @@ class Session {
     void operator()(ssl_st* ssl) const;
   };
   friend struct Wire;
-  // After a call that did not succeed: it wants more bytes, or the session is over.
+  // Updates the state after an unsuccessful OpenSSL call, which either needs more input or has ended the
+  // session.
   void settle(int result);
 
   std::unique_ptr<ssl_st, Free> ssl_;
-  ByteView input_;  // during a call
+  ByteView input_;  // unread input of the current call
   std::vector<std::byte> output_;
-  std::size_t unopened_ = 0;  // bytes of an unfinished record that OpenSSL has
+  std::size_t unopened_ = 0;  // bytes of a partial record buffered in OpenSSL
   std::uint64_t sends_per_key_;
   std::uint64_t sends_by_key_ = 0;
   State state_ = State::shakes_hands;

@@ -5,7 +5,7 @@
 namespace esc::tls {
 namespace {
 
-// Own connections have slots from here on; the inner Net never has so many.
+// TLS connections use slot numbers from this value up, which the inner Net never reaches.
 constexpr std::uint32_t kOwnSlots = 1u << 31;
 
 }  // namespace
@@ -46,7 +46,7 @@ Connection* TlsNet::find(io::ConnectionId id) const {
   return connection.is(id) ? &connection : nullptr;
 }
 
-// One that is gone is unknown to the inner Net, too.
+// Returns the inner Net's id. A stale TLS id is passed through, and the inner Net also treats it as stale.
 io::ConnectionId TlsNet::inner_of(io::ConnectionId id) const {
   const Connection* const connection = find(id);
   return connection == nullptr ? id : connection->inner();

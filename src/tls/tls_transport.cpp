@@ -9,12 +9,12 @@
 namespace esc::tls {
 namespace {
 
-// A node that is started with a newer release is spoken to by TLS soon.
+// How long a fallback mode is cached. The time is short so that an upgraded peer soon gets TLS.
 constexpr Nanos kFindingHolds = 10 * kSecond;
 
 }  // namespace
 
-// New connections are marked as such: what their first byte is has to be seen.
+// Marks accepted connections as new, so that the adopting Link detects TLS from their first byte.
 class TlsTransport::Acceptor final : public io::AcceptHandler {
  public:
   explicit Acceptor(io::AcceptHandler& owner) : owner_(owner) {}
@@ -66,7 +66,7 @@ std::expected<io::ConnectionId, Errc> TlsTransport::connect(const std::string& h
   return id;
 }
 
-// Stays free until it has a connection.
+// Returns a free Link. It stays on the free list until it has a connection.
 Link& TlsTransport::next_link() {
   if (free_.empty()) {
     links_.push_back(std::make_unique<Link>(*this, static_cast<std::uint32_t>(links_.size())));
@@ -84,7 +84,7 @@ void TlsTransport::detach(io::ConnectionId id) {
   if (Link* const link = find(id)) link->detach();
 }
 
-// What is encrypted is a copy already.
+// Only plaintext connections use zero copy, because encryption already copies the data.
 void TlsTransport::allow_zero_copy(io::ConnectionId id) {
   const Link* const link = find(id);
   if (link != nullptr && link->is_plain()) inner_.allow_zero_copy(link->inner());
@@ -126,7 +126,7 @@ std::string TlsTransport::peer_address(io::ConnectionId id) {
   return link != nullptr ? inner_.peer_address(link->inner()) : std::string();
 }
 
-// --- how nodes are spoken to ---
+// --- fallback modes ---
 
 TlsTransport::Way TlsTransport::way_to(const std::string& host, std::uint16_t port) {
   if (security_.policy == LinkPolicy::off) return Way::plain;

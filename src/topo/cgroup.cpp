@@ -12,7 +12,7 @@ namespace {
 
 struct Mount {
   std::string root;   // the part of the hierarchy that is mounted
-  std::string point;  // where
+  std::string point;  // the mount point
   std::string type;   // "cgroup" or "cgroup2"
   std::string super_options;
 };
@@ -45,7 +45,8 @@ bool list_contains(const std::string& list, std::string_view name) {
   return false;
 }
 
-// /proc/self/cgroup, "hierarchy:controllers:path"; v2 is hierarchy 0 without controllers.
+// Returns the controller's path from /proc/self/cgroup. Lines have the form "hierarchy:controllers:path", and
+// v2 is hierarchy 0 without controllers.
 std::optional<std::string> path_of(const std::string& cgroup_text, std::string_view controller) {
   std::istringstream lines(cgroup_text);
   for (std::string line; std::getline(lines, line);) {
@@ -59,10 +60,10 @@ std::optional<std::string> path_of(const std::string& cgroup_text, std::string_v
   return std::nullopt;
 }
 
-// Directories from our own group up to the mount point, ours first.
+// Returns the directories from this process's cgroup up to the mount point.
 std::vector<std::string> directories(const std::string& root, const Mount& mount, const std::string& path) {
   std::string relative = path;
-  // Without a cgroup namespace the path counts from the real root, of which only a part is mounted.
+  // Without a cgroup namespace, the path is relative to the real root, but only a subtree is mounted.
   if (mount.root != "/") {
     relative = path.compare(0, mount.root.size(), mount.root) == 0 ? path.substr(mount.root.size()) : "";
   }
@@ -76,7 +77,7 @@ std::vector<std::string> directories(const std::string& root, const Mount& mount
   return result;
 }
 
-// Where the files of `controller` are: a v1 hierarchy when one carries it, otherwise v2.
+// Returns the directories of `controller`, from a v1 hierarchy if one has it and from v2 otherwise.
 std::vector<std::string> controller_directories(const std::string& root, const std::vector<Mount>& mounts,
                                                 const std::string& cgroup_text, std::string_view controller) {
   if (const auto path = path_of(cgroup_text, controller)) {
@@ -111,13 +112,13 @@ std::optional<CpuQuota> quota_of(const std::string& directory) {
     quota_text = read_text(directory + "/cpu.cfs_quota_us").value_or("");
     period_text = read_text(directory + "/cpu.cfs_period_us").value_or("");
   }
-  const auto quota = parse_number(quota_text);  // "max" (v2) and "-1" (v1) are no numbers: unlimited
+  const auto quota = parse_number(quota_text);  // fails for "max" (v2) and "-1" (v1), which mean unlimited
   const auto period = parse_number(period_text);
   if (!quota || !period || *period == 0) return std::nullopt;
   return CpuQuota{.quota_us = *quota, .period_us = *period};
 }
 
-// "max" (v2) is no number; without a limit v1 gives one that no machine has.
+// Returns the memory limit, if any. Without a limit, v2 reports "max" and v1 reports a huge number.
 std::optional<std::uint64_t> memory_of(const std::string& directory) {
   constexpr std::uint64_t kUnlimited = std::uint64_t{1} << 62;
   for (const char* name : {"/memory.max", "/memory.limit_in_bytes"}) {
@@ -142,12 +143,12 @@ CgroupLimits read_cgroup_limits(const std::string& root) {
   CgroupLimits limits;
   const std::string groups = read_text(root + "/proc/self/cgroup").value_or("");
   const auto mounts = read_cgroup_mounts(root);
-  // The nearest group with the controller enabled decides: "effective" already includes its ancestors.
+  // Use the nearest cgroup that has the controller. Its effective set already reflects its ancestors.
   for (const auto& directory : controller_directories(root, mounts, groups, "cpuset")) {
     limits.cpus = cpus_of(directory);
     if (limits.cpus) break;
   }
-  // A quota of any ancestor throttles us too: the smallest counts.
+  // The quotas of all ancestors apply, so use the smallest.
   for (const auto& directory : controller_directories(root, mounts, groups, "cpu")) {
     const auto quota = quota_of(directory);
     if (quota && (!limits.quota || quota->cpus() < limits.quota->cpus())) limits.quota = quota;

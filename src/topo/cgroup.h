@@ -1,4 +1,4 @@
-// CPU and memory limits of the control group we run in, for cgroup v1, v2 and the hybrid of both.
+// Reads the CPU and memory limits of this process's cgroup. It supports cgroup v1, v2 and the hybrid layout.
 #pragma once
 
 #include <cstdint>
@@ -10,12 +10,13 @@
 namespace esc::topo {
 
 struct CgroupLimits {
-  std::optional<CpuSet> cpus;                 // unset: no cpuset controller governs us
-  std::optional<CpuQuota> quota;              // unset: unlimited
-  std::optional<std::uint64_t> memory_bytes;  // likewise
+  std::optional<CpuSet> cpus;                 // unset if no cpuset controller applies
+  std::optional<CpuQuota> quota;              // unset if unlimited
+  std::optional<std::uint64_t> memory_bytes;  // unset if unlimited
 };
 
-// Never fails: what cannot be read does not limit us. `root` is put before every path.
+// Returns the limits. A limit that cannot be read is treated as absent. `root` is a prefix for all paths.
+//
 // Sources: cgroups(7), Documentation/admin-guide/cgroup-v2.rst (cpu.max, cpuset.cpus.effective),
 // Documentation/scheduler/sched-bwc.rst (cpu.cfs_quota_us).
 [[nodiscard]] CgroupLimits read_cgroup_limits(const std::string& root);

@@ -9,7 +9,8 @@
 namespace esc::topo {
 namespace {
 
-// Of the fastest CPU's capacity; what is nearer is the same kind of core with another clock.
+// A CPU is slow below this percentage of the highest capacity. Smaller differences are only differences in
+// clock speed.
 constexpr std::uint64_t kSlowPercent = 80;
 
 }  // namespace

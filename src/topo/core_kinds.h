@@ -1,4 +1,4 @@
-// Fast and slow cores of one processor.
+// Detects the slow cores of a hybrid processor.
 #pragma once
 
 #include <string>
@@ -7,8 +7,8 @@
 
 namespace esc::topo {
 
-// The slower CPUs of a hybrid processor: Intel's efficiency cores, Arm's LITTLE ones. Empty when all are
-// alike, or the kernel does not say. `root` is put before every path.
+// Returns Intel's efficiency cores or Arm's LITTLE cores. The set is empty if all cores are alike or the
+// kernel does not report their kinds. `root` is a prefix for all paths.
 [[nodiscard]] CpuSet read_slow_cpus(const std::string& root, const CpuSet& online);
 
 }  // namespace esc::topo

@@ -14,7 +14,7 @@ std::string_view trim(std::string_view text) {
   return text;
 }
 
-// One decimal CPU number that uses up all of `text`.
+// Parses all of `text` as one decimal CPU number.
 bool parse_cpu(std::string_view text, std::uint32_t& cpu) {
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), cpu);
   return error == std::errc{} && end == text.data() + text.size() && cpu < kCpusMax;

@@ -15,9 +15,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int kStackedDevicesMax = 8;  // dm on md on partitions: no sane stack is deeper
+constexpr int kStackedDevicesMax = 8;  // recursion limit for stacks such as dm on md on partitions
 
-// The numa_node file of a PCI device holds -1 when firmware does not say.
+// The numa_node file of a PCI device holds -1 if the firmware reports no node.
 std::optional<std::uint32_t> read_node(const fs::path& file) {
   const auto text = read_text(file.string());
   if (!text || text->empty() || (*text)[0] < '0' || (*text)[0] > '9') return std::nullopt;
@@ -38,7 +38,7 @@ std::optional<std::uint32_t> node_of_sysfs_device(fs::path device, int depth) {
   return std::nullopt;
 }
 
-// Name of the interface that carries the numeric address; empty when none does (0.0.0.0, a name).
+// Returns the interface that has this IP address, or an empty string (as for 0.0.0.0 or a host name).
 std::string interface_of(const std::string& address) {
   in_addr v4{};
   in6_addr v6{};

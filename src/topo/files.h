@@ -1,4 +1,4 @@
-// Small text files of /sys and /proc.
+// Helpers that read small text files in /sys and /proc.
 #pragma once
 
 #include <fstream>
@@ -10,7 +10,7 @@
 
 namespace esc::topo {
 
-// Unset when the file does not exist or cannot be read.
+// Returns the file's contents, or nullopt if it cannot be read.
 [[nodiscard]] inline std::optional<std::string> read_text(const std::string& path) {
   std::ifstream in(path);
   if (!in) return std::nullopt;
@@ -19,7 +19,8 @@ namespace esc::topo {
   return text;
 }
 
-// Empty when the file is missing, unreadable, or holds something else ("(null)" in nohz_full).
+// Reads a CPU list. Returns an empty set if the file is unreadable or malformed, such as "(null)" in
+// nohz_full.
 [[nodiscard]] inline CpuSet read_cpu_list(const std::string& path) {
   const auto text = read_text(path);
   if (!text) return {};

@@ -1,4 +1,4 @@
-// Isolated CPUs and who may run on them.
+// Adds the isolated CPUs (isolcpus=) to the process's affinity mask.
 #include <sched.h>
 
 #include "esc/topo/topology.h"
@@ -24,7 +24,7 @@ void take_isolated_cpus() {
   for (const std::uint32_t cpu :
        with_isolated(affinity, read_cpu_list(files + "online"), isolated).to_vector())
     CPU_SET(cpu, &mask);
-  (void)::sched_setaffinity(0, sizeof mask, &mask);  // a cpuset may have the last word: the plan shows it
+  (void)::sched_setaffinity(0, sizeof mask, &mask);  // a cpuset may restrict it, which the plan shows
 }
 
 }  // namespace esc::topo

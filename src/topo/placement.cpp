@@ -12,9 +12,9 @@
 namespace esc::topo {
 namespace {
 
-// From so many physical cores on, one is left to housekeeping, the kernel's I/O workers and interrupts: with
-// two CPUs and two data cores the disk's completions wait for a data core, which costs twice the CPU per
-// event and most of the tail latency.
+// With at least this many physical cores, one is reserved for housekeeping, kernel I/O workers and
+// interrupts. With two data cores on two CPUs, disk completions wait for a data core, which doubles the CPU
+// time per record and causes most of the tail latency.
 constexpr std::size_t kPhysicalCoresWithRoomMin = 2;
 
 std::size_t physical_core_count(const Topology& topology, const CpuSet& set) {
@@ -25,7 +25,7 @@ std::size_t physical_core_count(const Topology& topology, const CpuSet& set) {
   return physical.size();
 }
 
-// Every CPU of the physical cores that `set` touches.
+// Returns `set` plus the SMT siblings of its CPUs.
 CpuSet with_siblings(const Topology& topology, const CpuSet& set) {
   std::set<std::uint32_t> physical;
   for (const Cpu& cpu : topology.cpus) {
@@ -38,7 +38,7 @@ CpuSet with_siblings(const Topology& topology, const CpuSet& set) {
   return all;
 }
 
-// Why CPUs an operator named cannot be used; empty when they can.
+// Explains why the requested CPUs cannot be used. Returns an empty string if they can.
 std::string why_unusable(const Topology& topology, const CpuSet& wanted) {
   const CpuSet missing = wanted - topology.allowed();
   if (missing.empty()) return {};
@@ -55,7 +55,7 @@ std::string why_unusable(const Topology& topology, const CpuSet& wanted) {
   return why;
 }
 
-// One planning run: the inputs, what has been decided so far, and the plan under construction.
+// Holds the inputs and intermediate results of one plan_placement() call.
 class Planner {
  public:
   Planner(const Topology& topology, const PlacementRequest& request)
@@ -176,12 +176,12 @@ void Planner::decide_core_count() {
   cores_ = static_cast<std::uint32_t>(std::clamp<std::size_t>(count, 1, kCoresMax));
 }
 
-// CPUs a data core may be pinned to.
+// Returns the CPUs to which a data core may be pinned.
 CpuSet Planner::candidates() const {
   if (!request_.cpu_list.empty()) return request_.cpu_list;
   const CpuSet rest = allowed_ - request_.housekeeping_cpus;
   const CpuSet all = rest.empty() ? allowed_ : rest;
-  // One slow core would hold up all others. `cores_` is 0 as long as their number is open.
+  // One slow core would delay all others. `cores_` is 0 until the core count is decided.
   const CpuSet fast = all - topology_.slow;
   return fast.empty() || fast.count() < cores_ ? all : fast;
 }
@@ -249,8 +249,9 @@ void Planner::place_unpinned() {
   }
 }
 
-// The memory node data cores should live on: the log's disk decides, then the data disk, then the network
-// card; otherwise the lowest node with enough physical cores, so that the mesh stays on one socket.
+// Returns the preferred NUMA node, which is that of the WAL disk, the data disk or the network card, in this
+// order. The fallback is the lowest node with enough physical cores, which keeps traffic between cores on one
+// socket.
 std::uint32_t Planner::home_node(const CpuSet& set) const {
   std::map<std::uint32_t, CpuSet> by_node;
   for (const Cpu& cpu : topology_.cpus) {
@@ -265,8 +266,9 @@ std::uint32_t Planner::home_node(const CpuSet& set) const {
   return by_node.begin()->first;
 }
 
-// The best `count` CPUs of `set`, best first. Order of preference: isolated; fast; a physical core of its
-// own; the home node; not CPU 0's physical core (it serves timers and interrupts); a shared L3; low numbers.
+// Returns the best `count` CPUs of `set`, best first. In order of priority, a CPU should be isolated, be
+// fast, have its own physical core, be on the preferred NUMA node, avoid CPU 0's physical core (which serves
+// timers and interrupts), share an L3 cache, and have a low number.
 std::vector<Cpu> Planner::choose(const CpuSet& set, std::size_t count) const {
   const std::uint32_t home = home_node(set);
   const Cpu* cpu0 = topology_.find(0);
@@ -293,7 +295,7 @@ std::vector<Cpu> Planner::choose(const CpuSet& set, std::size_t count) const {
 void Planner::place_pinned() {
   std::vector<Cpu> chosen = choose(candidates(), cores_);
   ESC_ASSERT(chosen.size() == cores_);
-  // Neighbouring data cores get neighbouring CPUs.
+  // Adjacent data cores get adjacent CPUs.
   std::ranges::sort(chosen, {},
                     [](const Cpu& cpu) { return std::tuple(cpu.numa_node, cpu.l3_group, cpu.id); });
   std::map<std::uint32_t, std::uint32_t> users;  // physical core -> data cores on it
@@ -376,7 +378,7 @@ void Planner::place_housekeeping() {
           shared.to_string()));
     }
   } else {
-    // From best to worst: own physical cores, siblings of data cores, isolated leftovers, shared CPUs.
+    // Prefer free physical cores, then SMT siblings of data cores, unused isolated CPUs and shared CPUs.
     const CpuSet balanced = allowed_ - topology_.isolated;
     for (const CpuSet& set : {balanced - with_siblings(topology_, pinned), balanced - pinned,
                               allowed_ - pinned, balanced, allowed_}) {
@@ -384,7 +386,7 @@ void Planner::place_housekeeping() {
       plan_.housekeeping_cpus = set;
       break;
     }
-    // Normal on a small machine; harmful only where the data cores never let go of their CPUs.
+    // Sharing is normal on a small machine and is harmful only if the data cores spin.
     if (pinned.intersects(plan_.housekeeping_cpus) && plan_.idle == IdleStrategy::spin) {
       warn(
           fmt::format("No CPU is left for housekeeping and the kernel's io workers: on CPUs {} they compete "
@@ -394,7 +396,7 @@ void Planner::place_housekeeping() {
     }
   }
   reason(fmt::format("Housekeeping threads run on CPUs {}.", plan_.housekeeping_cpus.to_string()));
-  // A worker that completes a write for a core should be near its memory.
+  // I/O workers should run on the NUMA nodes of the data cores.
   CpuSet near;
   for (const Cpu& cpu : topology_.cpus) {
     const bool local = std::ranges::any_of(

@@ -1,4 +1,4 @@
-// Plans as text for people and as JSON for programs.
+// Formats a placement plan as text or JSON.
 #include <fmt/format.h>
 
 #include <iterator>
@@ -20,7 +20,7 @@ std::string or_none(const CpuSet& set) {
   return set.empty() ? std::string("none") : set.to_string();
 }
 
-// Our own sentences carry quotes, never control characters; both are escaped all the same.
+// Returns `text` as a JSON string, with quotes and control characters escaped.
 std::string json_text(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {

@@ -1,4 +1,4 @@
-// The hwloc reader: everything else of this module works without it.
+// Reads the topology with hwloc. No other file in this module depends on hwloc.
 #include "esc/topo/topology.h"
 
 #include <hwloc.h>
@@ -38,12 +38,12 @@ std::uint32_t logical_index_of_ancestor(hwloc_topology_t topology, hwloc_obj_typ
   return ancestor == nullptr ? otherwise : ancestor->logical_index;
 }
 
-// Some virtual machines report no L3: then the whole package shares whatever there is.
+// Some virtual machines report no L3 cache. The package is then treated as one cache group.
 std::uint32_t l3_group_of(hwloc_topology_t topology, hwloc_obj_t pu, std::uint32_t package) {
   return logical_index_of_ancestor(topology, HWLOC_OBJ_L3CACHE, pu, package);
 }
 
-// NUMA nodes are memory children in hwloc 2, not ancestors: the smallest local one by cpuset counts.
+// In hwloc 2, NUMA nodes are not ancestors of CPUs, so this returns the first node whose cpuset has the CPU.
 std::uint32_t numa_node_of(hwloc_topology_t topology, std::uint32_t cpu) {
   hwloc_obj_t node = nullptr;
   while ((node = hwloc_get_next_obj_by_type(topology, HWLOC_OBJ_NUMANODE, node)) != nullptr) {
@@ -75,7 +75,7 @@ void add_cpus(hwloc_topology_t hwloc, Topology& topology) {
 CpuSet own_affinity(const CpuSet& otherwise) {
   cpu_set_t mask;
   CPU_ZERO(&mask);
-  // Fails on kernels configured for more than 1024 CPUs; hwloc's restriction still holds then.
+  // The call fails on kernels configured for more than 1024 CPUs. hwloc's restriction still applies.
   if (sched_getaffinity(0, sizeof mask, &mask) != 0) return otherwise;
   CpuSet set;
   for (std::uint32_t cpu = 0; cpu < kCpusMax; ++cpu) {

@@ -1,6 +1,6 @@
-// Ports for datagrams by DPDK. In a build without it the first two functions say so.
+// Datagram ports that use DPDK. In a build without DPDK, may_open_ports() and open_ports() return an error.
 //
-// Threading and errors: as in esc/io/ports.h.
+// The threading and error conventions of esc/io/ports.h apply.
 #pragma once
 
 #include <cstdint>
@@ -11,15 +11,17 @@
 
 namespace esc::dpdk {
 
-// Whether this process could, without touching the device: an address on the PCI bus, or one of the kernel's
-// interfaces, which DPDK then uses through a packet socket.
+// Checks whether this process can use the device, without changing it. `device` is a PCI address or the name
+// of a kernel interface, which DPDK accesses through a packet socket.
 [[nodiscard]] Status may_open_ports(const std::string& device);
-// Once in a process. DPDK's own threads run on `cpus`. If the device has too few queues, or cannot steer
-// datagrams to them, there are fewer ports than wanted, and `warnings` receives the cause.
+// Initializes DPDK and opens the ports. Call it at most once per process. DPDK's own threads run on `cpus`.
+// If the device has too few queues or cannot steer datagrams to them, the function returns fewer ports than
+// requested and adds the cause to `warnings`.
 [[nodiscard]] Result<io::Ports> open_ports(const io::PortsWanted& wanted,
                                            const std::vector<std::uint32_t>& cpus,
                                            std::vector<std::string>& warnings);
-// True once after the device was reset from outside, which ends its traffic. Any thread may ask.
+// Returns true if the device has been reset externally since the last call. A reset stops its traffic. Any
+// thread may call this function.
 [[nodiscard]] bool take_reset();
 
 }  // namespace esc::dpdk

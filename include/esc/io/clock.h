@@ -1,13 +1,15 @@
-// Contract of time: a monotonic clock for deadlines, a wall clock for Kafka timestamps, timers.
+// The clock interface. It provides a monotonic clock for deadlines, a wall clock for Kafka timestamps, and
+// timers.
 //
-// Threading: one core. `now()` is cached once per loop turn, so it is cheap and constant in a turn.
+// Threading: a Clock belongs to one core. now() is cached once per event loop iteration, so it is cheap and
+// does not change during an iteration.
 #pragma once
 
 #include "esc/base/units.h"
 
 namespace esc::io {
 
-// A one-shot timer, owned by the caller, who disarms it before destroying it.
+// A one-shot timer. The caller owns it and must disarm it before destroying it.
 struct Timer {
   using Fire = void (*)(Timer&);
   Fire fire = nullptr;
@@ -23,12 +25,14 @@ class Clock {
   virtual ~Clock() = default;
   [[nodiscard]] virtual Nanos now() const = 0;
   [[nodiscard]] virtual WallMs wall_ms() const = 0;
-  // For what must end in time whatever happens to the machine: read anew with each call, and it goes on while
-  // the machine is suspended. Not to be compared with now().
+  // Returns the time since boot, for deadlines that must expire even if the machine is suspended
+  // (CLOCK_BOOTTIME). The value is not cached and must not be compared with now().
   [[nodiscard]] virtual Nanos since_boot() const { return now(); }
-  // The time at this moment, for what is shorter than a turn; a simulated turn takes none.
+  // Returns the uncached monotonic time, for intervals shorter than a loop iteration. In the simulator, it
+  // equals now().
   [[nodiscard]] virtual Nanos exact() const { return now(); }
-  // Fires once at or after `deadline`, from the loop. Re-arming an armed timer moves it.
+  // Schedules the timer to fire once, from the event loop, at or after `deadline`. If the timer is already
+  // armed, its deadline is replaced.
   virtual void arm(Timer& timer, Nanos deadline) = 0;
   virtual void disarm(Timer& timer) = 0;  // no-op when not armed
 };

@@ -1,9 +1,10 @@
-// Contract of a core's port for datagrams between nodes, which the lanes of its links share. UDP, AF_XDP,
-// DPDK and the simulator fulfil it. A datagram may be lost, doubled, damaged or overtaken.
+// The interface of a core's datagram port. The core's peer links share the port for the datagram path, which
+// sends small messages over UDP with TCP as the fallback. The implementations use kernel UDP, AF_XDP, DPDK or
+// the simulator. A datagram may be lost, duplicated, corrupted or reordered.
 //
-// Each datagram begins with a token of eight bytes, by which it finds its handler.
+// Each datagram begins with an 8-byte token that selects its handler.
 //
-// Threading: one core. Handlers are called from the loop, and may send.
+// Threading: a port belongs to one core. The event loop calls the handlers, which may call send().
 #pragma once
 
 #include <algorithm>
@@ -15,12 +16,13 @@
 
 namespace esc::io {
 
-using LinkAddress = std::array<std::uint8_t, 6>;  // of Ethernet
+using LinkAddress = std::array<std::uint8_t, 6>;  // an Ethernet (MAC) address
 
-// Ports that bypass the kernel ask nobody for the way: they go by `link` alone.
+// The address of a datagram port. Kernel-bypass ports do no routing or ARP lookup and send directly to the
+// MAC address in `link`.
 struct DatagramAddress {
   LinkAddress link{};
-  std::uint32_t ip = 0;  // IPv4, as a number
+  std::uint32_t ip = 0;  // IPv4 address in host byte order
   std::uint16_t port = 0;
   bool operator==(const DatagramAddress&) const = default;
 };
@@ -28,7 +30,7 @@ struct DatagramAddress {
 class DatagramHandler {
  public:
   virtual ~DatagramHandler() = default;
-  // The bytes are the handler's during the call, also to change them.
+  // Handles one datagram. The bytes are valid only during the call, and the handler may modify them.
   virtual void on_datagram(ByteSpan bytes) = 0;
 };
 
@@ -37,11 +39,12 @@ class Datagrams {
   virtual ~Datagrams() = default;
 
   [[nodiscard]] virtual DatagramAddress address() const = 0;
-  // The bytes of a datagram at most, either way.
+  // Returns the size in bytes of the largest datagram that the port can send or receive.
   [[nodiscard]] virtual std::uint32_t room() const = 0;
-  // Where to write the next one: room() bytes. Empty: there is no memory now, and it counts as lost.
+  // Returns a buffer of room() bytes for the next outgoing datagram. The result is empty if no buffer is
+  // free, and the caller then treats the datagram as lost.
   [[nodiscard]] virtual ByteSpan next() = 0;
-  // The first `bytes` of next() leave with the loop's next poll.
+  // Queues the first `bytes` bytes of the buffer from next(). The loop's next poll transmits them.
   virtual void send(const DatagramAddress& to, std::uint32_t bytes) = 0;
 
   void listen(std::uint64_t token, DatagramHandler& handler) { listeners_.push_back({token, &handler}); }
@@ -61,7 +64,7 @@ class Datagrams {
     std::uint64_t token = 0;
     DatagramHandler* handler = nullptr;
   };
-  std::vector<Listener> listeners_;  // one for each link of the core
+  std::vector<Listener> listeners_;  // one for each peer link on this core
 };
 
 }  // namespace esc::io

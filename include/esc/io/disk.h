@@ -1,11 +1,12 @@
-// Contract of the disk: asynchronous operations on files, with intrusive completions that the
-// caller owns, and a few blocking helpers for startup and offline tools.
+// The disk interfaces. Disk runs asynchronous file operations, and Files provides blocking access for startup
+// and offline tools.
 //
-// Two implementations: the io_uring loop (`UringLoop`) and the simulated disk used by tests and the
-// simulator. Everything above `io` names only this header.
+// UringLoop implements Disk with io_uring, and sim::SimDisk implements it for tests and the simulator. Higher
+// layers depend only on this header.
 //
-// Threading: a Disk belongs to one core; submit() and every completion happen on it.
-// Errors: an operation ends with `error` (Errc) and, for messages, `os_error` (errno).
+// Threading: a Disk belongs to one core, on which submit() and all completions run.
+//
+// Errors: a failed operation sets `error`, and stores errno in `os_error` for use in messages.
 #pragma once
 
 #include <sys/uio.h>
@@ -22,39 +23,40 @@ namespace esc::io {
 
 struct FileHandle {
   int fd = -1;
-  bool direct = false;  // opened around the page cache
+  bool direct = false;  // opened with O_DIRECT
   [[nodiscard]] bool valid() const { return fd >= 0; }
 };
 
-// How a file is opened. `direct` is O_DIRECT, `direct_dsync` O_DIRECT|O_DSYNC: every buffer, offset and
-// length is a multiple of kBlockBytes, and a completed write is on stable storage.
+// Options for opening a file. `direct` means O_DIRECT, and `direct_dsync` means O_DIRECT|O_DSYNC. With either
+// one, buffers, offsets and lengths must be aligned to kBlockBytes. With `direct_dsync`, a completed write is
+// durable.
 struct OpenFlags {
   bool write = false;
-  bool create = false;     // create when missing (mode 0640)
-  bool exclusive = false;  // with create: fail when it exists
+  bool create = false;     // create the file if it is missing (mode 0640)
+  bool exclusive = false;  // with `create`, fail if the file exists
   bool direct = false;
-  bool random = false;  // no read-ahead: the kernel reads what is asked for, and nothing besides
+  bool random = false;  // disable read-ahead
   bool direct_dsync = false;
 };
 
-// One asynchronous operation. The caller owns it, and everything it points to, until `done` runs.
-// `done` runs on the owning core, from the loop, never from inside submit(); it may submit again,
-// reusing the same object.
+// One asynchronous operation. The caller must keep it, and everything it points to, alive until `done` runs.
+// The event loop calls `done` on the owning core, never from inside submit(). `done` may submit the same
+// object again.
 struct DiskOp {
   enum class Kind : std::uint8_t {
-    open,        // path, flags -> file
-    close,       // file
-    read,        // file, offset, buffer -> transferred (< size only at end of file)
-    write,       // file, offset, buffer or pieces; all bytes or an error
-    sync_data,   // file: fdatasync; with `uncached`, the pages of offset and length leave the cache then
-    sync_range,  // file, offset, length: starts write-back of dirty pages, a hint, not durability
-    truncate,    // file, length
-    allocate,    // file, offset, length: space for the range, which reads as zeroes; the file grows over it
-    punch,       // file, offset, length: the range's space is free again and reads as zeroes
-    rename,      // path -> path2
-    remove,      // path (a file)
-    make_dir,    // path; an existing directory is success
-    sync_dir,    // path: fsync of a directory, makes create, rename and remove durable
+    open,        // opens `path` with `flags` and sets `file`
+    close,       // closes `file`
+    read,        // reads `file` at `offset` into `buffer`; short only at the end of the file
+    write,       // writes all of `buffer` or `pieces` to `file` at `offset`, or fails
+    sync_data,   // fdatasync on `file`; with `uncached`, then evicts `length` bytes at `offset`
+    sync_range,  // starts write-back of `length` bytes at `offset`; does not make them durable
+    truncate,    // sets the size of `file` to `length`
+    allocate,    // allocates `length` bytes at `offset`, growing the file; new space reads as zeros
+    punch,       // deallocates `length` bytes at `offset`, which then read as zeros
+    rename,      // renames `path` to `path2`
+    remove,      // removes the file `path`
+    make_dir,    // creates the directory `path`; succeeds if it exists
+    sync_dir,    // fsync on the directory `path`; makes creations, renames and removals durable
   };
   using Done = void (*)(DiskOp&);
 
@@ -63,8 +65,9 @@ struct DiskOp {
   FileHandle file{};
   std::uint64_t offset = 0;
   std::uint64_t length = 0;
-  bool uncached = false;                   // write, sync_data: leave the page cache as soon as written back
-                                           // (a hint, cleared where the kernel knows no such writes)
+  // For write and sync_data, a hint to evict the data from the page cache after write-back. The flag is
+  // cleared if the kernel does not support uncached writes.
+  bool uncached = false;
   ByteSpan buffer{};                       // read target, or write source (not modified)
   std::span<const struct iovec> pieces{};  // write source when buffer is empty; at most IOV_MAX
   const char* path = nullptr;              // NUL-terminated
@@ -86,11 +89,11 @@ struct DiskOp {
 class Disk {
  public:
   virtual ~Disk() = default;
-  // Queues the operation. Never fails synchronously, never blocks. Short transfers are continued
-  // by the implementation. Operations on the same file may complete in any order.
+  // Queues the operation. The call never blocks or fails. The implementation continues short reads and
+  // writes. Operations on the same file may complete in any order.
   virtual void submit(DiskOp& op) = 0;
-  // Startup only: memory from which O_DIRECT writes will come, so that the kernel can pin it once.
-  // A hint; may fail silently when locked memory is limited.
+  // Registers the source memory of O_DIRECT writes, so that the kernel pins it only once. Call it only at
+  // startup. Registration is a hint and may fail silently if locked memory is limited.
   virtual void register_memory(ByteSpan region) = 0;
 };
 
@@ -100,8 +103,8 @@ struct DirectoryEntry {
   bool is_directory = false;
 };
 
-// Blocking file access at startup and for offline tools; errors are sentences with the path. An existing file
-// that is opened for writing is quiet: direct writes that a dead process had under way there have landed.
+// Blocking file access for startup and offline tools. Error messages include the path. Opening an existing
+// file for writing waits for any direct writes that a killed process left in flight.
 class Files {
  public:
   virtual ~Files() = default;
@@ -111,7 +114,7 @@ class Files {
   [[nodiscard]] virtual Result<FileHandle> open(const std::string& path, OpenFlags flags) = 0;
   virtual void close(FileHandle file) = 0;
   [[nodiscard]] virtual Result<std::uint64_t> size(FileHandle file) = 0;
-  // Bytes read; fewer than asked only at end of file.
+  // Returns the number of bytes read, which is less than requested only at the end of the file.
   [[nodiscard]] virtual Result<std::uint64_t> read(FileHandle file, std::uint64_t offset, ByteSpan into) = 0;
   [[nodiscard]] virtual Status write(FileHandle file, std::uint64_t offset, ByteView from) = 0;
   [[nodiscard]] virtual Status truncate(FileHandle file, std::uint64_t bytes) = 0;
@@ -122,8 +125,9 @@ class Files {
   [[nodiscard]] virtual Result<bool> exists(const std::string& path) = 0;
 };
 
-// Temporary name, write, sync, rename, sync of the directory: after success the file has the new
-// contents for good, after a crash either the old or the new ones. Blocking, like Files.
+// Replaces a file atomically. The function writes and syncs a temporary file, renames it, and syncs the
+// directory. On success, the new contents are durable. After a crash, the file has either the old or the new
+// contents. The call blocks.
 [[nodiscard]] Status write_file_atomically(Files& files, const std::string& path, ByteView contents);
 [[nodiscard]] Result<std::vector<std::byte>> read_whole_file(Files& files, const std::string& path,
                                                              std::uint64_t bytes_max);

@@ -1,4 +1,5 @@
-// The outside world of a core, handed down explicitly. The simulator provides its own.
+// Env bundles a core's disk, network, clock and random number generator. Components receive it explicitly, so
+// that the simulator can substitute its own implementations.
 #pragma once
 
 #include "esc/base/prng.h"
@@ -12,8 +13,8 @@ namespace esc::io {
 struct Env {
   Disk& disk;
   Files& files;
-  Net& net;              // for clients
-  Transport& transport;  // for other nodes
+  Net& net;              // client connections
+  Transport& transport;  // connections to other nodes
   Clock& clock;
   Prng& prng;
 };

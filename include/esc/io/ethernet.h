@@ -1,7 +1,8 @@
-// What the kernel would do for a port that bypasses it: Ethernet, IPv4 and UDP around a datagram, and answers
-// to ARP. No options, fragments, VLANs or routes.
+// A minimal network stack for kernel-bypass ports. It writes and parses the Ethernet, IPv4 and UDP headers of
+// a datagram (the envelope) and responds to ARP requests. It does not support IP options, fragments, VLANs or
+// routing.
 //
-// Pure. What is read comes from the network and is never trusted.
+// The functions do no I/O and treat received packets as untrusted.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +16,12 @@ inline constexpr std::uint32_t kEthernetBytes = 14;
 inline constexpr std::uint32_t kIpAndUdpBytes = 28;
 inline constexpr std::uint32_t kEnvelopeBytes = kEthernetBytes + kIpAndUdpBytes;
 
-// Writes the first kEnvelopeBytes of `packet`; the datagram is the rest. UDP has no checksum: frames have
-// theirs.
+// Writes the headers into the first kEnvelopeBytes of `packet`. The rest of `packet` is the payload. The UDP
+// checksum is omitted because the payload has its own.
 void write_envelope(const DatagramAddress& from, const DatagramAddress& to, ByteSpan packet);
-// The datagram in a packet to this address and port; otherwise empty.
+// Returns the UDP payload if the packet is addressed to `own`, and an empty span otherwise.
 [[nodiscard]] ByteSpan open_envelope(const DatagramAddress& own, ByteSpan packet);
-// When the packet asks who has this address, it is made the answer.
+// Turns an ARP request for `own` into its reply, in place. Returns false for any other packet.
 [[nodiscard]] bool respond_to_arp(const DatagramAddress& own, ByteSpan packet);
 
 }  // namespace esc::io

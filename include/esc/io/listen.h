@@ -1,5 +1,5 @@
-// Opening a listening socket: blocking, outside the data path. Errors name the address, the cause and the
-// fix.
+// Functions that open listening sockets. They block, so the data path must not use them. Error messages give
+// the address, the cause and the fix.
 #pragma once
 
 #include <sys/socket.h>
@@ -13,19 +13,21 @@
 namespace esc::io {
 
 struct ListeningSocket {
-  int fd = -1;  // the caller's; closed on exec
+  int fd = -1;  // owned by the caller; closed on exec
   std::uint16_t port = 0;
   sa_family_t family = AF_UNSPEC;
 };
 
-// One socket for each address of `host`, all on the same port: localhost is 127.0.0.1 and ::1. `host`: a name
-// or a number; empty or "*" is every interface. `port` 0: any. Waits up to a second for a port that is taken.
-// A `host` that begins with '/' is the path of a Unix socket, which only this user may open. One that is
-// there is replaced: the caller knows that its process has ended.
+// Opens one socket for each address of `host`, all on the same port. For example, localhost yields 127.0.0.1
+// and ::1. `host` is a name or an IP address; "" and "*" mean all interfaces. Port 0 selects a free port. If
+// the port is in use, the function retries for up to one second.
+//
+// A `host` that begins with '/' is the path of a Unix socket, which only the current user may open. An
+// existing socket file is replaced, so the caller must ensure that no process still uses it.
 [[nodiscard]] Result<std::vector<ListeningSocket>> open_listening_sockets(const std::string& host,
                                                                           std::uint16_t port,
                                                                           std::uint32_t backlog);
-// The first of them only.
+// Works like open_listening_sockets(), but returns only the first socket.
 [[nodiscard]] Result<ListeningSocket> open_listening_socket(const std::string& host, std::uint16_t port,
                                                             std::uint32_t backlog);
 

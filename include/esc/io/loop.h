@@ -1,9 +1,9 @@
-// The event loop of one core as its users see it: disk, network and clock behind one wait.
+// The interface of a core's event loop, which waits for disk I/O, network I/O and timers in a single call.
 //
-// Two implementations: the io_uring loop (`UringLoop`) and the simulated one (`sim::SimLoop`). The loops of
-// one node are of one kind.
-// Threading: the first poll() binds the loop to its calling thread, and from then on every call is made
-// there. Exceptions: wake() from any thread, wake_from() from the thread of the sender's loop.
+// The implementations are UringLoop and sim::SimLoop. All loops of a node use the same implementation.
+//
+// Threading: the first poll() binds the loop to the calling thread, which must make all later calls except
+// wake() and wake_from().
 #pragma once
 
 #include <cstdint>
@@ -18,27 +18,28 @@ namespace esc::io {
 
 class Loop : public Disk, public Net, public Clock {
  public:
-  // Links to other nodes, by the same loop.
+  // Returns this loop's transport for connections to other nodes.
   [[nodiscard]] virtual Transport& transport() = 0;
 
-  // One turn: submits what was prepared, waits for a completion, a timer or a wake-up, but not beyond
-  // `wait_until` (a value of the clock of now(); 0 or the past: do not wait), then runs callbacks.
-  // Returns the amount of work done (completions, timers, closings).
+  // Runs one iteration. It submits the prepared operations, waits for a completion, a timer or a wake-up, and
+  // runs the callbacks. `wait_until` is the deadline of the wait on the clock of now(); 0 or a past time
+  // means no wait. Returns the number of completions, timers and closed connections that it handled.
   virtual std::uint32_t poll(Nanos wait_until) = 0;
-  // Hands prepared operations to the kernel now, in the middle of a turn, without running callbacks.
+  // Submits the prepared operations to the kernel immediately, without running callbacks.
   virtual void flush() = 0;
 
-  // A wait would be spent polling a network card, and not asleep.
+  // Returns true if a wait would busy-poll a network card instead of sleeping.
   [[nodiscard]] virtual bool polls_card() const { return false; }
 
-  // Ends the current or next wait. Any thread; async-signal-safe.
+  // Interrupts the current or next wait. Any thread may call it, and it is async-signal-safe.
   virtual void wake() = 0;
-  // The same from the core that owns `sender`, a loop of the same kind: cheaper where there is a way.
+  // Works like wake(), but can be cheaper. Call it on the thread of `sender`, which must be a loop of the
+  // same implementation.
   virtual void wake_from(Loop& sender) = 0;
 
   [[nodiscard]] virtual std::uint32_t connections_open() const = 0;
   [[nodiscard]] virtual std::uint32_t disk_ops_in_flight() const = 0;
-  // For how long the oldest durable write of a log has been with the disk; 0: there is none.
+  // Returns how long the oldest pending durable WAL write has been in flight, or 0 if there is none.
   [[nodiscard]] virtual Nanos oldest_log_write() const { return 0; }
 };
 

@@ -1,6 +1,7 @@
-// The mesh's Waker over loops: wakes the loop of `target` through the ring of `from`.
+// LoopWaker lets the mesh (the message queues between cores) wake a sleeping core. It sends the wake-up
+// through the sending core's event loop.
 //
-// Threading: filled before the cores start, read-only afterwards.
+// Threading: all loops are added before the cores start, and the object is read-only afterward.
 #pragma once
 
 #include <vector>
@@ -13,7 +14,7 @@ namespace esc::io {
 
 class LoopWaker final : public ring::Waker {
  public:
-  // The loop of the next core, in core order.
+  // Registers a core's loop. Loops must be added in order of core id.
   void add(Loop& loop) { loops_.push_back(&loop); }
   void wake(CoreId from, CoreId target) override {
     ESC_ASSERT(from.value() < loops_.size());

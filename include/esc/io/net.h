@@ -1,4 +1,4 @@
-// Contract of the network between servers and their clients: streams over TCP.
+// The network interface for client connections over TCP and Unix sockets.
 #pragma once
 
 #include <cstdint>
@@ -11,48 +11,49 @@
 
 namespace esc::io {
 
-// While clients hold every receive buffer, the others are heard with these: one short piece at a time for
-// each connection, and enough for thousands that keep theirs. Their loans come behind those of the ordinary
-// buffers.
+// The number and size of the small reserve buffers. When all regular receive buffers are in use, each client
+// connection receives into one small buffer at a time. There are enough for thousands of connections to hold
+// one each. Their ReceiveLoan indexes follow those of the regular buffers.
 inline constexpr std::uint32_t kShortReceiveBuffers = 16 * 1024;
 inline constexpr std::uint32_t kShortReceiveBytes = 4096;
 
 class Net : public Streams {
  public:
-  // Starts to listen; returns the bound port (useful with port 0). Blocking; startup only.
-  // A name: on all its addresses. A path, which begins with '/': a Unix socket for this user alone. One in
-  // use is an error that names the address and what to do. Each accepted socket says which `listener` it came
-  // by; the caller numbers them.
+  // Starts listening and returns the bound port, which is useful with port 0. The call blocks and is only for
+  // startup. A host name binds all of its addresses. A `host` that begins with '/' is a Unix socket that only
+  // the current user may open. If the address is in use, the error gives the address and the fix. Each
+  // accepted socket carries `listener`, an id that the caller chooses.
   [[nodiscard]] virtual Result<std::uint16_t> listen(const std::string& host, std::uint16_t port,
                                                      ListenerId listener, AcceptHandler& handler) = 0;
   // Stops accepting on every listener of this Net.
   virtual void stop_listening() = 0;
-  // Takes over the socket and starts to receive. Errc::busy when all connection slots are used (the
-  // socket is then closed).
+  // Takes ownership of the socket and starts receiving. If all connection slots are in use, it closes the
+  // socket and returns Errc::busy.
   [[nodiscard]] virtual std::expected<ConnectionId, Errc> adopt(AcceptedSocket socket,
                                                                 ConnectionHandler& handler) = 0;
-  // Begins a connection to a server; on_connected or on_closed follows. `host`: address, or a name to look up
-  // aside.
+  // Starts connecting to a server. The handler later receives on_connected() or on_closed(). `host` is an IP
+  // address or a name, which is resolved on another thread.
   [[nodiscard]] virtual std::expected<ConnectionId, Errc> connect(const std::string& host, std::uint16_t port,
                                                                   ConnectionHandler& handler) = 0;
-  // The other side will see an error (RST) instead of an orderly end, and may lose what it has not read yet.
+  // Makes close() reset the connection (RST). The peer sees an error and may lose unread data.
   virtual void reset_on_close(ConnectionId) {}
-  // How much the other machine has taken of all that was sent; it grows while a long send() is under way. A
-  // system call.
+  // Returns the total number of bytes that the peer has acknowledged at the TCP level, which shows the
+  // progress of a long send(). Makes a system call.
   [[nodiscard]] virtual std::uint64_t acknowledged_bytes(ConnectionId) { return 0; }
-  // What this machine has not sent yet, as the other one takes no more. A system call.
+  // Returns the number of bytes that the kernel has queued but not yet sent, for example because the peer's
+  // receive window is full. Makes a system call.
   [[nodiscard]] virtual std::uint64_t unsent_bytes(ConnectionId) { return 0; }
-  // Who the other side is by a certificate that this one trusts: its subject, an X.501 Name in DER. Known
-  // from the first byte that is received on; empty: it has shown none.
+  // Returns the subject of the peer's verified certificate as a DER-encoded X.501 Name, or an empty string if
+  // the peer presented none. The subject is available from the first on_received() call.
   [[nodiscard]] virtual std::string peer_subject(ConnectionId) { return {}; }
-  // The DER of that certificate's subjectAltName extension; empty if it has none.
+  // Returns the DER-encoded subjectAltName extension of that certificate, or an empty string if it has none.
   [[nodiscard]] virtual std::string peer_alternative_names(ConnectionId) { return {}; }
 
   struct CertificateEnd {
     std::string_view listener;  // empty for the node's default certificate; lives as long as this Net
     WallMs end = 0;
   };
-  // Returns when each certificate expires that the node presents to clients.
+  // Returns the expiry time of each certificate that the node presents to clients.
   [[nodiscard]] virtual std::vector<CertificateEnd> certificate_ends() { return {}; }
 };
 

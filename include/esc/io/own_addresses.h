@@ -1,4 +1,5 @@
-// Which machine a host of the configuration is. Blocking, for starts: names are looked up.
+// Determines whether a configured host is this machine. find_host() blocks on name resolution, so it is only
+// for startup.
 #pragma once
 
 #include <cstdint>
@@ -7,13 +8,13 @@
 namespace esc::io {
 
 enum class HostPlace : std::uint8_t {
-  here,            // an address of this machine, or a name of one
-  named_loopback,  // a name that leads to loopback addresses only, as Debian's own name of a machine does
-  elsewhere,       // this machine cannot listen there
-  unknown,         // nobody knows the name, or nobody could be asked
+  here,            // an address of this machine, or a name that resolves to one
+  named_loopback,  // a name that resolves only to loopback addresses, like the host name on Debian
+  elsewhere,       // an address that this machine cannot bind
+  unknown,         // the name does not exist, or no name server responded
 };
 [[nodiscard]] HostPlace find_host(const std::string& host);
-// An address that only this machine reaches, or a name that always means such a one. Looks nothing up.
+// Returns true for a loopback address or a name reserved for one, such as localhost. Does not resolve names.
 [[nodiscard]] bool is_loopback(const std::string& host);
 
 }  // namespace esc::io

@@ -1,8 +1,9 @@
-// Ports for datagrams on a real machine, one for each core: by the kernel's UDP or by AF_XDP here, by DPDK in
-// esc/dpdk/ports.h. On the wire all are UDP over IPv4, and understand each other.
+// Datagram ports for small messages between nodes, one per core. This header opens ports that use kernel UDP
+// or AF_XDP, and esc/dpdk/ports.h opens DPDK ports. All of them send UDP over IPv4, so they interoperate.
 //
-// Threading: opened on any thread, then each is its loop's (LoopOptions::port).
-// Errors: a message is a cause, ": " and what to do about it.
+// Threading: any thread may open the ports. Afterward, each is used by one event loop (LoopOptions::port).
+//
+// Errors: messages have the form "cause: fix".
 #pragma once
 
 #include <cstdint>
@@ -18,51 +19,54 @@ namespace esc::io {
 
 class Port : public Datagrams {
  public:
-  // Hands what has come to the handlers, a bounded number; returns how many. Asked in every turn.
+  // Delivers a bounded number of received datagrams to their handlers and returns that number. The loop calls
+  // it in every iteration.
   virtual std::uint32_t receive() = 0;
-  // What send() has gathered leaves.
+  // Transmits the datagrams that send() has queued.
   virtual void flush() = 0;
-  // Readable when something has come. -1: nothing wakes a core that sleeps.
+  // Returns a descriptor that becomes readable when a datagram arrives, or -1 if the port can only be polled.
   [[nodiscard]] virtual int descriptor() const = 0;
 };
 using Ports = std::vector<std::unique_ptr<Port>>;
 
-// A network interface of this process's namespace.
+// A network interface in this process's network namespace.
 struct Card {
   std::string name;
   std::uint32_t index = 0;
-  std::string driver{};  // empty: it does not say
+  std::string driver{};  // empty if unknown
   bool is_up = false;
   bool is_ethernet = false;
   LinkAddress link{};
-  std::uint32_t ip = 0;  // its first one; 0: none
+  std::uint32_t ip = 0;  // first IPv4 address, or 0 if there is none
   std::uint32_t mtu = 0;
-  std::uint32_t queues = 1;        // on which it receives
-  std::uint32_t receive_ring = 0;  // descriptors of each queue; 0: the driver does not say
+  std::uint32_t queues = 1;        // number of receive queues
+  std::uint32_t receive_ring = 0;  // descriptors per receive queue, or 0 if unknown
   std::optional<std::uint32_t> numa_node{};
 };
 [[nodiscard]] std::optional<Card> find_card(const std::string& name);
-// The one that has this address.
+// Returns the interface that has this IPv4 address.
 [[nodiscard]] std::optional<Card> card_of(std::uint32_t ip);
-// Of a device on the PCI bus, such as "0000:3b:01.0", whoever drives it: name, driver and NUMA node.
+// Returns the name, driver and NUMA node of the device at a PCI address such as "0000:3b:01.0", regardless of
+// the driver that it is bound to.
 [[nodiscard]] std::optional<Card> find_pci_card(const std::string& address);
-// The first IPv4 address of a host. May wait for name servers.
+// Returns the first IPv4 address of a host. May block on name resolution.
 [[nodiscard]] std::optional<std::uint32_t> find_ipv4(const std::string& host);
 [[nodiscard]] std::string ipv4_text(std::uint32_t ip);
 
-// Port number i is `first_port + i`; where a card has queues, it arrives on queue i.
+// Describes the ports to open. Port i uses UDP port `first_port + i` and, with kernel bypass, the card's
+// receive queue i.
 struct PortsWanted {
   Card card;
   std::uint32_t ip = 0;
-  std::uint16_t first_port = 0;  // 0, for UDP: any that are free
+  std::uint16_t first_port = 0;  // with kernel UDP, 0 selects free ports
   std::uint32_t count = 1;
-  bool zero_copy = false;  // of AF_XDP
+  bool zero_copy = false;  // use the zero-copy mode of AF_XDP
 };
 [[nodiscard]] Result<Ports> open_udp_ports(const PortsWanted& wanted);
-// A program in the card's driver picks the ports' datagrams, and leaves all else to the kernel. It goes with
-// the ports, or with the process.
+// Opens AF_XDP ports. An XDP program redirects their datagrams and passes all other packets to the kernel.
+// The program is detached when the ports are destroyed or the process exits.
 [[nodiscard]] Result<Ports> open_xdp_ports(const PortsWanted& wanted);
-// Whether this process could, without touching a card.
+// Checks whether this process is allowed to open AF_XDP ports, without changing any interface.
 [[nodiscard]] Status may_open_xdp_ports();
 
 }  // namespace esc::io

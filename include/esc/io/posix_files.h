@@ -1,7 +1,9 @@
-// Files by plain blocking system calls: startup, recovery and offline tools.
+// Implements Files with blocking system calls, for startup, recovery and offline tools.
 //
-// Threading: stateless; any thread. Errors: sentences with the path and the system's reason. A
-// failed write or sync is reported once and never retried.
+// Threading: the class is stateless, so any thread may use it.
+//
+// Errors: messages include the path and the system error. A failed write or sync is reported once and never
+// retried.
 #pragma once
 
 #include "esc/io/disk.h"

@@ -1,10 +1,10 @@
-// What a failed read says: that these bytes are lost on the device, which is damage like a wrong checksum and
-// is healed in the same way, or that something else went wrong. Only for reads: a failed write or sync is
-// final.
+// Classifies the errno of a failed read. If the device has lost the data, the result is Errc::corruption,
+// which is repaired in the same way as a checksum mismatch. Any other failure is Errc::io_error. This applies
+// only to reads, because a failed write or sync is not recoverable.
 //
-// Source: Linux blk-core.c (blk_status to errno): a medium error is ENODATA, EIO once it has passed the page
-// cache; protection information that does not match is EILSEQ. File systems say EBADMSG and EUCLEAN for
-// checksums of their own.
+// Linux reports a medium error as ENODATA, or as EIO through the page cache, and mismatched protection
+// information as EILSEQ (see blk_status_to_errno in blk-core.c). File systems report failures of their own
+// checksums as EBADMSG or EUCLEAN.
 #pragma once
 
 #include <cerrno>

@@ -1,8 +1,8 @@
-// Byte streams with borrowed receive buffers and gathered sends: what connections of clients (net.h) and
-// links between nodes (transport.h) have in common.
+// The byte stream interface shared by client connections (net.h) and connections between nodes (transport.h).
+// Received data arrives in borrowed buffers, and sends take scatter-gather lists.
 //
-// Threading: they belong to one core; all calls and callbacks happen on it. An `AcceptedSocket` is a plain
-// value that may go to another core.
+// Threading: a stream belongs to one core, on which all calls and callbacks run. An AcceptedSocket is a plain
+// value and may be passed to another core.
 #pragma once
 
 #include <sys/uio.h>
@@ -24,33 +24,33 @@ struct ConnectionId {
   bool operator==(const ConnectionId&) const = default;
 };
 
-// A connection without an owner: accepted, or given away to be served by another core.
+// A connection that no core serves yet, because it has just been accepted or detached.
 struct AcceptedSocket {
-  std::intptr_t handle = -1;  // of TCP a file descriptor; of others what they find it by
-  ListenerId listener;        // of clients: that it came by
+  std::intptr_t handle = -1;  // a file descriptor for TCP; opaque for other transports
+  ListenerId listener;        // the listener that accepted a client connection
 };
 
-// A loan of a receive buffer: give it back with release() as soon as its bytes are used.
-// Several loans of one physical buffer are not made: one loan, one release.
+// Identifies a borrowed receive buffer. Return it with release() exactly once, as soon as its bytes are no
+// longer needed. A buffer has at most one loan at a time.
 struct ReceiveLoan {
   std::uint32_t buffer = UINT32_MAX;
   [[nodiscard]] bool valid() const { return buffer != UINT32_MAX; }
 };
 
-// Callbacks of one connection. The handler outlives the connection (until on_closed returned).
+// The callbacks of one connection. The handler must stay alive until on_closed() has returned.
 class ConnectionHandler {
  public:
   virtual ~ConnectionHandler() = default;
-  // Bytes arrived, in stream order. They stay valid until `loan` is released.
+  // Delivers received bytes in stream order. They stay valid until `loan` is released.
   virtual void on_received(ByteView bytes, ReceiveLoan loan) = 0;
-  // The one outstanding send is complete: every byte is with the kernel and (for zero-copy) the
-  // memory is no longer read. Not called when the connection fails; then on_closed is.
+  // Reports that the outstanding send is complete. The kernel has accepted every byte and no longer reads the
+  // caller's memory. If the connection fails, on_closed() is called instead.
   virtual void on_sent() = 0;
-  // The connection is gone (peer closed, reset, error, or close() was called). Called exactly once,
-  // after the kernel no longer touches memory of an outstanding send. `reason` is Errc::closed for
-  // an orderly end by either side.
+  // Reports that either side closed the connection or that it failed. It is called exactly once, after the
+  // kernel has stopped using the memory of any outstanding send. `reason` is Errc::closed for an orderly
+  // close by either side.
   virtual void on_closed(Errc reason) = 0;
-  // Only for connections made by connect(): established.
+  // Reports that a connection started by connect() is established.
   virtual void on_connected() {}
 };
 
@@ -63,17 +63,18 @@ class AcceptHandler {
 class Streams {
  public:
   virtual ~Streams() = default;
-  // Sends all pieces, in order. One send at a time per connection; the piece array is copied, the
-  // bytes are the caller's and stay unchanged until on_sent or on_closed. Any number of pieces.
+  // Sends any number of pieces, in order. A connection allows one send at a time. The iovec array is copied,
+  // but the bytes must stay valid and unchanged until on_sent() or on_closed().
   virtual void send(ConnectionId connection, std::span<const struct iovec> pieces) = 0;
-  // Stops and resumes the delivery of received bytes (back-pressure: the other side's sends wait).
-  // At most the bytes of already filled buffers are still delivered after a pause.
+  // Pause and resume receiving, to apply backpressure to the peer. Buffers that were already filled may still
+  // be delivered after a pause.
   virtual void pause_receive(ConnectionId connection) = 0;
   virtual void resume_receive(ConnectionId connection) = 0;
   virtual void release(ReceiveLoan loan) = 0;
-  // Closes; on_closed follows from the loop. Ignored when the id is stale.
+  // Closes the connection. The loop calls on_closed() later. A stale id is ignored.
   virtual void close(ConnectionId connection) = 0;
-  // The other side's numeric address and port, for people; empty when the connection is gone. A system call.
+  // Returns the peer's IP address and port for display, or an empty string if the connection is closed. Makes
+  // a system call.
   [[nodiscard]] virtual std::string peer_address(ConnectionId) { return {}; }
 };
 

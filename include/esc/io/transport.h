@@ -1,5 +1,5 @@
-// Contract of what carries the links between nodes. TCP by io_uring and the simulated network fulfil it. A
-// layer that encrypts goes around one of these, another way between machines beside them.
+// The interface for connections between nodes. It is implemented by TCP over io_uring and by the simulated
+// network. tls::TlsTransport wraps either one to add encryption.
 #pragma once
 
 #include <cstdint>
@@ -11,39 +11,42 @@ namespace esc::io {
 
 class TransportHandler : public ConnectionHandler {
  public:
-  // Only after detach(), instead of on_closed: the socket is the handler's. Bytes that came before have been
-  // delivered; what comes later waits in the socket.
+  // Completes detach() and passes ownership of the socket to the handler. It is called instead of
+  // on_closed(). All bytes received so far have been delivered, and later bytes stay in the socket.
   virtual void on_detached(AcceptedSocket) {}
-  // Only after allow_zero_copy(): it is over for this connection. The kernel copies the bytes all the same
-  // (`copied`), as within one machine, or does not take such sends. Nothing is lost.
+  // Reports that zero-copy sending (see allow_zero_copy()) has been turned off for this connection. `copied`
+  // is true if the kernel copied the data anyway, as on loopback, and false if it rejected zero-copy sends.
+  // No data is lost.
   virtual void on_zero_copy_ended(bool /*copied*/) {}
 };
 
-// However many requests of clients wait, nodes hear each other: links have receive buffers of their own.
+// A Transport has its own receive buffers, so a backlog of client requests cannot block traffic between
+// nodes.
 class Transport : public Streams {
  public:
-  // As those of Net.
+  // These work like Net::listen() and Net::stop_listening().
   [[nodiscard]] virtual Result<std::uint16_t> listen(const std::string& host, std::uint16_t port,
                                                      AcceptHandler& handler) = 0;
   virtual void stop_listening() = 0;
-  // As those of Net. The connection ends with Errc::timeout when the other machine has acknowledged nothing
-  // for about `silence_ms`, idle or not; 0: after the time that suits clients.
+  // These work like Net::adopt() and Net::connect(). The connection closes with Errc::timeout if the peer
+  // acknowledges nothing for about `silence_ms`, even while idle. A value of 0 selects the timeout of client
+  // connections.
   [[nodiscard]] virtual std::expected<ConnectionId, Errc> adopt(AcceptedSocket socket,
                                                                 TransportHandler& handler,
                                                                 std::uint32_t silence_ms) = 0;
   [[nodiscard]] virtual std::expected<ConnectionId, Errc> connect(const std::string& host, std::uint16_t port,
                                                                   TransportHandler& handler,
                                                                   std::uint32_t silence_ms) = 0;
-  // Gives the connection away, so that another core's Transport can adopt it; on_detached follows from the
-  // loop (or on_closed, when it ends first). Only while no send is in flight and the receive is not paused;
-  // bytes that arrive before on_detached are still delivered here, so the protocol must have the other side
-  // silent at this point. Ignored when the id is stale.
+  // Releases the connection so that another core's Transport can adopt it. The loop later calls
+  // on_detached(), or on_closed() if the connection closes first. No send may be in flight, and receiving
+  // must not be paused. Bytes that arrive before on_detached() are still delivered on this core, so the
+  // protocol must ensure that the peer is not sending. A stale id is ignored.
   virtual void detach(ConnectionId connection) = 0;
-  // Large sends of this connection may be read where they lie until the other machine has acknowledged them;
-  // on_sent comes that much later, and closing meanwhile resets the connection. A hint: without support sends
-  // are copied as ever.
+  // Allows zero copy for large sends. The kernel then uses the caller's memory until the peer acknowledges
+  // the data, which delays on_sent(). Closing during such a send resets the connection. The call has no
+  // effect where zero copy is not supported.
   virtual void allow_zero_copy(ConnectionId) {}
-  // Nobody between the two machines can read or change what is said.
+  // Returns true if the connection is encrypted and protected against tampering.
   [[nodiscard]] virtual bool is_encrypted(ConnectionId) { return false; }
 };
 

@@ -1,16 +1,21 @@
-// The event loop of one core: disk, network and timers behind a single io_uring wait.
+// The production event loop of one core. It serves disk I/O, network I/O and timers with a single io_uring.
+// It requires Linux 6.1 or later, and create() reports any missing feature.
 //
-// Threading: create() on any thread; the first poll() binds the loop to its calling thread, and from
-// then on every call is made there. Exceptions: wake() from any thread or signal handler (one system call),
-// wake_from() from the thread of the sender's loop (a ring message that leaves with the sender's next
-// submission, else wake()), stats() of a stopped loop.
-// Memory: everything is allocated by create(), except connection slots and long gather lists, which
-// grow in slabs to their high-water mark (Stats::slab_growths counts); an idle connection costs about
-// 0.2 KiB here. Receive buffers are lent (ReceiveLoan), never copied.
-// Lifetime: outlives its users. At destruction no disk operation may be in flight (asserted);
-// connections that are still open are dropped without on_closed.
-// Errors: a failed write or sync is reported, never retried. Kernel: Linux 6.1 or newer (create()
-// says what is missing).
+// Threading: any thread may call create(). The first poll() binds the loop to the calling thread, which must
+// make all later calls, with three exceptions:
+// - Any thread or signal handler may call wake(), which makes one system call.
+// - wake_from() runs on the sender's thread. It adds a MSG_RING request to the sender's next
+//   submission and falls back to wake().
+// - Any thread may read stats() after the loop has stopped.
+//
+// Memory: create() allocates everything except connection slots and long gather lists, which grow in slabs
+// (see LoopStats::slab_growths). An idle connection uses about 0.2 KiB. Receive buffers are lent to handlers
+// without a copy.
+//
+// Lifetime: the loop must outlive its users. The destructor asserts that no disk operation is in flight, and
+// drops open connections without calling on_closed().
+//
+// Errors: a failed write or sync is reported and never retried.
 #pragma once
 
 #include <cstdint>
@@ -34,44 +39,46 @@ class Port;
 
 struct LoopOptions {
   std::uint32_t submission_entries = 256;   // power of two
-  std::uint32_t completion_entries = 4096;  // power of two, 4-8 times what is usually outstanding
+  std::uint32_t completion_entries = 4096;  // power of two, 4-8 times the usual number of requests
   std::uint32_t connections_max = 10'000;
   std::uint32_t receive_buffers = 128;  // power of two, at most 32768
   std::uint32_t receive_buffer_bytes = 64 * 1024;
-  std::uint32_t disk_ops_max = 128;        // in the kernel at once; more wait in line
-  std::uint32_t timers_expected = 16'384;  // room reserved in the timer heap
-  // Kernel io-wq workers for what cannot run inline. More than buffered writes and syncs keep busy: a WAL
-  // write whose time stamp is due (once per kernel tick) needs one, too, and must not queue behind them.
+  std::uint32_t disk_ops_max = 128;        // limit on submitted operations; the rest are queued
+  std::uint32_t timers_expected = 16'384;  // initial capacity of the timer heap
+  // The limit on kernel io-wq workers, which run blocking operations. It must exceed the number that buffered
+  // writes and syncs keep busy. A WAL write also needs a worker when it updates the file's timestamp (once
+  // per kernel tick), and must not queue behind them.
   std::uint32_t worker_threads_max = 16;
-  std::vector<std::uint32_t> worker_cpus{};  // where they run; empty: the kernel's choice
+  std::vector<std::uint32_t> worker_cpus{};  // CPU affinity of the workers; empty for the default
   std::uint32_t listen_backlog = 1024;
-  std::uint32_t tcp_user_timeout_ms = 180'000;  // unacknowledged or unaccepted bytes drop the peer after
-  // Connections that allow zero copy use it for kernel sends of at least this much (0: never). Below, the
-  // copy is cheaper than pinning pages and a second completion, and waiting for an acknowledgement costs
-  // latency.
+  std::uint32_t tcp_user_timeout_ms = 180'000;  // TCP_USER_TIMEOUT of client connections
+  // The smallest send that uses zero copy on connections that allow it; 0 disables zero copy. For smaller
+  // sends, copying is cheaper than pinning pages, handling a second completion and waiting for the
+  // acknowledgment.
   std::uint32_t zero_copy_bytes_min = 256 * 1024;
-  // ...and only over a round trip of at most this: on_sent, and with it the next send, waits for it.
+  // The longest round-trip time at which zero copy is used. A zero-copy send delays on_sent(), and thus the
+  // next send, by one round trip.
   Nanos zero_copy_round_trip_max = 200 * kMicrosecond;
-  obs::Counter* zero_copy_sends = nullptr;  // optional metrics; the same as in the statistics
+  obs::Counter* zero_copy_sends = nullptr;  // optional metrics that mirror LoopStats
   obs::Counter* zero_copy_ended = nullptr;
-  obs::Histogram* direct_write_times = nullptr;  // likewise, in nanoseconds
-  std::string data_directory{};                  // whose file systems are reported; see disk_report.h
-  std::string log_directory{};                   // empty: the same
-  Nanos sleep_max = 100 * kMillisecond;          // bounds every wait: a lost wake-up costs at most this
-  // For callers that spin (poll(0) in a loop): yield the CPU in an idle turn while a durable write is
-  // outstanding, because its completion may need this very CPU.
+  obs::Histogram* direct_write_times = nullptr;  // optional metric, in nanoseconds
+  std::string data_directory{};                  // used to report disk space; see disk_report.h
+  std::string log_directory{};                   // WAL directory; empty means data_directory
+  Nanos sleep_max = 100 * kMillisecond;          // longest wait; bounds the cost of a lost wake-up
+  // If true, an idle iteration yields the CPU while a durable write is in flight, because the kernel may need
+  // this CPU to complete the write. Intended for callers that spin on poll(0).
   bool spin_yield = false;
-  // A wait polls the network cards of the loop's sockets for so long before it sleeps, where the kernel can
-  // (Linux 6.11); 10 ms at most. The disk's completions and wake-ups end it as they end a sleep.
+  // How long a wait busy-polls the network cards (NAPI) before it sleeps, at most 10 ms. Requires Linux 6.11.
+  // Disk completions and wake-ups interrupt the polling.
   Nanos poll_cards = 0;
   obs::Gauge* polls_card = nullptr;
-  Port* port = nullptr;  // served in every turn; it outlives the loop
+  Port* port = nullptr;  // optional datagram port, polled in every iteration; must outlive the loop
 };
 
 // Counters since create(). Written by the loop's thread without atomics.
 struct LoopStats {
   std::uint64_t polls = 0;
-  std::uint64_t waits = 0;  // polls that were prepared to sleep
+  std::uint64_t waits = 0;  // polls that were allowed to sleep
   std::uint64_t completions = 0;
   std::uint64_t completion_overflows = 0;
   std::uint64_t timers_fired = 0;
@@ -81,12 +88,12 @@ struct LoopStats {
   std::uint64_t disk_read_bytes = 0;
   std::uint64_t disk_write_bytes = 0;
   std::uint64_t disk_writes = 0;
-  std::uint64_t direct_writes = 0;        // of these, durable ones of the log
-  std::uint64_t direct_write_ns = 0;      // that they took together
-  std::uint64_t disk_writes_fixed = 0;    // from registered memory
+  std::uint64_t direct_writes = 0;        // the disk_writes that were durable WAL writes
+  std::uint64_t direct_write_ns = 0;      // total duration of direct_writes
+  std::uint64_t disk_writes_fixed = 0;    // writes from registered memory
   std::uint64_t disk_continuations = 0;   // short transfers continued
-  std::uint64_t disk_ops_delayed = 0;     // waited because disk_ops_max were in the kernel
-  std::uint64_t disk_ops_on_workers = 0;  // kinds that the kernel always runs on an io-wq worker
+  std::uint64_t disk_ops_delayed = 0;     // operations queued because of disk_ops_max
+  std::uint64_t disk_ops_on_workers = 0;  // operations that always run on an io-wq worker
   std::uint64_t disk_errors = 0;
 
   std::uint64_t accepted = 0;
@@ -94,21 +101,21 @@ struct LoopStats {
   std::uint64_t connections_opened = 0;
   std::uint64_t connections_closed = 0;
   std::uint64_t connections_detached = 0;
-  std::uint64_t connections_rejected = 0;  // no free slot
+  std::uint64_t connections_rejected = 0;  // rejected because no slot was free
   std::uint64_t receives = 0;
   std::uint64_t received_bytes = 0;
   std::uint64_t receive_arms = 0;     // multishot receives started
-  std::uint64_t receive_starved = 0;  // ENOBUFS: every receive buffer was lent
+  std::uint64_t receive_starved = 0;  // receives that found no free buffer (ENOBUFS)
   std::uint64_t sends = 0;            // send() calls completed
   std::uint64_t send_ops = 0;         // kernel sends, at least one per send()
   std::uint64_t sent_bytes = 0;
-  std::uint64_t zero_copy_sends = 0;  // of send_ops
-  std::uint64_t zero_copy_ended = 0;  // connections for which it was switched off
+  std::uint64_t zero_copy_sends = 0;  // the send_ops that used zero copy
+  std::uint64_t zero_copy_ended = 0;  // connections on which zero copy was turned off
   std::uint64_t slab_growths = 0;
 
   std::uint64_t wakes_received = 0;
-  std::uint64_t wakes_sent = 0;      // by ring message
-  std::uint64_t wakes_fallback = 0;  // ring message refused, eventfd used
+  std::uint64_t wakes_sent = 0;      // wake-ups sent with MSG_RING
+  std::uint64_t wakes_fallback = 0;  // wake-ups sent by eventfd because MSG_RING failed
 };
 
 class UringLoop : public Loop {
@@ -119,7 +126,7 @@ class UringLoop : public Loop {
   [[nodiscard]] virtual const LoopOptions& options() const = 0;
   [[nodiscard]] virtual const LoopStats& stats() const = 0;
   [[nodiscard]] virtual std::uint32_t receive_buffers_lent() const = 0;
-  // Durable work (writes, syncs) the kernel has not finished.
+  // Returns the number of writes and syncs that the kernel has not completed.
   [[nodiscard]] virtual std::uint32_t disk_writes_in_flight() const = 0;
 };
 

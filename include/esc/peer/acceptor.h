@@ -1,11 +1,12 @@
-// The door of a node: reads exactly one Hello from each socket that connects to the peer port, then gives
-// hello and socket to whoever owns the group, perhaps on another core.
+// The Acceptor handles new connections on the peer port. It reads the first handshake message (Hello) and
+// passes it, with the socket, to a handler. The handler forwards both to the core that owns the requested
+// Raft group.
 //
-// Nothing is judged here but the form: the Links of the group answer. Whoever sends anything else, or nothing
-// for a while, is closed with a rate-limited log line.
+// The Acceptor checks only the message format, and the Raft group's Links object does the rest of the
+// handshake. A connection that sends anything else or times out is closed with a rate-limited log message.
 //
-// Threading: the core whose transport listens. Memory: kPendingMax slots, made at construction. Lifetime:
-// destroy when stopped(), or when the loop is not polled any more.
+// Threading: it runs on the listening core. Memory: it has up to kPendingMax slots. Lifetime: destroy it only
+// when stopped() is true or the loop is no longer polled.
 #pragma once
 
 #include <cstdint>
@@ -24,17 +25,17 @@ class Discard;
 class HelloHandler {
  public:
   virtual ~HelloHandler() = default;
-  // Takes the socket over: to the Links of hello.group on their core. When this node has no such group, any
-  // other Links of it will do: they refuse, and tell the dialler why.
+  // Takes ownership of the socket and passes it to the Links of `hello.group`. If this node does not have
+  // that Raft group, any other Links object can take the socket and send the rejection.
   virtual void on_hello(const Hello& hello, io::AcceptedSocket socket) = 0;
 };
 
 struct AcceptorStats {
   std::uint64_t accepted = 0;
   std::uint64_t handed_over = 0;
-  std::uint64_t garbage = 0;    // not a Hello
-  std::uint64_t timeouts = 0;   // no Hello in time
-  std::uint64_t overflows = 0;  // too many at once
+  std::uint64_t garbage = 0;    // connections that sent something other than a Hello
+  std::uint64_t timeouts = 0;   // connections that sent no Hello in time
+  std::uint64_t overflows = 0;  // connections dropped because no slot was free
 };
 
 class Acceptor final : public io::AcceptHandler {
@@ -47,13 +48,13 @@ class Acceptor final : public io::AcceptHandler {
   Acceptor(const Acceptor&) = delete;
   Acceptor& operator=(const Acceptor&) = delete;
 
-  // For Transport::listen(host, port, acceptor).
+  // Starts reading a Hello. Pass the Acceptor to Transport::listen() to receive this call.
   void on_accepted(io::AcceptedSocket socket) override;
 
   std::uint32_t do_work(Nanos now);
   [[nodiscard]] Nanos next_deadline() const;
 
-  // Closes what is pending and everything that still comes.
+  // Closes all pending connections and any that arrive later.
   void shutdown();
   [[nodiscard]] bool stopped() const;
   [[nodiscard]] const AcceptorStats& stats() const { return stats_; }

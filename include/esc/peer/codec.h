@@ -1,12 +1,12 @@
-// The messages of a link that is up: a header of fixed size, then payload bytes that the codec does not
-// interpret. Byte by byte in docs/formats/peer.md.
+// Encodes and decodes the messages that nodes exchange after the handshake. A message is a fixed-size header
+// followed by an opaque payload. docs/formats/peer.md specifies the format.
 //
-// The header carries all fields of a Raft message, or kind and tag of a service message, under a CRC of its
-// own; the payload has a second one. Little-endian. Reserved bytes are zero and checked, so that a later
-// version can use them.
+// The header holds all fields of a Raft message, or the kind and tag of a service message. The header and the
+// payload have separate CRCs. Integers are little-endian. The decoder checks that reserved bytes are zero, so
+// that a later version can use them.
 //
-// Pure; no allocation. Bytes to decode come from a socket and are never trusted: a bad one is an error text,
-// never an assertion.
+// The functions do no I/O and do not allocate. Input is untrusted, so malformed bytes yield an error and
+// never fail an assertion.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ inline constexpr std::uint8_t kMessageLayout = 1;
 inline constexpr std::uint32_t kHeaderBytes = 192;          // three cache lines
 inline constexpr std::uint32_t kMessageMagic = 0x4d435345;  // "ESCM"
 
-// Values are the protocol; never reuse one.
+// These values are part of the wire protocol. Never reuse one.
 enum class MessageType : std::uint8_t {
   append_entries = 1,
   append_reply = 2,
@@ -39,15 +39,15 @@ enum class MessageType : std::uint8_t {
   service = 32,
 };
 
-// A message of the floors above (snapshots, forwarding), opaque here: `kind` says whose and what, `tag` is
-// the sender's.
+// A non-Raft message from a higher layer, such as snapshot data or a forwarded request. `kind` identifies the
+// message type, and the sender chooses `tag`. The codec interprets neither.
 struct Service {
   std::uint16_t kind = 0;
   std::uint64_t tag = 0;
   bool operator==(const Service&) const = default;
 };
 
-// Who says it to whom, about which group. Constant on a link.
+// The sender, receiver and Raft group of a message. They are constant for each direction of a link.
 struct Route {
   NodeId from{};
   NodeId to{};
@@ -57,24 +57,24 @@ struct Route {
 
 struct PayloadInfo {
   std::uint32_t bytes = 0;
-  std::uint32_t crc = 0;  // CRC-32C of the bytes; 0 without any
+  std::uint32_t crc = 0;  // CRC-32C of the payload, or 0 if it is empty
 };
 
 struct Header {
   Route route;
   PayloadInfo payload;
-  std::variant<raft::Message, Service> message;  // a raft::Message with from and to of the route
+  std::variant<raft::Message, Service> message;  // a raft::Message gets `from` and `to` from `route`
 };
 
 using HeaderSpan = std::span<std::byte, kHeaderBytes>;
 using HeaderView = std::span<const std::byte, kHeaderBytes>;
 
-// from and to of a raft::Message are taken from the route, whatever it says. Only AppendEntries with entries
-// and service messages have a payload (asserted).
+// Encodes a header. The sender and receiver come from `route`, not from the raft::Message. Asserts that only
+// service messages and non-empty AppendEntries have a payload.
 void encode(const Route& route, const raft::Message& message, PayloadInfo payload, HeaderSpan into);
 void encode(const Route& route, const Service& service, PayloadInfo payload, HeaderSpan into);
 
-// The text of an error is a literal: what is wrong with the header.
+// Decodes a header. The error is a string literal that describes the defect.
 [[nodiscard]] std::expected<Header, std::string_view> decode(HeaderView bytes,
                                                              std::uint32_t payload_bytes_max);
 

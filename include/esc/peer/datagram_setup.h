@@ -1,4 +1,6 @@
-// What the lanes of one core's links have in common: their port, and their metrics.
+// The port and metrics that a core's peer links share for the datagram path. That path sends small messages
+// over UDP, with TCP as the fallback (see docs/formats/datagrams.md). InjectedBug lists deliberate defects
+// that the tests must detect.
 #pragma once
 
 #include <cstdint>
@@ -18,12 +20,12 @@ namespace esc::peer {
 
 enum class InjectedBug : std::uint8_t {
   none,
-  not_resent,         // a send by TCP does not take along the parcels that are open
-  mark_forgotten,     // TCP goes on without saying where
-  frames_counted,     // a parcel is whole when enough frames have come, whichever they are
-  held_acknowledged,  // a parcel that waits for an earlier one is acknowledged
-  never_late,         // what is not acknowledged stays open
-  token_kept,         // a link takes the datagrams of the one before it
+  not_resent,         // a TCP send does not resend the unacknowledged messages first
+  mark_forgotten,     // TCP resumes without announcing the next message number
+  frames_counted,     // reassembly counts a duplicate datagram as a new part
+  held_acknowledged,  // an out-of-order message is acknowledged before delivery
+  never_late,         // unacknowledged messages never time out
+  token_kept,         // a link accepts datagrams that were sent to the previous link
 };
 
 struct DatagramMetrics {
@@ -37,9 +39,9 @@ struct DatagramMetrics {
   obs::Gauge& open;
 };
 
-// Both outlive the links.
+// The port and the metrics must outlive the links.
 struct DatagramSetup {
-  io::Datagrams* port = nullptr;  // null: all goes by TCP
+  io::Datagrams* port = nullptr;  // if null, all messages use TCP
   DatagramMetrics* metrics = nullptr;
   BugInjection<InjectedBug> injected_bug;
 };

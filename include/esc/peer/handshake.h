@@ -1,15 +1,18 @@
-// How two nodes of a cluster make sure of each other before anything else is said on a link.
+// The handshake with which two nodes authenticate each other on a new connection. The dialer is the node that
+// connects, and the acceptor is the other node. They exchange three messages:
+//   Hello      (dialer)    both node ids, the supported versions and a nonce
+//   Challenge  (acceptor)  the chosen version, a nonce and a proof, or a rejection
+//   Confirm    (dialer)    the dialer's proof, or a rejection
 //
-//   dialler  -> Hello      who I am, whom I want, which versions I speak, a nonce
-//   acceptor -> Challenge  the version, a nonce, proof that it knows the cluster's secret; or a refusal
-//   dialler  -> Confirm    its own proof; or a refusal
+// A proof shows that the sender knows the cluster secret. It is an HMAC-SHA256 over a role label, the Hello
+// and the Challenge, so it is valid for only one link, direction and pair of nonces. Later messages are not
+// signed. Only TLS (`peer.tls`) or a trusted network protects them from tampering. docs/formats/peer.md
+// specifies the format.
 //
-// A proof is HMAC-SHA256 under the secret of a role label and everything said in Hello and Challenge, so it
-// fits one link, one direction and one pair of nonces only. Messages after the handshake are not signed:
-// whoever can write into an established TCP stream is kept out by TLS (`peer.tls`) or the network, not by
-// this. Byte by byte in docs/formats/peer.md.
+// An incarnation identifies one copy of a replica's data and changes when that data is recreated.
 //
-// Pure; decoding gives nullopt for anything malformed (magic, checksum, reserved bytes, unknown codes).
+// The functions do no I/O. Decoders return nullopt for a wrong magic number or checksum, nonzero reserved
+// bytes or an unknown code.
 #pragma once
 
 #include <array>
@@ -31,34 +34,34 @@ inline constexpr std::size_t kProofBytes = 32;
 using Nonce = std::array<std::byte, kNonceBytes>;
 using Proof = std::array<std::byte, kProofBytes>;
 
-// Why a link is refused. Values are the protocol.
+// The reason for rejecting a connection. These values are part of the wire protocol.
 enum class Rejection : std::uint16_t {
   none = 0,
   version = 1,       // no common protocol version
   cluster = 2,       // the nodes belong to different clusters
-  secret = 3,        // the proof does not fit
-  unknown_node = 4,  // the dialler is not among the acceptor's peers
-  wrong_node = 5,    // the dialler wanted another node than this one
-  wrong_group = 6,   // the acceptor has no such group
-  direction = 7,     // the lower node id dials
+  secret = 3,        // the proof is invalid
+  unknown_node = 4,  // the dialer is not among the acceptor's peers
+  wrong_node = 5,    // the dialer expected a different node at this address
+  wrong_group = 6,   // the acceptor does not have this Raft group
+  direction = 7,     // only the node with the lower id may dial
   busy = 8,          // too many handshakes at once, or shutting down
-  removed = 9,       // the dialler was taken out of the cluster
-  // Never sent:
-  group_count = 10,  // their clusters began with different numbers of groups; each side sees it by itself
-  twin = 11,         // another node with the dialler's id has a link; said as `direction`
+  removed = 9,       // the dialer was removed from the cluster
+  // The remaining values are never sent.
+  group_count = 10,  // the initial Raft group counts differ; each side detects this locally
+  twin = 11,         // another node with the dialer's id is connected; sent as `direction`
 };
-// For the log: what is wrong, and what to do about it. Literals.
+// Return the cause of a rejection and its fix, as string literals for the server log.
 [[nodiscard]] std::string_view cause(Rejection rejection);
 [[nodiscard]] std::string_view fix(Rejection rejection);
 
-// What a node tells of itself.
+// Settings that a node reports to its peer during the handshake.
 struct About {
-  std::uint16_t groups = 0;  // that the cluster began with, as the sender knows it; 0: it does not say
-  bool settled = false;  // the sender is a member: this is the cluster's number, and not only its own wish
-  std::uint16_t payload_blocks_max = 0;  // of a message that it takes, in 4 KiB; 0: it does not say
+  std::uint16_t groups = 0;  // number of Raft groups at cluster bootstrap, or 0 if not reported
+  bool settled = false;      // true if the sender is a cluster member, so `groups` is authoritative
+  std::uint16_t payload_blocks_max = 0;  // payload limit in 4 KiB blocks, or 0 if not reported
   bool operator==(const About&) const = default;
 };
-// Told to those who speak this version: release 0.1.0 takes these bytes for reserved.
+// About is sent only to peers that support this version. Release 0.1.0 treats its bytes as reserved.
 inline constexpr std::uint16_t kVersionWithAbout = 2;
 
 struct Hello {
@@ -68,18 +71,19 @@ struct Hello {
   NodeId to{};
   RaftGroupId group{};
   std::uint64_t cluster_id = 0;
-  std::uint64_t incarnation = 0;  // of the dialler's data of this group
+  std::uint64_t incarnation = 0;  // incarnation of the dialer's replica
   Nonce nonce{};
   bool operator==(const Hello&) const = default;
 };
 
 struct Challenge {
   Rejection rejection = Rejection::none;
-  std::uint16_t version = 0;      // chosen; 0 with a refusal
-  std::uint16_t version_min = 0;  // what the acceptor speaks
+  std::uint16_t version = 0;      // the chosen version, or 0 in a rejection
+  std::uint16_t version_min = 0;  // the range of versions that the acceptor supports
   std::uint16_t version_max = 0;
-  std::uint64_t cluster_id = 0;   // the acceptor's
-  std::uint64_t incarnation = 0;  // of the acceptor's data; 0 with a refusal
+  std::uint64_t cluster_id = 0;  // the acceptor's cluster id
+  // The incarnation of the acceptor's replica. In a rejection, it is 1 for Rejection::twin and 0 otherwise.
+  std::uint64_t incarnation = 0;
   Nonce nonce{};
   Proof proof{};
   About about{};
@@ -100,16 +104,16 @@ void encode(const Confirm& confirm, std::span<std::byte, kConfirmBytes> into);
 [[nodiscard]] std::optional<Challenge> decode_challenge(std::span<const std::byte, kChallengeBytes> bytes);
 [[nodiscard]] std::optional<Confirm> decode_confirm(std::span<const std::byte, kConfirmBytes> bytes);
 
-// The highest version both sides speak, or 0.
+// Returns the highest version that both sides support, or 0 if there is none.
 [[nodiscard]] std::uint16_t common_version(const Hello& hello, std::uint16_t version_min,
                                            std::uint16_t version_max);
 
 enum class Role : std::uint8_t { dialler, acceptor };
-// `proof` and `about` of the challenge are not part of what is signed.
+// Computes the proof for `role`. It does not cover `challenge.proof` or `challenge.about`.
 [[nodiscard]] Proof prove(ByteView secret, Role role, const Hello& hello, const Challenge& challenge);
-// In constant time.
+// Compares two proofs in constant time.
 [[nodiscard]] bool equal(const Proof& a, const Proof& b);
-// A nonce nobody without the secret can foresee, distinct as long as `seeds` differ.
+// Returns a nonce that is unpredictable without the secret. Different `seeds` yield different nonces.
 [[nodiscard]] Nonce make_nonce(ByteView secret, std::span<const std::uint64_t> seeds);
 
 }  // namespace esc::peer

@@ -1,27 +1,31 @@
-// The links of one group on one node: one TCP connection per peer node, found, authenticated, kept, replaced.
+// Links manages the connections between a Raft group's local replica and its peers. A link is one
+// authenticated TCP connection to a peer node. It is up once both sides have proved that they know the
+// cluster secret.
 //
-// Between two nodes the one with the lower id dials; the other gets the socket through accept(). Where it
-// cannot be found, because it has moved, it dials itself. A link is up when both sides have proved that they
-// know the cluster's secret.
+// The node with the lower id dials (connects), and the other node receives the socket through accept(). The
+// node with the higher id may dial instead if it is no longer reachable at its known address.
 //
-// A newer connection of the same peer waits until the older one has ended; on_link_down then comes before
-// on_link_up. An old one that lives all the same is that of another process: two nodes have one id, and the
-// one that was there first keeps its link.
+// A new connection from a peer waits until the old one has closed, so on_link_down() always precedes the next
+// on_link_up(). If the old connection stays alive, two processes are using the same node id, and the first
+// one keeps its link.
 //
-// Sending: send() hands many messages to the kernel as one gathered send, without copying payloads; the
-// pieces are the caller's and stay unchanged until on_sent or on_link_down. One send at a time per link.
-// Receiving: a message that lies wholly in one receive buffer is handed over in place, a longer one is
-// assembled in a buffer of the link. Payloads are valid during the call only, and not aligned.
-// Where both nodes have a port for it, small sends overtake the connection by a lane. Callers see one
-// difference: the last ones before a link is closed may be lost.
+// send() passes several messages to the kernel at once without copying their payloads, which must stay
+// unchanged until on_sent() or on_link_down(). A link allows one send at a time. A received message is copied
+// only if it spans receive buffers. Received payloads are unaligned and are valid only during the callback.
 //
-// Threading: the core that owns the group; call do_work once per turn or by next_deadline(). Callbacks come
-// from the loop, never from inside a call made here; they may call everything here but
-// do_work and destruction.
-// Memory: 13 KiB per link and an assembly buffer of payload_bytes_max, made when a connection is first up
-// and reused; 256 KiB for a lane. Nothing is allocated while a link is up. Lifetime: destroy when stopped(),
-// or when the loop is not polled any more. Errors: nothing here fails for the caller; a link is up or it is
-// not, and the log says why.
+// If both nodes have a datagram port, small sends use UDP with TCP as the fallback (the datagram path). The
+// only visible difference is that the last messages before a close may be lost.
+//
+// Threading: Links runs on the core that owns the Raft group. Call do_work() in every loop iteration, or no
+// later than next_deadline(). Callbacks run from the event loop, never from inside a Links method. They may
+// call any method except do_work() and the destructor.
+//
+// Memory: a link uses 13 KiB, a reusable reassembly buffer of payload_bytes_max, and 256 KiB for its datagram
+// path. Nothing is allocated while a link is up.
+//
+// Lifetime: destroy the object only when stopped() is true or the loop is no longer polled.
+//
+// Errors: methods return no errors. A failure takes the link down, and the server log gives the cause.
 #pragma once
 
 #include <cstdint>
@@ -46,83 +50,87 @@ namespace esc::peer {
 class Discard;
 
 inline constexpr std::size_t kMessagesPerSend = 64;
-inline constexpr std::size_t kPiecesPerSend = 512;  // payload pieces of all messages of a send
+inline constexpr std::size_t kPiecesPerSend = 512;  // limit on payload iovecs in one send()
 
 struct LinkOptions {
   std::uint64_t cluster_id = 0;
-  std::string cluster_name;  // for messages
+  std::string cluster_name;  // used in log messages
   NodeId self{};
   RaftGroupId group{};
-  std::uint64_t incarnation = 0;  // of this node's data of the group; peers learn it in the handshake
-  std::uint16_t groups = 0;       // that the cluster began with, as far as is known: peers must agree. 0: any
-  std::function<bool()> settled;  // this node is a member, `groups` is the cluster's number
-  std::string secret;             // any bytes; authentication is as good as its entropy
-  std::string previous_secret;    // accepted, too, while the secret is changed node by node; empty: none
-  std::uint16_t version_min = 1;  // the cluster's level
-  std::uint16_t version_max = 1;  // the highest level that this node can do
-  std::uint32_t payload_bytes_max = 1152 * 1024;  // a WAL frame of 1 MiB and some
-  Nanos retry_min = 20 * kMillisecond;            // between attempts to dial; doubles, with jitter
+  std::uint64_t incarnation = 0;  // identifies this copy of the replica's data; sent in the handshake
+  // The number of Raft groups at cluster bootstrap. Peers must report the same number; 0 disables the check.
+  std::uint16_t groups = 0;
+  std::function<bool()> settled;  // true if this node is a cluster member, so `groups` is authoritative
+  std::string secret;             // the cluster secret; arbitrary bytes that need high entropy
+  std::string previous_secret;    // also accepted during a secret rotation; may be empty
+  std::uint16_t version_min = 1;  // the cluster's feature level
+  std::uint16_t version_max = 1;  // the highest feature level that this node supports
+  std::uint32_t payload_bytes_max = 1152 * 1024;  // fits a 1 MiB WAL frame plus overhead
+  Nanos retry_min = 20 * kMillisecond;            // first reconnect backoff; doubles, with jitter
   Nanos retry_max = 500 * kMillisecond;
-  // The node with the lower id dials. When nothing of it is heard for this long the other one does, only to
-  // be refused: it may have been removed, and hears of it in this way.
+  // If the node with the higher id has had no connection for `ask_after`, it dials the peer every
+  // `ask_every`. The peer normally rejects it. A removed node learns of its removal from that rejection.
   Nanos ask_after = 2 * kSecond;
   Nanos ask_every = 5 * kSecond;
   Nanos connect_timeout = kSecond;
   Nanos handshake_timeout = 2 * kSecond;
-  std::uint32_t silence_timeout_ms = 2'000;  // the other machine acknowledges nothing: the link is down
+  std::uint32_t silence_timeout_ms = 2'000;  // a link fails after this long without a TCP ACK
   DatagramSetup datagram_path;
 };
 
 struct PeerAddress {
   NodeId node{};
-  std::string host;  // an address, or a name that is looked up at each dial
+  std::string host;  // an IP address, or a name that is resolved for each connection attempt
   std::uint16_t port = 0;
   bool operator==(const PeerAddress&) const = default;
 };
 
-// One message of a send.
+// One message passed to Links::send().
 struct Outgoing {
-  std::variant<raft::Message, Service> message;  // from and to are the link's
-  std::span<const struct iovec> payload{};       // borrowed: the array until send() returns, the bytes longer
+  std::variant<raft::Message, Service> message;  // the link sets `from` and `to`
+  // The array must stay valid until send() returns, and the bytes until on_sent() or on_link_down().
+  std::span<const struct iovec> payload{};
 };
 
 class LinkHandler {
  public:
   virtual ~LinkHandler() = default;
   virtual void on_link_up(NodeId node) = 0;
-  // Memory of a send in flight is free again. Errc::closed for an orderly end by either side.
+  // Reports that the link has closed. The memory of any outstanding send may be reused. `reason` is
+  // Errc::closed for an orderly close by either side.
   virtual void on_link_down(NodeId node, Errc reason) = 0;
-  // `message.from` and `.to` have been checked against the link: a peer cannot speak for another.
+  // Delivers a Raft message. Its `from` and `to` match the link, so a peer cannot impersonate another node.
   virtual void on_message(const raft::Message& message, ByteView payload) = 0;
   virtual void on_service(NodeId node, Service service, ByteView payload) = 0;
-  // The gathered send is complete, its memory is free again, can_send() is true.
+  // Reports that the send is complete. Its memory may be reused, and can_send() is true again.
   virtual void on_sent(NodeId node) = 0;
-  // Somebody else says to be this peer: anything that is sent on the link finds out whether it still lives.
+  // Reports that another connection claims this peer's id. The handler should send any message on the
+  // existing link to test whether it is still alive.
   virtual void on_link_doubted(NodeId /*node*/) {}
-  // This node is new, and a member of the cluster says that there are so many groups. There is no link. True:
-  // this node begins again with as many.
+  // Reports to a new node that the cluster was bootstrapped with a different number of Raft groups, so no
+  // link was established. Returns true if the node will restart with that number.
   [[nodiscard]] virtual bool on_other_group_count(std::uint16_t /*groups*/) { return false; }
 };
 
-// Since construction, over all peers.
+// Counters since construction, summed over all peers.
 struct LinkStats {
   std::uint64_t messages_sent = 0;
   std::uint64_t messages_received = 0;
-  std::uint64_t messages_assembled = 0;  // did not lie in one receive buffer
+  std::uint64_t messages_assembled = 0;  // messages that spanned receive buffers
   std::uint64_t bytes_sent = 0;          // headers and payloads
   std::uint64_t bytes_received = 0;
   std::uint64_t sends = 0;
   std::uint64_t dials = 0;
-  std::uint64_t links_up = 0;  // the first one of each peer included
+  std::uint64_t links_up = 0;  // links established, including the first to each peer
   std::uint64_t links_down = 0;
   std::uint64_t handshake_failures = 0;
   std::uint64_t protocol_errors = 0;
-  std::uint64_t zero_copy_ended = 0;  // connections whose large sends the kernel copies after all
+  std::uint64_t zero_copy_ended = 0;  // connections on which zero copy was turned off
 };
 
 class Links {
  public:
-  // `secret` must not be empty.
+  // `options.secret` must not be empty.
   Links(io::Env env, obs::LogSource log, LinkOptions options, LinkHandler& handler);
   ~Links();
   Links(const Links&) = delete;
@@ -130,43 +138,48 @@ class Links {
 
   [[nodiscard]] const LinkOptions& options() const { return options_; }
 
-  // Adds a peer, or changes its address. A link that is up stays: whatever the address, it leads to that
-  // node. `other`: where the peer is looked for when it is not at `address`; without a port nowhere.
+  // Adds a peer or changes its address. An established link stays up, because it is known to reach that node.
+  // `other` is a fallback for when the peer is not at `address`, and is ignored if its port is 0.
   void set_peer(const PeerAddress& address, const PeerAddress& other = {});
-  // Closes its link; on_link_down follows when it was up. Unknown: nothing.
+  // Removes a peer and closes its link. on_link_down() follows if the link was up. An unknown node is
+  // ignored.
   void remove_peer(NodeId node);
-  // Who is told to have been removed when it dials.
+  // Sets the nodes whose connections are rejected with Rejection::removed.
   void set_removed(std::vector<NodeId> nodes) { removed_ = std::move(nodes); }
 
-  // A socket on which the Acceptor has read this Hello. Takes it over; refuses it politely if need be.
+  // Takes ownership of a socket from which the Acceptor has read `hello`, and continues the handshake or
+  // sends a rejection.
   void accept(const Hello& hello, io::AcceptedSocket socket);
 
   [[nodiscard]] bool up(NodeId node) const;
-  // Which incarnation of its data the peer has said to be, of a link that is up; otherwise 0.
+  // Returns the peer's LinkOptions::incarnation, or 0 if the link is down.
   [[nodiscard]] std::uint64_t incarnation(NodeId node) const;
-  // The highest version that the peer speaks, as of its last link; 0: there has been none.
+  // Returns the highest protocol version that the peer reported in its last handshake, or 0 if it has never
+  // connected.
   [[nodiscard]] std::uint16_t version_max(NodeId node) const;
-  // Of one message to that node: what both take. Nodes may be configured differently.
+  // Returns the payload limit for a message to `node`, which is the smaller of the two nodes' limits.
   [[nodiscard]] std::uint32_t payload_bytes_max(NodeId node) const;
-  // From now on nobody who speaks only older versions: links to such peers are closed. Only rises.
+  // Raises the minimum protocol version and closes the links to peers that do not support it. The minimum
+  // never decreases.
   void set_version_min(std::uint16_t version);
-  // Up, and no send in flight.
+  // Returns true if the link is up and has no send in flight.
   [[nodiscard]] bool can_send(NodeId node) const;
-  // Only when can_send(). 1 to kMessagesPerSend messages, in this order; payloads of at most
-  // payload_bytes_max(node) each; at most kPiecesPerSend pieces (all asserted). on_sent or on_link_down
-  // follows.
+  // Sends 1 to kMessagesPerSend messages in order. on_sent() or on_link_down() follows. Asserts that
+  // can_send() is true, that no payload exceeds payload_bytes_max(node), and that there are at most
+  // kPiecesPerSend payload pieces.
   void send(NodeId node, std::span<const Outgoing> messages);
 
-  // Ends the link (it is dialled again); `why` is logged.
+  // Closes the link and logs `why`. The nodes then reconnect.
   void close(NodeId node, std::string_view why);
 
-  // Dials, and ends what takes too long. Returns the amount of work done.
+  // Starts due connection attempts and enforces timeouts. Returns the amount of work done.
   std::uint32_t do_work(Nanos now);
   [[nodiscard]] Nanos next_deadline() const;
 
-  // Closes everything, dials no more, refuses what comes. on_link_down still comes for links that are up.
+  // Closes all connections and stops making or accepting new ones. Established links still get
+  // on_link_down().
   void shutdown();
-  // After shutdown: no connection is left.
+  // Returns true once shutdown() has closed all connections.
   [[nodiscard]] bool stopped() const;
 
   [[nodiscard]] const LinkStats& stats() const { return stats_; }
@@ -183,7 +196,7 @@ class Links {
   [[nodiscard]] static bool wants_dial(const Peer& peer);
   [[nodiscard]] static bool connected(const Peer& peer);
   void dial_later(Peer& peer, bool rejected);
-  // Nobody is there, or another node.
+  // Records that the peer was not at the dialed address, and switches to its other address if it has one.
   static void look_elsewhere(Peer& peer);
   [[nodiscard]] Rejection evaluate(const Hello& hello) const;
   [[nodiscard]] Nanos proof_of_life() const;
@@ -191,7 +204,7 @@ class Links {
   void report_rejection(Peer* peer, const Hello& hello, Rejection rejection);
   void authenticated(Channel& channel);
   void try_promote(Peer& peer);
-  // For who speaks this version at most.
+  // Returns the About for a peer whose highest version is `version_max`.
   [[nodiscard]] About about_for(std::uint16_t version_max) const;
   [[nodiscard]] bool agrees(Peer& peer, const About& theirs);
   void channel_closed(Channel& channel, Errc reason);
@@ -214,8 +227,8 @@ class Links {
   std::vector<std::unique_ptr<Peer>> peers_;
   std::vector<std::unique_ptr<Channel>> channels_;  // reused; addresses are stable
   std::unique_ptr<Discard> discard_;
-  std::vector<struct iovec> pieces_;      // of the send being prepared
-  obs::LogLimiter unknown_peer_limiter_;  // about nodes that are no peers
+  std::vector<struct iovec> pieces_;      // gather list of the send being prepared
+  obs::LogLimiter unknown_peer_limiter_;  // limits log messages about unknown nodes
   std::uint64_t nonces_made_ = 0;
   std::vector<NodeId> removed_;
   bool shut_down_ = false;

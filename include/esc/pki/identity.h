@@ -1,4 +1,5 @@
-// A private key with its certificate chain, and how both get into a TLS context.
+// An Identity is a private key with its certificate chain. These functions load it, validate it and install
+// it in an OpenSSL context.
 #pragma once
 
 #include "esc/base/units.h"
@@ -15,10 +16,11 @@ struct Identity {
   Certificates alternates{};  // other valid certificates of these issuers, such as cross-signed ones
 };
 
-// The certificates may come in any order. Where several fit, the first that is valid at `now` is preferred.
+// Loads a key and builds its chain. The certificates may be in any order. If several match, the first that is
+// valid at `now` is preferred.
 [[nodiscard]] Result<Identity> read_identity(const KeyStore& certificates, const KeyStore& key, WallMs now);
 
-// The error names the subject and the date.
+// Checks that the certificate is valid at `now`. The error gives the subject and the date.
 [[nodiscard]] Status check_validity(const Certificate& certificate, WallMs now);
 // Checks the validity of the whole chain, and that a TLS server may use the certificate.
 [[nodiscard]] Status check_for_server(const Identity& identity, WallMs now);
@@ -26,7 +28,7 @@ struct Identity {
 
 [[nodiscard]] Status use_identity(ssl_ctx_st* context, const Identity& identity);
 [[nodiscard]] Status use_identity(ssl_st* connection, const Identity& identity);
-// As in Java, each certificate is a trust anchor, whether it is a root or not.
+// Adds trusted CAs to the context. As in Java, each certificate is a trust anchor, even if it is not a root.
 [[nodiscard]] Status trust(ssl_ctx_st* context, const Certificates& authorities);
 
 }  // namespace esc::pki

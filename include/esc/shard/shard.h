@@ -1,14 +1,17 @@
-// One data core: its loop, its groups, its broker, and its end of the mesh. An agent: run() is the body of a
-// pinned thread, start() and step() let anybody else drive it (the simulator owns the shards of several
-// nodes in one thread); what to do when a turn found no work is the idle strategy's business.
+// A Shard runs one data core. It drives the core's event loop, Raft groups and broker, and exchanges messages
+// with other cores through the mesh (a set of ring buffers).
 //
-//   turn:  drain mesh -> broker -> groups (submit, apply, checkpoint) -> flush mesh -> loop (wait, callbacks)
+// In production, a thread calls run(). The simulator calls start() and step() instead, so that one thread can
+// drive the shards of several nodes. After an iteration without work, the idle strategy decides whether the
+// core spins or sleeps. An iteration has these stages:
+//   drain mesh -> broker -> Raft groups (submit, apply, checkpoint) -> flush mesh -> poll the loop
 //
-// Lifecycle, driven by the node through NodeControl, each step a barrier over all shards:
-//   recovering -> recovered -> serving -> handing over (leadership) -> draining (requests end) ->
+// NodeControl coordinates all shards through these phases:
+//   recovering -> recovered -> serving -> handing over (leadership) -> draining (requests finish) ->
 //   closing (last checkpoint) -> stopped
 //
-// Threading: constructed by the main thread, then everything happens on the thread of run() or step().
+// Threading: the main thread constructs the Shard. Everything else runs on the thread that calls run() or
+// step().
 #pragma once
 
 #include <atomic>
@@ -36,49 +39,53 @@ enum class MessageKind : std::uint8_t { run, reply, adopt, peer };
 
 struct Message {
   MessageKind kind = MessageKind::run;
-  io::AcceptedSocket socket{};  // adopt
+  io::AcceptedSocket socket{};  // set for `adopt`
   union {
-    broker::Call* call = nullptr;  // run, reply
-    PeerHandoff* visit;            // peer: owned by the message
+    broker::Call* call = nullptr;  // set for `run` and `reply`
+    PeerHandoff* visit;            // set for `peer`; owned by the message
   };
 };
 using Mesh = ring::Mesh<Message>;
 
-// What the node and its shards tell each other. Cold; every field is an atomic or under the mutex.
+// State shared by the main thread and the shards. It changes rarely. Fields that change at run time are
+// atomic or guarded by the mutex.
 struct NodeControl {
   std::atomic<std::uint32_t> shards_recovered{0};
   std::atomic<bool> all_recovered{false};     // set by the main thread
   std::atomic<std::uint32_t> listen_port{0};  // set by shard 0 when the node serves
-  std::atomic<bool> serves{false};            // set by shard 0: clients find leaders with this node's help
+  std::atomic<bool> serves{false};            // set by shard 0 while the node can direct clients to leaders
   std::atomic<bool> authorization_enforced{
-      false};                     // set by shard 0: kafka.rights is on; first as of the last run
+      false};                     // mirrors kafka.authorization; shard 0 updates the value from the last run
   std::atomic<bool> stop{false};  // set by the main thread
   std::atomic<std::uint32_t> shards_drained{0};
   std::atomic<std::uint32_t> shards_stopped{0};
   std::atomic<bool> failed{false};
-  // With `failed`: damaged data are marked, and a new start of the process puts them aside.
+  // Set together with `failed` to request a process restart, either to quarantine corrupt data or to change
+  // the number of Raft groups.
   std::atomic<bool> restarts{false};
-  // The next start is to open so many groups, like the cluster, the last of them come after its foundation.
-  // 0: as many as this one.
+  // The number of Raft groups to open at the next start (0 means unchanged), and how many of them were added
+  // after cluster bootstrap.
   std::atomic<std::uint32_t> groups_wanted{0};
   std::atomic<std::uint32_t> later_groups_wanted{0};
-  // Where the clocks of the nodes that are heard stand, as their distance from the monotonic one.
+  // `clocks` is the offset from this node's monotonic clock to the wall time derived from the reachable
+  // nodes. The value kOwnClock means that the node uses its own wall clock.
   static constexpr WallMs kOwnClock = INT64_MIN;
-  std::atomic<WallMs> clocks{kOwnClock};   // set by the core of group 0
-  SideThread* side_thread = nullptr;       // of the node; without one such calls run on the cores
-  SideThread* handshake_thread = nullptr;  // the same for TLS, so that clients that dial delay no events
-  SideThread* link_thread = nullptr;       // the same for TLS between nodes, which wait for no client
-  // The main thread sleeps on an eventfd; shards write it on every change above. -1: nobody sleeps.
+  std::atomic<WallMs> clocks{kOwnClock};   // set by the core that owns Raft group 0
+  SideThread* side_thread = nullptr;       // runs slow calls; if null, they run on the data cores
+  SideThread* handshake_thread = nullptr;  // runs client TLS handshakes, so they do not delay records
+  SideThread* link_thread = nullptr;       // runs peer TLS handshakes, so they do not wait for clients
+  // The eventfd on which the main thread sleeps, or -1 if there is none. Shards write to it to report state
+  // changes.
   int main_wake_fd = -1;
 
-  // What time it is, for stamps. `own`: by this node's clock.
+  // Returns the wall time to use for timestamps. `own` is the reading of this node's wall clock.
   [[nodiscard]] WallMs time(WallMs own, Nanos now) const {
     const WallMs distance = clocks.load(std::memory_order_relaxed);
     return distance == kOwnClock ? own : distance + now / kMillisecond;
   }
   void wake_main() const;
-  // The main thread's part of the start: once all `cores` have recovered, lets them go on. True when that
-  // happened in this call: wake the loops.
+  // Lets the shards proceed once all `cores` have recovered. The main thread calls it. Returns true if this
+  // call released them, in which case the caller must wake their loops.
   [[nodiscard]] bool release_recovered(std::uint32_t cores);
   void fail(const std::string& what);
   [[nodiscard]] std::string failure();
@@ -90,38 +97,38 @@ struct NodeControl {
 
 enum class Idle : std::uint8_t { park, adaptive, spin };
 
-// Where clients come in.
+// The bind address of a client listener.
 struct ListenAddress {
   std::string host;
   std::uint16_t port = 0;
 };
 
-using PeerAddress = peer::PeerAddress;  // of another node's peer port
+using PeerAddress = peer::PeerAddress;  // the address of another node's peer port
 
 struct ShardOptions {
   CoreId core{0};
-  std::uint32_t groups = 1;          // of the node; this core owns those with id % cores == core
-  std::uint32_t later_groups = 0;    // of these, come after the cluster's foundation
-  bool takes_group_count = false;    // a new node begins anew with the number that its cluster began with
-  std::optional<std::uint32_t> cpu;  // pin to it
+  std::uint32_t groups = 1;          // Raft groups on the node; group g runs on core g % cores
+  std::uint32_t later_groups = 0;    // how many of them were added after cluster bootstrap
+  bool takes_group_count = false;    // a new node may restart with the cluster's Raft group count
+  std::optional<std::uint32_t> cpu;  // if set, the thread is pinned to this CPU
   Idle idle = Idle::adaptive;
   Nanos idle_spin = 20 * kMicrosecond;
-  std::uint64_t frame_arena_bytes = 24 * kMiB;  // shared by the core's groups; mapped by start()
+  std::uint64_t frame_arena_bytes = 24 * kMiB;  // WAL frame memory of this core; mapped by start()
   std::string listen_host;
   std::uint16_t listen_port = 0;
-  std::vector<ListenAddress> more_listeners;           // by ListenerId, from 1 on
-  std::string own_socket;                              // a path, for the node's administrators; empty: none
-  std::vector<tls::ListenerTls> listener_tls;          // by ListenerId
-  std::vector<tls::ReportedCertificate> certificates;  // all that the node uses; empty: no TLS
-  std::vector<PeerAddress> peers;                      // the other nodes; empty: a single node
+  std::vector<ListenAddress> more_listeners;           // element i has ListenerId i + 1
+  std::string own_socket;                              // path of the admin socket; empty disables it
+  std::vector<tls::ListenerTls> listener_tls;          // indexed by ListenerId
+  std::vector<tls::ReportedCertificate> certificates;  // all server certificates; empty without TLS
+  std::vector<PeerAddress> peers;                      // the other nodes; empty on a single node
   std::string peer_listen_host;
   std::uint16_t peer_listen_port = 0;
   std::string cluster_secret;           // shared by all nodes, proves membership in the handshake
-  std::string previous_cluster_secret;  // still accepted; empty: none
+  std::string previous_cluster_secret;  // also accepted during a secret rotation; may be empty
   tls::LinkPolicy peer_tls = tls::LinkPolicy::off;
   std::string data_directory;
   std::string wal_directory;
-  replica::RaftGroupOptions group;  // template: directories, id and memory are filled per group
+  replica::RaftGroupOptions group;  // template; the shard sets each Raft group's id, paths and memory
   broker::BrokerOptions broker;
   std::uint64_t seed = 1;
 };
@@ -134,13 +141,15 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   Shard(const Shard&) = delete;
   Shard& operator=(const Shard&) = delete;
 
-  // Pins the thread, then start() and step() until the node stops or fails.
+  // Pins the thread, calls start(), and then calls step() until the node stops or fails.
   void run();
 
-  // Opens the groups, blocking in recovery. False: NodeControl::failed says why.
+  // Opens the Raft groups and blocks while they recover. Returns false on failure, and NodeControl::failure()
+  // then gives the cause.
   [[nodiscard]] bool start();
-  // One turn, and one poll of the loop: without waiting when there is work (or the idle strategy spins), else
-  // until the next deadline or a wake-up. False: stopped or failed, do not call again.
+  // Runs one iteration and polls the loop. If there is no work and the idle strategy does not spin, the poll
+  // waits for the next deadline or a wake-up. Returns false once the shard has stopped or failed, after which
+  // it must not be called again.
   [[nodiscard]] bool step();
 
   [[nodiscard]] const ShardOptions& options() const { return options_; }
@@ -148,7 +157,8 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   [[nodiscard]] const tls::TlsTransport& peer_transport() const { return links_; }
   [[nodiscard]] const peer::DatagramMetrics& datagram_metrics() const { return datagram_metrics_; }
   [[nodiscard]] CoreId core() const { return options_.core; }
-  // Any thread: as long as the core lives, it goes on growing, also without any work.
+  // Returns the iteration count. It increases even while the core is idle, so any thread can use it as a
+  // liveness check.
   [[nodiscard]] std::uint64_t turns() const { return turns_.load(std::memory_order_relaxed); }
   [[nodiscard]] const std::vector<std::unique_ptr<replica::RaftGroup>>& groups() const { return groups_; }
 
@@ -169,7 +179,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   void on_clocks(RaftGroupId group, std::optional<WallMs> distance) override;
   [[nodiscard]] bool on_other_group_count(std::uint16_t groups) override;
 
-  // io::AcceptHandler, on core 0: connections are dealt out in turn
+  // io::AcceptHandler. Core 0 distributes connections to the cores round-robin.
   void on_accepted(io::AcceptedSocket socket) override;
 
   void pin();
@@ -202,31 +212,32 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   NodeControl& control_;
   io::Files& files_;
   Prng prng_;
-  tls::TlsTransport links_;  // to other nodes, encrypted or not
+  tls::TlsTransport links_;  // connections to other nodes, with or without TLS
   io::Env env_;
-  std::unique_ptr<tls::TlsNet> tls_;  // where a listener has TLS
+  std::unique_ptr<tls::TlsNet> tls_;  // null unless a listener uses TLS
   obs::Gauge& quarantined_;
   peer::DatagramMetrics datagram_metrics_;
   broker::Broker broker_;
-  std::unique_ptr<store::Resources> resources_;  // outlives the groups
+  std::unique_ptr<store::Resources> resources_;  // must outlive groups_
   std::vector<std::unique_ptr<replica::RaftGroup>> groups_;
-  std::unique_ptr<PeerListener> peer_listener_;  // core 0 of a cluster's node
+  std::unique_ptr<PeerListener> peer_listener_;  // set only on core 0 of a node that has peers
   ByteSpan arena_;
   struct Pending {
     CoreId to;
     Message message;
   };
-  // Messages that met a full ring; in order per target. Bounded by the requests and sockets in the process.
+  // Messages that wait, in order, because a mesh ring was full. The number of requests and sockets in the
+  // process bounds the size.
   std::vector<Pending> outbox_;
   std::atomic<std::uint64_t> turns_{0};
   Phase phase_ = Phase::recovered;
-  bool asleep_ = false;  // the mesh was told so before the last poll
+  bool asleep_ = false;  // the core was marked as sleeping in the mesh before the last poll
   Nanos last_work_ = 0;
   Nanos last_iteration_ = 0;
   Nanos drain_deadline_ = 0;
   Nanos next_disk_watch_ = 0;
-  Nanos disk_hangs_since_ = 0;  // 0: it answers
-  Nanos served_at_ = 0;         // core 0: when some group last had a leader; 0: never
+  Nanos disk_hangs_since_ = 0;  // start of the current disk stall, or 0 if there is none
+  Nanos served_at_ = 0;         // on core 0, when any Raft group last had a leader; 0 if never
   std::uint32_t next_core_ = 0;
   bool looked_for_users_ = false;
 };

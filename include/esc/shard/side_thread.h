@@ -1,7 +1,8 @@
-// A thread beside the data cores, for what would hold one up: calls come from any core and go back to it.
+// A worker thread for calls that are too slow for a data core's event loop. Any core can submit a call and
+// collect it after it has run.
 //
-// Threading: give() and take() on the cores. Memory: calls are the senders'; the queues grow with their
-// number.
+// Threading: the cores call give() and take(). Memory: the submitter owns each call, and the queues grow with
+// the number of pending calls.
 #pragma once
 
 #include <atomic>
@@ -19,15 +20,15 @@ namespace esc::shard {
 
 class SideThread {
  public:
-  // `prepare` runs first, on the thread.
+  // Starts the thread, which runs `prepare` first.
   SideThread(std::uint32_t cores, std::function<void()> prepare);
   ~SideThread();
   SideThread(const SideThread&) = delete;
   SideThread& operator=(const SideThread&) = delete;
 
-  // `loop` is the core's own, woken when the call has run.
+  // Queues a call. `loop` is the submitting core's loop, which is woken when the call has run.
   void give(CoreId core, io::Loop& loop, broker::SideCall& call);
-  // The calls of this core that have run since.
+  // Returns this core's calls that have completed since the last take().
   [[nodiscard]] std::vector<broker::SideCall*> take(CoreId core);
 
  private:
@@ -37,7 +38,7 @@ class SideThread {
     broker::SideCall* call = nullptr;
   };
   struct Returned {
-    std::atomic<bool> any = false;  // looked at without the lock, once a turn
+    std::atomic<bool> any = false;  // true if `calls` is not empty; polled without the lock
     std::vector<broker::SideCall*> calls;
   };
   void run();
@@ -45,7 +46,7 @@ class SideThread {
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<Given> given_;
-  std::vector<Returned> returned_;  // by core
+  std::vector<Returned> returned_;  // indexed by core
   bool ends_ = false;
   std::thread thread_;
 };

@@ -1,7 +1,8 @@
-// Virtual time: an ordered queue of events and timers. Time moves only when an event runs, so a run is
-// a function of its inputs. Events of equal time run in the order in which they were scheduled.
+// The simulator's virtual clock, an ordered queue of scheduled actions (events) and timers. Time advances
+// only when the queue is run, so a simulation is deterministic. Events with the same time run in scheduling
+// order. All simulated latency comes from this queue, and no real clock is read.
 //
-// Threading: one thread. Source of all latency in a simulation; nothing here reads a real clock.
+// The class is single-threaded.
 #pragma once
 
 #include <cstddef>
@@ -30,8 +31,8 @@ class SimClock final : public io::Clock {
   void arm(io::Timer& timer, Nanos deadline) override;
   void disarm(io::Timer& timer) override;
 
-  // Runs `action` at `at` (or now, when that is past). It is kept without allocation, so it is small: see
-  // kActionBytes.
+  // Schedules `action` for time `at`, or for now if `at` is in the past. The action is stored inline and must
+  // fit in kActionBytes.
   template <class Action>
   void schedule(Nanos at, Action&& action) {
     using Kept = std::decay_t<Action>;
@@ -46,27 +47,27 @@ class SimClock final : public io::Clock {
     };
     queue(at, slot);
   }
-  // When the next event or timer is due; INT64_MAX when there is none.
+  // Returns the time of the next event or timer, or INT64_MAX if there is none.
   [[nodiscard]] Nanos next_at() const { return heap_.empty() ? INT64_MAX : heap_.front().at; }
-  // Runs the next event or timer; false when there is none.
+  // Runs the next event or timer. Returns false if there is none.
   bool step();
-  // Runs everything due up to `at`; the time is `at` afterwards.
+  // Runs everything that is due by `at`, and advances the clock to `at`.
   void run_until(Nanos at);
   void run_for(Nanos duration) { run_until(now_ + duration); }
-  // A jump of the wall clock, as an operator or NTP makes it.
+  // Steps the wall clock, as an operator or NTP would.
   void shift_wall(WallMs by) { wall_offset_ms_ += by; }
   [[nodiscard]] std::uint64_t steps() const { return steps_; }
 
  private:
   static constexpr std::size_t kActionBytes = 64;
   static constexpr std::size_t kEventsPerChunk = 256;
-  // Stays where it is while it runs, whatever it schedules.
+  // A timer or an action. Its address is stable, so a running action may schedule more events.
   struct Event {
-    io::Timer* timer = nullptr;                             // or
-    void (*run)(std::byte* action, bool wanted) = nullptr;  // runs what is kept, if wanted, and destroys it
+    io::Timer* timer = nullptr;                             // null for an action
+    void (*run)(std::byte* action, bool wanted) = nullptr;  // runs the action if `wanted`, then destroys it
     alignas(std::max_align_t) std::byte action[kActionBytes];
   };
-  // Time, then order of scheduling.
+  // A heap entry, ordered by time and then by scheduling order.
   struct Due {
     Nanos at = 0;
     std::uint32_t sequence = 0;
@@ -87,7 +88,7 @@ class SimClock final : public io::Clock {
   WallMs wall_offset_ms_;
   std::uint32_t sequence_ = 0;
   std::uint64_t steps_ = 0;
-  std::vector<Due> heap_;  // the next one first
+  std::vector<Due> heap_;  // the earliest entry is first
   std::vector<std::unique_ptr<Event[]>> chunks_;
   std::vector<std::uint32_t> free_;
 };

@@ -1,7 +1,7 @@
-// Datagrams between simulated nodes: lost, doubled, damaged and overtaken, on paths that may die in one
-// direction. What blocks streams blocks them, too.
+// Simulates datagram delivery between nodes, with loss, duplication, corruption, reordering and one-way
+// outages. Network::block() also blocks datagrams.
 //
-// Threading: one thread. Deterministic.
+// The classes are single-threaded and deterministic.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@
 
 namespace esc::sim {
 
-// Each is the fate of one datagram in so many; 0: of none.
+// Fault rates and latencies. A `*_one_in` value of N affects one datagram in N, and 0 disables the fault.
 struct DatagramFates {
   std::uint32_t lost_one_in = 0;
   std::uint32_t doubled_one_in = 0;
@@ -32,13 +32,14 @@ struct DatagramFates {
 
 class SimPort;
 
-// Outlives its ports, and the events of the clock.
+// Carries datagrams between SimPorts. It must outlive the ports and the events that it schedules on the
+// clock.
 class DatagramPaths {
  public:
   DatagramPaths(SimClock& clock, const Network& network, Prng prng, const DatagramFates& fates)
       : clock_(clock), network_(network), prng_(prng), fates_(fates) {}
 
-  // Streams go on.
+  // Drops all datagrams in one direction until heal(). TCP streams are not affected.
   void cut(HostNumber from, HostNumber to) { cut_.insert({from, to}); }
   void heal(HostNumber from, HostNumber to) { cut_.erase({from, to}); }
   void heal_all() { cut_.clear(); }
@@ -57,7 +58,7 @@ class DatagramPaths {
   std::map<Place, SimPort*> ports_;
 };
 
-// Of the core whose clock this is.
+// A simulated datagram port. Its handlers run on the core that owns `clock`.
 class SimPort final : public io::Datagrams {
  public:
   SimPort(DatagramPaths& paths, io::Clock& clock, HostNumber host, std::uint16_t port, std::uint32_t room);
@@ -80,7 +81,7 @@ class SimPort final : public io::Datagrams {
   DatagramPaths::Place place_;
   std::vector<std::byte> next_;
   std::deque<std::vector<std::byte>> arrived_;
-  io::Timer turn_;  // of the core, in which handlers are called
+  io::Timer turn_;  // calls the handlers from the core's event loop
 };
 
 }  // namespace esc::sim

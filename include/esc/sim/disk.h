@@ -1,8 +1,8 @@
-// The simulated disk: asynchronous operations with virtual latency on a SimClock, and the blocking
-// helpers, both over one FileSystem.
+// The simulated disk. SimDisk runs asynchronous operations with virtual latency, and SimFiles provides
+// blocking access. Both operate on a FileSystem.
 //
-// An operation takes effect when it completes, not before.
-// Operations overtake each other, as the contract allows. A crash drops everything in flight: no `done` runs.
+// An operation takes effect only when it completes, and operations may complete out of order. A crash drops
+// all operations in flight without calling `done`.
 #pragma once
 
 #include <cstdint>
@@ -32,17 +32,18 @@ class SimDisk final : public io::Disk {
   void submit(io::DiskOp& op) override;
   void register_memory(ByteSpan) override {}
 
-  // Nothing completes before `until`; with `path_part`, nothing of files whose path contains it.
+  // Delays completions until `until`. A non-empty `path_part` limits the stall to paths that contain it.
   void stall_until(Nanos until, std::string path_part = {}) {
     stalled_until_ = until;
     stalled_part_ = std::move(path_part);
   }
-  // The first half of crash(), for a host with several disks over one file system: interrupted writes are
-  // handed to the file system. Owners of operations may be destroyed afterwards.
+  // Drops the operations in flight and reports interrupted writes to the file system. Their owners may then
+  // be destroyed. Use it instead of crash() when several disks share one file system.
   void interrupt(CrashKind kind);
-  // Cuts power or kills the process: interrupt(), then the file system crashes.
+  // Simulates a power failure or a killed process by calling interrupt() and then FileSystem::crash().
   void crash(CrashKind kind);
-  // Finished operations go there, in place of their own `done`: a loop calls it when its turn comes.
+  // Passes completed operations to `deliver` instead of calling `done`, so that an event loop can call `done`
+  // in its next iteration.
   void set_deliver(std::function<void(io::DiskOp&)> deliver) { deliver_ = std::move(deliver); }
   [[nodiscard]] std::size_t in_flight() const { return in_flight_.size(); }
   [[nodiscard]] std::uint64_t completed() const { return completed_; }
@@ -53,7 +54,7 @@ class SimDisk final : public io::Disk {
     bool write = false;
     int fd = -1;
     std::uint64_t offset = 0;
-    std::vector<std::byte> bytes;  // of a write: the caller may be gone when it is interrupted
+    std::vector<std::byte> bytes;  // copy of a write's data, which must survive a crash of the caller
   };
   void complete(std::uint64_t id);
   int perform(io::DiskOp& op, ByteView bytes);
@@ -68,7 +69,7 @@ class SimDisk final : public io::Disk {
   std::uint64_t completed_ = 0;
   std::map<std::uint64_t, InFlight> in_flight_;
   std::function<void(io::DiskOp&)> deliver_;
-  // Events outlive a crash and the disk; they look here first.
+  // Scheduled events can outlive the disk, so they check this flag first.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -1,14 +1,13 @@
-// A file system in memory that knows what a crash leaves behind. SimDisk and SimFiles are its two doors.
+// An in-memory file system that models which data survives a crash. SimDisk and SimFiles provide access to
+// it.
 //
-// Each file has two images: what readers see, and what is on stable storage. Writes reach the second
-// by sync, or at once through a direct_dsync handle. Names (create, rename, remove) become stable when
-// their directory is synced, in the order in which they were made, as a journal does it. Directories
-// themselves are stable at once.
+// Each file has a visible image and a stable (durable) image. A write becomes stable when the file is synced,
+// or immediately with direct_dsync. Creations, renames and removals become stable in order when their
+// directory is synced, as in a journaling file system. New directories are stable immediately.
 //
-// At a power cut each 512-byte sector of each write that was not stable independently persists, is
-// lost, or tears in the middle. Deterministic: every choice comes from the Prng given at construction.
+// In a power failure, each 512-byte sector of an unsynced write is independently persisted, lost or torn.
 //
-// Threading: one thread.
+// The class is single-threaded. It is deterministic, because all random choices come from the given Prng.
 #pragma once
 
 #include <cstdint>
@@ -29,13 +28,14 @@ namespace esc::sim {
 inline constexpr std::uint64_t kSectorBytes = 512;
 
 enum class CrashKind : std::uint8_t {
-  power,    // unstable writes are scattered, unstable names are cut off
-  process,  // SIGKILL: what was written stays visible, but is no more stable than before; direct writes in
-            // flight may land much later
+  power,  // power failure; unsynced writes and directory changes may be partly lost
+  // SIGKILL. Written data stays visible but does not become stable. Direct writes in flight may complete much
+  // later.
+  process,
 };
 
-// One planned failure: operations of `kind` on paths that contain `path_part` fail with `os_error`,
-// after `skip` of them succeeded, `count` times.
+// An injected fault for operations of `kind` on paths that contain `path_part`. The first `skip` such
+// operations succeed, and the next `count` fail with `os_error`.
 struct Fault {
   io::DiskOp::Kind kind = io::DiskOp::Kind::write;
   std::string path_part;
@@ -51,48 +51,48 @@ class FileSystem {
   FileSystem(const FileSystem&) = delete;
   FileSystem& operator=(const FileSystem&) = delete;
 
-  // --- what goes wrong ---
+  // --- fault injection ---
   void inject(Fault fault) { faults_.push_back(std::move(fault)); }
   void clear_faults() { faults_.clear(); }
-  // Every operation after the next `operations` fails with EIO, until heal(): the moment of a crash in code
-  // that cannot be left from outside.
+  // Allows `operations` more operations and then fails all others with EIO until heal(). This simulates a
+  // crash inside blocking code, which the simulator cannot interrupt.
   void break_after(std::uint64_t operations) { fuse_ = operations; }
   [[nodiscard]] bool broken() const { return fuse_ == 0; }
   void heal() { fuse_ = UINT64_MAX; }
-  // Operations begun so far.
+  // Returns the number of operations started so far.
   [[nodiscard]] std::uint64_t operations() const { return operations_; }
-  // ENOSPC once the files together would exceed this.
+  // Limits the total size of all files. A write that would exceed it fails with ENOSPC.
   void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }
   [[nodiscard]] std::uint64_t used_bytes() const;
   [[nodiscard]] std::size_t open_handles() const { return handles_.size(); }
-  // Bit rot: flips bits of one stable byte. Fails the assertion when the file is shorter.
+  // Simulates bit rot by flipping bits of one byte in both images. Asserts that `offset` is inside the file.
   void corrupt(const std::string& path, std::uint64_t offset, std::uint8_t xor_mask);
-  // All handles become invalid.
+  // Simulates a crash and invalidates all handles.
   void crash(CrashKind kind);
-  // Another, empty disk in the place of this one. Only when nothing is open.
+  // Simulates replacing the disk with an empty one. No file may be open.
   void wipe();
-  // What is stable on it at this moment, as a snapshot has it; and such a copy in the place of what is there,
-  // when nothing is open.
+  // A snapshot of the stable contents. copy() takes it, and put_back() restores it while no file is open.
   struct Copy {
     std::map<std::string, std::vector<std::byte>> files;
     std::set<std::string> directories;
   };
   [[nodiscard]] Copy copy() const;
   void put_back(const Copy& copy);
-  // As file systems without O_DIRECT: opening direct_dsync fails with EINVAL.
+  // Simulates a file system without O_DIRECT, on which opening with direct_dsync fails with EINVAL.
   void reject_direct(bool reject) { reject_direct_ = reject; }
 
-  // --- operations, used by SimDisk and SimFiles; errno or 0 ---
-  // Consumes a planned fault that matches.
+  // --- operations for SimDisk and SimFiles; an int result is 0 or an errno ---
+  //
+  // Consumes a matching injected fault and returns its errno.
   [[nodiscard]] int fault_for(io::DiskOp::Kind kind, const std::string& path);
   [[nodiscard]] int open(const std::string& path, io::OpenFlags flags, io::FileHandle& file);
-  // Late writes to the file land now.
+  // Completes the direct writes to this file that a killed process left in flight.
   void settle(int fd);
   int close(int fd);
   [[nodiscard]] const std::string& path_of(int fd) const;
   [[nodiscard]] int read(int fd, std::uint64_t offset, ByteSpan into, std::uint64_t& transferred) const;
   [[nodiscard]] int write(int fd, std::uint64_t offset, ByteView bytes);
-  // A direct write that the cut interrupted: what of it reaches the platter is left to chance.
+  // Records a write that a crash interrupted. A random part of it reaches the disk.
   void write_interrupted(int fd, std::uint64_t offset, ByteView bytes, CrashKind kind);
   [[nodiscard]] int truncate(int fd, std::uint64_t bytes);
   [[nodiscard]] int allocate(int fd, std::uint64_t offset, std::uint64_t length);
@@ -111,14 +111,14 @@ class FileSystem {
   struct Unstable {
     std::uint64_t offset = 0;
     std::vector<std::byte> bytes;
-    bool truncation = false;  // to `offset` bytes
+    bool truncation = false;  // if true, the file is truncated to `offset` bytes
   };
   struct Inode {
     std::vector<std::byte> seen;
     std::vector<std::byte> stable;
     std::vector<Unstable> unstable;
   };
-  // A direct write that has outlived its process: it lands at this count of operations.
+  // A direct write that has outlived its process. It completes when operations() reaches `at`.
   struct LateWrite {
     std::shared_ptr<Inode> inode;
     std::uint64_t offset = 0;
@@ -130,7 +130,8 @@ class FileSystem {
     std::string path;
     io::OpenFlags flags;
   };
-  // A change of names that is not stable yet: `path` now names `inode` (or nothing), `from` no more.
+  // An unsynced directory change. It links `path` to `inode`, or unlinks `path` if `inode` is null. A rename
+  // also unlinks `from`.
   struct NameChange {
     std::string directory;
     std::string path;

@@ -1,11 +1,11 @@
-// The simulated loop of one core: SimDisk, Network and a host's clock behind io::Loop.
+// The simulated event loop of one core. It implements io::Loop with a SimDisk, the simulated Network and the
+// host's clock.
 //
-// Nothing waits here. poll() runs the callbacks that are due, or notes until when the core would sleep;
-// whoever drives the core learns from the run callback when it wakes up. A turn costs virtual time.
+// poll() does not block. It runs the due callbacks or records when the core would wake up. At that time, the
+// SimClock invokes the run callback (see set_run()). That callback typically calls deliver() and then
+// Shard::step(), which polls again. Each iteration consumes virtual time.
 //
-//   on_run:   loop.deliver();  shard.step() -> ... loop.poll(wait_until)
-//
-// Threading: one thread. Lifetime: outlives its users; crash() drops everything without callbacks.
+// The loop is single-threaded and must outlive its users.
 #pragma once
 
 #include <cstdint>
@@ -24,13 +24,13 @@
 
 namespace esc::sim {
 
-// A host's own idea of time, derived from virtual time.
+// A host's local clock, which has an offset and a drift relative to the global virtual time.
 struct HostClock {
-  Nanos offset = 0;            // of the monotonic clock
-  std::int64_t drift_ppm = 0;  // its speed
+  Nanos offset = 0;            // offset of the monotonic clock
+  std::int64_t drift_ppm = 0;  // drift in parts per million
   WallMs wall_start_ms = 1'700'000'000'000;
   [[nodiscard]] Nanos local(Nanos global) const { return global + offset + global * drift_ppm / 1'000'000; }
-  // The first global time at which local() has reached `at`.
+  // Returns the first global time at which local() reaches `at`.
   [[nodiscard]] Nanos global(Nanos at) const;
 };
 
@@ -39,9 +39,10 @@ struct SimLoopOptions {
   std::uint32_t receive_buffers = 64;
   std::uint32_t receive_buffer_bytes = 16 * 1024;
   std::uint32_t connections_max = 1000;
-  Nanos turn_min = 500;  // cost of one turn of the core
+  Nanos turn_min = 500;  // range of the virtual duration of one loop iteration
   Nanos turn_max = 8 * kMicrosecond;
-  // One turn in this many is followed by a gap of up to `gap_max` (another process had the CPU); 0: none.
+  // Simulates preemption. One in this many iterations is followed by a pause of up to `gap_max`; 0 disables
+  // the pauses.
   std::uint32_t gap_one_in = 0;
   Nanos gap_max = 10 * kMillisecond;
   DiskLatency disk{};
@@ -57,20 +58,21 @@ class SimLoop final : public io::Loop {
   SimLoop(const SimLoop&) = delete;
   SimLoop& operator=(const SimLoop&) = delete;
 
-  // --- the driver's side ---
-  // What a core does when it is woken; runs from the SimClock, never from inside the loop.
+  // --- simulator controls ---
+  //
+  // Sets the callback that runs when the core wakes up. The SimClock calls it, never the loop itself.
   void set_run(std::function<void()> run) { run_ = std::move(run); }
-  // The core runs soon.
+  // Schedules the core's first run.
   void start() { wake(); }
-  // Callbacks that are due, with a fresh now(); the second half of a poll() that slept.
+  // Updates now() and runs the due callbacks. This completes a poll() that would have slept.
   std::uint32_t deliver();
-  // While true poll() really waits, by running the simulation's events: for code that blocks, such as
-  // recovery. The run callback is held back meanwhile.
+  // Sets blocking mode, for code such as recovery. In this mode, poll() waits by running the simulation's
+  // events, and the run callback is deferred.
   void set_blocking(bool blocking);
-  // SIGSTOP and SIGCONT: time goes on, the core does not.
+  // Stops or resumes the core while time continues, like SIGSTOP and SIGCONT.
   void pause(bool paused);
-  // The process ends now: operations and connections are dropped, no callback runs any more. The file system
-  // itself crashes by its own call.
+  // Simulates the end of the process. Operations and connections are dropped, and no further callback runs.
+  // The caller must call FileSystem::crash() separately.
   void crash(CrashKind kind);
   [[nodiscard]] SimDisk& disk() { return disk_; }
   [[nodiscard]] std::uint32_t receive_buffers_lent() const { return lent_; }
@@ -153,7 +155,7 @@ class SimLoop final : public io::Loop {
   std::function<void()> run_;
 
   Nanos now_ = 0;
-  Nanos run_at_ = 0;  // global; 0: not scheduled
+  Nanos run_at_ = 0;  // global time of the next run, or 0 if none is scheduled
   std::uint64_t ticket_ = 0;
   bool blocking_ = false;
   bool paused_ = false;

@@ -1,13 +1,13 @@
-// The simulated network: hosts, byte streams between them, and what goes wrong on the way.
+// The simulated network, which models hosts, TCP streams between them, and network faults.
 //
-// A stream is TCP as its users see it: bytes arrive in order and whole, or the connection ends. Latency, the
-// sizes in which bytes arrive, resets, one-way blockages, dead hosts and half-open connections come from the
-// Prng and from whoever drives the faults. A blocked direction delays bytes until it is unblocked, or until
-// the sender's user timeout ends the connection.
+// A stream delivers its bytes intact and in order, or fails. The Prng chooses latencies and read sizes. The
+// caller injects resets, one-way partitions and host failures, which can leave connections half-open. A
+// blocked direction delays bytes until it is unblocked or the sender's user timeout closes the connection.
 //
-// Hosts are numbered; host n has the address "10.0.0.n". SimLoop is the door through which a core uses it.
+// Host n has the address "10.0.0.n". A core accesses the network through its SimLoop.
 //
-// Threading: one thread. Deterministic. Memory: bounded by the send and receive buffers of each stream.
+// The class is single-threaded and deterministic. The send and receive buffers of the streams bound its
+// memory.
 #pragma once
 
 #include <sys/uio.h>
@@ -39,15 +39,15 @@ using HostNumber = std::uint32_t;
 struct NetworkOptions {
   Nanos latency_min = 15 * kMicrosecond;
   Nanos latency_max = 120 * kMicrosecond;
-  // One segment in this many takes up to `slow_max`; 0: none.
+  // One in this many segments takes up to `slow_max`; 0 disables slow segments.
   std::uint32_t slow_one_in = 0;
   Nanos slow_max = 20 * kMillisecond;
-  // One arrival in this many is handed over in pieces cut anywhere; 0: none.
+  // One in this many reads is split at a random position; 0 disables splitting.
   std::uint32_t split_one_in = 4;
   std::uint64_t send_buffer_bytes = 256 * kKiB;
   std::uint64_t receive_buffer_bytes = 256 * kKiB;
   Nanos connect_timeout = 2 * kSecond;
-  Nanos user_timeout = 8 * kSecond;  // of unacknowledged bytes
+  Nanos user_timeout = 8 * kSecond;  // how long bytes may stay unacknowledged
   Nanos retransmit_max = 200 * kMillisecond;
 };
 
@@ -58,16 +58,17 @@ class Network {
   Network(const Network&) = delete;
   Network& operator=(const Network&) = delete;
 
-  // --- what goes wrong ---
-  // Bytes from one host to another no longer arrive, until unblock().
+  // --- fault injection ---
+  //
+  // Blocks traffic in one direction until unblock().
   void block(HostNumber from, HostNumber to);
   void unblock(HostNumber from, HostNumber to);
   void unblock_all();
   [[nodiscard]] bool blocked(HostNumber from, HostNumber to) const { return blocked_.contains({from, to}); }
-  // Ends every connection between the two with a reset.
+  // Resets every connection between the two hosts.
   void reset(HostNumber a, HostNumber b);
-  // The process of the host is gone: its listeners and connections are. With `power` the host is silent, too,
-  // until boot(): peers learn of it by timeouts, or by a reset once it answers again.
+  // Kills the host's process, with its listeners and connections. If `power` is true, the host also stops
+  // responding until boot(). Peers then see a timeout, or a reset after the host has booted.
   void kill(HostNumber host, bool power);
   void boot(HostNumber host);
 
@@ -81,20 +82,20 @@ class Network {
     std::vector<std::byte> bytes;
     bool end = false;  // FIN
   };
-  // One end of a stream, and the wire that leads away from it.
+  // One endpoint of a stream, including its outgoing segments.
   struct End {
     int fd = -1;
     HostNumber host = 0;
     HostNumber peer_host = 0;
     std::weak_ptr<End> peer;
-    // Its owner; null between accept (or detach) and adopt.
+    // The owning loop. It is null between accept (or detach) and adopt.
     SimLoop* loop = nullptr;
     io::ConnectionHandler* handler = nullptr;
-    io::TransportHandler* link = nullptr;  // the same one, of a link between nodes
+    io::TransportHandler* link = nullptr;  // equals `handler` on a connection between nodes
     io::ConnectionId id;
     bool connected = false;
     bool closing = false;  // on_closed is due or has run
-    bool gone = false;     // the socket is closed: what arrives is answered with a reset
+    bool gone = false;     // the socket is closed, so incoming data causes a reset
     bool paused = false;
     bool readable_posted = false;
     Errc close_reason = Errc::closed;
@@ -106,7 +107,7 @@ class Network {
     std::vector<struct iovec> pieces;
     std::vector<std::byte> unsent;
     std::size_t unsent_head = 0;
-    // The wire.
+    // Segments in transit to the peer.
     std::deque<Segment> wire;
     bool pump_scheduled = false;
     Nanos last_arrival = 0;
@@ -114,7 +115,7 @@ class Network {
     std::uint64_t unacknowledged_delivered = 0;
     Nanos last_progress = 0;
     bool timeout_scheduled = false;
-    Nanos peer_timeout = 0;  // of a peer that does not answer at all; 0: not watched
+    Nanos peer_timeout = 0;  // keepalive timeout, or 0 if keepalive is off
     Nanos last_contact = 0;
     [[nodiscard]] std::size_t unread() const { return received.size() - received_head; }
   };
@@ -126,7 +127,7 @@ class Network {
     io::AcceptHandler* handler = nullptr;
   };
 
-  // For SimLoop.
+  // Socket operations that SimLoop calls.
   [[nodiscard]] Result<std::uint16_t> listen(HostNumber host, std::uint16_t port, const Listener& listener);
   void stop_listening(const SimLoop& loop, bool for_links);
   [[nodiscard]] EndPtr connect(HostNumber from, HostNumber to, std::uint16_t port, SimLoop& loop);
@@ -160,13 +161,13 @@ class Network {
   std::map<std::pair<HostNumber, std::uint16_t>, Listener> listeners_;
   std::uint16_t next_port_ = 20'000;
   std::set<std::pair<HostNumber, HostNumber>> blocked_;
-  std::set<HostNumber> silent_;  // without power
+  std::set<HostNumber> silent_;  // hosts that are powered off
   struct Dial {
     EndPtr end;
     HostNumber to = 0;
     std::uint16_t port = 0;
   };
-  std::vector<Dial> waiting_dials_;  // whose first packet does not get through
+  std::vector<Dial> waiting_dials_;  // connection attempts whose SYN is blocked
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

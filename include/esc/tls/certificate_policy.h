@@ -1,4 +1,4 @@
-// Whether a listener asks its clients for certificates of their own.
+// Controls whether a TLS listener requests client certificates (mTLS).
 #pragma once
 
 #include <cstdint>
@@ -6,9 +6,9 @@
 namespace esc::tls {
 
 enum class CertificatePolicy : std::uint8_t {
-  off,      // nobody is asked
-  accept,   // who has one shows it
-  require,  // without one there is no connection
+  off,      // no certificate is requested
+  accept,   // a certificate is requested but optional
+  require,  // the handshake fails without a certificate
 };
 
 }  // namespace esc::tls

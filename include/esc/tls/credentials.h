@@ -1,9 +1,10 @@
-// The certificate that a server shows its clients, the key that proves it, and the CAs whose certificates it
-// takes from them.
+// Credentials holds a TLS server's certificate, its private key and the CAs that it trusts for client
+// certificates. They can be replaced at run time.
 //
-// Threading: one thread calls use(); any thread may read the context meanwhile, and keep what it has read:
-// sessions that began with an older certificate go on with it. Memory: some 100 KiB for each certificate that
-// was used.
+// Threading: only one thread may call use(). Any thread may call context() concurrently and keep the result,
+// so existing sessions continue with the old certificate.
+//
+// Memory: each loaded certificate retains about 100 KiB until destruction.
 #pragma once
 
 #include <atomic>
@@ -23,25 +24,26 @@ namespace esc::tls {
 
 class Credentials {
  public:
-  // A client that has one of `node_keys` gets a session without any certificate.
+  // A client that offers one of the pre-shared `node_keys` completes the handshake without certificates.
   explicit Credentials(std::shared_ptr<const LinkKeys> node_keys = nullptr,
                        Version min_version = Version::tls_1_2);
   ~Credentials();
   Credentials(const Credentials&) = delete;
   Credentials& operator=(const Credentials&) = delete;
 
-  // Without `client_cas`, no client certificate is accepted. An error leaves everything as it was.
+  // Installs the certificate and CAs for new sessions. If `client_cas` is empty, no client certificate is
+  // accepted. On error, the previous credentials stay in use.
   [[nodiscard]] Status use(const pki::Identity& identity, const pki::Certificates& client_cas);
-  // The same from the contents of files that need no password.
+  // Does the same with the contents of files that need no password.
   [[nodiscard]] Status use(std::string_view certificate, std::string_view key,
                            std::string_view client_cas = {});
 
-  // When the certificate in use is valid no more.
+  // Returns the expiry time of the current certificate.
   [[nodiscard]] WallMs ends() const { return ends_.load(std::memory_order_relaxed); }
 
   [[nodiscard]] Version min_version() const { return min_version_; }
 
-  // Of the newest pair; null before the first one.
+  // Returns the OpenSSL context of the current certificate, or null before the first successful use().
   [[nodiscard]] ssl_ctx_st* context() const { return current_.load(std::memory_order_acquire); }
 
  private:

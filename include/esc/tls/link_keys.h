@@ -1,9 +1,11 @@
-// By what two nodes encrypt: a key that both make of the cluster's secret. No certificates: who does not know
-// the secret cannot finish a handshake, on either side. TLS 1.3 with X25519 beside the key, so that whoever
-// records a link, and learns the secret later, reads nothing.
+// Pre-shared keys for TLS between nodes, derived from the cluster secret. No certificates are used, and
+// neither side can complete a handshake without the secret. Connections use TLS 1.3 with an X25519 key
+// exchange for forward secrecy.
 //
-// Threading: context() on one core. Its sessions go on anywhere: all that they read here stays as it is.
-// Memory: some 50 KiB for each context, made when it is first asked for.
+// Threading: only one core may call context(). Sessions may run on any thread, because they read only
+// immutable data from this object.
+//
+// Memory: each context is created on first use and takes about 50 KiB.
 #pragma once
 
 #include <array>
@@ -17,10 +19,10 @@ struct ssl_ctx_st;
 
 namespace esc::tls {
 
-// RFC 8446, 2.2: an external pre-shared key.
+// An external pre-shared key (RFC 8446, section 2.2).
 struct LinkKey {
   std::array<std::byte, 32> key{};
-  std::array<std::byte, 32> identity{};  // says which secret is meant, and not the secret
+  std::array<std::byte, 32> identity{};  // identifies the secret without revealing it
 };
 
 // Each use has its own key, so a connection that is diverted to a port of the other kind fails.
@@ -31,23 +33,25 @@ enum class KeyUse : std::uint8_t {
 
 class LinkKeys {
  public:
-  // `previous`: of the secret of before, known to some nodes still; empty: none.
+  // `previous` is the old secret during a rotation, and empty otherwise.
   LinkKeys(std::string_view secret, std::string_view previous, KeyUse use = KeyUse::peer_links);
   ~LinkKeys();
-  LinkKeys(const LinkKeys&) = delete;  // contexts know where it is
+  LinkKeys(const LinkKeys&) = delete;  // the contexts point to this object
   LinkKeys& operator=(const LinkKeys&) = delete;
 
-  // Servers know both keys, clients show one: that of the previous secret on demand.
+  // Returns an OpenSSL context. As a server, it accepts both keys. As a client, it offers the current key, or
+  // the old key if `previous` is true.
   [[nodiscard]] ssl_ctx_st* context(bool previous = false);
-  // Lets a server's context accept both keys beside its certificate. This object must outlive the context.
+  // Makes a server context accept both keys as an alternative to certificates. This object must outlive the
+  // context.
   void accept_in(ssl_ctx_st* server) const;
   // Makes a client's context offer one key and trust no certificate. This object must outlive the context.
   [[nodiscard]] bool offer_in(ssl_ctx_st* client, bool previous) const;
   [[nodiscard]] bool has_previous() const { return offers_.size() > 1; }
-  // Null: of a secret that is not this cluster's.
+  // Returns the key with this PSK identity, or null if it is unknown.
   [[nodiscard]] const LinkKey* find(std::string_view identity) const;
 
-  // What a client shows, with whom to ask for what a server accepts.
+  // Data for OpenSSL's PSK callbacks. A client offers `shown`, and a server looks up keys in `known`.
   struct Offer {
     const LinkKeys* known = nullptr;
     LinkKey shown;
@@ -57,7 +61,7 @@ class LinkKeys {
   struct Free {
     void operator()(ssl_ctx_st* context) const;
   };
-  std::vector<Offer> offers_;  // does not grow: contexts point to them
+  std::vector<Offer> offers_;  // never resized, because the contexts point to its elements
   std::array<std::unique_ptr<ssl_ctx_st, Free>, 2> contexts_;
 };
 

@@ -1,4 +1,4 @@
-// Which nodes a node talks to, and how.
+// Controls whether connections between nodes use TLS (the `peer.tls` setting).
 #pragma once
 
 #include <cstdint>
@@ -6,8 +6,8 @@
 namespace esc::tls {
 
 enum class LinkPolicy : std::uint8_t {
-  off,      // dials plainly, accepts both
-  prefer,   // dials by TLS, and plainly who does not speak it; accepts both
+  off,      // connects in plaintext; accepts plaintext and TLS
+  prefer,   // connects with TLS and falls back to plaintext; accepts both
   require,  // TLS only
 };
 

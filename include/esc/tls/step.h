@@ -1,5 +1,6 @@
-// What a handshake has to compute: 0.1 to 1 ms, too much for a data core. Whoever is given a step calls run()
-// on any thread, and then done() on the core that gave it.
+// A Step is one unit of TLS handshake computation. It takes 0.1 to 1 ms, which is too long for a data core's
+// event loop. A StepExecutor calls run() on any thread, and then calls done() on the core that submitted the
+// step.
 #pragma once
 
 #include <functional>

@@ -1,9 +1,11 @@
-// TLS for clients: an io::Net around another one. Connections of listeners with TLS are decrypted and
-// encrypted on their way; all others are the inner Net's, and cost one comparison per call.
+// TlsNet adds TLS to client connections by wrapping another io::Net. Connections on plaintext listeners pass
+// through to the inner Net at the cost of one comparison per call.
 //
-// Threading: as the inner Net's, one core. Handshakes are given away, see Step.
-// Memory: a received piece is decrypted into memory of its own, which lives as long as the loan that it came
-// by. So the inner Net's receive buffers bound both. A send is encrypted in parts of 256 KiB.
+// Threading: it runs on the inner Net's core. Handshakes run on another thread (see step.h).
+//
+// Memory: each receive buffer is decrypted into a separate allocation, which is freed when the buffer is
+// released. The inner Net's receive buffers therefore also bound the plaintext memory. Sends are encrypted in
+// chunks of 256 KiB.
 #pragma once
 
 #include <memory>
@@ -22,7 +24,7 @@ namespace esc::tls {
 class Connection;
 
 struct ListenerTls {
-  const Credentials* credentials = nullptr;  // null: the listener has no TLS
+  const Credentials* credentials = nullptr;  // null for a plaintext listener
   CertificatePolicy certificates = CertificatePolicy::off;
 };
 
@@ -33,7 +35,7 @@ struct ReportedCertificate {
 };
 
 struct TlsNetOptions {
-  std::vector<ListenerTls> listeners;  // by ListenerId; further listeners have no TLS
+  std::vector<ListenerTls> listeners;  // indexed by ListenerId; missing entries mean plaintext
   std::vector<ReportedCertificate> reported{};
   StepExecutor give_away;
   Nanos handshake_max = 30 * kSecond;
@@ -79,10 +81,10 @@ class TlsNet final : public io::Net {
 
  private:
   friend class Connection;
-  // Null: the inner Net's, or gone.
+  // Returns the TLS connection, or null if the id is stale or belongs to a plaintext connection.
   [[nodiscard]] Connection* find(io::ConnectionId id) const;
   [[nodiscard]] io::ConnectionId inner_of(io::ConnectionId id) const;
-  // The bytes live until the loan is given back.
+  // Keeps the plaintext alive until `loan` is released.
   void keep(io::ReceiveLoan loan, std::unique_ptr<std::byte[]> plain);
 
   io::Net& inner_;
@@ -92,8 +94,8 @@ class TlsNet final : public io::Net {
   const TlsNetOptions options_;
   std::vector<std::unique_ptr<Connection>> connections_;
   std::vector<Connection*> free_;
-  std::vector<std::unique_ptr<std::byte[]>> plain_;  // by loan
-  std::unique_ptr<std::byte[]> record_;              // short pieces become one record here
+  std::vector<std::unique_ptr<std::byte[]>> plain_;  // plaintext, indexed by ReceiveLoan::buffer
+  std::unique_ptr<std::byte[]> record_;              // combines small pieces into one TLS record
 };
 
 }  // namespace esc::tls

@@ -1,13 +1,15 @@
-// TLS between nodes: an io::Transport around another one. Both ends prove by the handshake that they know the
-// cluster's secret; there are no certificates, and nothing expires.
+// TlsTransport adds TLS to connections between nodes by wrapping another io::Transport. The handshake proves
+// that both sides know the cluster secret. No certificates are used, so nothing expires.
 //
-// Who accepts tells by the first byte whether the other node speaks TLS. Links that do not cost one more call
-// for each of theirs, and no copy.
+// The accepting node detects TLS from the first byte. Plaintext connections cost one extra function call per
+// operation and no copy.
 //
-// Threading: as the inner Transport's, one core. Handshakes are given away, see Step. A connection that is
-// detached takes its keys along: the `handle` of its socket means something to another TlsTransport only,
-// which has to adopt it, be it to close it. Memory: what is received lives as long as the loan that it came
-// by; an encrypted link keeps up to 0.6 MiB to send from.
+// Threading: it runs on the inner Transport's core. Handshakes run on another thread (see step.h). The
+// AcceptedSocket of a detached connection owns its TLS session. A TlsTransport must adopt that socket, even
+// if only to close it.
+//
+// Memory: decrypted data is freed when its ReceiveLoan is released. An encrypted connection retains up to 0.6
+// MiB of send buffers.
 #pragma once
 
 #include <cstdint>
@@ -28,8 +30,8 @@ class LinkKeys;
 
 struct LinkSecurity {
   LinkPolicy policy = LinkPolicy::off;
-  std::string secret{};           // the cluster's
-  std::string previous_secret{};  // holds, too; empty: none
+  std::string secret{};           // the cluster secret
+  std::string previous_secret{};  // also accepted during a secret rotation; may be empty
 };
 
 class TlsTransport final : public io::Transport {
@@ -65,9 +67,9 @@ class TlsTransport final : public io::Transport {
  private:
   friend class Link;
   class Acceptor;
-  // How a node is spoken to.
+  // The mode of an outgoing connection, which is plaintext or TLS with the current or previous secret.
   enum class Way : std::uint8_t { plain, by_secret, by_previous_secret };
-  // What was found out about one that could not be spoken to as it should be.
+  // Caches the fallback mode that worked for a peer after the preferred mode failed.
   struct Finding {
     std::string host;
     std::uint16_t port = 0;
@@ -76,12 +78,12 @@ class TlsTransport final : public io::Transport {
   };
 
   [[nodiscard]] Link& next_link();
-  // Null: gone.
+  // Returns the connection, or null if the id is stale.
   [[nodiscard]] Link* find(io::ConnectionId id) const;
   [[nodiscard]] Way way_to(const std::string& host, std::uint16_t port);
   void remember(const std::string& host, std::uint16_t port, Way way);
   void forget(const std::string& host, std::uint16_t port);
-  // The bytes live until the loan is given back.
+  // Keeps the plaintext alive until `loan` is released.
   void keep(io::ReceiveLoan loan, std::unique_ptr<std::byte[]> plain);
   void complain(std::string_view cause, std::string_view detail, std::string_view peer, std::string_view fix);
 
@@ -93,11 +95,11 @@ class TlsTransport final : public io::Transport {
   const std::unique_ptr<LinkKeys> keys_;
   const StepExecutor give_away_;
   std::vector<std::unique_ptr<Acceptor>> acceptors_;
-  std::vector<std::unique_ptr<Link>> links_;  // by slot
+  std::vector<std::unique_ptr<Link>> links_;  // indexed by ConnectionId::slot
   std::vector<Link*> free_;
   std::vector<Finding> findings_;
-  std::vector<std::unique_ptr<std::byte[]>> plain_;  // by loan
-  std::unique_ptr<std::byte[]> record_;              // short pieces become one record here
+  std::vector<std::unique_ptr<std::byte[]>> plain_;  // plaintext, indexed by ReceiveLoan::buffer
+  std::unique_ptr<std::byte[]> record_;              // combines small pieces into one TLS record
 };
 
 }  // namespace esc::tls

@@ -1,4 +1,4 @@
-// A set of logical CPUs by kernel number, as the kernel prints it: "0-3,8,10-11".
+// A set of logical CPU numbers. Its text form is the kernel's CPU list format, such as "0-3,8,10-11".
 #pragma once
 
 #include <bitset>
@@ -22,7 +22,7 @@ class CpuSet {
     for (std::uint32_t cpu : cpus) add(cpu);
   }
 
-  // Accepts the kernel's list format; blanks around it and an empty text (empty set) are fine.
+  // Parses a CPU list. Surrounding whitespace is ignored, and empty text yields the empty set.
   [[nodiscard]] static Result<CpuSet> parse(std::string_view text);
 
   void add(std::uint32_t cpu);  // asserts cpu < kCpusMax

@@ -1,4 +1,5 @@
-// What the planner knows about a machine: plain data, read once at start, built by hand in tests.
+// Describes a machine's CPUs, NUMA nodes and cgroup limits for the CPU planner in placement.h. The server
+// reads the topology once at startup, and tests construct it directly.
 #pragma once
 
 #include <cstdint>
@@ -13,10 +14,10 @@ namespace esc::topo {
 
 // One logical CPU (hwloc: PU). Two CPUs of one physical core (SMT) share `physical_core`.
 struct Cpu {
-  std::uint32_t id = 0;             // kernel number, as taskset knows it
-  std::uint32_t physical_core = 0;  // dense over the machine
+  std::uint32_t id = 0;             // the kernel's CPU number, as used by taskset
+  std::uint32_t physical_core = 0;  // numbered consecutively across the machine
   std::uint32_t package = 0;        // socket
-  std::uint32_t numa_node = 0;      // kernel number of the memory node
+  std::uint32_t numa_node = 0;      // the kernel's NUMA node number
   std::uint32_t l3_group = 0;       // CPUs of equal value share a last-level cache
 };
 
@@ -30,43 +31,44 @@ struct CpuQuota {
 };
 
 struct Topology {
-  std::vector<Cpu> cpus;  // the CPUs we can see, ascending by id, never empty
-  CpuSet online;          // every CPU of the machine, for explanations
+  std::vector<Cpu> cpus;  // the CPUs visible to this process, sorted by id; never empty
+  CpuSet online;          // all online CPUs of the machine; used in messages
   std::uint32_t packages = 1;
   std::vector<std::uint32_t> numa_nodes;  // kernel numbers, ascending, never empty
-  CpuSet affinity;                        // CPUs this process may run on by its own affinity mask (taskset)
+  CpuSet affinity;                        // the process's affinity mask (taskset)
   CpuSet cgroup_cpus;                     // cpuset.cpus.effective; every CPU when there is no cpuset
-  CpuSet isolated;                        // isolcpus=; empty when the kernel has none
-  CpuSet nohz_full;                       // empty when missing
-  CpuSet slow;                            // of a hybrid processor: its efficiency cores
+  CpuSet isolated;                        // CPUs in the isolcpus= kernel parameter
+  CpuSet nohz_full;                       // CPUs in the nohz_full= kernel parameter
+  CpuSet slow;                            // the efficiency cores of a hybrid processor
   std::optional<CpuQuota> quota;
-  std::optional<std::uint64_t> memory_bytes_max;  // of the cgroup
-  std::optional<std::uint32_t> data_numa_node;    // of the device under data_dir
-  std::optional<std::uint32_t> wal_numa_node;     // of the device under wal_dir
-  std::optional<std::uint32_t> nic_numa_node;     // of the listener's interface
+  std::optional<std::uint64_t> memory_bytes_max;  // the cgroup's memory limit
+  std::optional<std::uint32_t> data_numa_node;    // NUMA node of the device that holds data_dir
+  std::optional<std::uint32_t> wal_numa_node;     // NUMA node of the device that holds wal_dir
+  std::optional<std::uint32_t> nic_numa_node;     // NUMA node of the listener's network interface
 
-  // CPUs we may use at all: online, in the affinity mask and in the cgroup.
+  // Returns the CPUs that are online, in the affinity mask and in the cgroup's cpuset.
   [[nodiscard]] CpuSet allowed() const;
-  // nullptr when the CPU does not exist.
+  // Returns the CPU with this id, or null if there is none.
   [[nodiscard]] const Cpu* find(std::uint32_t cpu) const;
 };
 
 struct TopologyQuery {
-  std::string data_dir{};     // empty = unknown device; need not exist yet (its nearest parent counts)
-  std::string wal_dir{};      // empty = unknown device
-  std::string listen_host{};  // numeric address of the listener, empty = unknown interface
-  std::string root{};         // put before /sys and /proc; tests point it at a directory of their own
+  std::string data_dir{};     // optional; if it does not exist, its nearest existing parent is used
+  std::string wal_dir{};      // optional
+  std::string listen_host{};  // optional; the listener's IP address
+  std::string root{};         // prefix for /sys and /proc, which tests set to their own directory
 };
 
-// The kernel starts every process without the isolated CPUs, services too, and they are meant for such as
-// this one: takes them into the affinity mask, unless somebody has chosen another mask (taskset,
-// CPUAffinity=). To be called before read_topology and before there are other threads.
+// Adds the isolated CPUs (isolcpus=) to the process's affinity mask, because the kernel starts every process
+// without them. A mask that the operator has set (taskset, CPUAffinity=) is left unchanged. Call it before
+// read_topology() and before starting other threads.
 void take_isolated_cpus();
-// The mask it wishes for.
+// Returns the mask that take_isolated_cpus() requests. That is `online` if `affinity` is the kernel's default
+// mask, and `affinity` otherwise.
 [[nodiscard]] CpuSet with_isolated(const CpuSet& affinity, const CpuSet& online, const CpuSet& isolated);
 
-// Reads the machine through hwloc, /sys and /proc. Missing optional facts (NUMA node of a device,
-// nohz_full, quota) are left empty; fails only when not even one usable CPU is found.
+// Reads the topology from hwloc, /sys and /proc. Optional values that are unavailable (a device's NUMA node,
+// nohz_full, the quota) stay empty. Fails only if no usable CPU can be found.
 [[nodiscard]] Result<Topology> read_topology(const TopologyQuery& query);
 
 }  // namespace esc::topo
