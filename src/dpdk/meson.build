@@ -1,4 +1,4 @@
-# DPDK's archives are linked in, by name: its shared libraries are others in each Debian, and it has some hundred drivers.
+# DPDK is linked from selected static archives, because its shared libraries differ between Debian releases and it has hundreds of drivers.
 dep_dpdk = dependency('libdpdk', version: '>=22.11', required: get_option('dpdk'))
 module_needs = ['base', 'io']
 module_sources = files('absent.cpp')
@@ -10,13 +10,13 @@ if dep_dpdk.found()
     found = []
     foreach name : names
       archive = dep_dpdk.get_variable(pkgconfig: 'libdir') / 'librte_' + name + '.a'
-      if import('fs').exists(archive)  # releases of DPDK differ
+      if import('fs').exists(archive)  # the set of archives depends on the DPDK release
         found += archive
       endif
     endforeach
     archives += {kind: found}
   endforeach
-  # Nothing calls a driver: it registers itself. Of the libraries, what the drivers need, and the two names.
+  # Drivers register themselves, so they are linked whole. The libraries supply only the symbols that are needed.
   linked = custom_target(
     'dpdk_linked', input: 'archives.ld', output: 'linked.o',
     command: [find_program('ld'), '--relocatable', '--script', '@INPUT@', '-o', '@OUTPUT@', '--undefined=rte_eal_init', '--undefined=rte_flow_create',
@@ -28,8 +28,8 @@ if dep_dpdk.found()
     command: [find_program('objcopy'), '--rename-section', 'escd_dpdk_init_array=escd_dpdk_constructors,alloc,load,data,contents',
               '@INPUT@', '@OUTPUT@'])
   module_deps = [dependency('numa'), dependency('libbsd', required: false), threads]
-  # Not its -march: what these sources make of the standard library's templates may serve the whole program. Only its memcpy would
-  # need that, and is not called here.
+  # Omit DPDK's -march flag, because the whole program may use template instantiations from these sources. Only DPDK's memcpy
+  # needs the flag, and this module does not call it.
   directories = run_command('pkg-config', '--cflags-only-I', 'libdpdk', check: true).stdout()
   module_private = [declare_dependency(compile_args: (' ' + directories).replace(' -I', ' -isystem').split() +
                                                      ['-include', 'rte_config.h', '-D_RTE_MEMCPY_X86_64_H_', '-Drte_memcpy=__builtin_memcpy'])]
