@@ -70,7 +70,7 @@ LIBRARY_BANS = [
 ]
 BANNED_TEXT = [
     (re.compile(r"\b(TODO|FIXME|XXX|HACK)\b"), "an unfinished note: finish it, or open an issue"),
-    (re.compile(r"(?<![\w.$}])/(work|home|Users|root)/[A-Za-z]"), "a path of somebody's own machine"),
+    (re.compile(r"(?<![\w.$}])/(work|home|Users|root)/[A-Za-z]"), "a machine-specific path"),
 ]
 # Words that must not replace the standard terms. They are banned in pages and in the comments of C++ files.
 RETIRED_WORDS = {
@@ -129,7 +129,7 @@ def check_includes(path, text):
                 yield Finding(path, number, f"{module} (layer {FLOOR_OF[module]}) includes {other} (layer {FLOOR_OF[other]}): "
                                             "only lower layers may be included")
         elif module and match.group(1) == '"' and name.startswith("..") and leaves_module(path, name):
-            yield Finding(path, number, f"includes {name}: another module's private header; use its contract")
+            yield Finding(path, number, f"includes {name}: another module's private header; include a public header instead")
 
 
 def check_meson_needs(root):
@@ -178,12 +178,12 @@ def check_awaits(path, code):
             depth += {"(": 1, ")": -1}.get(code[end], 0)
             end += 1
         if "co_await" in code[match.end():end]:
-            yield Finding(path, code.count("\n", 0, match.start()) + 1, "co_await in a condition: give the value a name")
+            yield Finding(path, code.count("\n", 0, match.start()) + 1, "co_await in a condition: use a named variable")
     for match in re.finditer(r"\bco_await\b[^;{]*(\{)", code):
         expression = code[match.start():match.start(1)]
         lambda_or_block = re.search(r"\]\s*(\([^()]*\))?\s*$", expression) or expression.count(")") > expression.count("(")
         if not lambda_or_block:
-            yield Finding(path, code.count("\n", 0, match.start(1)) + 1, "braces in an expression with co_await: give the value a name")
+            yield Finding(path, code.count("\n", 0, match.start(1)) + 1, "braces in an expression with co_await: use a named variable")
 
 
 def check_function_lengths(path, code):
@@ -214,7 +214,7 @@ def check_function_lengths(path, code):
 def check_text(root, path, text):
     lines = text.splitlines()
     if path.suffix in CODE_SUFFIXES | {".py", ".sh", ".js"} and len(lines) > FILE_LINES_MAX:
-        yield Finding(path, 1, f"{len(lines)} lines: at most {FILE_LINES_MAX}; one noun per file")
+        yield Finding(path, 1, f"{len(lines)} lines: at most {FILE_LINES_MAX}; split the file")
     if path.name in ("check_layers.py", "check_layers_test.py"):
         return  # they spell the words they look for
     for number, line in enumerate(lines, 1):

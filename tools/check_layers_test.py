@@ -118,7 +118,7 @@ class PlantedViolations(unittest.TestCase):
         self.write("docs/a.md", "see TO" + "DO\n")
         self.assert_found("docs/a.md:1", "unfinished note")
         self.write("docs/b.md", "as in /home" + "/someone/notes\n")
-        self.assert_found("docs/b.md:1", "somebody's own machine")
+        self.assert_found("docs/b.md:1", "machine-specific path")
         self.write("docs/c.md", "read ../elsewhere/notes.md first\n")
         self.assert_found("docs/c.md:1", "no such path")
 

@@ -236,16 +236,16 @@ def show_failure(step: Step, outcome: Outcome, log_path: Path) -> None:
         print(f"     {note}")
     lines = [line for line in log_path.read_text(errors="replace").splitlines() if line.strip()]
     errors = [line for line in lines if re.search(r"error[: ]|FAILED|ERROR:|undefined reference", line)]
-    print("     --- log (most telling lines) ---")
+    print("     --- log (most relevant lines) ---")
     for line in errors[:8] + lines[-12:] if errors else lines[-20:]:
         print(f"     | {line[:180]}")
-    print(f"     whole log: {log_path.relative_to(ROOT)}")
+    print(f"     full log: {log_path.relative_to(ROOT)}")
     print(f"     what to do: {step.advice}", flush=True)
 
 
 def show_costs(results: dict[str, Result]) -> None:
     """Processor time says what a step costs on any machine; the rest of its time it waited, or others computed."""
-    print("\nstep            seconds   of processor time")
+    print("\nstep            seconds  CPU (s)")
     for name, result in sorted(results.items(), key=lambda item: -item[1].processor):
         print(f"{name:14} {result.seconds:8.0f} {result.processor:8.0f}")
     print(f"{'all':14} {'':8} {sum(result.processor for result in results.values()):8.0f}")

@@ -70,7 +70,7 @@ def type_complaints() -> Iterator[str]:
 def go_complaints() -> Iterator[str]:
     for module in sources(".mod"):
         directory = (ROOT / module).parent
-        yield from (f"{directory.relative_to(ROOT)}/{name}: not as gofmt writes it" for name in output("gofmt", "-l", ".", cwd=directory).split())
+        yield from (f"{directory.relative_to(ROOT)}/{name}: format it with gofmt" for name in output("gofmt", "-l", ".", cwd=directory).split())
         vet = subprocess.run(["go", "vet", "./..."], cwd=directory, env=pinned.environment(), capture_output=True, text=True, check=False)
         if vet.returncode != 0:
             yield vet.stderr
@@ -83,9 +83,9 @@ def main() -> int:
     for name, complaint in complaints():
         by_file[name].append(complaint)
     wrong = [complaint for name, all_of in by_file.items() if name not in older for complaint in all_of]
-    wrong += [f"tools/unlinted.txt: {name} is fine or gone: take it off the list" for name in sorted(older - by_file.keys())]
+    wrong += [f"tools/unlinted.txt: {name} is clean or deleted; remove it from the list" for name in sorted(older - by_file.keys())]
     wrong += [*type_complaints(), *go_complaints()]
-    print("\n".join(wrong) if wrong else "Nothing to complain about.")
+    print("\n".join(wrong) if wrong else "No lint errors.")
     return 1 if wrong else 0
 
 

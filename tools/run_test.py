@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Builds what a test needs and runs it, by its name; tools/test is the way to call it.
+"""Builds and runs the test with the given name. Call it as tools/test.
 
-  tools/test LogFile.append          a unit test; LogFile: its suite; test_wal: those of a module
-  tools/test chaos/NAME              an end-to-end test; chaos: its suite
-  tools/test 44 --logs               a seed of the simulator; 1..500: many
+  tools/test LogFile.append          a unit test (LogFile runs its suite, test_wal its module)
+  tools/test chaos/NAME              an end-to-end test (chaos runs its suite)
+  tools/test 44 --logs               a simulator seed (1..500 runs a range)
   tools/test peak --short            a scenario of perf/run
-  tools/test wal_append              a micro-benchmark; bench_wal: those of a program
+  tools/test wal_append              a micro-benchmark (bench_wal runs all in that program)
 
-The last part of a name is enough when only one test has it. Arguments behind the name are the test's.
-Exit code: the test's; 2 when no test has the name.
+The last part of a name is enough if it is unique. Arguments after the name are passed to the test.
+The exit code is that of the test, or 2 if no test has the name.
 """
 
 import argparse
@@ -120,23 +120,23 @@ def run(test: Run, variant: str, build: bool, arguments: list[str]) -> int:
     try:
         return subprocess.run(command, cwd=directory, env={**os.environ, **SANITIZER_ENVIRONMENT}, check=False).returncode
     except FileNotFoundError as error:
-        print(f"tools/test: {error.filename} is not there: leave out --no-build", file=sys.stderr)
+        print(f"tools/test: {error.filename} does not exist; run again without --no-build", file=sys.stderr)
         return 2
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="tools/test", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--variant", default="", help="of tools/build (default: release for benchmarks and ranges of seeds, else dev)")
-    parser.add_argument("--no-build", action="store_true", help="run what has been built")
+    parser.add_argument("--variant", default="", help="build variant (default: release for benchmarks and ranges of seeds, else dev)")
+    parser.add_argument("--no-build", action="store_true", help="skip the build")
     parser.add_argument("name", metavar="NAME")
-    parser.add_argument("arguments", nargs=argparse.REMAINDER, metavar="...", help="for the test")
+    parser.add_argument("arguments", nargs=argparse.REMAINDER, metavar="...", help="arguments for the test")
     options = parser.parse_args()
     runs = seeds(options.name)
     tests = {} if runs else all_tests()
     runs = runs or find(options.name, tests)
     if not runs:
         names = near(options.name, tests)
-        print(f"tools/test: no test is called {options.name}" + (". Near it:" if names else ""), file=sys.stderr)
+        print(f"tools/test: no test is called {options.name}" + (". Similar names:" if names else ""), file=sys.stderr)
         for name in names:
             print(f"  {name}", file=sys.stderr)
         return 2
