@@ -3,13 +3,13 @@
 // The expiry clock, time(), expires records, event ids, producers, committed offsets and tombstones. A
 // briefly wrong wall clock must not delete recent data. In a cluster, the expiry clock therefore moves
 // forward only to a time that a majority has reached, and backward only to a time that a majority has not
-// passed. A forward step must persist for 30 seconds. A backward step must persist for an hour, because
-// machines without a clock battery boot in 1970, and new data would look old once their clocks are set. After
-// startup, the first majority that agrees is accepted immediately, so that new data does not get a stale
-// time. A node that has no time yet adopts another member's.
+// passed. A step is a jump of more than 10 seconds. A forward step must persist for 30 seconds. A backward
+// step must persist for an hour, because machines without a clock battery boot in 1970, and new data would
+// look old once their clocks are set. After startup, the first majority that agrees is accepted immediately,
+// so that new data does not get a stale time. A node that has no time yet adopts another member's.
 //
 // A standalone node trusts its clock if it agrees with a producer's timestamp or with the expiry clock. It
-// accepts an unconfirmed step after an hour. A cluster node that cannot reach a majority never does.
+// accepts an unconfirmed step after an hour. A cluster node accepts no step while it cannot reach a majority.
 //
 // The timestamp clock, heard(), assigns and validates record timestamps. It is the median of the connected
 // nodes' clocks and follows a step without delay. A standalone node uses its own clock.
@@ -30,6 +30,7 @@ namespace esc::replica {
 class RaftGroupClock {
  public:
   static constexpr WallMs kStepMs = 10'000;  // tolerance for clock corrections and producer delays
+  // How long a backward step, or an unconfirmed step on a standalone node, must persist to be accepted.
   static constexpr Nanos kBelievedAfter = 3600 * kSecond;
   static constexpr WallMs kEarliestMs = 1'690'000'000'000;  // July 2023; any earlier reading is wrong
 
@@ -40,7 +41,8 @@ class RaftGroupClock {
   // Returns the time to persist for the next start, or 0 if it is based only on the unconfirmed local clock.
   [[nodiscard]] WallMs known_time(Nanos now) const { return sure_ ? time(now) : 0; }
   // Returns how far the local clock is ahead of the expiry clock (negative if behind), or 0 if they agree.
-  // Also returns 0 until a majority has reported, because a restarted node is always ahead of its Raft log.
+  // Also returns 0 until a majority has reported, because the expiry clock resumes from the last time in the
+  // Raft log after a restart, and the downtime would look like a clock error.
   [[nodiscard]] WallMs ahead_ms() const { return ahead_ms_; }
 
   // Returns true if a clock step is waiting for confirm().
@@ -99,7 +101,9 @@ class RaftGroupClock {
   }
 
  private:
-  static constexpr Nanos kAgreedAfter = 30 * kSecond;  // long enough to disconnect dead nodes
+  // How long a forward step must persist in a cluster. Dead nodes are disconnected within this time, so their
+  // last readings no longer count.
+  static constexpr Nanos kAgreedAfter = 30 * kSecond;
 
   static bool near(WallMs a, WallMs b) { return std::max(a, b) - std::min(a, b) <= kStepMs; }
   void go_by(WallMs distance) {
@@ -148,12 +152,12 @@ class RaftGroupClock {
   };
   std::vector<Other> others_;
   std::optional<WallMs> heard_;
-  WallMs distance_ = 0;
+  WallMs distance_ = 0;  // the expiry clock's offset from the monotonic clock
   bool known_ = false;
-  bool sure_ = false;      // the time is based on more than the unconfirmed local clock
-  bool settled_ = false;   // a majority has agreed since the start
-  bool compared_ = false;  // a majority has reported since the start
-  std::optional<WallMs> doubted_;
+  bool sure_ = false;              // the time is based on more than the unconfirmed local clock
+  bool settled_ = false;           // a majority has agreed since the start
+  bool compared_ = false;          // a majority has reported since the start
+  std::optional<WallMs> doubted_;  // the offset after a step that has not been accepted yet
   Nanos doubted_since_ = 0;
   WallMs ahead_ms_ = 0;
 };

@@ -24,8 +24,8 @@ class SuspectStamps {
   }
 
   // Returns the time from which retention measures the batch's age, or -1 to use its maximum timestamp. A
-  // replayed batch is suspect if it is much older than its entry, because the previous process may have
-  // crashed before it recorded that the clock was wrong.
+  // replayed batch is suspect if its maximum timestamp (`stamp_ms`) is much older than its Raft log entry
+  // (`entry_ms`), because the previous process may have crashed before it recorded that the clock was wrong.
   [[nodiscard]] WallMs append_time(WallMs stamp_ms, WallMs entry_ms, FeatureLevel level) const {
     const bool replayed_old = entry_ms <= replayed_through_ && stamp_ms >= 0 && stamp_ms < entry_ms - kLateMs;
     if (replayed_old || entry_ms <= wrong_through_) return level >= kLevelOfUnknownAge ? kUnknown : entry_ms;
@@ -34,12 +34,13 @@ class SuspectStamps {
 
  private:
   static constexpr FeatureLevel kLevelOfUnknownAge{4};
-  static constexpr WallMs kUnknown = INT64_MAX;  // Expiry replaces it as soon as the time is known
-  static constexpr WallMs kMarginMs = 1000;      // covers the time until the next reading
+  // Marks an unknown append time. Expiry replaces the value once the clock is reliable.
+  static constexpr WallMs kUnknown = INT64_MAX;
+  static constexpr WallMs kMarginMs = 1000;  // covers the time until the next reading
   static constexpr WallMs kLateMs = 10'000;
 
-  WallMs replayed_through_;
-  WallMs wrong_through_ = -1;
+  WallMs replayed_through_;    // entries up to this time may come from the previous process
+  WallMs wrong_through_ = -1;  // entries up to this time may have been appended with a wrong clock
 };
 
 }  // namespace esc::replica

@@ -26,10 +26,14 @@ class Timekeeper {
   void on_link_up(NodeId peer) { to_report_.push_back(peer); }
   // Handles another member's clock reading.
   void on_report(NodeId from, ByteView payload);
-  // Returns true if the expiry clock is reliable enough to replace unknown append times.
+  // Returns true if the clock used for retention is considered reliable, which is always the case in a
+  // running cluster. Batches appended while the clock was wrong have no append time, and Expiry assigns one
+  // only then.
   [[nodiscard]] bool time_is_settled() const { return settled_; }
 
  private:
+  // Keeps retention on a standalone node from deleting records early when the clock is behind or is set
+  // forward.
   void protect_records(WallMs wall_ms, Nanos now);
   std::uint32_t notify(WallMs wall_ms);
   void report(WallMs ahead_ms);
@@ -37,7 +41,7 @@ class Timekeeper {
   RaftGroupState& group_;
   Checkpointer& checkpointer_;
   const std::unique_ptr<Peers>& peers_;  // null during recovery and on a standalone node
-  std::vector<NodeId> to_report_;
+  std::vector<NodeId> to_report_;        // peers that still need the local clock reading
   Nanos next_look_ = 0;
   Nanos report_again_at_ = 0;
   WallMs reported_ = 0;  // last reading sent, as an offset from the monotonic clock

@@ -1,6 +1,7 @@
-// The deduplication window of one partition, which holds the event ids of recently committed records. It is
-// divided by time into slices (class Generation). The newest slice is in memory. Older slices are in files
-// and keep only their index in memory.
+// The deduplication window of one partition, which holds the event ids of recently committed records. An
+// event id is a client-supplied key that identifies duplicates. The window is divided by time into slices
+// (class Generation). The newest slice is in memory. Older slices are in files and keep only their index in
+// memory.
 //
 // Time and limits come from the committed Raft log entries, so every replica has identical slices and files.
 // An id expires exactly `window_ms` after its record, unless `bytes_max` forces the oldest slices out

@@ -54,12 +54,13 @@ class Core {
 
   // Advances the time, which must never decrease. Call it no later than next_deadline(), and before the other
   // inputs of an event loop iteration. The first call starts the timers, and a sole voter campaigns
-  // immediately. A late call means that the process was paused, so it extends the timeouts to let queued
-  // messages be processed.
+  // immediately. A late call means that the process was paused, and messages from peers may be waiting. The
+  // core then extends its timeouts, so that those messages are processed first.
   void tick(Nanos now, Effects& effects);
 
   // Processes a message from a peer. For AppendEntries, the driver must keep the entry bytes until it has
-  // processed Effects::log_writes, so it clears Effects after each message that carries entries.
+  // processed Effects::log_writes. The driver therefore processes and clears Effects after each message that
+  // carries entries.
   void message(const Message& message, Effects& effects);
 
   // Appends entries on the leader and returns the index of the first. The driver keeps their bytes. Fails
@@ -167,12 +168,16 @@ class Core {
   void send_appends(Effects& effects);
   void send_appends_to(Progress& peer, Effects& effects);
   [[nodiscard]] bool send_append(Progress& peer, Effects& effects);
+  // Returns true if the peer has stalled with entries in flight.
   [[nodiscard]] bool stands_still(const Progress& peer) const;
+  // Returns true if the other voters can commit without this peer.
   [[nodiscard]] bool others_suffice(const Progress& peer) const;
   [[nodiscard]] bool window_open(const Progress& peer) const;
+  // Returns false if the peer is catching up and must be throttled in favor of new proposals.
   [[nodiscard]] bool has_its_turn(Progress& peer) const;
   void advance_match(Progress& peer, Index received, Index durable, Effects& effects);
   void advance_commit(Effects& effects);
+  // Reports a Contradiction and returns true if the peer acknowledges entries that this leader lacks.
   [[nodiscard]] bool has_more(NodeId peer, Index received, Effects& effects) const;
   void rebuild_peers();
   [[nodiscard]] bool has_quorum_contact() const;
@@ -195,6 +200,7 @@ class Core {
   void announce_leadership(bool stepped_down, Effects& effects);
   void send(NodeId to, Term term, const Payload& payload, Effects& effects);
   void update_deadline();
+  // Extends the timeouts after the process was paused for the duration `late`.
   void forgive_pause(Nanos late);
   [[nodiscard]] bool sole_voter() const;
   [[nodiscard]] bool all_durable() const;
@@ -257,7 +263,7 @@ class Core {
     std::uint64_t round = 0;  // heartbeat round that a majority must acknowledge
     Index index;
   };
-  std::uint64_t round_ = 0;
+  std::uint64_t round_ = 0;  // sequence number of the latest heartbeat broadcast
   FixedVector<Read, kReadsMax> reads_;
 };
 

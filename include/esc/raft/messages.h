@@ -39,8 +39,9 @@ struct AppendReply {
   std::uint64_t round = 0;  // the request's round, or 0 if a disk completion triggered the reply
 };
 
-// Heartbeats and their replies never wait for the disk. The leader uses `round` to confirm reads (ReadIndex)
-// and to detect lost messages.
+// Heartbeats and their replies never wait for the disk. `round` is the sequence number of the leader's
+// heartbeat broadcast, and the reply repeats it. The leader uses the number to confirm reads (ReadIndex) and
+// to detect lost messages.
 struct Heartbeat {
   Index commit{};
   std::uint64_t round = 0;

@@ -1,4 +1,5 @@
-// The replication progress and flow control state that a Raft leader keeps for each peer.
+// The replication progress and flow control state that a Raft leader keeps for each peer. A "round" is the
+// sequence number of a heartbeat broadcast. Peers repeat it in their replies.
 #pragma once
 
 #include <array>

@@ -93,7 +93,8 @@ struct User {
 struct Logouts {
   std::uint32_t generation = 0;    // an increase ends all sessions of the user
   std::vector<WallMs> sessions{};  // a session is identified by its expiry time
-  // True if the catalog can drop the entry. A lower generation would make ended sessions valid again.
+  // Returns true if the catalog can drop this entry. An entry with a nonzero generation must stay, because
+  // dropping it would reset the generation to 0 and make ended sessions valid again.
   [[nodiscard]] bool is_obsolete(WallMs expired_before) const {
     return generation == 0 && (sessions.empty() || std::ranges::max(sessions) < expired_before);
   }

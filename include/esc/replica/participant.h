@@ -33,19 +33,24 @@ class Participant {
   [[nodiscard]] virtual std::optional<wire::ErrorCode> standing(std::int64_t producer,
                                                                 Index branch) const = 0;
 
-  // Handles a message from a coordinator. Drops it if it cannot be handled now, because it will be resent.
+  // Handles a message from a transaction coordinator. If this node cannot handle the message now, for example
+  // because it is not the leader, it drops the message. Dropping is safe because the coordinator resends
+  // unconfirmed decisions and the leader repeats unanswered requests.
   virtual void receive(const txn::Message& message) = 0;
   // Returns the messages to send to coordinators. Also retries abort markers that did not fit in the Raft
   // log.
   [[nodiscard]] virtual std::vector<txn::Message> take_messages(Nanos now) = 0;
 
+  // The usage of one of the Raft group's transaction limits.
   struct Use {
     std::uint64_t used = 0;
     std::uint64_t maximum = 0;  // 0 if unlimited
     std::uint64_t rejections = 0;
     std::int64_t rejected = -1;  // producer id of the last rejected request
   };
-  using Uses = std::array<Use, 3>;  // open transactions, their event ids, aborted transactions
+  // One element per limit, in this order: the number of open transactions, the number of event ids (record
+  // deduplication keys) in open transactions, and the number of aborted transactions still tracked.
+  using Uses = std::array<Use, 3>;
   // Returns the usage of each transaction limit and resets the rejection counts.
   [[nodiscard]] virtual Uses take_uses() = 0;
   // Returns the producer id of the open transaction with the most event ids, or -1 if none is open. The

@@ -6,7 +6,7 @@
 // that range.
 //
 // Threading: the Raft group's CPU core; no I/O. Memory: 32 bytes per aborted transaction until its marker is
-// deleted or compacted, and 24 bytes per event id of an open transaction.
+// deleted or compacted, and 24 bytes per event id (record deduplication key) of an open transaction.
 #pragma once
 
 #include <algorithm>

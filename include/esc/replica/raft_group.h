@@ -65,9 +65,9 @@ class RaftGroup final {
   // An idempotent producer's batch must continue its sequence, or the call fails with stale_epoch or
   // out_of_order. For a retried batch, the call returns the position of the original.
   //
-  // `ids` holds one event id per record. Records with known ids are dropped. If all are dropped, the call
-  // returns the offset of the first record's original. The caller must wait for the commit even for
-  // duplicates.
+  // `ids` holds one event id (a client-supplied deduplication key) per record. Records with known ids are
+  // dropped. If all are dropped, the call returns the offset of the first record's original. The caller must
+  // wait for the commit even for duplicates.
   //
   // Pass `max_timestamp` if it was computed from the records, because the batch header may be wrong. Pass
   // `writer` for a transactional batch, which can also fail like Participant::enter().
@@ -187,8 +187,9 @@ class RaftGroup final {
   [[nodiscard]] WallMs max_timestamp(const Partition& partition) const;
   // Returns the end offset of a leader epoch.
   [[nodiscard]] EpochEnd end_of_epoch(const Partition& partition, std::int32_t epoch) const;
-  // These return the number of tracked idempotent producers and the number evicted before they expired.
+  // Returns the number of tracked idempotent producers.
   [[nodiscard]] std::uint32_t producers() const;
+  // Returns the number of producers evicted before they expired because the producer table was full.
   [[nodiscard]] std::uint64_t producers_evicted() const;
   // Returns the committed state of the partition's idempotent producers.
   [[nodiscard]] std::vector<ProducerInfo> producers_of(const Partition& partition) const;

@@ -119,7 +119,8 @@ class Coordinator {
     std::uint64_t count = 0;
     std::string last_id;
   };
-  // Returns the new ids that bytes_limit() has blocked since the last call.
+  // Returns how many requests for new transactional ids bytes_limit() has blocked since the last call, and
+  // the last of those ids.
   [[nodiscard]] Rejections take_rejections() { return std::exchange(rejections_, {}); }
 
  private:
@@ -147,6 +148,8 @@ class Coordinator {
     bool committed = false;
     Nanos sent = 0;
   };
+  // A request that cannot be served yet. tick() retries it, and fails it with CONCURRENT_TRANSACTIONS (51) at
+  // the time `until`.
   struct Held {
     Request request;
     Nanos until = 0;
@@ -155,33 +158,38 @@ class Coordinator {
   // requests.cpp. The handlers return false if the request has to wait.
   [[nodiscard]] bool serve(const Request& request);
   [[nodiscard]] bool init(const Request& request, const Record* known);
+  // Handles an InitProducerId request with which the current producer bumps its epoch (KIP-360).
   [[nodiscard]] bool renew(const Request& request, const Record& known);
   [[nodiscard]] bool add(const Request& request, const Record& known);
   [[nodiscard]] bool end(const Request& request, const Record& known);
+  // Returns true if an EndTxn request came on an old connection and may belong to an earlier transaction.
   [[nodiscard]] bool is_late(const Request& request) const;
   bool respond(const Request& request, wire::ErrorCode code, Owner owner = {});
 
   // ends.cpp
   void join(const Message& message);
   void confirm(const Message& message);
+  // Adds `groups` to the transaction's participants, and opens a transaction if none is open.
   void widen(const Record& known, const std::vector<RaftGroupId>& groups);
-  // Bumps the epoch. Returns false, as do its callers, if the epochs are exhausted and no new producer id is
-  // available yet.
+  // Bumps the epoch. Returns false if the epochs are exhausted and no new producer id is available yet.
   [[nodiscard]] bool raise_epoch(Record& record);
   // Proposes `next`. If `known` has an open transaction, the proposal ends it with next.verdict.
   Completion& decide(const Record& known, Record next);
+  // Aborts the open transaction and fences its producer. Returns null if raise_epoch() fails.
   [[nodiscard]] Completion* impose_abort(const Record& known);
   void send(Unconfirmed& unconfirmed);
   [[nodiscard]] static Message message_of(const Unconfirmed& unconfirmed, RaftGroupId group);
+  // Returns true if a participant has yet to confirm a decision for this transactional id.
   [[nodiscard]] bool is_ending(const Record& record) const;
 
   // coordinator.cpp. Both lookups include uncommitted proposals.
   [[nodiscard]] const Record* find(std::string_view id) const;
   [[nodiscard]] const Record* find(std::int64_t producer) const;
   Completion& propose(Record record);
-  // Output added to settled() is sent when all current proposals are committed. Output added to proven() also
-  // waits for a new commit, which proves that this replica is still the leader.
+  // Returns a Completion whose output is sent once all current proposals are committed.
   [[nodiscard]] Completion& settled();
+  // Like settled(), but the output also waits for the commit of an entry appended after this call. That
+  // commit proves that this replica is still the leader.
   [[nodiscard]] Completion& proven();
   void note_open(const Record& record);
   void time_out();
@@ -205,7 +213,7 @@ class Coordinator {
   std::map<std::pair<std::int64_t, std::uint64_t>, Unconfirmed> unconfirmed_;
   std::set<std::string> confirmed_;  // ids whose stored records still list fully confirmed ends
   std::vector<Held> held_;
-  std::uint64_t ends_ = 0;
+  std::uint64_t ends_ = 0;  // sequence number of the latest decision
   Nanos next_look_ = 0;
   Nanos next_timeout_ = 0;  // no later than the earliest transaction deadline
   Nanos next_tidying_ = 0;

@@ -25,8 +25,8 @@
 
 namespace esc::txn {
 
-inline constexpr FeatureLevel kSince{3};
-inline constexpr Nanos kAskAgainAfter = 100 * kMillisecond;
+inline constexpr FeatureLevel kSince{3};                     // the feature level that transactions require
+inline constexpr Nanos kAskAgainAfter = 100 * kMillisecond;  // retry interval for join and end
 // The longest time that a request waits for the previous transaction to finish.
 inline constexpr Nanos kTimeout = 2 * kSecond;
 
@@ -77,7 +77,10 @@ struct Message {
   // the participant had when the branch began.
   std::uint64_t number = 0;
   Index branch{0};  // in join, joined and over, the Raft log index at which the branch began
-  Term term{0};     // the participant's term; with `question`, it matches joined or over to a join
+  // The participant's Raft term when it sent the join. The response (joined or over) repeats the value.
+  Term term{0};
+  // The sequence number of the join. The response repeats it, so that the participant can ignore an outdated
+  // rejection.
   std::uint64_t question = 0;
   Verdict verdict = Verdict::none;               // end only
   wire::ErrorCode code = wire::ErrorCode::none;  // over only; the error for the producer

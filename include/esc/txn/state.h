@@ -34,10 +34,11 @@ struct Record {
   std::string id;
   Owner owner;  // current producer id and epoch; a record without a producer id deletes the transactional id
   std::int32_t timeout_ms = 0;
-  // The previous producer id and epoch, which may retry its last request, and the outcome of its transaction.
+  // The producer id and epoch that ended the last transaction or were replaced by the last epoch bump. The
+  // coordinator uses them to recognize a retried request. `verdict` is the outcome of that transaction.
   Owner previous;
   Verdict verdict = Verdict::none;
-  bool imposed = false;             // a timeout or an operator aborted it, and `previous` is not yet notified
+  bool imposed = false;             // a timeout or an operator aborted the last transaction, not its producer
   std::vector<RaftGroupId> groups;  // participants of the open transaction, sorted; empty if none is open
   WallMs started_ms = -1;           // start of the open transaction, or else of the last one
   std::vector<End> ends;

@@ -41,7 +41,7 @@ class Checkpointer {
   // Suspends or resumes checkpoints.
   void hold(bool held) { held_ = held; }
   [[nodiscard]] bool held() const { return held_; }
-  // Schedules an event id file for removal after the next checkpoint.
+  // Schedules a file of event ids (record deduplication keys) for removal after the next checkpoint.
   void forget(const ForgottenIds& ids) { forgotten_.push_back(ids); }
   // Returns true if WAL space will be freed by a checkpoint that is running, due or waiting for segment
   // writes.
@@ -60,7 +60,9 @@ class Checkpointer {
     bool busy = false;
   };
 
+  // Returns the index up to which all batches are in segment files and all commands are applied.
   [[nodiscard]] Index settled();
+  // Returns the index that a checkpoint would cover if it began now.
   [[nodiscard]] Index target();
   [[nodiscard]] bool due(Nanos now);
   void begin(Nanos now);
@@ -76,6 +78,7 @@ class Checkpointer {
   void give_up(Errc code, const char* what, StateSaver::Outcome outcome = StateSaver::Outcome::not_written);
   void finish();
   std::uint32_t release_some();
+  // Returns the index up to which the WAL may be recycled.
   [[nodiscard]] Index releasable() const;
   [[nodiscard]] Index void_before() const;
 
@@ -87,13 +90,13 @@ class Checkpointer {
   bool files_changed_ = false;
   bool disk_full_ = false;
   std::uint64_t log_bytes_ = 0;  // WAL bytes written when the newest checkpoint began
-  Index target_;
+  Index target_;                 // the last index that the checkpoint in progress covers
   Term target_term_;
   bool installing_ = false;
   Nanos last_ = 0;
   Nanos started_ = 0;
   Nanos retry_at_ = 0;
-  std::uint64_t settled_cursor_ = 0;  // entries before it are settled
+  std::uint64_t settled_cursor_ = 0;  // serial number of the ring entry at which settled() resumes
   // The partitions at the start of the checkpoint. A deleted partition stays alive until a later checkpoint.
   std::vector<Partition*> listed_;
   std::size_t cursor_ = 0;  // next position in listed_ to sync or release

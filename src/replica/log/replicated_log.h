@@ -56,8 +56,8 @@ class ReplicatedLog {
   // Returns true if an entry of this size is allowed.
   [[nodiscard]] bool takes(std::uint64_t body_bytes) const;
   // allocate() reserves an entry in the open frame, or returns busy if the ring is full. The caller writes
-  // the body and calls finish(). For::producers leaves a reserve, so that deletions work while batches are
-  // rejected.
+  // the body and calls finish(). With For::producers, part of the ring stays free for commands, so that
+  // deletions still work while batches are rejected.
   enum class For : std::uint8_t { commands, producers };
   [[nodiscard]] std::expected<FrameRing::Allocation, Errc> allocate(std::uint32_t body_bytes, For whom);
   Index finish(const FrameRing::Allocation& allocation, logfmt::EntryKind kind, PartitionId partition,

@@ -1,9 +1,11 @@
 // Saves a Raft group's state incrementally for a checkpoint at feature level 4 and above
 // (docs/decisions/0044-incremental-checkpoints.md).
 //
-// It saves the state as of begin(), a bounded amount per event loop iteration. Commits continue meanwhile, so
-// each item is saved before it changes. Changes since the previous checkpoint are appended to the state file
-// as key-value records. When the file has doubled in size, the full state is written to a new file.
+// The checkpoint contains the state as it was when begin() was called. Saving is spread over several event
+// loop iterations, and the Raft group keeps applying entries meanwhile. If an entry is about to change state
+// that has not been saved yet, such as that of a partition or a producer, the old value is saved first.
+// Changes since the previous checkpoint are appended to the state file as key-value records. When the file
+// has doubled in size, the full state is written to a new file.
 //
 // Threading: the Raft group's CPU core. Memory: the last saved record and segment list of each partition.
 #pragma once
@@ -21,7 +23,9 @@ struct RaftGroupState;
 
 class StateSaver {
  public:
-  // `forgotten` receives the event id files that the saved state no longer references.
+  // Event ids are the keys by which records are deduplicated, and they are stored in separate files. The
+  // saver adds each such file that is no longer needed to `forgotten`. The caller removes those files once
+  // the checkpoint is durable.
   StateSaver(RaftGroupState& group, std::vector<ForgottenIds>& forgotten);
 
   // Continues from the recovered checkpoint and removes other state files. Blocks.
@@ -30,10 +34,11 @@ class StateSaver {
   // damaged.
   void forget_changes() { tracks_changes_ = false; }
 
-  // Records the partition's position in the list of the upcoming checkpoint.
+  // Records that the partition will be at index `position` of the `partitions` passed to the next begin().
   void listed(PartitionId id, std::size_t position) { saved(id).position = position; }
-  // Starts saving. `checkpoint.partitions[i]` must list the synced segments of `partitions[i]`. On a full
-  // disk, all state goes into the checkpoint file, for which space is reserved.
+  // Starts saving. `checkpoint.partitions[i]` must list the synced segments of `partitions[i]`. If
+  // `disk_full` is set and the state is small enough, no state file is written. All state then goes into the
+  // checkpoint file, whose disk space was reserved in advance.
   void begin(Checkpoint& checkpoint, std::span<Partition* const> partitions, bool disk_full);
   std::uint32_t do_work();
   // Returns true when saving has ended. If error() is ok, the records are saved and `checkpoint.state`
@@ -51,6 +56,8 @@ class StateSaver {
   [[nodiscard]] std::uint64_t file_bytes() const { return durable_.file_bytes; }
   [[nodiscard]] bool idle() const { return checkpoint_ == nullptr && file_.idle(); }
 
+  // Must be called before a partition is deleted. A checkpoint in progress still includes the partition, and
+  // the next checkpoint erases it.
   void before_deleting(Partition& partition);
 
  private:
@@ -59,7 +66,7 @@ class StateSaver {
     std::vector<store::PartitionState::Segment> segments;
     Offset aborted_from{0};           // aborted transactions with an earlier marker are already saved
     Offset aborted_until{0};          // this checkpoint saves the markers up to this offset
-    std::uint64_t round = 0;          // the round_ in which the record was last saved
+    std::uint64_t round = 0;          // number of the checkpoint that last saved the partition
     std::size_t position = SIZE_MAX;  // position in the checkpoint's partition list, if listed
   };
 
@@ -74,21 +81,23 @@ class StateSaver {
   std::vector<ForgottenIds>& forgotten_;
   StateFile file_;
   StateRecords records_;  // records not yet written to the state file
-  SavedState durable_;    // the newest checkpoint's state, without its tail
-  std::uint64_t newest_generation_ = 0;
-  std::uint64_t bytes_after_rewrite_ = 0;
-  bool tracks_changes_ = false;
-  std::vector<SavedPartition> saved_;  // by partition id
-  std::vector<PartitionId> deleted_;   // partitions deleted since the last begin()
+  // Identifies the state file of the newest durable checkpoint and its valid length. SavedState::tail, which
+  // holds the records stored in the checkpoint file itself, is left empty.
+  SavedState durable_;
+  std::uint64_t newest_generation_ = 0;    // the highest number assigned to a state file
+  std::uint64_t bytes_after_rewrite_ = 0;  // size of the state when it was last saved in full
+  bool tracks_changes_ = false;            // false if the next checkpoint must save the full state
+  std::vector<SavedPartition> saved_;      // by partition id
+  std::vector<PartitionId> deleted_;       // partitions deleted since the last begin()
   std::vector<std::byte> encoded_;
 
   // The checkpoint that is in progress.
   Checkpoint* checkpoint_ = nullptr;
   std::span<Partition* const> partitions_;
-  std::uint64_t round_ = 0;
-  std::size_t cursor_ = 0;
-  bool everything_ = false;
-  bool without_file_ = false;
+  std::uint64_t round_ = 0;    // number of this checkpoint; begin() increments it
+  std::size_t cursor_ = 0;     // index in partitions_ of the next partition to save
+  bool everything_ = false;    // the full state is saved, not only the changes
+  bool without_file_ = false;  // all records go into the checkpoint file
   bool done_ = false;
   Errc error_ = Errc::ok;
 };

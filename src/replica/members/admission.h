@@ -54,7 +54,9 @@ class Admission {
   const std::unique_ptr<Membership>& membership_;
   const std::unique_ptr<Peers>& peers_;
   Nanos next_check_ = 0;
-  NodeId replaced_last_;  // limits the rate of replacements, because two processes may claim one node id
+  // The node whose incarnation was replaced last. Replacements are rate-limited, because two processes that
+  // claim the same node id would otherwise replace each other continuously.
+  NodeId replaced_last_;
   Nanos replaced_at_ = 0;
   Nanos yield_leadership_at_ = 0;
   Nanos ask_at_ = 0;  // when to request leadership; 0 if the leader is not departing

@@ -49,7 +49,9 @@ struct MemberStatus {
   //   member   the sender's current configuration
   //   lost     empty
   raft::Configuration members;
-  // The sender's starts, and the newest start that it has recorded for the receiver. Requires kLevelOfStarts.
+  // A Start identifies one run of a replica (starts.h). `starts` lists the sender's recent runs. `remembered`
+  // is the receiver's newest run that the sender knows. Both are sent only to peers that support
+  // kLevelOfStarts.
   std::vector<Start> starts{};
   Start remembered{};
 };
@@ -113,8 +115,9 @@ class Membership {
   void seen(const raft::Message& message);
   // Returns true if an outgoing message is meant for the incarnation that is connected.
   [[nodiscard]] bool is_for_peer(const raft::Message& message) const;
-  // Sends the local status in place of a message meant for another incarnation. The send either detects a
-  // dead connection or informs a node that has a new disk.
+  // Sends the local status to the peer in place of a Raft message meant for another incarnation. If the
+  // connection is dead, the send reveals that. If the peer has a new disk, the status shows it that the Raft
+  // group already exists.
   void remind(NodeId peer);
 
   std::uint32_t do_work(Nanos now);
@@ -148,6 +151,7 @@ class Membership {
   std::uint32_t notify();
   void compare_starts(const Peer& peer);
   void report_missing_data(const Peer& peer);
+  // Marks rolled-back data for quarantine once another node leads. Fails the replica if this node leads.
   std::uint32_t leave_old_data();
   void log_waiting(Nanos now);
   [[nodiscard]] bool majority_lost() const;
@@ -161,8 +165,8 @@ class Membership {
   FileSaver saver_;
   Starts starts_;
   bool missing_reported_ = false;
-  NodeId known_newer_by_;  // a member that has seen newer data of this node, or 0
-  bool led_without_us_ = false;
+  NodeId known_newer_by_;        // a member that has seen newer data of this node, or 0
+  bool led_without_us_ = false;  // a leader's message arrived after the rollback was detected
   std::vector<Peer> peers_;
   Nanos heard_at_ = 0;  // time of the last message from a leader
   Nanos report_again_at_ = 0;

@@ -1,10 +1,14 @@
 // Detects data that was rolled back by restoring an old copy or a VM snapshot (docs/decisions/0036). Used
 // only in a cluster.
 //
-// At each start, the replica durably records the next start number and a random id, and then sends them to
-// its peers. While running, it periodically renews the start by incrementing the number. Each member stores
-// the newest start of every peer. A replica was rolled back if it lacks a start that a peer recorded, or has
-// a lower number for it. docs/formats/starts.md describes the file.
+// A "start" identifies one run of the replica by a random id and a counter, the start number. At startup, the
+// replica adds a start with a new id and the next number, saves it, and sends its list of starts to its
+// peers. While running, it periodically increments the number of the current start, and saves and sends the
+// list again. This "renewal" makes a copy taken earlier in the same run recognizable as outdated.
+//
+// Each peer stores the newest start that it has received from the replica, and sends that start back. The
+// replica then looks up the id in its own list. If the id is missing, or if the local number is lower than
+// the peer's, the local data was rolled back. docs/formats/starts.md describes the file.
 //
 // Threading: the Raft group's CPU core. Errors: a full disk only prevents this start from being announced.
 // Any other failed write is fatal.
@@ -52,7 +56,9 @@ struct StartsFile {
 void encode_starts(const StartsFile& file, std::vector<std::byte>& out);
 [[nodiscard]] Result<StartsFile> decode_starts(ByteView bytes, const std::string& path);
 
-inline constexpr std::size_t kStartsMax = 64;  // a peer that missed more starts cannot detect a rollback
+// The maximum length of StartsFile::own. The oldest start is dropped first. A peer that was disconnected
+// during this many restarts knows only a dropped start, and therefore cannot reveal a rollback.
+inline constexpr std::size_t kStartsMax = 64;
 
 class Starts {
  public:
@@ -68,12 +74,15 @@ class Starts {
   // For this node, returns the highest number that may be on disk. For a peer, returns the durably recorded
   // number.
   [[nodiscard]] std::uint64_t newest_number(NodeId node) const;
-  // Returns true if the local data is older than the start that a peer recorded for it.
+  // Returns true if the local data was rolled back. `remembered` is the newest start of this replica that a
+  // peer has stored.
   [[nodiscard]] bool lack(Start remembered) const;
 
+  // Returns the newest start stored for the peer. Its number is 0 if none is stored for this incarnation (the
+  // random id of the peer's data).
   [[nodiscard]] Start of(NodeId node, raft::Incarnation incarnation) const;
-  // Records a peer's newest start. Ignores a rolled-back peer, which could otherwise hide the rollback by
-  // restarting.
+  // Stores the newest of a peer's `starts`, unless they show that the peer was rolled back. Without that
+  // exception, the peer could restart until its number was high enough to overwrite the evidence.
   void remember(NodeId node, raft::Incarnation incarnation, const std::vector<Start>& starts);
   // Marks the incarnation as permanently rolled back because it lost acknowledged data.
   void distrust(NodeId node, raft::Incarnation incarnation);
@@ -88,9 +97,9 @@ class Starts {
   void on_saved(Errc code);
 
   RaftGroupContext& context_;
-  StartsFile file_;
-  StartsFile saving_;
-  StartsFile saved_;  // the durable contents
+  StartsFile file_;    // the current contents, which may not be saved yet
+  StartsFile saving_;  // the contents being written
+  StartsFile saved_;   // the durable contents
   FileSaver saver_;
   bool changed_ = false;
   bool ready_ = false;

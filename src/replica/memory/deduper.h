@@ -1,4 +1,5 @@
-// Removes records with duplicate event ids from a batch before the leader appends it.
+// Removes records with duplicate event ids (client-supplied deduplication keys) from a batch before the
+// leader appends it.
 //
 // An id is a duplicate if it occurs in a committed record within the deduplication window (dedup::Window), in
 // an uncommitted record (dedup::Pending) or earlier in the same batch. The response for a duplicate waits

@@ -1,5 +1,5 @@
-// The state that a Raft group's partitions derive from committed batches: event ids, idempotent producers,
-// transactions and leader epochs.
+// The state that a Raft group's partitions derive from committed batches: event ids (record deduplication
+// keys), idempotent producers, transactions and leader epochs.
 //
 // The state is identical on all replicas at the same Raft index. Checkpoints save it, and replaying an entry
 // that it already reflects has no effect.

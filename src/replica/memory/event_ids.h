@@ -44,6 +44,7 @@ class EventIds {
   // with unsupported if the ids have an unknown format.
   [[nodiscard]] Status remember(Partition& partition, const EntryRecord& record, const wire::BatchView& batch,
                                 OpenTransaction* open);
+  // Discards the event ids of a deleted partition and removes their files.
   void bury(Partition& partition);
   [[nodiscard]] EventIdStats stats() const;
 

@@ -1,5 +1,6 @@
-// Reads and writes event id files (docs/formats/ids.md). Each slice of a partition's deduplication window has
-// one file, <group>/ids/<partition>-<slice>.ids.
+// Reads and writes event id files (docs/formats/ids.md). An event id is a client-supplied key by which
+// records are deduplicated. Each time slice ("generation") of a partition's deduplication window has one
+// file, <group>/ids/<partition>-<slice>.ids.
 //
 // A file is append-only, has no header and stores 24 bytes per id. The checkpoint holds its valid length and
 // checksum. Files are written before each checkpoint, read to distinguish a duplicate from a hash collision,
@@ -25,6 +26,7 @@ namespace esc::replica {
 
 class IdFiles {
  public:
+  // A run of ids that is queued for writing to one file.
   struct Part {
     PartitionId partition;
     dedup::Unflushed what;
@@ -40,9 +42,10 @@ class IdFiles {
 
   // --- writing -----------------------------------------------------------------------------------
 
-  // add() queues ids. write() makes all queued ids durable and then calls `done`, immediately if there are
-  // none. Only one write() may run at a time. After an error, the next write() retries the remaining ids.
+  // Queues ids for the next write().
   void add(PartitionId partition, dedup::Unflushed what) { parts_.push_back({partition, std::move(what)}); }
+  // Makes all queued ids durable and then calls `done`, immediately if there are none. Only one write() may
+  // run at a time. After an error, the next write() retries the remaining ids.
   void write(Done done, void* context);
   void remove(PartitionId partition, std::uint64_t generation);
 

@@ -53,8 +53,9 @@ class ProducerTable {
   // save_some() until it returns true.
   void begin_saving(StateRecords& out, bool everything);
   [[nodiscard]] bool save_some();
-  // Returns the lowest serial number in use. Entries expire in serial order, so a checkpoint stores this
-  // number instead of one deletion record per entry.
+  // Returns the lowest serial number in use. A producer gets a new, higher serial number with each batch, so
+  // producers expire in the order of these numbers. A checkpoint can therefore store this one number instead
+  // of a deletion record for each expired producer.
   [[nodiscard]] std::uint64_t oldest_serial() const;
 
   [[nodiscard]] std::uint32_t size() const { return map_.size(); }

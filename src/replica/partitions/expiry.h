@@ -24,7 +24,7 @@ class Expiry {
   Expiry(RaftGroupState& group, Proposals& proposals, Checkpointer& checkpointer)
       : group_(group), proposals_(proposals), checkpointer_(checkpointer) {}
 
-  // Pass the result of Timekeeper::time_is_settled().
+  // Checks retention when it is due. `time_is_settled` is true if the clock is reliable (see Timekeeper).
   std::uint32_t do_work(Nanos now, bool time_is_settled);
   void log_start_committed(PartitionId id) { proposed_.erase(id); }
   void lose_leadership() { proposed_.clear(); }

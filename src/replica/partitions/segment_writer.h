@@ -39,7 +39,8 @@ class SegmentWriter {
 
   // Adds the committed batch at `serial`, which must be the next one in its partition's tail cache.
   void add(SegmentBacklog& backlog, std::uint64_t serial, Nanos now);
-  // Discards the backlog of a deleted partition and settles the batches that are not being written.
+  // Discards the backlog of a deleted partition. The ring may then reclaim the batches that are not being
+  // written.
   void drop(SegmentBacklog& backlog);
 
   enum class Pace : std::uint8_t { lazy, urgent };

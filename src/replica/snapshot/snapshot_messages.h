@@ -58,7 +58,8 @@ struct SnapshotRecords {
   std::uint32_t batch_bytes = 0;
 };
 
-// Requests the event ids of one slice of a deduplication window, starting at entry `position`.
+// Requests the event ids (record deduplication keys) of one time slice of a deduplication window, starting at
+// entry `position`.
 struct SnapshotIdsRequest {
   PartitionId partition;
   std::uint64_t generation = 0;

@@ -1,6 +1,7 @@
 // The committed state of a Raft group's transaction branches. A branch consists of the records and consumer
-// offsets that one transaction writes to one Raft group. One Raft log entry begins it, and another ends it.
-// Each coordinator numbers its `end` messages, so that a delayed duplicate cannot end a later branch.
+// offsets that one transaction writes to one Raft group. One Raft log entry begins it, and another ends it. A
+// transaction coordinator sends its decision to commit or abort in an `end` message. Each decision has a
+// sequence number, so that a delayed duplicate cannot end a later branch.
 //
 // The state is identical on all replicas at the same Raft index. Replaying entries that a checkpoint covers
 // has no effect.
@@ -22,10 +23,13 @@ namespace esc::replica {
 
 // The body of an entry of kind `branch`: docs/formats/transactions.md.
 struct BranchEntry {
-  bool begins = false;
+  bool begins = false;  // true if the entry begins a branch, false if it records a decision
   txn::Writer writer;
-  // If `begins` is set, the number of the coordinator's last `end` in the Raft log. Otherwise the number of
-  // this `end`, or 0 if the coordinator does not know the transaction.
+  // The sequence number of an `end` message from the writer's coordinator.
+  //
+  // An entry that begins a branch stores the highest number received so far, which becomes Branch::after. An
+  // entry that records an `end` message stores the number of that message. An entry that aborts a branch
+  // because the coordinator rejected the branch stores 0.
   std::uint64_t number = 0;
   txn::Verdict verdict = txn::Verdict::none;  // none if the `end` matched no branch
   static void describe(auto& fields, auto& self) {
@@ -36,7 +40,7 @@ struct BranchEntry {
 struct Branch {
   txn::Writer writer;
   std::uint64_t after = 0;  // only an `end` with a higher number ends this branch
-  Index begun;
+  Index begun;              // index of the Raft log entry that began the branch
   static void describe(auto& fields, auto& self) { fields(self.writer, self.after, self.begun); }
 };
 
@@ -45,9 +49,10 @@ class Branches {
   Branches(const RaftGroupContext& context, const PartitionSet& partitions, const TailCache& tail_cache)
       : context_(context), partitions_(partitions), tail_cache_(tail_cache) {}
 
-  // These apply committed entries in log order. The batch must be transactional (attribute 0x10) and not yet
-  // applied. The first overload returns its transaction, or null for a marker.
+  // Applies a committed transactional batch. Call it once per batch, in log order. Returns the open
+  // transaction to which the batch belongs, or null if the batch is an abort marker.
   OpenTransaction* remember(Partition& partition, const wire::BatchView& batch);
+  // Applies a committed entry that begins or ends a branch. Call it in log order.
   void remember(Index index, WallMs timestamp, const BranchEntry& entry);
   // Wakes read_committed fetches if the last stable offset has advanced beyond `before`.
   void notify_stable(Partition& partition, Offset before) const;
@@ -72,11 +77,14 @@ class Branches {
   const RaftGroupContext& context_;
   const PartitionSet& partitions_;
   const TailCache& tail_cache_;
-  Index through_{0};
+  Index through_{0};  // index of the last `branch` entry that open_ and ends_ reflect
   std::map<std::int64_t, Branch> open_;
   std::map<RaftGroupId, std::uint64_t> ends_;
-  // The partitions in which each producer has undecided records. This is derived from the partitions instead
-  // of `open_`, because a partition created during a checkpoint lags behind `through_` on replay.
+  // Maps each producer id to the partitions in which its records are neither committed nor aborted yet.
+  //
+  // This map is maintained independently of `open_`. A checkpoint omits partitions that were created while it
+  // was in progress, so recovery rebuilds them by replaying the WAL. The replay must end their transactions
+  // even if the checkpoint's copy of `open_` no longer lists those branches.
   std::map<std::int64_t, std::vector<PartitionId>> undecided_;
   std::size_t aborted_ = 0;
 };

@@ -20,11 +20,13 @@ namespace esc::replica {
 
 class LeaderBranches final : public Participant {
  public:
-  // Limits per Raft group on open transactions and their event ids, which every replica keeps in memory and
-  // in checkpoints.
+  // Limits per Raft group on open transactions and their event ids (record deduplication keys), which every
+  // replica keeps in memory and in checkpoints.
   static constexpr std::size_t kOpenMax = 100'000;
   static constexpr std::size_t kEventIdsMax = 2'000'000;
-  // Applies only below feature level 4, where the previous release must be able to read the checkpoint file.
+  // The number of tracked aborted transactions at which the Raft group rejects new branches. The limit
+  // applies only below feature level 4, where the checkpoint file must stay small enough for the previous
+  // release.
   static constexpr std::size_t kAbortedMaxOfLevel3 = 2'000'000;
 
   LeaderBranches(const RaftGroupContext& context, const PartitionSet& partitions, TailCache& tail_cache,
@@ -50,19 +52,21 @@ class LeaderBranches final : public Participant {
   [[nodiscard]] bool admits_ids(const txn::Writer& writer, std::size_t ids);
   // Records a batch that was appended after enter().
   void wrote(const txn::Writer& writer, Partition& partition, std::span<const dedup::Id> ids);
+  // Queues a confirmation for the coordinator if the committed entry records one of its decisions.
   void committed(const BranchEntry& entry);
 
   void begin_leadership();
   void lose_leadership();
 
  private:
+  // A branch that is open, or that is aborted and still needs abort markers.
   struct Live : Branch {
     std::set<PartitionId> partitions{};  // partitions written; after an abort, those still without a marker
     std::size_t event_ids = 0;
-    bool joined = false;
+    bool joined = false;             // the coordinator has confirmed the branch
     std::uint64_t joined_after = 0;  // value of requests_ when the coordinator confirmed the branch
     bool aborted = false;
-    Nanos ask_at = 0;
+    Nanos ask_at = 0;  // when to send the next `join` message or retry the abort markers
   };
 
   enum Limited : std::uint8_t { kOpen, kEventIds, kAborted };  // index of Uses
@@ -83,12 +87,13 @@ class LeaderBranches final : public Participant {
   ReplicatedLog& log_;
   const Branches& committed_;
   bool leading_ = false;
-  std::map<std::int64_t, Live> branches_;  // by producer
-  std::map<RaftGroupId, std::uint64_t> ends_;
-  std::set<std::pair<Nanos, std::int64_t>> due_;            // joins to send, markers to write
+  std::map<std::int64_t, Live> branches_;      // by producer
+  std::map<RaftGroupId, std::uint64_t> ends_;  // highest decision number from each coordinator
+  // (Live::ask_at, producer id) of each branch, earliest first.
+  std::set<std::pair<Nanos, std::int64_t>> due_;
   std::deque<std::pair<Index, wire::ErrorCode>> rejected_;  // recently rejected branches and their errors
   std::vector<txn::Message> messages_;
-  std::uint64_t requests_ = 0;
+  std::uint64_t requests_ = 0;  // number of `join` messages sent, which request confirmation of a branch
   std::size_t event_ids_ = 0;
   Uses uses_{};  // only the rejection fields are maintained
 };
