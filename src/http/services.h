@@ -34,7 +34,9 @@ struct SharedServices {
   const SiteOptions& options;
   const monitor::LocalNode local;
   async_client::Connector connector;
-  Kafka nodes;  // has the node's own identity, so its responses must not be passed on to clients
+  // A client with the node's own identity. No user's ACLs filter its responses, so a handler must not pass
+  // them on to HTTP clients.
+  Kafka nodes;
   const std::shared_ptr<async_client::LinkPool> links =
       std::make_shared<async_client::LinkPool>();  // for the requests of clients
   HttpAuthenticator gate;
@@ -43,7 +45,9 @@ struct SharedServices {
   search::ScanThrottle scan_throttle;
   monitor::Survey survey;
   std::size_t streams = 0;  // the number of open streams
-  // Each page of records holds a copy of this pointer until it is sent, so use_count() counts these pages.
+  // Counts the requests for a page of records that are in progress, so that they can divide one memory
+  // budget. Each request holds a copy of this pointer until its response is sent, and use_count() counts the
+  // copies.
   const std::shared_ptr<void> page = std::make_shared<char>();
 };
 
@@ -62,7 +66,7 @@ struct UserServices {
 // The services for one user at one client address.
 class Services {
  public:
-  static constexpr std::size_t kStreamsMax = 256;  // for the whole node
+  static constexpr std::size_t kStreamsMax = 256;  // the limit on open streams, for all users of the node
 
   // `everybody` and `user` outlive this object.
   Services(SharedServices& everybody, UserServices& user, const async_client::Caller& caller)
@@ -98,7 +102,7 @@ class Services {
 // Creates and caches the Services of each recent caller.
 class ServicesByUser {
  public:
-  static constexpr std::size_t kUsersMax = 256;
+  static constexpr std::size_t kUsersMax = 256;  // the limit on users that are active at the same time
   // Beyond this number of callers, the least recently used one without a request in progress loses its
   // caches.
   static constexpr std::size_t kCallersKept = 512;
@@ -107,7 +111,8 @@ class ServicesByUser {
     measuring_.run(measure());
   }
 
-  // Fails if too many other users are active.
+  // Returns the Services for this user at the client address `host`, and creates them if necessary. Fails if
+  // kUsersMax other users are active, unless the client is anonymous.
   [[nodiscard]] Outcome<std::shared_ptr<Services>> of(const AuthenticatedUser& visitor,
                                                       const std::string& host);
 
@@ -124,6 +129,8 @@ class ServicesByUser {
   [[nodiscard]] bool is_active(const std::string& user) const;
   // Drops the least recently seen user that is not active. Returns false if there is none.
   [[nodiscard]] bool evict_user();
+  // Once a second, drops idle callers and updates the usage metrics for streams, users and consumer
+  // instances.
   Task<void> measure();
 
   SharedServices& shared_services_;

@@ -37,6 +37,7 @@ struct Message {
 
 class Stream {
  public:
+  // The limit on unused flow control credits. A WebSocket client grants credits, and each message uses one.
   static constexpr std::int64_t kCreditsMax = 10'000;
 
   Stream(Call& call, ops::HttpExchange& exchange)
@@ -62,8 +63,8 @@ class Stream {
 
   Call& call_;
   ops::HttpExchange& exchange_;
-  std::chrono::steady_clock::time_point looked_{};
-  bool socket_ = false;
+  std::chrono::steady_clock::time_point looked_{};  // when the authentication was last checked
+  bool socket_ = false;                             // true for a WebSocket, false for Server-Sent Events
   bool gone_ = false;
   std::int64_t credits_ = 0;
   async::Alarm credited_;

@@ -34,9 +34,10 @@ class Connector {
   Connector(const Connector&) = delete;
   Connector& operator=(const Connector&) = delete;
 
-  // The broker authorizes the requests of the connection for `caller`. The timeout applies to each step.
-  // KafkaLink::kLoginRejected means that the broker has none of this node's secrets.
-  // auth::NodeExtensions describes `token_failure`.
+  // Opens a connection whose requests the broker authorizes as those of `caller`. The timeout applies to each
+  // step separately. Fails with KafkaLink::kLoginRejected if the broker has none of this node's secrets. If
+  // the node has rejected an HTTP client's OAuth token, `token_failure` passes the reason to the broker,
+  // which logs it.
   [[nodiscard]] Task<Result<std::unique_ptr<KafkaLink>>> open(std::string address, Caller caller,
                                                               Nanos timeout,
                                                               std::string_view token_failure = {});

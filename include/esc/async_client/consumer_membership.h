@@ -37,8 +37,9 @@ class ConsumerMembership {
   // Returns the current assignment. version() increases whenever the assignment changes.
   [[nodiscard]] const std::set<PartitionRef>& partitions() const { return partitions_; }
   [[nodiscard]] std::uint64_t version() const { return version_; }
-  // Waits until the assignment is newer than `version`, or the timeout expires.
+  // Waits until the assignment is newer than `version`, a heartbeat fails, or the timeout expires.
   [[nodiscard]] Task<void> changed_since(std::uint64_t version, Nanos at_most);
+  // Makes a waiting changed_since() return early.
   void interrupt() { changed_.ring(); }
   // Returns the error of the last heartbeat, or nullopt if it succeeded.
   [[nodiscard]] const std::optional<ApiError>& failure() const { return failure_; }
@@ -50,18 +51,20 @@ class ConsumerMembership {
   [[nodiscard]] Task<void> leave();
 
  private:
-  Task<void> live();
+  Task<void> live();            // the heartbeat loop
   Task<Outcome<Nanos>> beat();  // sends a heartbeat and returns the delay until the next
   Task<Outcome<void>> learn_names();
 
-  std::shared_ptr<Kafka> kafka_;  // a coroutine keeps a copy while it waits, because use() replaces it
+  // use() may replace this pointer at any time. A coroutine therefore copies it before a co_await, which
+  // keeps the old client alive.
+  std::shared_ptr<Kafka> kafka_;
   const std::string group_;
   const Subscription subscription_;
   const std::string id_;
   std::int32_t epoch_ = 0;
-  bool reports_partitions_ = true;  // the next heartbeat must include the owned partitions
-  bool responded_ = false;          // the first heartbeat has completed
-  std::map<wire::Uuid, std::string> names_;
+  bool reports_partitions_ = true;           // the next heartbeat must include the owned partitions
+  bool responded_ = false;                   // the first heartbeat has completed
+  std::map<wire::Uuid, std::string> names_;  // topic names by topic id, filled by learn_names()
   std::set<PartitionRef> partitions_;
   std::uint64_t version_ = 0;
   std::optional<ApiError> failure_;

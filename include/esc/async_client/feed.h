@@ -50,8 +50,9 @@ class Feed {
   // Returns the offset after the last record that next() returned from each partition. When the buffer is
   // empty, the positions also advance past transaction markers and aborted records.
   [[nodiscard]] const std::map<PartitionRef, std::int64_t>& positions() const { return given_; }
-  // Skips ahead to `leave` offsets before the last known end of each partition, and pauses fetching until the
-  // given time. Returns the number of skipped offsets.
+  // Lets a slow reader catch up. Discards the buffer, skips ahead so that at most `leave` offsets remain
+  // before the last known end of each partition, and pauses fetching until the time `until`. Returns the
+  // number of skipped offsets.
   std::int64_t rest(std::chrono::steady_clock::time_point until, std::int64_t leave);
   // Returns true if next() has returned all records before these offsets.
   [[nodiscard]] bool past(const std::map<PartitionRef, std::int64_t>& ends) const;
@@ -66,22 +67,26 @@ class Feed {
  private:
   using Spots = std::vector<PartitionRef>;
 
+  // Runs one fetch() coroutine for each leader, and restarts them after a leader change or a failure.
   Task<void> steer();
+  // Returns the feed's partitions, grouped by the address of their leader. Stops reading deleted topics.
   Task<Outcome<std::map<std::string, Spots>>> leaders();
   Task<void> fetch(std::string address, Spots spots);
+  // Sends one Fetch request and buffers its records. Returns false if the leaders must be looked up again.
   Task<Outcome<bool>> fetch_once(const std::string& address, const Spots& spots);
   void take(const PartitionRef& spot, const wire::FetchResponse::Partition& partition);
+  // Adds the topic's new partitions to the feed if the topic is Options::growing_topic.
   void grow(const wire::MetadataResponse::Topic& topic);
 
   Kafka& kafka_;
   const Options options_;
   std::map<PartitionRef, std::int64_t> fetched_;  // the next offset to fetch
-  std::map<PartitionRef, std::int64_t> given_;
-  std::map<PartitionRef, std::int64_t> ends_;  // the end offsets from the latest responses
+  std::map<PartitionRef, std::int64_t> given_;    // see positions()
+  std::map<PartitionRef, std::int64_t> ends_;     // the end offsets from the latest responses
   std::chrono::steady_clock::time_point rests_until_{};
   int rests_ = 0;
   std::set<std::string> denied_topics_;
-  std::deque<ReadRecord> held_;
+  std::deque<ReadRecord> held_;  // the buffer of fetched records that next() has not returned yet
   std::size_t held_bytes_ = 0;
   async::Alarm arrived_;
   async::Alarm stale_;  // rung when the leaders must be looked up again

@@ -24,8 +24,9 @@ struct ListedGroup {
   std::string kind;  // the group protocol, "classic" or "consumer"
   std::int32_t coordinator = -1;
 };
-// Returns all consumer groups, sorted by name. Fails if a coordinator is unavailable. `nodes` has the node's
-// own identity and checks that the list is complete, which the user of `kafka` may not be authorized to do.
+// Returns the consumer groups, sorted by name. Fails if a coordinator is unavailable, because the list would
+// be incomplete. The user of `kafka` may lack the permission for that check, so the check uses `nodes`, a
+// client with the node's own identity.
 [[nodiscard]] Task<Outcome<std::vector<ListedGroup>>> list_groups(Kafka& kafka, Kafka& nodes);
 
 struct GroupMember {

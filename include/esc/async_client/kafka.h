@@ -33,7 +33,9 @@ struct Place {
   std::string name{};       // the topic or consumer group; also used in error messages
   std::int32_t number = 0;  // the partition index or node id
   std::string address{};    // the node's address; empty to look it up in the metadata
-  bool changes = false;     // report kUnknownOutcome if a failed request may have been applied
+  // True if the request is not idempotent. A retry can then fail because an earlier attempt succeeded. If any
+  // attempt may have been applied, Kafka::ask() therefore reports a failure as kUnknownOutcome.
+  bool changes = false;
 
   [[nodiscard]] static Place any_node() { return {}; }
   // Selects any node, for a change that fails when it is repeated, such as creating a topic. `what` names the
@@ -128,6 +130,7 @@ class Kafka {
   [[nodiscard]] Task<Outcome<void>> perform(const Place& place, KafkaCall& call, std::int16_t newest,
                                             Nanos response_within);
   [[nodiscard]] Task<Outcome<Lease>> find(const Place& place);
+  // Borrows a connection to this node, or to another node if this one has failed recently.
   [[nodiscard]] Task<Outcome<Lease>> any();
   // Makes any() prefer other nodes for one second.
   void avoid(const std::string& address);

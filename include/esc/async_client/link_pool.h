@@ -19,9 +19,10 @@ namespace esc::async_client {
 
 // The identity under which brokers authorize and audit the requests of a connection.
 struct Caller {
-  std::string user{};                                      // empty for the node itself
-  std::string host{};                                      // the HTTP client's IP address; empty for the node
-  std::optional<std::vector<std::string>> token_groups{};  // unset for a local user
+  std::string user{};  // empty for the node itself
+  std::string host{};  // the HTTP client's IP address; empty for the node
+  // The user groups in the caller's OAuth token, or nullopt if the caller did not authenticate with a token.
+  std::optional<std::vector<std::string>> token_groups{};
   auto operator<=>(const Caller&) const = default;
 };
 
@@ -33,9 +34,11 @@ class LinkPool {
 
   // Removes and returns an idle connection that was opened for this caller, or null.
   [[nodiscard]] std::unique_ptr<KafkaLink> take(const Caller& caller, const std::string& broker);
+  // Returns true if the caller's user already has kLentMax connections in use.
   [[nodiscard]] bool is_exhausted(const Caller& caller) const;
-  // Each lend() is followed by one give_back(), with null if no connection was opened.
+  // Counts one more connection as in use by the caller's user. Call give_back() exactly once afterward.
   void lend(const Caller& caller) { ++lent_[caller.user]; }
+  // Ends the use that lend() has counted, and offers `link` for reuse. Pass null if no connection was opened.
   void give_back(const Caller& caller, std::unique_ptr<KafkaLink> link);
   void close_idle_since(std::chrono::steady_clock::time_point time);
 

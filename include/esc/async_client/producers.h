@@ -25,7 +25,8 @@ struct Producer {
 class Producers {
  public:
   static constexpr std::size_t kIdleMax = 64;
-  static constexpr std::size_t kPartitionsMax = 1'000;  // a producer that has used more is not reused
+  // A producer that has written to more partitions than this is not reused, which bounds Producer::next.
+  static constexpr std::size_t kPartitionsMax = 1'000;
 
   Producers() = default;
   Producers(const Producers&) = delete;

@@ -21,7 +21,8 @@ enum class Hash : std::int8_t { sha_256 = 1, sha_512 = 2 };
 // Returns "SCRAM-SHA-256" or "SCRAM-SHA-512".
 [[nodiscard]] std::string_view mechanism_name(Hash hash);
 
-// Clients reject fewer iterations, and more would make authentication too slow.
+// The permitted range of the PBKDF2 iteration count. Clients reject a count below the minimum, and a count
+// above the maximum would make authentication too slow.
 inline constexpr std::int32_t kIterationsMin = 4096;
 inline constexpr std::int32_t kIterationsMax = 16384;
 // The size of generated salts, including the fake salts of unknown users.

@@ -36,8 +36,9 @@ struct NodeExtensions {
   // The IP address of the HTTP client for which the node connects. Brokers honor it only for the node user
   // (node_access.h).
   std::string client_host{};
-  // The connection has no TLS. A broker whose kafka.listen has TLS then rejects the proof, so an attacker who
-  // makes the client fall back to plaintext cannot pass the exchange on to a broker.
+  // True if the client's connection has no TLS. A broker whose kafka.listen has TLS rejects a proof with this
+  // flag. Otherwise an attacker could force the client to use plaintext, and relay the exchange to the broker
+  // over TLS.
   bool plaintext = false;
   // The user groups, sorted. Set only if the node acts for the user of an OAuth token that it has validated.
   std::optional<std::vector<std::string>> token_groups{};

@@ -16,7 +16,8 @@ class GrowthEstimate {
  public:
   static constexpr std::int64_t kDayMs = 86'400'000;
   static constexpr std::int64_t kPeriodMs = 1'200'000;
-  // The caller looks up the time `now - age` for each of these.
+  // For each of these ages, the caller sends ListOffsets for the time `now - age` and stores the result in
+  // Partition::at_age.
   static constexpr std::array<std::int64_t, 4> kAgesMs = {kPeriodMs, 2 * kPeriodMs, 3 * kPeriodMs, kDayMs};
 
   struct Found {

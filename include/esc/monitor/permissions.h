@@ -30,8 +30,10 @@ class Permissions {
   [[nodiscard]] bool describes(auth::ResourceType type, std::string_view name) const {
     return allows(auth::Operation::describe, type, name);
   }
-  // Returns true if the caller may describe every possible resource of this type, as a total requires.
+  // Returns true if the caller may describe every possible resource of this type. Only such a caller may see
+  // a total over all resources, because the total would reveal information about hidden ones.
   [[nodiscard]] bool describes_all(auth::ResourceType type) const;
+  // Returns true if the caller may describe all consumer groups and all topics.
   [[nodiscard]] bool sees_total_lag() const;
   // Returns true if the caller could also get the topic's size from DescribeLogDirs or by fetching it.
   [[nodiscard]] bool sees_size_of(std::string_view topic) const;
@@ -42,7 +44,7 @@ class Permissions {
   std::vector<std::string> groups_;
   std::string host_;
   auth::Authorizer authorization_;
-  std::set<auth::ResourceType> partly_denied_;
+  std::set<auth::ResourceType> partly_denied_;  // the types for which a DENY ACL hides some resource
 };
 
 }  // namespace esc::monitor

@@ -37,7 +37,7 @@ class State {
   struct RaftGroup {
     std::int32_t leader = -1;
     std::int64_t term = 0;
-    std::int64_t elected_ms = -1;
+    std::int64_t elected_ms = -1;  // the time since the leader's election; -1 if unknown
     std::int64_t records = 0;
     std::int64_t partitions = 0;
     std::vector<std::int32_t> voters;
@@ -56,6 +56,7 @@ class State {
     std::int64_t heard_ms = 0;                       // when the node responded
     [[nodiscard]] bool answers() const { return status.memory != nullptr; }
   };
+  // An entry in the list of recent changes.
   struct Event {
     std::int64_t at = 0;
     std::string text;
@@ -63,22 +64,25 @@ class State {
 
   Task<void> refresh();
   Task<void> list_nodes();
+  // Requests the node's status, and then decrements `open`, the number of pending requests.
   Task<void> ask(Node& node, std::size_t& open);
   void note_changes(const std::vector<RaftGroup>& groups);
   void note(std::string text);
+  // Updates the cluster's record rate and this node's p99 produce latency.
   void measure(const std::vector<RaftGroup>& groups);
+  // Replaces the state with a notice that the user lacks Describe on the cluster.
   void hide();
   [[nodiscard]] Json json(const std::vector<RaftGroup>& groups) const;
   [[nodiscard]] Json node_json(const Node& node, const std::vector<RaftGroup>& groups) const;
 
   Kafka& kafka_;
   const LocalNode& options_;
-  Json last_;
-  Clock::time_point at_{};
+  Json last_;               // the cached result of newest()
+  Clock::time_point at_{};  // when last_ was built
   bool refreshing_ = false;
   bool hidden_ = false;  // true if the user lacks Describe on the cluster
   std::vector<Node> nodes_;
-  Tasks asking_;  // must be destroyed before nodes_
+  Tasks asking_;  // the running ask() calls, which refer to nodes_ and must be destroyed first
 
   std::map<std::int32_t, bool> responded_;                  // whether each node responded last time
   std::vector<std::pair<std::int32_t, std::int64_t>> led_;  // each Raft group's last leader and term
@@ -86,7 +90,8 @@ class State {
 
   std::int64_t records_ = -1;
   double records_per_second_ = 0;
-  std::deque<std::vector<std::uint64_t>> latencies_;  // a snapshot of the histogram for each second
+  // A snapshot of the produce latency histogram from each of the last ten polls, oldest first.
+  std::deque<std::vector<std::uint64_t>> latencies_;
   double p99_ms_ = -1;
 };
 

@@ -71,7 +71,9 @@ struct ConsumerGroupFacts {
   int members = -1;          // -1 if unknown
   std::map<std::string, TopicLag> topics{};
   std::deque<Look> looks{};  // lag samples of the last ten minutes, oldest first
-  // The time since which the recorded lag covers only topics in `topics`. Unset if it still covers others.
+  // The time since which no topic has been removed from `topics`. Older lag totals in the history may include
+  // topics that a caller may not describe, so callers with restricted permissions see only newer totals.
+  // Removing or hiding a topic resets the field to nullopt.
   std::optional<WallMs> same_topics_since{};
 
   [[nodiscard]] bool has_members() const { return state != "Empty" && state != "Dead"; }
@@ -84,7 +86,7 @@ struct ConsumerGroupFacts {
 
 class Survey {
  public:
-  static constexpr std::int64_t kLooksMs = 600'000;
+  static constexpr std::int64_t kLooksMs = 600'000;  // how long ConsumerGroupFacts::looks keeps a sample
 
   // Both arguments must outlive the survey. It measures nothing if `options.history` is null.
   Survey(Kafka& nodes, const LocalNode& options);
@@ -106,8 +108,10 @@ class Survey {
   // Returns true if the caller should fetch another node's history, to cover this node's downtime. It returns
   // true at most once a minute, and never after take_over() has succeeded.
   [[nodiscard]] bool has_gaps();
-  // take_over() fills the missing minutes of the history from another node's response to this request.
+  // The HTTP request target that returns a node's whole history, with one value per minute.
   static constexpr std::string_view kOfAllMinutes = "/api/history?points=1440";
+  // Fills the minutes that are missing from this node's history. `history` is another node's response to
+  // kOfAllMinutes.
   void take_over(std::string_view history);
 
   // The kinds of History::Mark: a leader was elected, a node stopped responding, or a node returned.
@@ -131,8 +135,10 @@ class Survey {
   };
 
   Task<void> watch_nodes();
+  // Adds a chart annotation (History::Mark) for each new leader and each node that went down or came back.
   void note_marks(const std::vector<State::RaftGroup>& groups);
-  // Adds the mark unless it is a duplicate. Two nodes observe the same change at slightly different times.
+  // Adds the mark unless the history has one for the same change within a few seconds. The times need not be
+  // equal, because take_over() imports marks that another node observed slightly earlier or later.
   void note(const ops::History::Mark& mark);
   void record(const std::vector<State::RaftGroup>& groups);
   void add_nodes(const std::vector<State::RaftGroup>& groups, Numbers& numbers) const;
@@ -148,13 +154,13 @@ class Survey {
   Task<void> measure_growth(std::map<async_client::PartitionRef, async_client::Size> sizes);
   [[nodiscard]] Task<Outcome<void>> measure_bytes();
 
-  Kafka& nodes_;
+  Kafka& nodes_;  // a client with the node's own identity
   const std::shared_ptr<ops::History> history_;
   State state_;
   Begin begin_;
-  bool caught_up_ = false;
+  bool caught_up_ = false;  // true after take_over() has succeeded
   bool has_long_transactions_ = false;
-  Clock::time_point asked_others_{};
+  Clock::time_point asked_others_{};                        // when has_gaps() last returned true
   std::map<std::int32_t, bool> responded_;                  // whether each node responded last time
   std::vector<std::pair<std::int32_t, std::int64_t>> led_;  // each Raft group's last leader and term
   std::map<std::string, ConsumerGroupFacts> groups_;

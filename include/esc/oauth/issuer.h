@@ -50,8 +50,10 @@ class Issuer {
   // Returns null until discovery has succeeded.
   [[nodiscard]] std::shared_ptr<const Provider> provider();
 
-  // These two functions schedule another read, at a limited rate.
+  // Makes the background thread read the keys and endpoints again soon. Reads are rate-limited.
   void refresh();
+  // Records that the token's signing key is unknown, and schedules a read of the keys. A key that was already
+  // reported gets a stricter rate limit, because any client can send such tokens.
   void report_unknown_key(std::string_view token);
   // Returns true if the keys have been read again since this token's key was first reported as unknown. If
   // the key is still unknown then, the issuer does not have it.
@@ -65,6 +67,7 @@ class Issuer {
   [[nodiscard]] Status discover(Provider& provider);
   // The first line of the cache names the source of the keys. The node ignores keys from another source.
   [[nodiscard]] std::string cache_head() const;
+  // Parses the JWKS document and makes its keys the current ones.
   [[nodiscard]] Status use(const std::string& jwks);
   [[nodiscard]] Status read_keys(const Provider& provider);
   [[nodiscard]] Status read();
@@ -88,9 +91,10 @@ class Issuer {
   bool urgent_ = false;  // that read is for a new key, so a shorter rate limit applies
   std::uint64_t reads_begun_ = 0;
   std::uint64_t last_good_read_ = 0;  // the value of reads_begun_ for the last successful read
-  // Maps the hash of a token's header to the value of reads_begun_ at its first report.
+  // The unknown keys, each identified by the hash of a token header. The value is reads_begun_ at the key's
+  // first report, which lets lacks_key() check that a successful read began after the report.
   std::map<std::size_t, std::uint64_t> missed_;
-  bool ends_ = false;
+  bool ends_ = false;  // set by the destructor to stop the thread
   std::thread thread_;
 };
 

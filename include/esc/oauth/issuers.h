@@ -25,7 +25,8 @@ class Issuers final : public broker::TokenValidator {
 
   [[nodiscard]] std::deque<Issuer>& all() { return issuers_; }
 
-  // The following functions require at least one issuer.
+  // Returns the issuer that the token's iss claim names. If none matches, returns the first issuer, whose
+  // rules then reject the token. This function and the following ones require at least one issuer.
   [[nodiscard]] Issuer& issuer_of(std::string_view token);
   [[nodiscard]] Result<auth::Token> validate(std::string_view token, WallMs time) override;
   [[nodiscard]] bool issuer_lacks_key(std::string_view token) override;
@@ -33,7 +34,9 @@ class Issuers final : public broker::TokenValidator {
                                                       WallMs time);
 
  private:
-  // Calls Issuer::report_unknown_key() if necessary, and rejects names that belong to another issuer.
+  // Finishes a validation. If the signing key was unknown, calls Issuer::report_unknown_key(). Rejects a
+  // token whose user or user groups begin with another issuer's longer prefix, so that one issuer cannot
+  // impersonate the users of another.
   [[nodiscard]] Result<auth::Token> complete(Issuer& issuer, std::string_view text,
                                              Result<auth::Token> token);
 

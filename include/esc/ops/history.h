@@ -61,7 +61,7 @@ class History {
   [[nodiscard]] const std::vector<Mark>& marks() const { return marks_; }
 
  private:
-  class Scribe;
+  class Scribe;  // writes the file on the background thread
   struct Row {
     std::int64_t minute = -1;
     std::vector<float> values;  // indexed by series slot

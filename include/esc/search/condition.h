@@ -17,8 +17,8 @@ namespace esc::search {
 
 class Condition {
  public:
-  static constexpr std::size_t kLettersMax = 4096;
-  static constexpr int kDepthMax = 32;  // the maximum nesting of parentheses
+  static constexpr std::size_t kLettersMax = 4096;  // the maximum length of an expression
+  static constexpr int kDepthMax = 32;              // the maximum nesting of parentheses
 
   // Returns the parsed expression, or a message with the syntax error and its position. Relative times such
   // as 2h count back from `now`.
@@ -32,7 +32,9 @@ class Condition {
  private:
   friend class ConditionReader;
 
+  // The type of a node in the expression tree: AND, OR, NOT, a substring search or a comparison.
   enum class Kind : std::uint8_t { both, either, opposite, has_text, compares };
+  // The property of a record that a comparison reads.
   enum class About : std::uint8_t { value, key, header, partition, offset, time, size, transaction };
   enum class Sign : std::uint8_t { equal, less, at_most, more, at_least, contains };
 
@@ -45,6 +47,7 @@ class Condition {
     double number = 0;
     bool is_whole = false;
   };
+  // A node of the expression tree. `kind` determines which of the other fields apply.
   struct Part {
     Kind kind = Kind::has_text;
     std::size_t left = 0;  // the operands, as indexes of earlier entries in parts_

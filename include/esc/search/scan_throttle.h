@@ -44,8 +44,8 @@ class ScanThrottle {
   const obs::Registry* metrics_;
   std::unique_ptr<obs::Histogram> writes_ = std::make_unique<obs::Histogram>();
   std::uint64_t written_ = 0;  // the number of durable WAL writes at the last check
-  Nanos looked_at_ = 0;
-  bool produces_ = false;
+  Nanos looked_at_ = 0;        // the time of the last check
+  bool produces_ = false;      // true if the last check found new WAL writes
   std::size_t readers_ = 0;
 };
 

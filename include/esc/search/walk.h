@@ -72,33 +72,41 @@ class Walk {
   [[nodiscard]] Progress progress() const;
 
  private:
-  // The state of one partition. The offsets [first, last) are still unread.
+  // The state of one partition. The offsets [first, last) are still unread. The walk reads them in chunks
+  // (see Part), starting at `first` if it goes forward and at `last` if it goes backward.
   struct Cursor {
     std::int32_t partition = 0;
     std::int64_t first = 0;
     std::int64_t last = 0;
-    std::deque<Sight> found{};           // buffered matches, in the order of delivery
-    std::optional<std::int64_t> edge{};  // the timestamp of the record next to the unread range, if known
-    std::int64_t part_events = 0;        // the number of offsets in the next Part
-    std::int64_t event_bytes = 0;        // the recent average record size
-    std::int64_t part_bytes = 0;         // bytes fetched for the current Part
-    bool part_begins = false;
-    bool let_go = false;   // matches of the current Part were dropped because the buffer was full
+    std::deque<Sight> found{};  // buffered matches, in the order of delivery
+    // The timestamp of the examined record that adjoins the unread range, or nullopt before the first read.
+    // The merge assumes that no unread record of this partition precedes that time in the walk's direction.
+    std::optional<std::int64_t> edge{};
+    std::int64_t part_events = 0;  // the number of offsets in the next Part
+    std::int64_t event_bytes = 0;  // the recent average record size
+    std::int64_t part_bytes = 0;   // bytes fetched for the current Part
+    bool part_begins = false;      // true until the first record of the current Part has been examined
+    // True if a backward walk has dropped the oldest matches of the current Part because `found` was full.
+    // Their offsets stay in the unread range and are read again later.
+    bool let_go = false;
     std::size_t held = 0;  // the size of `found` in bytes
 
     [[nodiscard]] bool is_read() const { return first >= last; }
   };
 
-  // An offset range [from, to). It is read in ascending order, even if the walk goes backward.
+  // A chunk of a partition, with the offsets [from, to). Fetch can only read forward, so a backward walk
+  // reads each chunk in ascending order and then reverses the matches.
   struct Part {
     std::int64_t from = 0;
     std::int64_t to = 0;
   };
+  // A Fetch response for one partition, with the information needed to mark its transactional records.
   struct Read {
     client::Reply<wire::FetchResponse> reply;
-    bool is_stable = true;  // the batches precede the last stable offset, so aborts are listed
-    // If set, the batches before this offset are those that a read_committed fetch has skipped, and the other
-    // batches are ignored.
+    bool is_stable = true;  // true for a read_committed response, which lists the aborted transactions
+    // A broker may skip aborted batches at the start of a read_committed response. The walk then fetches them
+    // with read_uncommitted and sets this field to the end of the skipped range. batches() returns only the
+    // batches before this offset.
     std::optional<std::int64_t> aborted_until{};
 
     [[nodiscard]] ByteView batches() const;
@@ -108,19 +116,25 @@ class Walk {
   };
   using Fetched = Outcome<Read>;
 
+  // Returns true if the timestamp `time` precedes `other` in the walk's direction.
   [[nodiscard]] bool comes_first(std::int64_t time, std::int64_t other) const;
+  // Returns the cursor whose first buffered match precedes all others, or null if no match is buffered.
   [[nodiscard]] Cursor* cursor_of_next();
-  // Returns the partitions that must be read before the next record is certain, in the walk's time order.
+  // Returns the partitions whose unread records may precede the first buffered match of `next`. The walk must
+  // read them before it returns that match. They are sorted by `edge`, in the walk's direction.
   [[nodiscard]] std::vector<Cursor*> unsure(const Cursor* next);
+  // Reads one Part from each of the first few cursors, concurrently.
   [[nodiscard]] Task<Outcome<void>> read_some(std::vector<Cursor*> cursors);
   Task<void> read_part(Cursor& cursor);
   [[nodiscard]] Task<Outcome<void>> read_between(Cursor& cursor, Part part);
   // Returns the Part that adjoins the offset `edge` in the walk's direction.
   [[nodiscard]] Part part_at(const Cursor& cursor, std::int64_t edge) const;
   static void size_next_part(Cursor& cursor, std::int64_t events);
+  // Returns the response for the start of `part`, and uses the prefetched response if it matches.
   [[nodiscard]] Task<Fetched> next_reply(const Cursor& cursor, Part part);
   void read_ahead(const Cursor& cursor, Part part);
-  // Fetches with read_committed. Records that this withholds or skips are fetched with read_uncommitted.
+  // Fetches with read_committed, to learn which transactions were aborted. If the broker omits the records at
+  // `offset` because they are aborted or not yet stable, fetches them with read_uncommitted.
   [[nodiscard]] Task<Fetched> fetch(std::int32_t partition, std::int64_t offset, std::int32_t bytes_max);
   // Fetches from the partition's leader, and waits for one if necessary.
   [[nodiscard]] Task<Fetched> fetch_as(client::Isolation isolation, std::int32_t partition,
@@ -132,6 +146,7 @@ class Walk {
   std::int64_t look_at(Cursor& cursor, const Read& read, Part part);
   // Yields to other coroutines, and pauses as the throttle requires for the work done since `began`.
   Task<void> give_way(const Cursor& cursor, Clock::time_point began);
+  // Counts the record as examined, and adds it to `cursor.found` if it matches the filter.
   void keep(Cursor& cursor, const async_client::RecordView& event);
   // Returns true if the partition's buffer is full or has as many matches as the whole walk needs.
   [[nodiscard]] bool has_enough(const Cursor& cursor) const {
@@ -153,13 +168,14 @@ class Walk {
   async_client::RecordView event_;  // the record that is being examined
 
   const Cursor* ahead_of_ = nullptr;  // the cursor that `ahead_` prefetches for
-  std::int64_t ahead_from_ = 0;
-  async::PendingResult<Fetched> ahead_;  // must be destroyed before the members above
+  std::int64_t ahead_from_ = 0;       // the offset at which the prefetch starts
+  // The running or completed prefetch. It uses the members above, so it must be destroyed before them.
+  async::PendingResult<Fetched> ahead_;
 
   std::size_t reading_ = 0;  // the number of cursors with a read in progress
   std::optional<ApiError> failure_;
-  async::Alarm read_;
-  Tasks readers_;  // declared last, so that the coroutines are destroyed first
+  async::Alarm read_;  // wakes read_some() when a cursor has finished its Part
+  Tasks readers_;      // declared last, so that the coroutines are destroyed first
 };
 
 }  // namespace esc::search

@@ -40,11 +40,13 @@ class HttpAuthenticator {
   // Returns true if an earlier authentication is still valid. Long-running requests call this repeatedly.
   [[nodiscard]] Task<bool> knows(const AuthenticatedUser& visitor);
 
-  // The next two functions return the headers that give the browser a session.
+  // The Set-Cookie headers that give a browser its session.
   using Cookies = std::vector<ops::HttpField>;
+  // Verifies the password and starts a session.
   [[nodiscard]] Task<Outcome<Cookies>> log_in(const ops::HttpRequest& request, const std::string& user,
                                               const std::string& password);
-  // `token` is the result of single sign-on. The broker records a failure.
+  // Starts a session for `token`, the result of single sign-on. If the login fails, reports the reason to the
+  // broker, which logs it.
   [[nodiscard]] Task<Outcome<Cookies>> log_in(const ops::HttpRequest& request,
                                               const Outcome<auth::Token>& token);
   // Ends the session of the request's cookie, if there is one. The session ends on this node at once, and on
@@ -61,14 +63,17 @@ class HttpAuthenticator {
   struct Known {
     std::string mark{};  // see AuthenticatedUser::mark; empty if the user may not log in
     auth::Hash hash = auth::Hash::sha_256;
-    std::string password{};  // a keyed hash of the last verified password
-    Clock::time_point asked{};
-    std::vector<WallMs> ended_sessions{};
+    std::string password{};                // a keyed hash of the last verified password
+    Clock::time_point asked{};             // when this entry was requested from the broker
+    std::vector<WallMs> ended_sessions{};  // logged-out sessions, each identified by its expiry time
     [[nodiscard]] bool has_ended(const AuthenticatedUser& visitor) const;
   };
 
+  // Returns the user's state from this node's broker, and caches it for one second. While the broker does not
+  // respond, an older entry applies. `is_local` is false for a user that a token has authenticated.
   [[nodiscard]] Task<Outcome<Known>> look_up(std::string user, bool is_local);
   [[nodiscard]] Proof proof_of(const ops::HttpRequest& request) const;
+  // Returns the user of a validated token. Fails if the name is invalid or belongs to a local user.
   [[nodiscard]] Task<Outcome<AuthenticatedUser>> visitor_of(const Outcome<auth::Token>& token);
   // Calls visitor_of(), and reports a failure to the broker.
   [[nodiscard]] Task<Outcome<AuthenticatedUser>> admit(const ops::HttpRequest& request,
@@ -78,8 +83,9 @@ class HttpAuthenticator {
   // Verifies the password and returns the user's AuthenticatedUser::mark.
   [[nodiscard]] Task<Outcome<std::string>> check(const BasicCredentials& login,
                                                  const ops::HttpRequest& request);
+  // Calls open_session(), and also rejects a session that was logged out on this node (ended_here_).
   [[nodiscard]] Task<Outcome<AuthenticatedUser>> enter_by_session(std::string session);
-  // Checks the session's signature and expiry time, but does not consult ended_here_.
+  // Returns the session's user after checking the signature, the expiry time and the logouts in the catalog.
   [[nodiscard]] Task<Outcome<AuthenticatedUser>> open_session(std::string session);
 
   const SiteOptions& options_;
@@ -89,11 +95,15 @@ class HttpAuthenticator {
   // Maps each issuer (the iss claim) to a hash of the settings that define its users. Sessions end when that
   // hash changes.
   std::map<std::string, std::string> issuer_ids_;
-  std::map<std::string, Known> known_;
-  std::map<std::string, Known> known_by_token_;  // separate, because a client can fill it with any names
-  // Sessions that ended on this node, by expiry time and user. The catalog may not have them yet, and never
-  // has them below feature level 4.
+  std::map<std::string, Known> known_;  // the cache of local users, which are stored in the catalog
+  // The cache of users that authenticate with tokens. Forged sessions can fill it with arbitrary names, so it
+  // is separate from known_ and cannot evict local users.
+  std::map<std::string, Known> known_by_token_;
+  // The sessions that were logged out on this node, identified by expiry time and user. The node needs its
+  // own list, because the catalog stores a logout only after a delay, and not at all below feature level 4.
   std::set<std::pair<WallMs, std::string>> ended_here_;
+  // The start time of the latest session. The expiry time identifies a session, so a second login in the same
+  // millisecond gets the following millisecond as its start time.
   WallMs last_login_ = 0;
   async::Semaphore checks_;
 };

@@ -17,7 +17,7 @@ inline constexpr std::string_view kClientField = "X-EventStreamCore-Client";
 
 class ClientAddresses {
  public:
-  static constexpr WallMs kLifeMs = 60'000;
+  static constexpr WallMs kLifeMs = 60'000;  // how long a signed address is accepted
 
   // With an empty key, no signature is valid.
   explicit ClientAddresses(std::string key) : key_(std::move(key)) {}

@@ -38,7 +38,7 @@ struct BasicCredentials {
 
 class Sessions {
  public:
-  static constexpr WallMs kLifeMs = WallMs{12} * 3'600'000;
+  static constexpr WallMs kLifeMs = WallMs{12} * 3'600'000;  // the session lifetime after a password login
 
   // `key` is the signing key that all nodes share. With an empty key, no session is valid.
   Sessions(std::string key, std::string_view cluster_id, bool tls);
@@ -51,9 +51,10 @@ class Sessions {
   // Returns true if the session was signed for this user and the user's current `mark`.
   [[nodiscard]] bool is_genuine(std::string_view session, const AuthenticatedUser& visitor) const;
 
-  // These two functions return the session in the cookie and in the Authorization header, respectively, or an
-  // empty string if there is none. A node uses the header when it relays a request.
+  // Returns the session in the request's cookies, or an empty string if there is none.
   [[nodiscard]] std::string in_cookie(const ops::HttpRequest& request) const;
+  // Returns the session in the Authorization header, or an empty string if there is none. A node uses this
+  // header when it relays a request.
   [[nodiscard]] static std::string_view in_field(const ops::HttpRequest& request);
   static constexpr std::string_view kScheme = "Session ";  // in the Authorization header
 
@@ -62,14 +63,15 @@ class Sessions {
   [[nodiscard]] std::vector<ops::HttpField> cookie_fields(const ops::HttpRequest& request,
                                                           std::string_view session = {}) const;
 
-  // These two functions read and set one cookie, whose name is that of the session with a suffix. A browser
-  // that uses HTTPS returns it only over HTTPS, and only below the proxy's path. An empty value removes it.
+  // Returns the value of the cookie whose name is the session cookie's name followed by `suffix`.
   [[nodiscard]] std::string_view cookie(const ops::HttpRequest& request, std::string_view suffix) const;
+  // Returns the Set-Cookie header for the cookie with this suffix. An empty `value` removes the cookie. The
+  // cookie is limited to the reverse proxy's path prefix, if any, and to HTTPS if the browser uses HTTPS.
   [[nodiscard]] ops::HttpField cookie_field(const ops::HttpRequest& request, std::string_view value = {},
                                             std::string_view suffix = {}) const;
 
  private:
-  [[nodiscard]] std::string sum(const AuthenticatedUser& visitor) const;
+  [[nodiscard]] std::string sum(const AuthenticatedUser& visitor) const;  // computes a session's signature
   [[nodiscard]] std::string cookie_name(const BrowserRoute& way) const;
 
   const std::string key_;

@@ -25,9 +25,9 @@ class ResponseCache {
   using Clock = std::chrono::steady_clock;
   struct Kept {
     std::optional<ops::HttpResponse> answer;
-    Clock::time_point asked;
+    Clock::time_point asked;  // when the handler began to build `answer`
     Clock::duration age_max{};
-    bool making = false;
+    bool making = false;  // true while one request builds the response; identical requests wait for it
   };
 
   [[nodiscard]] bool fresh(const Kept& kept) const;

@@ -42,7 +42,8 @@ class Consumer {
   [[nodiscard]] const async_client::ConsumerMembership* membership() const { return membership_.get(); }
   [[nodiscard]] const std::set<async_client::PartitionRef>& partitions() const;
 
-  // The instance acts for the client address of its latest request.
+  // Returns the user and client address for which brokers authorize this instance. The address is that of the
+  // instance's latest HTTP request (see use()).
   [[nodiscard]] const async_client::Caller& caller() const { return kafka_->caller(); }
   // True if a caller with these permissions may read the instance's consumer group and topics.
   [[nodiscard]] bool is_readable_with(const monitor::Permissions& permissions) const;
@@ -50,8 +51,10 @@ class Consumer {
   // may be in progress.
   void use(const std::shared_ptr<Kafka>& kafka);
 
-  // subscribe() and assign() are mutually exclusive. subscribe() fails if the coordinator rejects the member.
+  // Joins the consumer group, replacing any earlier subscription or manual assignment. Fails if the
+  // coordinator rejects the member.
   [[nodiscard]] Task<Outcome<void>> subscribe(async_client::Subscription subscription);
+  // Assigns partitions manually. The instance must not have a subscription.
   [[nodiscard]] Task<void> assign(std::set<async_client::PartitionRef> partitions);
   [[nodiscard]] Task<void> unsubscribe();
 
@@ -62,8 +65,9 @@ class Consumer {
   // Returns the next records. The call implies that the client has processed the records delivered before.
   [[nodiscard]] Task<Outcome<std::vector<async_client::ReadRecord>>> next(Nanos at_most,
                                                                           std::size_t bytes_max);
-  // Registers `records`, a prefix of the last result of next(), as being sent to the client. next() returns
-  // the undelivered records again.
+  // Registers `records`, a prefix of the last result of next(), as being sent to the client. The positions
+  // advance past them only if `delivery` confirms their receipt. A later next() returns all other records
+  // again.
   void give(std::span<const async_client::ReadRecord> records, std::shared_ptr<Delivery> delivery);
   // Commits `offsets`, or the current positions if it is null. Returns the committed offsets.
   [[nodiscard]] Task<Outcome<async_client::Offsets>> commit(const async_client::Offsets* offsets = nullptr);
@@ -76,8 +80,13 @@ class Consumer {
   [[nodiscard]] Task<void> give_up();
 
  private:
+  // Waits for the outcome of the last delivery, and advances positions_ if the client received the response.
+  // If any record was not delivered, discards feed_, so that the record is fetched again.
   [[nodiscard]] Task<void> settle();
+  // Ensures that feed_ fetches the assigned partitions. Waits up to `at_most` if none is assigned yet.
   [[nodiscard]] Task<Outcome<void>> prepare(Nanos at_most);
+  // Returns the start offset of each partition. The sources, in order of preference, are positions_, the
+  // committed offset and auto.offset.reset.
   [[nodiscard]] Task<Outcome<async_client::Offsets>> places(
       const std::set<async_client::PartitionRef>& partitions);
 
@@ -85,10 +94,10 @@ class Consumer {
   const Options options_;
   std::unique_ptr<async_client::ConsumerMembership> membership_;
   std::set<async_client::PartitionRef> assigned_;
-  async_client::Offsets positions_;     // the next offset to deliver in each partition
-  std::shared_ptr<Delivery> delivery_;  // tracks the last response with records
-  async_client::Offsets behind_delivery_;
-  std::size_t not_delivered_ = 0;  // records that next() returned but give() did not receive
+  async_client::Offsets positions_;        // the next offset to deliver in each partition
+  std::shared_ptr<Delivery> delivery_;     // tracks the last response with records
+  async_client::Offsets behind_delivery_;  // the positions that apply once delivery_ is confirmed
+  std::size_t not_delivered_ = 0;          // records that next() returned but give() did not receive
   bool interrupted_ = false;
   std::unique_ptr<async_client::Feed> feed_;
   std::uint64_t feed_version_ = 0;  // the assignment version for which feed_ was created
@@ -105,10 +114,11 @@ class Consumers {
   Consumers(const Consumers&) = delete;
   Consumers& operator=(const Consumers&) = delete;
 
+  // A consumer instance and its usage.
   struct Place {
     Consumer consumer;
-    std::chrono::steady_clock::time_point asked;
-    bool busy = false;  // true while a request uses the instance
+    std::chrono::steady_clock::time_point asked;  // the time of the latest request
+    bool busy = false;                            // true while a request uses the instance
   };
   [[nodiscard]] Outcome<std::shared_ptr<Place>> add(const std::string& name, std::shared_ptr<Kafka> kafka,
                                                     Consumer::Options options);
@@ -120,7 +130,7 @@ class Consumers {
   void remove(const std::string& group, const std::string& name) { places_.erase({group, name}); }
 
  private:
-  Task<void> sweep();
+  Task<void> sweep();  // periodically removes expired instances
 
   Kafka& kafka_;
   const Nanos idle_max_;

@@ -40,18 +40,20 @@ class Conversation {
  private:
   Task<void> read();
   Task<void> write();
+  // Drains the rest of the request body. Closing a socket with unread data would reset the connection, and
+  // the client could lose the last result.
   Task<void> discard();
 
   Kafka& kafka_;
   ops::HttpExchange& exchange_;
   json::JsonObjects objects_;
   std::string responses_;
-  bool heard_all_ = false;
-  bool rejects_ = false;  // true if further input is rejected
-  bool gone_ = false;
+  bool heard_all_ = false;  // true once read() has stopped reading the request body
+  bool rejects_ = false;    // true if further input is rejected
+  bool gone_ = false;       // true if the client has disconnected
   bool writing_ = false;
-  async::Alarm heard_;
-  async::Alarm said_;
+  async::Alarm heard_;  // rung when an object arrives or the input ends
+  async::Alarm said_;   // rung when a write or discard() completes
   Tasks reading_;
   Tasks writing_now_;
 };

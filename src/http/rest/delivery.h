@@ -1,8 +1,10 @@
 // Sends an HTTP response and determines whether the client has received all of it. REST consumers use this to
 // commit only delivered records.
 //
-// Each delivery ends its connection. An orderly close by the client confirms the delivery, because its kernel
-// resets a connection that is closed with unread data. Threading: the HTTP server's thread.
+// Each delivery ends its connection. If a client closes a socket that has unread data, its kernel sends a TCP
+// reset instead of a FIN. A FIN therefore confirms that the client has read the response.
+//
+// Threading: the HTTP server's thread.
 #pragma once
 
 #include <optional>
@@ -35,9 +37,9 @@ class Delivery {
   void decide(bool taken);
 
   ops::HttpExchange& exchange_;
-  std::optional<bool> taken_;
-  async::Alarm known_;
-  async::Alarm over_;
+  std::optional<bool> taken_;  // whether the client received the response; nullopt while unknown
+  async::Alarm known_;         // wakes taken() when the outcome is known
+  async::Alarm over_;          // wakes watch() when the outcome is known
 };
 
 }  // namespace esc::http

@@ -59,15 +59,17 @@ class OtherNodes {
     std::int32_t id = 0;
     std::string address{};  // empty if this node cannot reach its HTTP port
     bool tls = false;
-    std::optional<ops::NodeKey> key{};  // set if its kafka.listen has TLS
+    // The pre-shared TLS key that the node's Kafka port has accepted, or nullopt if that port has no TLS. The
+    // relay uses the same key to authenticate the node's HTTP port.
+    std::optional<ops::NodeKey> key{};
   };
-  Task<Outcome<void>> learn();
+  Task<Outcome<void>> learn();  // refreshes nodes_ if the list is older than 30 seconds
   Task<Node> look_up(std::string kafka, std::int32_t id);
 
   Kafka& kafka_;
   const std::int32_t own_;
   std::vector<Node> nodes_;
-  std::chrono::steady_clock::time_point learnt_{};
+  std::chrono::steady_clock::time_point learnt_{};  // when nodes_ was refreshed
 };
 
 // Returns true if the request must be relayed, because this node does not have its consumer instance.
