@@ -73,7 +73,8 @@ class BufferPool {
   std::uint32_t top_order_ = 0;
   std::unique_ptr<std::byte[], Release> memory_;
   std::vector<FreeBlock*> free_;  // free lists, indexed by order (log2 of size / kBlockBytesMin)
-  // For each smallest block, order + 1 of the free block that starts there, or 0 if there is none.
+  // One entry for every kBlockBytesMin of the region. If a free block starts at that position, the entry
+  // holds the block's order plus 1. Otherwise the entry is 0.
   std::vector<std::uint8_t> free_order_;
 };
 

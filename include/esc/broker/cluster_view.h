@@ -205,6 +205,7 @@ class ClusterView {
   [[nodiscard]] std::uint32_t group_count() const { return static_cast<std::uint32_t>(groups_.size()); }
 
  private:
+  // The size limit of `changed_at_`. At the limit the map is cleared, and all principals count as changed.
   static constexpr std::size_t kChangedMax = 10'000;
 
   void remember_changes(const replica::CatalogChange& change, Index index) {

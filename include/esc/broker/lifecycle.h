@@ -21,16 +21,17 @@ void announce_port(Broker& broker, std::uint16_t port);
 // cluster member can start immediately. Call it on the core of Raft group 0 after all cores have started.
 [[nodiscard]] bool controller_may_start(Broker& broker);
 void start_controller(Broker& broker);
-// The cluster's number of Raft groups. other_groups() returns it if this node has not opened those Raft
-// groups, and is called on the core of Raft group 0 before each Broker::do_work().
+// The number of Raft groups that the cluster has, when this node has opened a different number.
 //
-// The node normally opens the missing Raft groups at its next start. If `at_once` is set, it restarts now.
-// That happens if they already hold partitions, or if the node has not caught up since startup and so leads
-// nothing.
+// The node normally opens the missing Raft groups at its next start. `at_once` requests an immediate restart
+// in two cases. Either the missing Raft groups already hold partitions, or the node has not caught up since
+// startup. In the second case the node leads no Raft group, so the restart interrupts no leader.
 struct OtherRaftGroups {
   replica::RaftGroupCount count;
   bool at_once = false;
 };
+// Returns the cluster's Raft group count, or nullopt if this node has nothing to change. Call it on the core
+// of Raft group 0 before each Broker::do_work().
 [[nodiscard]] std::optional<OtherRaftGroups> other_groups(Broker& broker);
 // Returns true when the node may open its listeners. All cores must have the catalog. A cluster member also
 // waits until every Raft group has a leader, but with a timeout, so that a node without a quorum still

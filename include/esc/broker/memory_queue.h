@@ -59,7 +59,9 @@ class MemoryQueue {
 
   BufferPool& pool_;
   const Nanos time_limit_;
+  // The waiters that are not late.
   IntrusiveList<MemoryWaiter> newer_;
+  // The late waiters.
   IntrusiveList<MemoryWaiter> older_;
   std::size_t late_bytes_ = 0;
   const MemoryWaiter* serving_ = nullptr;

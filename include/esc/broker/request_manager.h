@@ -22,8 +22,9 @@ namespace esc::broker {
 
 class RequestManager {
  public:
-  // If the event loop has stalled for this long, new requests are deferred so that the Raft groups can first
-  // notice a leader change. The value is shorter than an election.
+  // If the last event loop iteration began this long ago, the process may have been paused and may have lost
+  // leadership meanwhile. dispatch() then queues new requests, so that the Raft groups can detect a leader
+  // change first. The value is shorter than an election.
   static constexpr Nanos kPause = 50 * kMillisecond;
 
   // The function that selects and runs the handler of a request.
@@ -37,6 +38,7 @@ class RequestManager {
   [[nodiscard]] Request* new_request();  // returns null if too many requests are in use
   void dispatch(Request& request);       // starts or queues a fully received request
   void release(Request& request);        // frees the request and all its memory
+  // Returns true if no request is in progress.
   [[nodiscard]] bool quiet() const { return in_use_ == 0; }
 
   // --- used by handlers (the templates are defined in respond.h) -------------------------------------
@@ -102,7 +104,9 @@ class RequestManager {
  private:
   void grow();
   void begin(Request& request);
+  // Runs the handler and charges its running time to the client's quota.
   void serve_measured(Request& request);
+  // Throttles a client that has exceeded a quota, and returns throttle_time_ms for the response.
   [[nodiscard]] std::int32_t hold_up(Request& request);
   template <class Message>
   void write_response(Request& request, const Message& message);

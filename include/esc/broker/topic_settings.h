@@ -26,8 +26,8 @@ struct TopicSettings {
   std::int64_t decompressed_record_bytes_max = std::numeric_limits<std::int32_t>::max() - 8;
   std::int64_t min_insync_replicas = 1;  // only for acks=all; a majority is always required
   bool log_append_time = false;          // message.timestamp.type is LogAppendTime
-  // A record is dropped if its event id was committed to the same partition within this time. -1 disables
-  // deduplication.
+  // The deduplication window. A record is dropped if its event id (an identifier that the producer supplies;
+  // see `dedup_id`) was committed to the same partition within this time. -1 disables deduplication.
   std::int64_t dedup_window_ms = -1;
   std::int64_t dedup_window_bytes = 256 * kMiB;  // memory and disk limit for a partition's event ids
   // The two flags of cleanup.policy. Both can be set.

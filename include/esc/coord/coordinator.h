@@ -278,6 +278,7 @@ class Coordinator {
   static constexpr Nanos kNever = std::numeric_limits<Nanos>::max();
 
  private:
+  // A member of a classic group, with the timers and pending requests that only the Raft leader keeps.
   struct LiveMember : Member {
     Nanos deadline = kNever;  // when the session, or a new member's first join, times out
     Token join = 0;           // the pending JoinGroup request, or 0
@@ -285,6 +286,7 @@ class Coordinator {
     bool fresh = false;         // the member's first JoinGroup is still pending
     bool sync_pending = false;  // the member has not sent SyncGroup in this generation
   };
+  // The Raft leader's working copy of a classic group, including any rebalance in progress.
   struct Live : TimedGroup {
     Phase phase = Phase::empty;
     std::int32_t generation = 0;
@@ -322,23 +324,31 @@ class Coordinator {
   [[nodiscard]] Live* find_or_create(std::string_view group, Nanos now);
   [[nodiscard]] Live& take_from_state(std::string_view id, const StoredGroup& stored, Nanos now);
   [[nodiscard]] bool rejects_new_group(std::string_view id) const;
+  // Schedules the group's next deadline. If the group has no members, joins or uncommitted proposals, removes
+  // it from live_ instead, which invalidates the reference.
   void settle(Live& group);
+  // Schedules a check of the group no later than `deadline`.
   void arm(TimedGroup& group, Nanos deadline);
   void disarm(TimedGroup& group);
+  // Returns the active classic or KIP-848 group with this id, or null.
   [[nodiscard]] TimedGroup* timed(std::string_view id);
+  // Schedules a check for the earliest deadline of the group and its members.
   void rearm(Live& group);
   void propose(std::vector<std::byte> command, Completion completion);
   void complete(Completion& completion, wire::ErrorCode code, Nanos now);
   void respond(Token token, wire::ErrorCode code);
   void respond_to_member(Token token, wire::ErrorCode code, std::string_view member);
+  // Holds the response until all current proposals are committed, because the response may depend on them.
   void reply(Response answer);
   void expire_offsets(Nanos now, WallMs wall_ms);
 
   // join.cpp
   struct Joining;
+  // Validates the request fields that do not depend on the group's state.
   [[nodiscard]] wire::ErrorCode check_alone(const wire::JoinGroupRequest& request) const;
   [[nodiscard]] wire::ErrorCode check_join(const wire::JoinGroupRequest& request, const JoinContext& context,
                                            const Live* group) const;
+  // Returns true if the group's size limit allows this member to join.
   [[nodiscard]] bool accepts(const Live& group, std::string_view member) const;
   void join_new(Live& group, const Joining& joining);
   void join_known(Live& group, const Joining& joining);
@@ -367,12 +377,15 @@ class Coordinator {
 
   // consumer_members.cpp
   [[nodiscard]] ConsumerGroup* find_consumers(std::string_view id) const;
+  // Adds the group to consumers_ and starts the timers of its members.
   ConsumerGroup& keep(std::unique_ptr<ConsumerGroup> group, Nanos now);
   void forget_consumers(const std::string& id, Nanos now);
+  // Returns the KIP-848 group. For a joining member, creates the group or converts a classic one if needed.
   [[nodiscard]] std::expected<ConsumerGroup*, Rejection> open_consumers(std::string_view id, bool joining,
                                                                         Nanos now);
   [[nodiscard]] Rejection check_heartbeat(const wire::ConsumerGroupHeartbeatRequest& request,
                                           std::int16_t version) const;
+  // Finds or adds the joining member. If it replaces a static member, the old member id is added to `gone`.
   [[nodiscard]] std::expected<LiveConsumer*, Rejection> admit(ConsumerGroup& group, std::string_view member,
                                                               std::optional<std::string_view> instance,
                                                               bool classic,
@@ -387,8 +400,10 @@ class Coordinator {
   void respond_to_consumer(Token token, const ConsumerGroup& group, const LiveConsumer& member,
                            bool with_partitions);
   void begin_session(ConsumerGroup& group, LiveConsumer& member, Nanos now);
+  // Starts the member's rebalance timeout unless that timeout is already running.
   void expect_action(ConsumerGroup& group, LiveConsumer& member, Nanos now);
   void check_deadlines(ConsumerGroup& group, Nanos now);
+  // Schedules the group's next deadline, or destroys a group without members and uncommitted proposals.
   void settle(ConsumerGroup& group);
 
   // consumer_classic.cpp: classic members of KIP-848 groups, and conversion between the group types
@@ -410,8 +425,8 @@ class Coordinator {
   // consumers, in which case they may need any topic.
   [[nodiscard]] static std::optional<TopicNames> read_by(const Live& group);
   [[nodiscard]] bool commits_are_under_way(std::string_view group) const;
-  // Deletes offsets of active groups that were last committed by `until_ms`, if their topic has no subscriber
-  // (KIP-211). Returns false if some remain for the next call.
+  // Deletes the offsets of topics to which an active group no longer subscribes (KIP-211). Only offsets last
+  // committed at or before `until_ms` are deleted. Returns false if some remain for the next call.
   [[nodiscard]] bool forget_left_topics(std::int64_t until_ms);
 
   Options options_;

@@ -138,8 +138,8 @@ inline constexpr std::int32_t kAllPartitions = -1;
 void encode_forget(std::string_view group, const std::vector<OffsetName>& offsets,
                    std::vector<std::byte>& out);
 void encode_remove(std::string_view group, std::vector<std::byte>& out);
-// Encodes a command that deletes an offset of an empty group if neither the offset was committed nor the
-// group had a member after `until_ms`.
+// Encodes an expire command. The command deletes each offset that was last committed at or before `until_ms`,
+// provided that its consumer group has had no members since `until_ms`.
 void encode_expire(std::int64_t until_ms, std::vector<std::byte>& out);
 
 // Returns true if apply() accepts the command.
@@ -193,6 +193,7 @@ class State {
   friend bool valid_command(ByteView command);
   friend std::string describe_command(ByteView command);
   [[nodiscard]] static std::optional<Decoded> decode(ByteView command);
+  // Notifies the incremental save that this consumer group is about to change.
   void before_change(std::string_view group);
   void append_group(std::string_view name, std::vector<std::byte>& out) const;
   void set_members(Decoded& command, std::int64_t now_ms);
@@ -201,6 +202,7 @@ class State {
   void commit(Decoded& command, Index index, std::int64_t now_ms);
   void forget(Decoded& command);
   void expire(std::int64_t until_ms);
+  // Lowers stored timestamps to `now_ms` after a wrong clock has put them in the future.
   void end_times_by(std::int64_t now_ms);
   void drop(std::map<std::string, StoredGroup, std::less<>>::iterator group);
   // staged_offsets.cpp

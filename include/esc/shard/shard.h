@@ -54,8 +54,9 @@ struct NodeControl {
   std::atomic<bool> all_recovered{false};     // set by the main thread
   std::atomic<std::uint32_t> listen_port{0};  // set by shard 0 when the node serves
   std::atomic<bool> serves{false};            // set by shard 0 while the node can direct clients to leaders
-  std::atomic<bool> authorization_enforced{
-      false};                     // mirrors kafka.authorization; shard 0 updates the value from the last run
+  // True while kafka.authorization is "on". The node saves the value for its next start. Shard 0 updates it,
+  // but clears it only when the cluster metadata on this node is up to date.
+  std::atomic<bool> authorization_enforced{false};
   std::atomic<bool> stop{false};  // set by the main thread
   std::atomic<std::uint32_t> shards_drained{0};
   std::atomic<std::uint32_t> shards_stopped{0};
@@ -113,7 +114,8 @@ struct ShardOptions {
   std::optional<std::uint32_t> cpu;  // if set, the thread is pinned to this CPU
   Idle idle = Idle::adaptive;
   Nanos idle_spin = 20 * kMicrosecond;
-  std::uint64_t frame_arena_bytes = 24 * kMiB;  // WAL frame memory of this core; mapped by start()
+  // The size of this core's memory for frames (the units in which the WAL is written). start() maps it.
+  std::uint64_t frame_arena_bytes = 24 * kMiB;
   std::string listen_host;
   std::uint16_t listen_port = 0;
   std::vector<ListenAddress> more_listeners;           // element i has ListenerId i + 1
@@ -185,8 +187,10 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   void pin();
   [[nodiscard]] io::Env env_of_clients();
   void run_on_side_thread(SideThread* thread, broker::SideCall& call);
+  // Runs one step of a TLS handshake on `thread`.
   void give_away(SideThread* thread, tls::Step& step);
   [[nodiscard]] Status open_groups();
+  // Compares this node's Raft group count with the cluster's. Returns false if the process must restart now.
   [[nodiscard]] bool follow_group_count();
   std::uint32_t turn(Nanos now);
   std::uint32_t let_groups_work(Nanos now);
@@ -195,6 +199,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   void watch_disk(Nanos now);
   void begin_serving();
   void open_own_socket();
+  // Warns once if authentication is required but no user exists.
   void look_for_users();
   void open_peer_listener();
   void receive_peer(PeerHandoff* visit);

@@ -33,11 +33,13 @@ struct AdminCall : Call, ListNode<AdminCall> {
   std::vector<CatalogRequest> admin_requests;
   Finish finish = nullptr;  // runs on the origin core, after which the call is deleted
   // State of AdminQueue.
+  // `cursor` is the position of the next admin request to validate and propose.
   std::size_t cursor = 0;
   std::size_t committed = 0;  // the number of admin requests whose outcome is final
   std::size_t expected = 0;   // the value of `committed` once `last_index` is committed
   replica::CommitWaiter led;  // waits for confirmation of leadership while `asking` is set
   bool asking = false;
+  // The index in Raft group 0 that must be applied before the reply, normally that of the last proposal.
   Index last_index;
   Term term;                     // the term of the proposals; 0 before the first
   Nanos lost_leadership_at = 0;  // when this node was deposed with a proposal in flight
@@ -50,7 +52,7 @@ struct AdminCall : Call, ListNode<AdminCall> {
   std::uint64_t tag = 0;
   NodeId asked;                       // the node whose response is awaited; 0 if none
   Nanos last_word_until = 0;          // the deadline for that node's response after it is deposed
-  std::size_t requested_changes = 0;  // the number of unsettled admin requests that were sent
+  std::size_t requested_changes = 0;  // the number of admin requests that were sent to `asked`
   Nanos ask_at = 0;
   Nanos find_until = 0;  // the deadline for finding a leader that accepts the call
   Nanos find_for = 0;    // the time left until `find_until` when the call was sent
@@ -62,7 +64,7 @@ struct AdminCall : Call, ListNode<AdminCall> {
 // Returns true if the authorization decision for the call is still valid. Permissions can change while a call
 // waits for a leader.
 [[nodiscard]] bool still_allowed(const CoreContext& context, const AdminCall& call);
-// Rejects all unsettled admin requests with NOT_CONTROLLER (41), so that the client retries.
+// Rejects every admin request that has no final outcome with NOT_CONTROLLER (41), so that the client retries.
 void reject_outdated(AdminCall& call);
 
 // Sends the call to the core of Raft group 0. `finish` runs on the calling core.

@@ -45,12 +45,19 @@ class AdminQueue {
  private:
   [[nodiscard]] bool propose(AdminCall& call);
   void validate(AdminCall& call);
+  // Returns true if all outcomes are final. An outcome that committed nothing, such as a rejection, could be
+  // based on a stale catalog. It becomes final only after a majority confirms this node's leadership.
   [[nodiscard]] bool stands(AdminCall& call);
+  // Determines whether the last proposal survived a loss of leadership. Returns false if the caller must
+  // wait.
   [[nodiscard]] bool settle_last(AdminCall& call, Nanos now);
+  // Passes a local call to the relay. Returns false if the call must not be forwarded.
   [[nodiscard]] bool hand_over(AdminCall& call);
   void reject_rest(AdminCall& call);
+  // Returns true if every connected node that reports its progress has applied the change or has timed out.
   [[nodiscard]] bool known_everywhere(AdminCall& call, Nanos now);
   void note_revocations(AdminCall& call, std::size_t admin_requests) const;
+  // Returns true if every node has applied the revocation or no longer has a lease from before it.
   [[nodiscard]] bool holds_everywhere(const AdminCall& call, Index known) const;
   std::uint32_t reply_to_revocations(Index known);
 

@@ -56,7 +56,8 @@ class AdminRelay {
   // Tags match responses to messages. They start above `tags_from` and must not repeat after a restart.
   AdminRelay(Hooks hooks, std::uint64_t tags_from) : hooks_(std::move(hooks)), last_tag_(tags_from) {}
 
-  // Queues a local call for forwarding. Requests that are settled or have an error code are not forwarded.
+  // Queues a local call for forwarding. Admin requests that already have a final outcome or an error code are
+  // not forwarded.
   void take(AdminCall& call, Nanos now);
   std::uint32_t do_work(const View& view);
   // Handles a kServiceAdminDone message.
@@ -77,6 +78,8 @@ class AdminRelay {
   };
   // Returns true if the relay has finished with the call.
   [[nodiscard]] bool advance(AdminCall& call, const View& view);
+  // Returns true if the relay should stop waiting for a response, because the node that received the call is
+  // disconnected or has lost leadership.
   [[nodiscard]] bool asked_in_vain(AdminCall& call, const View& view);
   void ask(AdminCall& call, const View& view);
   // Handles the loss of the link or the leader before the response has arrived.

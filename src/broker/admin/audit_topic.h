@@ -54,12 +54,14 @@ class AuditTopic {
   void create_topic();
   void ask_for_producer(RaftGroupId group);
   void build_batch();
+  // Handles the outcome of this core's batch. If it was stored, removes its entries from the audit queue.
   void sent(AuditCall::Outcome outcome);
 
   void ask_leader(AuditCall& call, Nanos now);
   void store(RaftGroupId group, NodeId from, std::uint64_t tag, ByteView payload);
   void committed(Storing& storing, Errc code);
   void respond(RaftGroupId group, NodeId to, std::uint64_t tag, AuditCall::Outcome outcome);
+  // Stores the leader's response in the waiting call that has this tag.
   void heard(std::uint64_t tag, AuditCall::Outcome outcome);
 
   CoreContext& context_;

@@ -26,6 +26,7 @@ namespace esc::broker {
 // The lease that this node holds.
 class AuthorizationLease {
  public:
+  // The duration of a lease, measured from when the request was sent.
   static constexpr Nanos kLasts = 5 * kSecond;
   // The longest that a lease can last on another node's clock. Clock rates can differ by 18% while chrony
   // slews them.

@@ -24,8 +24,8 @@ class AuthorizationWatch {
   AuthorizationWatch(CoreContext& context, const replica::Catalog& master);
 
   void on_service(NodeId from, peer::Service service, ByteView payload);
-  // Renews and grants leases. All changes in `master` must already have been sent to every core, so that they
-  // arrive before the extended lease.
+  // Renews and grants leases. The caller must first send all changes in `master` to every core. Otherwise a
+  // core could receive the extended lease while it still has the old users and ACLs.
   std::uint32_t do_work();
   [[nodiscard]] const GivenLeases& given() const { return given_; }
 
@@ -44,7 +44,7 @@ class AuthorizationWatch {
   const replica::Catalog& master_;
   AuthorizationLease lease_;
   GivenLeases given_;
-  Term term_;  // the last one in which this node led
+  Term term_;  // the last term in which this node led Raft group 0
   replica::CommitWaiter led_;
   bool confirming_ = false;
   std::vector<LeaseRequest> confirming_for_;

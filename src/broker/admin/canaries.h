@@ -58,11 +58,14 @@ class Canaries {
   void look_after(Nanos now);  // sends the canaries that calls are waiting for
   void look_after(RaftGroupId group, Nanos now);
   void send(RaftGroupId group, const TopicView& topic, PartitionId partition, Nanos now);
+  // Handles the result of a canary's write.
   void landed(Canary& canary);
+  // Gives the outcome to all calls that wait for this Raft group.
   void settle(RaftGroupId group, CanaryOutcome outcome);
   [[nodiscard]] bool finished(CanaryCall& call, Nanos now);
 
   void make_partitions(Nanos now);
+  // Handles the result of creating or extending the canary topic.
   void made(const AdminOutcome& outcome);
 
   CoreContext& context_;

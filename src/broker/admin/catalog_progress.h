@@ -17,6 +17,7 @@ class CatalogProgress {
   // The leader waits this long for a node, and then ignores the node until its next report.
   static constexpr Nanos kTimeout = 200 * kMillisecond;
 
+  // Records that the node has applied the catalog up to the index `known`.
   void hear(NodeId node, Index known) {
     Node& speaker = find(node);
     speaker.known = known;

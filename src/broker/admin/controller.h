@@ -51,8 +51,9 @@ class Controller {
   [[nodiscard]] Upgrade& upgrade() { return upgrade_; }
   [[nodiscard]] AdminRelay& relay() { return relay_; }
   [[nodiscard]] AuthorizationWatch& authorization() { return authorization_; }
-  // Handle kServiceAdmin and kServiceCreateTopics messages from other nodes.
+  // Handles kServiceAdmin, in which another node forwards admin requests.
   void on_admin_requests(NodeId from, std::uint64_t tag, ByteView payload);
+  // Handles kServiceCreateTopics, in which another node requests the creation of topics.
   void on_requested_changes(ByteView payload);
   std::uint32_t do_work(Nanos now);
 
@@ -63,12 +64,15 @@ class Controller {
   void broadcast_done(Broadcast& sent);
   void watch_nodes(Nanos now);
   void watch_age(Nanos now);
+  // Reports `finished_` to the leader of Raft group 0.
   void notify_leader();
+  // Warns if the configuration file and the catalog list different nodes.
   void compare_nodes();
   std::uint32_t relay_work(Nanos now);
   [[nodiscard]] AdminRelay::Hooks relay_hooks();
 
   CoreContext& context_;
+  // The committed catalog.
   replica::Catalog master_;
   Index saved_{0};  // the catalog index of the last state record
   NodeWatch watch_;

@@ -42,6 +42,7 @@ class MetadataReceiver {
   bool adopt_settings();
   void notify_partitions(const TopicView& view);
   void notify_all_partitions();
+  // Passes the node list and the preferred leader to each Raft group of this core.
   void notify_groups();
   void warn_if_leaving();
   void raise_levels();

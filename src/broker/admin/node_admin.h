@@ -58,7 +58,9 @@ class NodeAdmin {
   [[nodiscard]] std::string reject_remove(const replica::NodeList& nodes, NodeId node) const;
   [[nodiscard]] bool propose(const replica::NodeList& nodes, Index& index);
   void report_address(Nanos now, const replica::Catalog& master);
+  // Proposes a new node list if nodes have reported new addresses.
   void follow_homes(Nanos now, const replica::Catalog& master);
+  // Returns true if the list includes every member of Raft group 0.
   [[nodiscard]] bool has_all_members(const replica::NodeList& nodes) const;
   void finish_removal(Nanos now, const replica::Catalog& master);
   void check_leaving(NodeId node);

@@ -52,7 +52,9 @@ class Upgrade {
   void on_heard(ByteView payload);
 
  private:
+  // Updates `nodes_` with the feature levels that the connected nodes support.
   void look(Nanos now);
+  // Sends the last known feature levels of disconnected nodes to all connected nodes.
   void notify(Nanos now);
   [[nodiscard]] std::uint32_t respond();
   [[nodiscard]] bool apply_change(FeatureLevelRequest& admin_request);

@@ -13,6 +13,7 @@ class DiskWatch {
  public:
   static constexpr std::uint32_t kLooks = 10;
 
+  // Takes a sample. `durable` is the last durable index of the Raft log, and `last` is its last index.
   void look(Index durable, Index last) {
     waits_ = durable < last && durable == durable_ ? waits_ + 1 : 0;
     durable_ = durable;

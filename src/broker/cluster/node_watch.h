@@ -23,7 +23,8 @@ namespace esc::broker {
 
 class NodeWatch {
  public:
-  // Twice the longest reconnect backoff (0.5 s), so that two live nodes have time to reconnect.
+  // How long the link to a node must be down before the node counts as gone. The value is twice the longest
+  // reconnect backoff (0.5 s), so that two live nodes have time to reconnect.
   static constexpr Nanos kGoneAfter = kSecond;
 
   explicit NodeWatch(NodeId self) : self_(self) {}

@@ -24,7 +24,8 @@
 
 namespace esc::broker {
 
-// Longer than an election, during which switching brokers would not help.
+// How long a client may look for a leader without success before the node disconnects it (case 1). The value
+// exceeds an election, because switching brokers during an election would not help.
 inline constexpr Nanos kLeaderTimeout = kSecond;
 
 // Tracks how long the client has found no leader (case 1). Call it before responding to a leader lookup.

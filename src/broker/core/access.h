@@ -24,8 +24,9 @@ namespace esc::broker {
 // The message that accompanies an authorization error code.
 inline constexpr std::string_view kNotAuthorized = "the ACLs do not allow this operation";
 
-// ACLs for CIDR ranges or user groups, and ACLs without effect, need this feature level. An older node would
-// ignore a DENY of the first two kinds, and rejects the third.
+// The feature level that is required for ACLs with a CIDR range, ACLs for a user group, and ACLs that have no
+// effect. An older node would ignore a DENY for a CIDR range or a user group, and it rejects an ACL that has
+// no effect.
 inline constexpr FeatureLevel kLevelOfAllAcls{4};
 
 class Access {

@@ -48,6 +48,7 @@ class Gather {
     call.done = done;
     router.send(call);
   }
+  // Signals that the caller has sent all calls.
   void sent() { arrived(); }
   // Sends parts[i] to core i if `wanted` selects it, and then calls sent().
   template <class Parts, class Wanted>
@@ -63,6 +64,7 @@ class Gather {
   }
   // Delays `then` until one additional arrived(), so that more calls can be sent.
   void hold() { ++left_; }
+  // Counts one reply, and runs `then` after the last one.
   void arrived() {
     if (--left_ == 0) then_(context_);
   }

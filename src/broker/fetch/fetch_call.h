@@ -16,6 +16,7 @@ namespace esc::broker {
 
 using AbortedRange = wire::FetchResponse::AbortedTransaction;
 
+// One partition of a Fetch request, with the result of reading it.
 struct FetchItem {
   PartitionId partition;
   RaftGroupId group;
@@ -53,11 +54,13 @@ struct FetchCall : Part<FetchItem> {
   std::span<replica::FetchWaiter> waiters;  // one per item of this call
   std::uint64_t bytes_wanted = 0;           // the wait ends when this many bytes are ready
   replica::Readers reader = replica::Readers::of_uncommitted;
-  // Wait state. Only the owner uses `parked`, and only the origin uses `out`.
+  // State of the wait for records.
   std::uint64_t bytes_ready = 0;
   bool any_error = false;
+  // True while the call waits on its partitions. Only the owner uses this field.
   bool parked = false;
   bool hurried = false;  // the origin has requested an early end
+  // True while the origin awaits the reply to the wait. Only the origin uses this field.
   bool out = false;
   // Read state.
   std::span<FetchRead> reads;  // slots for file reads; at least one
@@ -94,8 +97,9 @@ class EndedWaits {
   IntrusiveList<Call> calls_;
 };
 
-// The two steps of a FetchCall. Both run on the owner's core.
+// Waits until enough data is committed. This is the first step of a FetchCall and runs on the owner's core.
 void wait_for_records(Call& call, Broker& broker);
+// Reads the records into the call's buffer. This is the second step and also runs on the owner's core.
 void read_records(Call& call, Broker& broker);
 // Runs an EndWaitCall on the owner's core.
 void stop_waiting(Call& call, Broker& broker);

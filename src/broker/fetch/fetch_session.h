@@ -50,6 +50,8 @@ class FetchSession : public ListNode<FetchSession> {
   [[nodiscard]] std::int32_t epoch() const { return epoch_; }
   void next_epoch();
   [[nodiscard]] bool by_id() const { return by_id_; }  // topics are named by their ids
+  // Returns the number of wanted partitions, which are those that the client has not removed from the
+  // session.
   [[nodiscard]] std::size_t wanted() const { return wanted_; }
   [[nodiscard]] std::size_t bytes() const {
     return partitions_.capacity() * sizeof(Partition) + topic_bytes_;
@@ -86,6 +88,7 @@ class FetchSession : public ListNode<FetchSession> {
            item.high_watermark.value() != partition.high_watermark ||
            item.last_stable.value() != partition.last_stable || item.log_start.value() != partition.log_start;
   }
+  // Returns true if the partition is starved, which means that it has records but none fit into the response.
   [[nodiscard]] static bool has_waited(const FetchItem& item) {
     return item.code == wire::ErrorCode::none && item.records.empty() && item.offset < item.until;
   }

@@ -30,11 +30,13 @@ inline constexpr FeatureLevel kConsumerGroupsSince{2};
 // long.
 struct CoordinatorCall : Call {
   virtual ~CoordinatorCall() = default;
-  // Starts the work on the Raft group's core of the leader. It must either pass token() to the coordinator,
-  // whose response completes the call, or call Coordinators::finish.
+  // Starts the work. It runs on the leader node, on the core that owns the Raft group. An implementation must
+  // either call Coordinators::finish() or pass token() to the coordinator, whose response then completes the
+  // call.
   virtual void begin(coord::Coordinator& coordinator, Broker& owner) = 0;
-  // Return false to delay the start or the response. The Raft group's core polls both in each loop iteration.
+  // Returns false to delay begin(). The Raft group's core checks again in each event loop iteration.
   [[nodiscard]] virtual bool may_begin(CoreContext&) { return true; }
+  // Returns false to delay the response. The Raft group's core checks again in each event loop iteration.
   [[nodiscard]] virtual bool may_finish(CoreContext&) { return true; }
   // Returns the reader if the call only reads offsets. A follower can serve such a call (see ForwardedReads).
   [[nodiscard]] virtual std::optional<OffsetReader> offset_reader() const { return std::nullopt; }

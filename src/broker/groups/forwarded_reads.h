@@ -30,7 +30,8 @@ struct OffsetReader {
 class ForwardedReads {
  public:
   static constexpr FeatureLevel kSince{4};
-  // Longer than an election, but bounded so that the clients of an isolated node try another broker.
+  // How long a forwarded read may take before it fails. The value exceeds an election, so a read survives a
+  // leader change. Without a limit, the clients of an isolated node would never try another broker.
   static constexpr Nanos kTimeout = kSecond;
 
   ForwardedReads(CoreContext& context, Coordinators& coordinators)
@@ -66,8 +67,9 @@ class ForwardedReads {
   };
 
   void confirm(RaftGroupId group, NodeId from, std::uint64_t tag, const OffsetReader& reader);
-  // Both return true when the item is finished.
+  // Advances a read that this node has forwarded. Returns true when the read is finished.
   [[nodiscard]] bool advance(std::uint64_t tag, Read& read, Nanos now);
+  // Sends the result of the leadership check to the forwarding node. Returns true when nothing remains to do.
   [[nodiscard]] static bool respond(const Confirmation& confirmation);
 
   CoreContext& context_;

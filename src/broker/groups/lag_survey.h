@@ -20,6 +20,7 @@
 
 namespace esc::broker {
 
+// One partition of a consumer group, with its measured lag.
 struct LagItem {
   std::string topic;
   std::int32_t index = 0;
@@ -62,6 +63,7 @@ class LagSurvey {
 
   virtual void done() = 0;  // may delete this
   static void go_on(CorePart& part);
+  // Measures one item. Returns false if it has started an asynchronous file read.
   [[nodiscard]] static bool look_at(CorePart& part, LagItem& item);
   static void read_file(CorePart& part, std::size_t bytes);
   static void on_read(store::ReadOp& read, Errc code);

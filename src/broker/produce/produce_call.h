@@ -31,6 +31,7 @@ struct TransactionalItem {
   Index branch{0};
 };
 
+// One partition's batch in a Produce request, with the result of appending it.
 struct ProduceItem {
   PartitionId partition;
   RaftGroupId group;
@@ -45,13 +46,14 @@ struct ProduceItem {
   std::span<const std::int32_t> bad_records;  // indexes, if several records are invalid
   RecordWork* work = nullptr;
   TransactionalItem* transaction = nullptr;
+  // The event ids of the records. Producers supply these identifiers for deduplication.
   replica::BatchIds ids;
   Offset base_offset{-1};
   Offset log_start{-1};
   WallMs append_time = -1;
   std::optional<WallMs> max_timestamp;  // set if the records were parsed
-  // The index of the last user or ACL change when the write was authorized. Unset if the client depends on
-  // neither.
+  // The Raft index of the latest user or ACL change that the node had applied when it authorized this write.
+  // It is unset if the client's access depends on neither users nor ACLs.
   std::optional<Index> authorization_known;
   std::uint32_t replicas_min = 1;  // replicas that must have the batch before it is acknowledged
   wire::ProduceResponse::Partition* answer = nullptr;

@@ -30,11 +30,14 @@ class ProduceQueue {
   std::uint32_t reply_replicated();
 
   CoreContext& context_;
-  // Calls for which is_held() is true, at most one per connection. Later calls wait in behind_.
+  // Calls that wait for a partition to be created or for a transaction to end (see is_held()). The list has
+  // at most one call per connection.
   IntrusiveList<ProduceCall> held_;
+  // For each connection with a call in held_, the calls that arrived after that call.
   std::unordered_map<const Connection*, IntrusiveList<ProduceCall>> behind_;
   // Calls that wait for ring buffer space. They are newer than any held call of the same connection.
   IntrusiveList<ProduceCall> blocked_;
+  // Calls that were passed to await_replicas().
   IntrusiveList<ProduceCall> replicating_;
   ExpectedBatches expected_;
 };

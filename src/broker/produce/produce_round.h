@@ -38,6 +38,7 @@ struct ProduceTerms {
 void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& terms, const TopicView* view,
                   std::int32_t index, const wire::NullableBytes& records, ProduceItem& item);
 
+// The round has one item (ProduceItem) for each batch.
 struct ProduceRound : Scatter<ProduceCall>, ListNode<ProduceRound>, SideCall {
   RequestMemory* memory = nullptr;
   std::span<replica::CommitWaiter> waiters;  // indexed by Raft group

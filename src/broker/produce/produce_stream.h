@@ -34,6 +34,8 @@ class ProduceStream {
   [[nodiscard]] std::size_t held_bytes() const { return filling_.size(); }
 
  private:
+  // The stream parses request `fields`, waits for `room` (a buffer) and receives a `batch`, until the input
+  // is `over`.
   enum class Phase : std::uint8_t { fields, room, batch, over };
   struct Round {
     ProduceStream* stream = nullptr;
@@ -41,6 +43,7 @@ class ProduceStream {
     ProduceRound work;
     std::size_t items = 0;
     std::size_t bytes = 0;
+    // True while the round is in flight.
     bool out = false;
   };
 
@@ -48,8 +51,11 @@ class ProduceStream {
   [[nodiscard]] bool begin_request(const wire::ProduceFields& fields);
   [[nodiscard]] bool begin_topic(const wire::ProduceFields& fields);
   [[nodiscard]] const TopicView* topic() const;
+  // Authorizes the write again, because the client may lose its permission while the request arrives.
   [[nodiscard]] ProduceTerms terms_now(const TopicView* view) const;
+  // Allocates a buffer for the current batch. Returns false if the connection must wait.
   [[nodiscard]] bool find_room();
+  // Ensures that `filled_` is set. Returns false if both rounds are in flight or there is no memory.
   [[nodiscard]] bool find_round();
   void read_batch(ByteView& bytes);
   void end_batch();
@@ -81,6 +87,7 @@ class ProduceStream {
 
   std::array<Round, 2> rounds_;
   Round* filled_ = nullptr;  // the round that is collecting batches
+  // The number of rounds in flight.
   std::uint32_t out_ = 0;
   bool any_error_ = false;
 };

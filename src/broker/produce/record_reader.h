@@ -25,14 +25,15 @@ class RecordReader {
   // Processes the records of a small batch now, and defers a large batch to pass(). Sets item.code if the
   // records are invalid.
   void read(RequestMemory& memory, const TopicView& view, wire::ProduceBatchLimits limits, ProduceItem& item);
-  // Processes the round's deferred batches and then sends the round to its Raft groups. A round never
-  // overtakes an earlier round of the same connection.
+  // Processes the deferred batches of a round (a set of batches from one request), and then sends the round
+  // to its Raft groups. The rounds of one connection are sent in arrival order.
   void pass(ProduceRound& round);
 
  private:
   [[nodiscard]] wire::BatchVerdict read_ids(RequestMemory& memory, const TopicView& view,
                                             const wire::ProduceBatchLimits& limits, wire::BatchView batch,
                                             ByteView records, ProduceItem& item);
+  // Sends the waiting rounds that are ready, preserving the order within each connection.
   void let_go();
 
   CoreContext& context_;

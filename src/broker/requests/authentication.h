@@ -53,8 +53,9 @@ struct Claim {
   std::string client_host{};    // address of the HTTP client that a node acts for, if any
   std::string token_failure{};  // see auth::NodeExtensions
 
-  // True if the connection may go on to authenticate as any user, by any mechanism. That holds after a
-  // certificate, and for a node that has named an HTTP client in order to check that client's password.
+  // Returns true if the connection may authenticate again as any user, with any mechanism. This is allowed
+  // after authentication by certificate. It is also allowed for a node that has connected on behalf of an
+  // HTTP client in order to check that client's password.
   [[nodiscard]] bool is_provisional() const;
 };
 

@@ -101,6 +101,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   [[nodiscard]] bool is_late();
 
  private:
+  // Received bytes that cannot be processed yet, and the receive buffer that holds them.
   struct Stalled {
     ByteView rest;
     io::ReceiveLoan loan;
@@ -121,8 +122,10 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void start_request(ByteView frame, io::ReceiveLoan loan, ByteSpan assembled);
   [[nodiscard]] bool start_stream();
   void feed_stream(ByteView& bytes);
+  // Keeps `rest` for retry() and pauses reading. Closes the connection if `stalled_` is full.
   void stall(ByteView rest, io::ReceiveLoan loan);
   void send_responses();
+  // Starts the oldest pending request if it was waiting for the earlier requests to finish.
   void start_first();
   void drop_partial();
   void abandon_input();

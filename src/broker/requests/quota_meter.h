@@ -15,7 +15,7 @@ namespace esc::broker {
 
 class QuotaMeter {
  public:
-  // A year. The bound only keeps the arithmetic from overflowing.
+  // The largest debt that a meter records, which is one year. The bound only prevents arithmetic overflow.
   static constexpr Nanos kDebtMax = kSecond * 3600 * 24 * 365;
 
   // After an idle period, a client may use `burst` worth of its rate at once.

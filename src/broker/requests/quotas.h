@@ -40,6 +40,7 @@ struct QuotaUse {
     auto operator<=>(const Of&) const = default;
   };
   Of of{};
+  // The usage expressed as time (amount / rate).
   Nanos price = 0;
   double rate = 0;  // the rate used to compute `price`
 };
@@ -66,7 +67,9 @@ struct ClientQuotas {
 
 class Quotas {
  public:
-  // Stock clients abandon a request within a minute and resend it on a new connection.
+  // The largest debt at which the node still accepts a Produce request that expects a response. A longer
+  // delay would be useless, because stock clients abandon a request within a minute and resend it on a new
+  // connection.
   static constexpr Nanos kBacklogMax = 60 * kSecond;
   static constexpr std::string_view kProduceRejected =
       "the clients that share a producer_byte_rate are over a minute ahead of it: raise the quota, or use "
@@ -116,6 +119,7 @@ class Quotas {
   CoreContext& context_;
   std::map<QuotaUse::Of, std::shared_ptr<SharedMeter>> meters_;
   Nanos next_sweep_ = 0;
+  // The meters with usage that has not been reported to the other cores.
   std::vector<std::shared_ptr<SharedMeter>> untold_;
   io::Timer timer_;  // armed while there is unreported usage
 };

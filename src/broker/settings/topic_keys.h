@@ -30,11 +30,14 @@ struct WordRule {  // accepts one of two words and stores a bool
   std::string_view off;
   std::string_view on;
 };
+// A key with its own functions for parsing and formatting.
 struct OwnRule {
   Status (*set)(TopicSettings& settings, std::string_view value);
   std::string (*get)(const TopicSettings& settings);
 };
-struct KeptRule {  // has no effect; an integer if `max` is not 0, otherwise checked by TopicKey::type
+// A key that is stored but has no effect. `unless_set` is its default. If `max` is not 0, the value must be
+// an integer from `min` to `max`. Otherwise the value only has to match TopicKey::type.
+struct KeptRule {
   std::string_view unless_set;
   std::int64_t min = 0;
   std::int64_t max = 0;
