@@ -84,7 +84,7 @@ class Feed {
   std::map<PartitionRef, std::int64_t> given_;    // see positions()
   std::map<PartitionRef, std::int64_t> ends_;     // the end offsets from the latest responses
   std::chrono::steady_clock::time_point rests_until_{};
-  int rests_ = 0;
+  int rests_ = 0;  // counts calls of rest(), so that responses to earlier fetches can be discarded
   std::set<std::string> denied_topics_;
   std::deque<ReadRecord> held_;  // the buffer of fetched records that next() has not returned yet
   std::size_t held_bytes_ = 0;
