@@ -1,4 +1,4 @@
-// A prover is trusted only once it has caught planted faults.
+// Tests for the benchmark. They inject faults to show that its verification detects them.
 #include <gtest/gtest.h>
 #include <unistd.h>
 

@@ -1,5 +1,5 @@
-// Rights, and their twin: it looks at every rule for each question, as Kafka's documentation tells it. Rules
-// and questions come from few names, so that they often meet.
+// A reference implementation against which tests compare the authorizer. It scans every ACL for each request,
+// as Kafka's documentation describes. Random ACLs and requests use few names, so that they often match.
 #pragma once
 
 #include <algorithm>

@@ -1,8 +1,9 @@
-// Arbitrary bytes as what reaches a lane: packets, offers, and frames between sends, marks and time. Nothing
-// is read or written outside, and what is handed over or poured is no larger than a parcel.
+// Fuzzes the datagram path with arbitrary packets, offers and frames, interleaved with sends, marks and clock
+// advances. No access may be out of bounds, and no message that is delivered or resent by TCP may exceed the
+// size limit of the datagram path.
 //
-// Input: a byte of flags (1: with keys; 2: little room), then steps of 16 bytes. Frames are sealed rightly,
-// or the fuzzer would never get past the checksum.
+// The input is one byte of flags (1 enables keys, 2 selects small datagrams), followed by steps of 16 bytes.
+// Frames get valid checksums, because the fuzzer would otherwise never reach the code after that check.
 #include <array>
 #include <cstdlib>
 #include <memory>

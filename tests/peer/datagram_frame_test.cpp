@@ -1,4 +1,4 @@
-// The bytes of a lane, as docs/formats/datagrams.md has them.
+// Tests the wire format of the datagram path against docs/formats/datagrams.md.
 #include "../../src/peer/datagram_frame.h"
 
 #include <gtest/gtest.h>

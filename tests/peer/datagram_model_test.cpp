@@ -1,8 +1,5 @@
-// The specification of the lane, in one direction of one link: every order of sends, datagrams, timers and
-// TCP within small bounds. Change it before the protocol.
-//
-// A datagram that has been sent may arrive at any time, any number of times, or never. So may those of the
-// link before this one.
+// An executable specification of the datagram path in one direction of one link. It explores every ordering
+// of sends, datagrams, timers and TCP deliveries within small bounds. Update it before changing the protocol.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// Links with lanes on virtual time: whatever happens to datagrams, each message arrives once, whole and in
-// order.
+// Tests peer links with a datagram path in virtual time. Each message must arrive exactly once, intact and in
+// order, despite any datagram faults.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -20,11 +20,11 @@ constexpr std::uint16_t kPort = 9000;
 constexpr std::uint16_t kNumbered = 64;
 
 struct Kind {
-  std::uint32_t room = 1472;  // 0: no lane
+  std::uint32_t room = 1472;  // maximum datagram size; 0 disables the datagram path
   std::uint16_t version = 3;
   InjectedBug injected_bug = InjectedBug::none;
   Nanos pause_max = 400 * kMicrosecond;  // between sends
-  bool large = true;                     // some are too large for the lane
+  bool large = true;                     // also send messages too large for the datagram path
 };
 
 struct Wires {

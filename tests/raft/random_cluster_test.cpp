@@ -280,7 +280,7 @@ TEST(RandomCluster, equal_seeds_give_equal_runs) {
   }
 }
 
-// A planted bug must be found, by a checker or by an assertion of the core itself.
+// A checker or an assertion in the Raft core must detect each injected bug.
 class PlantedBug : public ::testing::TestWithParam<std::pair<InjectedBug, const char*>> {};
 
 constexpr int kFound = 42;

@@ -1,6 +1,6 @@
-// Creates the output of the jobs and reads what is committed there, as Java's consumer does: it drops the
-// batches of a producer from an aborted transaction's first offset to its marker. Now and then it reads from
-// elsewhere.
+// A simulated read_committed consumer that creates and reads the output topic of the transactional jobs (see
+// ledger.h). Like the Java consumer, it skips a producer's batches from the first offset of an aborted
+// transaction to its marker. It occasionally seeks to another offset.
 #pragma once
 
 #include <map>

@@ -1,6 +1,6 @@
-// Keeps a table: a compacted topic, in which the newest value of each key is what counts. It puts and deletes
-// keys all the time, while nodes are away for longer than deleted keys are remembered, and lose their disks.
-// In the end every node has the value of each key, and nothing that was deleted is back.
+// A simulated producer that continuously writes and deletes keys in a compacted topic. Meanwhile, nodes lose
+// their disks or stay down for longer than tombstones are retained. At the end, every node must have the
+// latest value of each key, and no deleted key may have reappeared.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
-// Somebody who changes the rules by which the topic's segments end, while it is in use: size, and time. What
-// was answered last holds on every node in the end.
+// A simulated administrator that changes the topic's segment size and roll time under load. At the end, every
+// node must use the last acknowledged settings.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,5 @@
-// What goes wrong, when, and to whom: draws the scenario's faults within its budget, and heals everything.
+// Injects the scenario's faults. It chooses their kinds, times and targets at random within the fault budget,
+// and clears all faults at the end.
 #pragma once
 
 #include <memory>

@@ -1,6 +1,6 @@
-// A simulated member of the one consumer group: joins, syncs, reads where the group stands, moves on,
-// commits. Now and then it sleeps through its session and then commits as if nothing had happened, or is
-// replaced.
+// A member of the simulation's only consumer group. It joins, syncs, fetches the committed offsets, advances
+// them and commits. Occasionally it is replaced, or pauses beyond its session timeout and then tries to
+// commit.
 #pragma once
 
 #include <map>

@@ -1,6 +1,6 @@
-// A node that was a cluster of one gets others, as docs/operations.md says it: the same configuration for
-// all, the first is restarted with it, the others begin with blank disks and wait until they are taken in.
-// When the first is restarted, and whether the others are there before, is up to the seed.
+// Grows a single node into a cluster, as docs/operations.md describes. The first node restarts with the new
+// configuration. The others start with the same configuration and empty disks, and wait to be added. The seed
+// determines when the first node restarts and whether the others start before it.
 #pragma once
 
 #include <memory>

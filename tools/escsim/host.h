@@ -1,7 +1,7 @@
-// One machine of the cluster: its disk, its clock, and the node that runs on it: shards, mesh, control, as
-// src/app/node_parts.cpp composes them, driven by the simulation.
+// One simulated machine with its disk, clock and node. The node is assembled from the same components as in
+// src/app/node_parts.cpp. A host has these states:
 //
-//   off -> boot() -> running -> crash() | terminate() | its own failure -> off
+//   off -> boot() -> running -> crash() | terminate() | node failure -> off
 #pragma once
 
 #include <functional>

@@ -59,7 +59,7 @@ void hold_up_logs(Scenario& s) {
   s.chaos_time = 8 * kSecond;
 }
 
-// Rights change all the time, and nodes hear nothing of it for long.
+// Often disconnects a node from the leader of Raft group 0, so that the node misses ACL changes.
 void change_permissions(Scenario& s) {
   s.crash_every = s.power_every = s.stop_every = s.eio_every = s.full_every = s.fuse_every = 0;
   s.sever_every = 5 * kSecond;

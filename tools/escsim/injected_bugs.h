@@ -1,5 +1,5 @@
-// Bugs planted on purpose: each is a fault of one module, switched on through that module's options, to show
-// that the checkers would find it. README.md says more.
+// Deliberate bugs that prove that the simulator's checkers detect real ones. Each bug is in one module and is
+// enabled through that module's options. See README.md.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace esc::escsim {
 
-// What an operator can do wrong with a forced start: the checkers must see what comes of it.
+// Operator mistakes during a forced reconfiguration. The checkers must detect their consequences.
 enum class Mistake : std::uint8_t {
   none,
   wrong_survivor,  // goes on with a node that lacks something committed
@@ -29,7 +29,8 @@ struct InjectedBug {
   std::uint32_t nodes = 0;  // of every cluster; 0: the seed decides
   Mistake mistake = Mistake::none;
   Age age = Age::direct;  // of the seeds that find it
-  // What seeds rarely have and the bug needs to do harm; they must pass with it when nothing is planted.
+  // Adjusts the scenario to create the rare conditions that trigger the bug. The adjusted scenario must pass
+  // when no bug is injected.
   void (*surround)(Scenario& scenario) = nullptr;
   bool transactions = false;  // in every seed
 };
@@ -37,7 +38,8 @@ struct InjectedBug {
 [[nodiscard]] std::span<const InjectedBug> injected_bugs();
 // Null: there is none of that name.
 [[nodiscard]] const InjectedBug* injected_bug_named(std::string_view name);
-// The failure is the one that the plant must lead to: no broken promise is found by a timeout.
+// Returns true if `reason` is a failure that the injected bug is expected to cause. A timeout does not count
+// as detecting a safety violation.
 [[nodiscard]] bool is_sign_of(const InjectedBug& injected_bug, std::string_view reason);
 
 }  // namespace esc::escsim

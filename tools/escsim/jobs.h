@@ -1,5 +1,6 @@
-// All who take part in transactions, through the phases of a seed: a mover for each job, their rivals, and
-// the reader.
+// Runs all transactional clients through the phases of a simulation. A job copies one partition in
+// transactions. The clients are one Mover per job, rival Movers with the same transactional ids, and a
+// CommittedReader.
 #pragma once
 
 #include <memory>

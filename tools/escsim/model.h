@@ -1,5 +1,6 @@
-// What must be true: the one history that every node and every client may see. Fed by observers after each
-// step of a core and by the clients; the first contradiction is kept as the reason of the failure.
+// The reference model, which holds the single history that all nodes and clients must agree on. Clients
+// report their results to it, and observers report the state of a core after each step. The first
+// contradiction becomes the failure reason.
 #pragma once
 
 #include <cstdint>

@@ -1,10 +1,10 @@
-// Runs a job: consumes, transforms and produces in transactions, with the input's offset in each.
+// A simulated consume-transform-produce client. Each transaction also commits the input offset:
 //
 //   init -> locate -> read -> add partitions -> produce -> add offsets -> commit offset -> end -> read ...
 //
-// It aborts some transactions and falls asleep in others. When it is fenced it starts again as a new process,
-// perhaps of another dialect; a rival with the same transactional id does the same. Some of its requests
-// arrive long after it has given them up, and some answers are lost.
+// The client aborts some transactions and stalls in others. When fenced, it restarts as a new process,
+// possibly with other protocol versions. A rival client with the same transactional id does the same. Some
+// requests arrive long after the client has abandoned them, and some responses are lost.
 #pragma once
 
 #include <map>

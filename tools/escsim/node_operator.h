@@ -1,5 +1,5 @@
-// An operator who takes nodes out of the cluster and back in, at the worst of times. The node's process goes
-// on, and comes back with the data it had. In the end every node is there again.
+// A simulated operator that decommissions nodes and adds them back while faults occur. A removed node keeps
+// running and rejoins with its old data. At the end, all nodes are members again.
 #pragma once
 
 #include <set>

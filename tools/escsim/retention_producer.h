@@ -1,6 +1,6 @@
-// Keeps a diary: a topic whose events are forgotten when they are old, by the time of the leader that took
-// them or by their own. The diarist's clock is right, and one node's may be wrong by years: no event may be
-// refused, get another time, or go too early, and in the end all are gone.
+// A simulated producer for a topic with time-based retention, using LogAppendTime or CreateTime. The
+// producer's clock is correct, but one node's clock may be wrong by years. No record may be rejected, get a
+// wrong timestamp or expire early, and all records must have expired at the end.
 #pragma once
 
 #include <deque>

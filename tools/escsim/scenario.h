@@ -1,4 +1,5 @@
-// Everything a seed decides before the first event: sizes, timings, and which faults take part.
+// The parameters that a seed determines before the simulation starts, such as sizes, timings and enabled
+// faults.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// Many seeds: one process per job, so that a broken invariant (which aborts) ends one seed only.
+// Runs many seeds in parallel worker processes, so that a failed assertion aborts only one seed.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ struct FarmOptions {
   bool keep_going = false;  // else the first failure ends the run
   bool quiet = false;       // print nothing
   double seconds_max = 0;   // of real time, then no further seed is begun; 0: no limit
-  bool evaluate = false;    // only signs of the planted bug are failures
+  bool evaluate = false;    // count only failures that match the injected bug
   SimulationOptions simulation;
 };
 
@@ -28,8 +28,8 @@ struct FarmResult {
 };
 
 [[nodiscard]] FarmResult run_seeds(const FarmOptions& options);
-// Every plant with a number of seeds is found within it, by a seed that passes without it. Prints a table. 0:
-// all were.
+// Checks that each injected bug with a seed budget is detected within that budget, by a seed that passes
+// without the bug. Prints a table, and returns 0 if all bugs were detected.
 [[nodiscard]] int check_injected_bugs(const FarmOptions& options);
 // The seeds listed in a file, see tests/sim/seeds.txt. 0: every one passed.
 [[nodiscard]] int run_list(const std::string& path, const FarmOptions& options);

@@ -1,7 +1,8 @@
-// One seed: a cluster, its clients, a time of faults, then healing and the last checks.
-//
-//   chaos: faults and load -> heal: everything must work again -> quiet: producers stop -> audit: read all,
-//   compare
+// Simulates a cluster and its clients for one seed, in four phases:
+//   chaos  clients generate load while faults are injected
+//   heal   faults stop, and the cluster must recover
+//   quiet  producers stop
+//   audit  all data is read and compared with the model
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
-// A client whose topic comes and goes: it creates the topic, produces and reads, deletes it while its own
-// batches are on their way, and creates it again under the same name. Every life of the topic is another
-// topic to the model: it begins at offset 0, and nothing of an earlier one may ever be seen in it.
+// A simulated client that creates a topic, produces and consumes, deletes the topic while batches are in
+// flight, and recreates it under the same name. The model treats each instance as a separate topic, which
+// must start at offset 0 and never contain records of an earlier instance.
 #pragma once
 
 #include "client.h"

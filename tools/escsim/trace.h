@@ -1,4 +1,5 @@
-// What happened, in order: folded into a hash that two runs of one seed must share, and printed on request.
+// The ordered trace of a simulation. It is reduced to a hash, which must be equal in all runs of one seed,
+// and is printed on request.
 #pragma once
 
 #include <fmt/format.h>

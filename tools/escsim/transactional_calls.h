@@ -1,4 +1,4 @@
-// The requests of a transactional producer, as values: one can be sent now, later, or both.
+// The requests of a transactional producer, stored as values so that a client can delay or duplicate them.
 #pragma once
 
 #include <functional>

@@ -1,6 +1,6 @@
-// An operator who replaces the nodes' release one by one, as docs/operations.md says it: up, in some seeds
-// back again, and for good in the end, with an `esctl cluster upgrade --finalize`. Whatever else goes wrong
-// meanwhile, no node may ever meet what its release cannot read.
+// A simulated operator that performs a rolling upgrade, as docs/operations.md describes. Some seeds downgrade
+// and upgrade again before the operator finalizes the upgrade (`esctl cluster upgrade --finalize`). Despite
+// any faults, no node may encounter a format that its release cannot read.
 #pragma once
 
 #include <memory>

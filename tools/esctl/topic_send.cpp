@@ -105,7 +105,7 @@ Result<wire::BatchOptions> new_producer(const Options& options, Deadline deadlin
                             .base_sequence = 0};
 }
 
-// One try. Trouble with a connection passes, like an election.
+// Makes one attempt to produce the batch. Connection errors are treated as transient, like a leader election.
 Result<Produced> try_to_send(const TopicMap& leaders, const ProduceTarget& target, ByteView batch,
                              Deadline deadline) {
   const client::Node* const leader = leaders.leader(target.partition);

@@ -58,10 +58,10 @@ class StateRecords {
   std::int64_t budget_ = 0;
 };
 
-// Saves an ordered map with text keys as it was at begin(), although the map changes meanwhile: an entry that
-// is about to change is saved first.
+// Saves an ordered map with text keys incrementally, while its owner keeps changing it. The result is the
+// state at begin(), because an unsaved entry is saved just before it changes.
 //
-// `append(key, std::vector<std::byte>&)` appends the present value of a key, or nothing if the key is absent.
+// `append(key, std::vector<std::byte>&)` appends the current value of a key, or nothing if the key is absent.
 class MapSaver {
  public:
   explicit MapSaver(StateTable table) : table_(table) {}
@@ -105,7 +105,8 @@ class MapSaver {
  private:
   static constexpr std::uint64_t kLookupCost = 128;
 
-  // The empty key belongs to the table's header, so each entry's key begins with one more byte.
+  // The empty key is reserved for the table's header. Entry keys get a one-byte prefix, so that an entry with
+  // an empty key cannot collide with the header.
   void put(std::string_view key, const auto& append) {
     key_.assign(1, '/').append(key);
     out_->put(table_, as_bytes(key_), [&](std::vector<std::byte>& bytes) { append(key, bytes); });
@@ -113,8 +114,8 @@ class MapSaver {
 
   StateTable table_;
   bool tracking_ = false;
-  std::set<std::string, std::less<>> changed_;  // since begin()
-  std::set<std::string, std::less<>> unsaved_;  // changed before begin()
+  std::set<std::string, std::less<>> changed_;  // keys changed since begin(), for the next save
+  std::set<std::string, std::less<>> unsaved_;  // keys changed before begin() and not saved yet
   StateRecords* out_ = nullptr;                 // null unless a save is in progress
   bool everything_ = false;
   std::string next_;  // with `everything_`: the first key that is not saved yet

@@ -53,8 +53,8 @@ struct Card {
 [[nodiscard]] std::optional<std::uint32_t> find_ipv4(const std::string& host);
 [[nodiscard]] std::string ipv4_text(std::uint32_t ip);
 
-// Describes the ports to open. Port i uses UDP port `first_port + i` and, with kernel bypass, the card's
-// receive queue i.
+// Describes the ports to open. Port i uses UDP port `first_port + i` and, with kernel bypass, receive queue i
+// of the network interface `card`.
 struct PortsWanted {
   Card card;
   std::uint32_t ip = 0;

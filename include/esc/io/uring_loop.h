@@ -45,9 +45,9 @@ struct LoopOptions {
   std::uint32_t receive_buffer_bytes = 64 * 1024;
   std::uint32_t disk_ops_max = 128;        // limit on submitted operations; the rest are queued
   std::uint32_t timers_expected = 16'384;  // initial capacity of the timer heap
-  // The limit on kernel io-wq workers, which run blocking operations. It must exceed the number that buffered
-  // writes and syncs keep busy. A WAL write also needs a worker when it updates the file's timestamp (once
-  // per kernel tick), and must not queue behind them.
+  // The limit on kernel io-wq workers, which run blocking operations. A WAL write needs a worker whenever it
+  // updates the file's timestamp (once per kernel tick). The limit must exceed the number of workers that
+  // buffered writes and syncs keep busy, so that such a WAL write never waits for a free worker.
   std::uint32_t worker_threads_max = 16;
   std::vector<std::uint32_t> worker_cpus{};  // CPU affinity of the workers; empty for the default
   std::uint32_t listen_backlog = 1024;
@@ -71,6 +71,7 @@ struct LoopOptions {
   // How long a wait busy-polls the network cards (NAPI) before it sleeps, at most 10 ms. Requires Linux 6.11.
   // Disk completions and wake-ups interrupt the polling.
   Nanos poll_cards = 0;
+  // An optional metric that is 1 while the loop has a network card to busy-poll.
   obs::Gauge* polls_card = nullptr;
   Port* port = nullptr;  // optional datagram port, polled in every iteration; must outlive the loop
 };
@@ -121,6 +122,7 @@ struct LoopStats {
 class UringLoop : public Loop {
  public:
   [[nodiscard]] static Result<std::unique_ptr<UringLoop>> create(const LoopOptions& options);
+  // Returns true if the kernel supports LoopOptions::poll_cards.
   [[nodiscard]] static bool kernel_polls_cards();
 
   [[nodiscard]] virtual const LoopOptions& options() const = 0;

@@ -94,8 +94,8 @@ struct EntryView {
   std::size_t position = 0;  // byte position of the header in the payload
 };
 
-// Iterates a payload; never reads outside of it whatever the bytes are. Kinds that are not known here are
-// handed out like others.
+// Iterates over the entries of a frame's payload. It never reads out of bounds, even if the payload is
+// malformed. It also returns entries of unknown kinds.
 //
 //   EntryReader reader(payload);
 //   while (auto entry = reader.next()) ...

@@ -135,8 +135,8 @@ enum class HeaderState : std::uint8_t {
 [[nodiscard]] HeaderState read_frame_header(ByteView bytes, FrameHeader& header);
 [[nodiscard]] bool payload_matches(const FrameHeader& header, ByteView payload);
 
-// Computes payload_crc over frame[kFrameHeaderBytes, + payload_bytes), then header_crc, stores the
-// header at `frame` and zeroes the padding up to frame_bytes(). `header` gets both checksums.
+// Completes a frame whose payload is already in place after the header. Sets both checksums in `header`,
+// copies the header to `frame`, and zeroes the padding up to frame_bytes().
 void seal_frame(std::byte* frame, FrameHeader& header);
 
 // Computes header_crc and writes the header to `block`, which has kSegmentHeaderBytes bytes.

@@ -1,10 +1,11 @@
 // Read-only scanning of WAL segment files. SegmentReader iterates over the frames (checksummed writes) of one
 // possibly damaged segment, and recover() reconstructs a whole WAL.
 //
-// Recovery accepts the longest chain in which each frame has the next LSN, the previous frame's checksum and
-// no older epoch. It then examines the frames after the chain. If the watermark (durable_lsn) of one shows
-// that a missing frame was durable, the WAL is corrupt. Otherwise, they are an unacknowledged torn tail and
-// are ignored. See docs/formats/wal.md.
+// Recovery accepts the longest chain of frames in which each has the next sequence number (LSN), records its
+// predecessor's checksum, and has at least its predecessor's epoch (the number of times the WAL had been
+// opened for writing). It then examines the frames after the chain. If the durable_lsn of such a frame shows
+// that a missing frame had been durable, the WAL is corrupt. Otherwise those frames are a torn tail (writes
+// that were in flight during a crash and never acknowledged) and are ignored. See docs/formats/wal.md.
 //
 // All I/O goes through SegmentSource. This code allocates and is not for the hot path.
 #pragma once

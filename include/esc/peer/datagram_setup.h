@@ -30,12 +30,18 @@ enum class InjectedBug : std::uint8_t {
 
 struct DatagramMetrics {
   explicit DatagramMetrics(obs::Scope& scope);
+  // These two count received messages of up to 16 KiB, by the transport that delivered them first.
   obs::Counter& small_by_datagram;
   obs::Counter& small_by_tcp;
+  // Messages resent by TCP because their acknowledgment timed out.
   obs::Counter& resent_late;
+  // Unacknowledged messages resent by TCP because a later message had to use TCP.
   obs::Counter& resent_followed;
+  // Datagrams rejected as damaged or forged.
   obs::Counter& rejected;
+  // Links closed after a protocol error.
   obs::Counter& broken;
+  // Links that currently use the datagram path.
   obs::Gauge& open;
 };
 

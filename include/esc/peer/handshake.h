@@ -82,7 +82,9 @@ struct Challenge {
   std::uint16_t version_min = 0;  // the range of versions that the acceptor supports
   std::uint16_t version_max = 0;
   std::uint64_t cluster_id = 0;  // the acceptor's cluster id
-  // The incarnation of the acceptor's replica. In a rejection, it is 1 for Rejection::twin and 0 otherwise.
+  // The incarnation of the acceptor's replica. A rejection reuses this field as a flag, because
+  // Rejection::twin is sent as Rejection::direction. The flag is 1 if the real reason is `twin`, and 0
+  // otherwise.
   std::uint64_t incarnation = 0;
   Nonce nonce{};
   Proof proof{};

@@ -69,7 +69,8 @@ struct LinkOptions {
   Nanos retry_min = 20 * kMillisecond;            // first reconnect backoff; doubles, with jitter
   Nanos retry_max = 500 * kMillisecond;
   // If the node with the higher id has had no connection for `ask_after`, it dials the peer every
-  // `ask_every`. The peer normally rejects it. A removed node learns of its removal from that rejection.
+  // `ask_every`. The peer normally rejects the attempt, because only the lower id may dial. The attempts let
+  // a removed node, which its peers no longer dial, learn of its removal from the rejection.
   Nanos ask_after = 2 * kSecond;
   Nanos ask_every = 5 * kSecond;
   Nanos connect_timeout = kSecond;
@@ -185,27 +186,40 @@ class Links {
   [[nodiscard]] const LinkStats& stats() const { return stats_; }
 
  private:
+  // A Channel is one TCP connection. It becomes a peer's link after a successful handshake.
   class Channel;
   struct Peer;
   friend class Channel;
 
   [[nodiscard]] Peer* find(NodeId node) const;
   [[nodiscard]] Channel* up_channel(NodeId node) const;
+  // Returns an unused channel, or null if the limit on channels is reached.
   [[nodiscard]] Channel* take_channel();
   void dial(Peer& peer, Nanos now);
   [[nodiscard]] static bool wants_dial(const Peer& peer);
+  // Returns true if the peer has a link, a connection waiting to become the link, or a dial in progress.
   [[nodiscard]] static bool connected(const Peer& peer);
+  // Schedules the next connection attempt. If `rejected` is true, the backoff is at its maximum.
   void dial_later(Peer& peer, bool rejected);
   // Records that the peer was not at the dialed address, and switches to its other address if it has one.
   static void look_elsewhere(Peer& peer);
+  // Returns the reason to reject `hello`, or Rejection::none if the handshake may continue.
   [[nodiscard]] Rejection evaluate(const Hello& hello) const;
+  // Returns how long a link must stay up after on_link_doubted() to count as alive. A dead link would reach
+  // its silence timeout within this time.
   [[nodiscard]] Nanos proof_of_life() const;
+  // Records that another connection claims the peer's id, and calls on_link_doubted(). Returns true if the
+  // existing link has survived such claims for proof_of_life(), which means that two processes use the id.
   [[nodiscard]] bool lives_elsewhere(Peer& peer);
   void report_rejection(Peer* peer, const Hello& hello, Rejection rejection);
+  // Queues a channel that has completed the handshake to become its peer's link.
   void authenticated(Channel& channel);
+  // Makes the queued channel the peer's link, if it is ready and the old link has closed.
   void try_promote(Peer& peer);
-  // Returns the About for a peer whose highest version is `version_max`.
+  // Returns the settings to report in the handshake to a peer whose highest protocol version is
+  // `version_max`.
   [[nodiscard]] About about_for(std::uint16_t version_max) const;
+  // Returns false if the two nodes report different numbers of Raft groups at bootstrap.
   [[nodiscard]] bool agrees(Peer& peer, const About& theirs);
   void channel_closed(Channel& channel, Errc reason);
   void link_down(Peer& peer, Errc reason);
@@ -215,6 +229,7 @@ class Links {
   void log_unreachable(Peer& peer, Errc reason);
   [[nodiscard]] Nonce fresh_nonce();
   [[nodiscard]] ByteView secret() const { return as_bytes(options_.secret); }
+  // Logs that a second process is using the peer's node id.
   void log_twin(Peer& peer, const std::string& from);
   void log_moved(const Peer& peer);
   [[nodiscard]] bool dials(NodeId node) const { return options_.self < node; }
@@ -232,6 +247,7 @@ class Links {
   std::uint64_t nonces_made_ = 0;
   std::vector<NodeId> removed_;
   bool shut_down_ = false;
+  // True while peers_ contains removed peers that have not been freed yet.
   bool peers_removed_ = false;
   LinkStats stats_;
 };

@@ -142,11 +142,14 @@ class FileSystem {
 
   static void apply(std::vector<std::byte>& image, std::uint64_t offset, ByteView bytes);
   static void apply(Names& names, const NameChange& change);
+  // Applies a late write to both the visible and the stable image.
   void land(const LateWrite& write);
   void change_names(NameChange change);
   void rename_directory(const std::string& from, const std::string& to);
+  // Applies a random subset of the write's sectors to `image`, some of them only partly.
   void scatter(std::vector<std::byte>& image, const Unstable& write);
   void cut_power(Inode& inode);
+  // Simulates a power failure by keeping a random prefix of each directory's unsynced changes.
   void cut_names();
   [[nodiscard]] const Handle* handle(int fd) const;
 
@@ -159,6 +162,7 @@ class FileSystem {
   std::vector<LateWrite> late_writes_;
   int next_fd_ = 1000;
   std::uint64_t capacity_ = UINT64_MAX;
+  // The number of operations left before all fail; see break_after().
   std::uint64_t fuse_ = UINT64_MAX;
   std::uint64_t operations_ = 0;
   bool reject_direct_ = false;

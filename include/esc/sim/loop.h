@@ -156,9 +156,11 @@ class SimLoop final : public io::Loop {
 
   Nanos now_ = 0;
   Nanos run_at_ = 0;  // global time of the next run, or 0 if none is scheduled
+  // Identifies the most recently scheduled run. A scheduled run with an older ticket is ignored.
   std::uint64_t ticket_ = 0;
   bool blocking_ = false;
   bool paused_ = false;
+  // True if a run became due while the loop was paused or in blocking mode.
   bool run_missed_ = false;
   bool dead_ = false;
   bool woken_ = false;
@@ -171,6 +173,7 @@ class SimLoop final : public io::Loop {
   std::uint32_t open_ = 0;
   std::vector<Buffer> buffers_;
   std::uint32_t lent_ = 0;
+  // Connections that are waiting for a free receive buffer.
   std::vector<io::ConnectionId> starved_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -112,6 +112,7 @@ class Network {
     bool pump_scheduled = false;
     Nanos last_arrival = 0;
     std::uint64_t outstanding = 0;  // bytes sent and not acknowledged
+    // Bytes that reached the peer while the return direction was blocked, and are not acknowledged yet.
     std::uint64_t unacknowledged_delivered = 0;
     Nanos last_progress = 0;
     bool timeout_scheduled = false;
@@ -134,6 +135,7 @@ class Network {
   [[nodiscard]] EndPtr take(int fd) const;
   void send(const EndPtr& end, std::span<const struct iovec> pieces);
   void close(const EndPtr& end);
+  // Resumes delivery to `end` after a read has freed space in its receive buffer.
   void consumed(const EndPtr& end);
   void watch_peer(const EndPtr& end, Nanos timeout);
   void forget(const EndPtr& end);
@@ -141,13 +143,18 @@ class Network {
   EndPtr make_end(HostNumber host, HostNumber peer_host);
   [[nodiscard]] Nanos latency();
   void try_connect(const EndPtr& end, HostNumber to, std::uint16_t port);
+  // Transmits as much of the outstanding send as the send buffer allows.
   void push(const EndPtr& end);
   void put_on_wire(End& end, Segment segment);
   void schedule_pump(const EndPtr& end, Nanos at);
+  // Delivers the outgoing segments whose arrival time has passed.
   void pump(const EndPtr& end);
+  // Delivers the oldest outgoing segment. Returns false if the peer is unreachable, closed or out of space.
   [[nodiscard]] bool deliver_head(const EndPtr& end);
   void acknowledge(const EndPtr& end, std::uint64_t bytes);
+  // Schedules a check that fails the connection if sent bytes stay unacknowledged for user_timeout.
   void watch_timeout(const EndPtr& end);
+  // Simulates keepalive by failing the connection if the peer is unreachable for peer_timeout.
   void check_peer(const EndPtr& end);
   void fail(const EndPtr& end, Errc reason);
   void respond_with_reset(const EndPtr& sender);

@@ -39,7 +39,7 @@ struct Segment;
 
 // The maximum number of batches in one append.
 inline constexpr std::size_t kAppendBatchesMax = 256;
-// Segment positions are 32 bits in the index.
+// The largest segment size. The limit exists because the index stores byte positions in 32 bits.
 inline constexpr std::uint64_t kSegmentBytesMax = 2 * kGiB;
 
 // The rules for rolling to a new segment. They depend only on the batches and never on a clock, so all
@@ -96,7 +96,8 @@ struct BatchRef {
   Offset base_offset;
   Offset last_offset;
   WallMs max_timestamp = 0;
-  // The append time, which retention uses if the record timestamps are missing or may be wrong. Otherwise -1.
+  // The time at which the batch was appended, if its record timestamps are missing or may be wrong, and
+  // otherwise -1. Retention measures age from the later of this time and `max_timestamp`.
   WallMs appended_ms = -1;
 };
 
@@ -186,7 +187,8 @@ struct RetentionRules {
   std::int64_t bytes = -1;  // delete a segment if the later ones total at least this size
   WallMs now_ms = 0;
   bool last_too = false;  // also consider the active segment; set only if no append is pending
-  // Retention treats the active segment and segments without timestamps as written no earlier than this time.
+  // A lower bound on the time from which retention measures a segment's age. It applies only to the active
+  // segment and to segments without record timestamps. With the default, those segments never expire by age.
   WallMs since_ms = INT64_MAX;
 };
 
@@ -194,7 +196,7 @@ struct RetentionRules {
 struct CompactionRules {
   std::int64_t delete_retention_ms = 86'400'000;  // how long tombstones stay once they are compacted
   std::int64_t min_lag_ms = 0;                    // segments with a younger record are not compacted
-  std::int64_t max_lag_ms = INT64_MAX;            // older uncompacted data overrides dirty_permille
+  std::int64_t max_lag_ms = INT64_MAX;            // data uncompacted for this long forces a compaction
   std::uint32_t dirty_permille = 500;  // uncompacted fraction of sealed bytes that triggers compaction
   Offset until{INT64_MAX};             // segments that extend past this offset are not compacted
   bool operator==(const CompactionRules&) const = default;
@@ -221,11 +223,12 @@ struct CompactOp {
   CompactionRules rules;
   WallMs now_ms = 0;
   std::uint64_t memory_bytes = 16 * kMiB;  // size of the key map, at 32 bytes per key
+  // The SipHash key with which the key map hashes record keys.
   std::uint64_t hash_key[2] = {};
   FateOf fate_of{};  // called for transactional batches; `unknown` ends the compaction with busy
   std::uint32_t slice_bytes = 64 * kKiB;  // size of each read; a larger batch is read whole
-  // Called after each slice of work with the number of bytes processed. The compaction then pauses until
-  // continue_compaction().
+  // Called with the number of bytes processed after each slice (a bounded step of the compaction). The
+  // compaction then pauses until continue_compaction(), which lets the caller throttle it.
   void (*slice)(CompactOp&, std::uint64_t bytes) = nullptr;
   Done done = nullptr;
   void* context = nullptr;
@@ -257,8 +260,8 @@ class PartitionLog {
   // Returns how many bytes one read() at `from` would use in an unlimited buffer, or 0 if there is no data.
   [[nodiscard]] virtual std::uint64_t readable_bytes(Offset from) const = 0;
   virtual void find_time(TimeOp& op) = 0;
-  // Makes everything appended before the call durable (fdatasync of files written since the last sync, and of
-  // the directory when files were created). One at a time.
+  // Makes everything appended before the call durable. It syncs the files written since the last sync, and
+  // the directory if files were created. Only one sync may be in flight.
   virtual void sync(SyncOp& op) = 0;
   // Returns true if data was written or segments were dropped since the last sync. Otherwise, a checkpoint
   // may skip this partition.
@@ -283,9 +286,10 @@ class PartitionLog {
 
   // Returns the log start offset that applying `rules` would give. Changes nothing.
   [[nodiscard]] virtual Offset retention_point(const RetentionRules& rules) const = 0;
-  // Adjusts append times after the wall clock jumped forward by `step_ms` (possibly 0) to `now_ms`. Segments
-  // written since open() do not age by the jump, and all append times are capped at `now_ms`. Returns true if
-  // a checkpoint must save a change.
+  // Adjusts the segments' append times after the wall clock jumped forward by `step_ms` (possibly 0) to
+  // `now_ms`. The times of segments written since open() move forward by `step_ms`, so that the jump does not
+  // make retention delete them early. All append times are also capped at `now_ms`. Returns true if a time
+  // changed, which the next checkpoint must save.
   virtual bool correct_append_times(WallMs step_ms, WallMs now_ms) = 0;
   // Advances the log start offset. Segments entirely below it become unreadable immediately. Their files are
   // deleted in the background after release_removed(), once no read uses them.
@@ -296,10 +300,12 @@ class PartitionLog {
   // Starts an empty log at any `offset` and keeps the old segments as a fallback. Before the next checkpoint,
   // call keep_new() to drop them, or return_to_old() to restore them and drop the new ones. Requires idle().
   virtual void start_over(Offset offset) = 0;
+  // Drops the old segments that start_over() kept.
   virtual void keep_new() = 0;
   // Records that the appended batches came from a replica that was compacted up to `until` (see
   // PartitionState).
   virtual void set_compacted(Offset until, WallMs tombstones_until) = 0;
+  // Restores the segments that start_over() kept, and drops those written since.
   virtual void return_to_old() = 0;
 
   // Returns whether `rules` call for a compaction now.

@@ -22,8 +22,9 @@ struct ResourceLimits {
   // The limit on append bytes in flight, which only a single large append may exceed. A long device queue
   // would delay WAL writes.
   std::uint64_t append_bytes_max = 1024 * 1024;
-  // The limit on read bytes in flight. It rises to match the append bytes in flight, so readers get as much
-  // bandwidth as writers but barely delay WAL writes under light load.
+  // The limit on read bytes in flight. It is small so that reads barely delay WAL writes on the same device.
+  // While more append bytes than this are in flight, the limit rises to that amount, so that readers get as
+  // much bandwidth as writers.
   std::uint32_t read_bytes = 128 * 1024;
   std::uint32_t opens_max = 16;         // opens and closes in flight; further ones queue
   std::uint32_t read_positions = 4096;  // 24 bytes each; a power of two

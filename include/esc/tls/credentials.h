@@ -34,7 +34,8 @@ class Credentials {
   // Installs the certificate and CAs for new sessions. If `client_cas` is empty, no client certificate is
   // accepted. On error, the previous credentials stay in use.
   [[nodiscard]] Status use(const pki::Identity& identity, const pki::Certificates& client_cas);
-  // Does the same with the contents of files that need no password.
+  // Parses the contents of the certificate, key and CA files and installs them like the overload above. The
+  // key must not require a password.
   [[nodiscard]] Status use(std::string_view certificate, std::string_view key,
                            std::string_view client_cas = {});
 

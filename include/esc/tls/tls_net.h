@@ -37,6 +37,7 @@ struct ReportedCertificate {
 struct TlsNetOptions {
   std::vector<ListenerTls> listeners;  // indexed by ListenerId; missing entries mean plaintext
   std::vector<ReportedCertificate> reported{};
+  // Runs handshake computations on another thread.
   StepExecutor give_away;
   Nanos handshake_max = 30 * kSecond;
 };

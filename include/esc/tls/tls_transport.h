@@ -77,14 +77,17 @@ class TlsTransport final : public io::Transport {
     Nanos until = 0;
   };
 
+  // Returns an unused connection object, creating one if necessary. The object stays in free_.
   [[nodiscard]] Link& next_link();
   // Returns the connection, or null if the id is stale.
   [[nodiscard]] Link* find(io::ConnectionId id) const;
+  // Returns the mode for a new connection to this address, based on the policy and any cached fallback.
   [[nodiscard]] Way way_to(const std::string& host, std::uint16_t port);
   void remember(const std::string& host, std::uint16_t port, Way way);
   void forget(const std::string& host, std::uint16_t port);
   // Keeps the plaintext alive until `loan` is released.
   void keep(io::ReceiveLoan loan, std::unique_ptr<std::byte[]> plain);
+  // Logs a rate-limited peer_tls_failed warning.
   void complain(std::string_view cause, std::string_view detail, std::string_view peer, std::string_view fix);
 
   io::Transport& inner_;
@@ -93,6 +96,7 @@ class TlsTransport final : public io::Transport {
   obs::LogLimiter limiter_;
   const LinkSecurity security_;
   const std::unique_ptr<LinkKeys> keys_;
+  // Runs handshake computations on another thread.
   const StepExecutor give_away_;
   std::vector<std::unique_ptr<Acceptor>> acceptors_;
   std::vector<std::unique_ptr<Link>> links_;  // indexed by ConnectionId::slot

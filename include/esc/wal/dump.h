@@ -13,8 +13,10 @@
 
 namespace esc::wal {
 
-// The classification of a frame. `stale` frames are normal. They were written before the segment was
-// recycled, or belong to a torn tail that an earlier recovery discarded.
+// The classification of a frame. A `stale` frame is normal. It was written before the segment was recycled,
+// or is an unacknowledged write that recovery discarded after a crash. A `foreign` frame belongs to another
+// WAL, a `misplaced` frame is not at the position that its header records, and an `unsupported` frame has an
+// unknown format version.
 enum class FrameState : std::uint8_t {
   ok,
   stale,
@@ -56,8 +58,9 @@ class DumpVisitor {
   virtual void on_malformed_entry(const DumpedFrame& frame, std::size_t position) = 0;
 };
 
-// Visits the segments in order of generation (unreadable ones last) and their frames in file order. Damage is
-// reported to the visitor. The call fails only if the directory or a file cannot be read.
+// Visits the segments in the order in which the WAL used them (unreadable ones last), and their frames in
+// file order. Damage is reported to the visitor. The call fails only if the directory or a file cannot be
+// read.
 [[nodiscard]] Status scan_directory(io::Files& files, const std::string& directory, DumpVisitor& visitor);
 
 }  // namespace esc::wal

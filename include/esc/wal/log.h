@@ -66,11 +66,12 @@ struct HardState {
   bool operator==(const HardState&) const = default;
 };
 
-// One frame to write; owned by the caller until `done` runs.
-// `frame` points to kBlockBytes-aligned memory: logfmt::kFrameHeaderBytes reserved for the header,
-// then `payload_bytes` of entries, then room up to the next multiple of kBlockBytes (the log zeroes
-// that padding). The log fills the header in place: after write() the frame is immutable and may be
-// read (sent to followers, served to consumers) at once.
+// A request to write one frame. The caller keeps it alive until `done` runs.
+//
+// `frame` points to memory aligned to kBlockBytes. It holds logfmt::kFrameHeaderBytes reserved for the
+// header, `payload_bytes` of entries, and padding up to the next multiple of kBlockBytes. write() fills in
+// the header and zeroes the padding. The memory does not change after write() returns, so the caller may read
+// it (for example, to send it to followers) while the disk write is in flight.
 struct FrameWrite {
   using Done = void (*)(FrameWrite&, Errc);
   std::byte* frame = nullptr;
@@ -214,9 +215,9 @@ class Log {
   // Returns whether a frame of `frame_bytes` (padded) may be submitted now. This requires fewer than `depth`
   // frames in flight and room in the active segment or the next spare.
   [[nodiscard]] virtual bool can_write(std::uint32_t frame_bytes) const = 0;
-  // Submits a frame. Requires can_write(). `first_index` must be above both the recorded commit index and the
-  // released index, and at most last_index() + 1. The frame supersedes existing entries from `first_index`
-  // on.
+  // Submits a frame, which supersedes existing entries from `first_index` on. Requires can_write().
+  // `first_index` must be at most last_index() + 1, and above both the recorded commit index and the index
+  // passed to release_through().
   virtual void write(FrameWrite& frame) = 0;
   // Returns the index of the last entry passed to write(), durable or not, or that of a later reset. After
   // recovery, it is at least the checkpointed index.
@@ -225,9 +226,10 @@ class Log {
   // has() and set_commit() but writes nothing. The call is optional because write() implies it.
   virtual void discard_from(Index first) = 0;
   // Advances the commit index. The call is cheap and ignores a lower index. Later frames record the index,
-  // capped at the last entry written, and an idle WAL writes a watermark frame for it. The WAL's entries
-  // through `commit` must be the committed ones. After truncating its log, the caller must therefore call
-  // discard_from() or write() before passing the new leader's commit index.
+  // capped at the last entry written, and an idle WAL writes a watermark frame for it.
+  //
+  // After truncating the Raft log, the caller must call discard_from() or write() before passing the new
+  // leader's commit index. Otherwise the WAL would record the old, conflicting entries as committed.
   virtual void set_commit(Index commit) = 0;
   // Returns the largest supported frame size, including padding.
   [[nodiscard]] virtual std::uint32_t frame_bytes_max() const = 0;

@@ -1,7 +1,9 @@
 // An incremental parser for Produce requests that are too large to buffer. It decodes the fields between the
-// record batches as they arrive, and the caller consumes the batches.
+// record batches as they arrive, and the caller consumes the batches. Each step parses the fields of the
+// request itself, of one topic or of one partition.
 //
-// Memory: it buffers only the fields of a step that spans input fragments. Errors: the same as for decode().
+// The parser buffers input only if the fields of a step span input fragments. It reports the same errors as
+// decode() in codec.h.
 #pragma once
 
 #include <cstdint>

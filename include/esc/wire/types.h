@@ -34,9 +34,9 @@ struct Uuid {
   friend auto operator<=>(const Uuid&, const Uuid&) = default;
 };
 
-// The record batches of a fetch response, either contiguous in `bytes` or scattered in `pieces` (buffers of
-// the tail cache and segment blocks). If `pieces` is not empty, `bytes` is ignored. A decoder always fills
-// `bytes`.
+// The record batches of a fetch response, either contiguous in `bytes` or scattered in `pieces` (recent
+// batches cached in memory, and blocks read from segment files). If `pieces` is not empty, `bytes` is
+// ignored. A decoder always fills `bytes`.
 struct Records {
   ByteView bytes{};
   std::span<const ByteView> pieces{};

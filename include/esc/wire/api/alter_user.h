@@ -18,8 +18,9 @@ struct AlterUserRequest {
   static constexpr std::int8_t kDelete = 3;
   static constexpr std::int8_t kLogOut = 4;  // ends `session`, and ignores the other fields
   static constexpr std::int8_t kAsItIs = -1;
-  // Added to kCreate or kChange if the request changes user groups, so that an older node rejects it. A new
-  // version would not work, because nodes do not advertise the versions of private APIs.
+  // A flag that the client adds to kCreate or kChange if the request changes user groups. An older node then
+  // rejects the unknown action instead of ignoring the user groups. A new API version cannot serve this
+  // purpose, because nodes do not advertise the versions of private APIs.
   static constexpr std::int8_t kWithGroups = 16;
 
   // A password that the client has salted, as in Kafka's AlterUserScramCredentials.
@@ -43,8 +44,8 @@ struct AlterUserRequest {
   std::int8_t locked = kAsItIs;
   Array<Upsertion> upsertions{};
   Array<std::int8_t> deletions{};  // mechanisms whose credentials are deleted
-  // How long the replaced passwords remain valid. The new passwords must then reuse their salt and iteration
-  // count.
+  // How long the replaced passwords remain valid. If they remain valid at all, the new passwords must use the
+  // same salt and iteration count as the replaced ones.
   std::int64_t former_ms = 0;
   std::int64_t session = 0;  // a console session is identified by its expiry time
   Array<String> groups_removed{};
