@@ -83,7 +83,7 @@ Result<io::Ports> open(const std::string& way, const std::string& device, const 
   const auto card = io::find_card(device);
   const auto ip = io::find_ipv4(address);
   if (!card || !ip) return fail(Errc::not_found, "no such device or address");
-  const io::PortsWanted wanted{.card = *card, .ip = *ip, .first_port = kPort};
+  const io::PortRequest wanted{.card = *card, .ip = *ip, .first_port = kPort};
   std::vector<std::string> warnings;  // about missing queues; the measurement needs only one
   return way == "udp"   ? io::open_udp_ports(wanted)
          : way == "xdp" ? io::open_xdp_ports(wanted)

@@ -162,7 +162,7 @@ void check_consumer_groups(const ConsumerGroupTuning& groups, Problems& problems
   }
 }
 
-void check_datagram(const NetTuning& net, Problems& problems) {
+void check_datagram_path(const NetTuning& net, Problems& problems) {
   if (in_addr ip{}; !net.datagram_address.empty() &&
                     (::inet_pton(AF_INET, net.datagram_address.c_str(), &ip) != 1 || ip.s_addr == 0)) {
     problems.push_back(fmt::format(
@@ -210,7 +210,7 @@ Status validate(const Config& config) {
   check_memory(config.tuning, problems);
   check_log(config.tuning, problems);
   check_messages(config, problems);
-  check_datagram(config.tuning.net, problems);
+  check_datagram_path(config.tuning.net, problems);
   check_raft(config.tuning.raft, problems);
   check_consumer_groups(config.tuning.consumer_groups, problems);
   if (problems.empty()) return {};

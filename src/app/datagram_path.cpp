@@ -16,65 +16,66 @@ namespace {
 constexpr std::uint32_t kDatagramMtuMin = 1280;
 
 template <class... Arguments>
-auto no_datagram(fmt::format_string<Arguments...> why, Arguments&&... arguments) {
+auto no_datagram_path(fmt::format_string<Arguments...> why, Arguments&&... arguments) {
   return fail(Errc::unsupported, fmt::format(why, std::forward<Arguments>(arguments)...));
 }
 
 // Finds the kernel network interface with the configured name, or else the one with the datagram address.
-Result<io::PortsWanted> find_interface(const NetTuning& net, const std::string& peer_host) {
+Result<io::PortRequest> find_interface(const NetTuning& net, const std::string& peer_host) {
   std::optional<io::Card> card;
   if (!net.datagram_device.empty()) {
     card = io::find_card(net.datagram_device);
     if (!card)
-      return no_datagram(
+      return no_datagram_path(
           "there is no network interface \"{}\": correct tuning.net.datagram_device; ip link lists the "
           "interfaces",
           net.datagram_device);
     if (net.datagram_address.empty() && card->ip == 0)
-      return no_datagram("{} has no IPv4 address: assign one to the interface", card->name);
-    if (net.datagram_address.empty()) return io::PortsWanted{.card = *card, .ip = card->ip};
+      return no_datagram_path("{} has no IPv4 address: assign one to the interface", card->name);
+    if (net.datagram_address.empty()) return io::PortRequest{.card = *card, .ip = card->ip};
   }
   const std::string& host = net.datagram_address.empty() ? peer_host : net.datagram_address;
   const auto ip = io::find_ipv4(host);
   if (!ip)
-    return no_datagram(
+    return no_datagram_path(
         "\"{}\" has no IPv4 address, which the datagram path requires: set tuning.net.datagram_address",
         host);
   const std::optional<io::Card> owner = io::card_of(*ip);
   if (net.datagram_path == DatagramBackend::dpdk && owner)
-    return no_datagram(
+    return no_datagram_path(
         "{} is assigned to {}, so the kernel would respond to datagrams meant for DPDK: set "
         "tuning.net.datagram_address to an unused address in that network",
         io::ipv4_text(*ip), owner->name);
   if (net.datagram_path != DatagramBackend::dpdk && !owner)
-    return no_datagram(
+    return no_datagram_path(
         "no local network interface has the address {}: set tuning.net.datagram_device or datagram_address",
         io::ipv4_text(*ip));
-  return io::PortsWanted{.card = card ? *card : *owner, .ip = *ip};
+  return io::PortRequest{.card = card ? *card : *owner, .ip = *ip};
 }
 
-Result<io::PortsWanted> find_ports(const Config& config) {
+Result<io::PortRequest> find_ports(const Config& config) {
   const NetTuning& net = config.tuning.net;
   const ClusterNode* const own = config.cluster.find(config.node.id);
   if (own == nullptr || config.cluster.nodes.size() < 2)
-    return no_datagram(
+    return no_datagram_path(
         "cluster.nodes lists no other node: remove tuning.net.datagram_path until the cluster has several "
         "nodes");
   if (net.datagram_path == DatagramBackend::dpdk) {
     if (Status status = dpdk::may_open_ports(net.datagram_device); !status)
       return std::unexpected(status.error());
     if (const auto on_bus = io::find_pci_card(net.datagram_device))
-      return io::PortsWanted{.card = *on_bus, .ip = io::find_ipv4(net.datagram_address).value_or(0)};
+      return io::PortRequest{.card = *on_bus, .ip = io::find_ipv4(net.datagram_address).value_or(0)};
   }
   const bool binds_one = config.peer.listen && !is_any_address(config.peer.listen->host);
   auto wanted = find_interface(net, binds_one ? config.peer.listen->host : own->peer.host);
   if (!wanted) return wanted;
   const io::Card& card = wanted->card;
-  if (!card.is_up) return no_datagram("{0} is down: run ip link set {0} up", card.name);
+  if (!card.is_up) return no_datagram_path("{0} is down: run ip link set {0} up", card.name);
   if (card.mtu < kDatagramMtuMin)
-    return no_datagram("{} has an MTU of {}: raise it to {} or more", card.name, card.mtu, kDatagramMtuMin);
+    return no_datagram_path("{} has an MTU of {}: raise it to {} or more", card.name, card.mtu,
+                            kDatagramMtuMin);
   if (net.datagram_path != DatagramBackend::udp && !card.is_ethernet)
-    return no_datagram(
+    return no_datagram_path(
         "{} is not an Ethernet interface: set tuning.net.datagram_path = \"udp\", or set datagram_device to "
         "an Ethernet interface",
         card.name);
@@ -136,7 +137,7 @@ std::string network_lines(const DatagramPlan& datagram_path, const topo::Plan& p
     return text + fmt::format("{:<20}off, replication uses only TCP{}{}\n", "Datagram path",
                               datagram_path.why_not.empty() ? "" : ": ", datagram_path.why_not);
   }
-  const io::PortsWanted& ports = datagram_path.ports;
+  const io::PortRequest& ports = datagram_path.ports;
   const io::Card& card = ports.card;
   text += fmt::format("{:<20}{} on {} (driver {}, NUMA node {}){}\n", "Datagram path",
                       to_string(datagram_path.port), card.name, card.driver.empty() ? "unknown" : card.driver,
@@ -159,7 +160,7 @@ std::string network_lines(const DatagramPlan& datagram_path, const topo::Plan& p
 std::string network_members(const DatagramPlan& datagram_path, const topo::Plan& placement,
                             std::string_view no_polling) {
   const auto text_or_null = [](std::string_view text) { return text.empty() ? "null" : json_string(text); };
-  const io::PortsWanted& ports = datagram_path.ports;
+  const io::PortRequest& ports = datagram_path.ports;
   const bool none = datagram_path.port == DatagramBackend::off;
   std::vector<std::string> cores;
   for (std::uint32_t core = 0; !none && core < ports.count; ++core) {
@@ -185,18 +186,18 @@ std::string network_members(const DatagramPlan& datagram_path, const topo::Plan&
 
 }  // namespace
 
-DatagramPlan plan_datagram(const Config& config, const topo::Plan& placement) {
+DatagramPlan plan_datagram_path(const Config& config, const topo::Plan& placement) {
   const NetTuning& net = config.tuning.net;
   DatagramPlan plan;
   if (net.datagram_path == DatagramBackend::off) return plan;
   auto ports = find_ports(config);
-  if (ports) return plan_datagram_on(*ports, net, placement);
+  if (ports) return plan_datagram_path_on(*ports, net, placement);
   plan.why_not = std::move(ports.error().message);
   return plan;
 }
 
-DatagramPlan plan_datagram_on(const io::PortsWanted& found, const NetTuning& net,
-                              const topo::Plan& placement) {
+DatagramPlan plan_datagram_path_on(const io::PortRequest& found, const NetTuning& net,
+                                   const topo::Plan& placement) {
   DatagramPlan plan;
   plan.port = net.datagram_path;
   plan.ports = found;
@@ -212,9 +213,9 @@ DatagramPlan plan_datagram_on(const io::PortsWanted& found, const NetTuning& net
   return plan;
 }
 
-io::Ports open_datagram(const Config& config, const topo::Plan& placement, obs::LogSource& log) {
+io::Ports open_datagram_path(const Config& config, const topo::Plan& placement, obs::LogSource& log) {
   if (config.tuning.net.datagram_path == DatagramBackend::off) return {};
-  DatagramPlan plan = plan_datagram(config, placement);
+  DatagramPlan plan = plan_datagram_path(config, placement);
   std::vector<std::string> warnings;
   Result<io::Ports> ports = open_ports(plan, placement, warnings);
   if (!ports) {
@@ -239,7 +240,7 @@ bool may_poll_cards(const Config& config, const topo::Plan& placement) {
 }
 
 std::string format_network_plan(const Config& config, const topo::Plan& placement, bool json) {
-  const DatagramPlan datagram_path = plan_datagram(config, placement);
+  const DatagramPlan datagram_path = plan_datagram_path(config, placement);
   return (json ? network_members : network_lines)(datagram_path, placement,
                                                   why_no_polling(config, placement, datagram_path));
 }

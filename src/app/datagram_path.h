@@ -17,17 +17,18 @@ namespace esc::app {
 struct DatagramPlan {
   DatagramBackend port = DatagramBackend::off;  // `off` means that only TCP is used
   std::string why_not;                          // why a configured path is unavailable; see cause_and_fix()
-  io::PortsWanted ports;                        // one port for each of the first ports.count cores
+  io::PortRequest ports;                        // one port for each of the first ports.count cores
   std::vector<std::string> warnings;
 };
 
 // Computes the plan. It changes no network card, so it is safe while a node is running. May block on DNS.
-[[nodiscard]] DatagramPlan plan_datagram(const Config& config, const topo::Plan& placement);
-// The part of plan_datagram() that does not depend on the machine. `found` has the card and the address.
-[[nodiscard]] DatagramPlan plan_datagram_on(const io::PortsWanted& found, const NetTuning& net,
-                                            const topo::Plan& placement);
+[[nodiscard]] DatagramPlan plan_datagram_path(const Config& config, const topo::Plan& placement);
+// The part of plan_datagram_path() that does not depend on the machine. `found` has the card and the address.
+[[nodiscard]] DatagramPlan plan_datagram_path_on(const io::PortRequest& found, const NetTuning& net,
+                                                 const topo::Plan& placement);
 // Computes the plan, opens its ports and logs the result. Returns no ports if only TCP is used.
-[[nodiscard]] io::Ports open_datagram(const Config& config, const topo::Plan& placement, obs::LogSource& log);
+[[nodiscard]] io::Ports open_datagram_path(const Config& config, const topo::Plan& placement,
+                                           obs::LogSource& log);
 
 // Returns whether the configuration allows busy polling of network cards.
 [[nodiscard]] bool may_poll_cards(const Config& config, const topo::Plan& placement);

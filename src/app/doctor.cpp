@@ -40,9 +40,10 @@ Finding evaluate_cpus(const Result<topo::Plan>& plan) {
   return finding;
 }
 
-void evaluate_datagram(const Config& config, const topo::Plan& placement, std::vector<Finding>& findings) {
+void evaluate_datagram_path(const Config& config, const topo::Plan& placement,
+                            std::vector<Finding>& findings) {
   if (config.tuning.net.datagram_path == DatagramBackend::off) return;
-  const DatagramPlan datagram_path = plan_datagram(config, placement);
+  const DatagramPlan datagram_path = plan_datagram_path(config, placement);
   Finding finding{
       .subject = kDatagramSubject,
       .event = "",
@@ -131,7 +132,7 @@ int examine(const Config& config, const topo::Topology& topology, const Result<t
   check_access_of_owner(config, findings);
   std::ranges::move(check_certificate_expiry(config), std::back_inserter(findings));
   findings.push_back(evaluate_cpus(plan));
-  if (plan) evaluate_datagram(config, *plan, findings);
+  if (plan) evaluate_datagram_path(config, *plan, findings);
   evaluate_names(config, findings);
   fmt::print("{}", json ? document(findings) : table(findings));
   const Grade worst = std::ranges::max(findings, {}, &Finding::grade).grade;

@@ -133,8 +133,8 @@ replica::RaftGroupOptions group_options(const Config& config, const NodeIdentity
   return group;
 }
 
-broker::MoreListener more_listener(const ListenerConfig& config, NodeId own) {
-  broker::MoreListener listener;
+broker::AdditionalListener more_listener(const ListenerConfig& config, NodeId own) {
+  broker::AdditionalListener listener;
   for (const ListenerConfig::AdvertisedAddress& told : config.advertise) {
     listener.addresses.push_back({.node = told.node == NodeId(0) ? own : told.node,
                                   .host = told.address.host,

@@ -141,7 +141,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
   const std::uint64_t descriptors = raise_descriptor_limit();
   const std::vector<replica::User> users = node_users(secret, config.cluster.previous_secret);
   mesh = std::make_unique<shard::Mesh>(cores, kMeshCapacity, waker);
-  ports = open_datagram(config, plan, log);
+  ports = open_datagram_path(config, plan, log);
   for (std::uint32_t core = 0; core < cores; ++core) {
     obs::Scope& metrics = registry.scope({{"cluster", identity.cluster_id}, {"core", std::to_string(core)}});
     io::LoopOptions of_loop = loop_options(config, plan, descriptors, metrics);

@@ -40,10 +40,10 @@ Task<Result<std::unique_ptr<KafkaLink>>> Connector::open_by(bool tls, const std:
                                                   .plaintext = !tls,
                                                   .token_groups = caller.token_groups,
                                                   .token_failure = std::string(token_failure)}};
-      status = co_await link->log_in(timeout, login);
+      status = co_await link->authenticate_sasl(timeout, login);
     }
     // Releases without SASL skip SCRAM. A node with kafka.tls cannot distinguish them from an impostor.
-    if (status && options_.tls && !link->logged_in())
+    if (status && options_.tls && !link->is_authenticated())
       status = fail(KafkaLink::kLoginRejected, "it does not offer SCRAM");
     if (status) co_return std::move(link);
     if (status.error().code != KafkaLink::kLoginRejected || secret + 1 >= users_.size())

@@ -51,7 +51,7 @@ Task<void> ConsumerMembership::live() {
   }
 }
 
-Task<Outcome<void>> ConsumerMembership::learn_names() {
+Task<Outcome<void>> ConsumerMembership::resolve_topic_names() {
   const std::shared_ptr<Kafka> kafka = kafka_;
   const auto metadata =
       co_await kafka->metadata(subscription_.pattern.empty() ? &subscription_.topics : nullptr);
@@ -98,7 +98,7 @@ Task<Outcome<Nanos>> ConsumerMembership::beat() {
   if (!answer.assignment) co_return answer.heartbeat_interval_ms* kMillisecond;
   const auto known = [this](const auto& topic) { return names_.contains(topic.topic_id); };
   if (!std::ranges::all_of(answer.assignment->topic_partitions, known)) {
-    const auto learnt = co_await learn_names();
+    const auto learnt = co_await resolve_topic_names();
     if (!learnt) co_return std::unexpected(learnt.error());
   }
   std::set<PartitionRef> partitions;

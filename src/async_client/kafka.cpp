@@ -126,7 +126,7 @@ Task<Outcome<client::Reply<wire::MetadataResponse>>> Kafka::metadata(const std::
   }
   auto reply = co_await ask<wire::MetadataResponse>(Place::any_node(), request);
   if (!reply) co_return std::unexpected(std::move(reply.error()));
-  contacts_.learn(reply->message);
+  contacts_.update_from_metadata(reply->message);
   co_return std::move(*reply);
 }
 

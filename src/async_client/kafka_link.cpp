@@ -16,7 +16,7 @@ using Transferred = Result<std::size_t>;
 }  // namespace
 
 KafkaLink::KafkaLink(boost::asio::io_context& context, std::string address)
-    : address_(std::move(address)), socket_(context, address_), dialogue_(auth::kNodeClientId) {}
+    : address_(std::move(address)), socket_(context, address_), request_tracker_(auth::kNodeClientId) {}
 
 Task<Status> KafkaLink::connect(Nanos time_limit) {
   if (!address_.contains(':'))
@@ -40,16 +40,16 @@ Task<Status> KafkaLink::open(Nanos time_limit, std::optional<ops::NodeKey> key) 
   Status status = co_await connect(time_limit);
   if (!status) co_return status;
   if (key) status = co_await start_tls(*key, time_limit);
-  if (status) status = co_await learn_versions(time_limit);
+  if (status) status = co_await fetch_api_versions(time_limit);
   if (!status && status.error().code == Errc::closed) status.error().code = kOtherProtocol;
   usable_ = status.has_value();
   co_return status;
 }
 
-Task<Status> KafkaLink::learn_versions(Nanos time_limit) {
+Task<Status> KafkaLink::fetch_api_versions(Nanos time_limit) {
   // Every broker supports version 0, and its response has all the fields that are needed.
   const wire::ApiVersionsRequest request;
-  const ByteView message = dialogue_.ask(ByteSpan(request_.get(), kRequestBytesMax), request, 0);
+  const ByteView message = request_tracker_.ask(ByteSpan(request_.get(), kRequestBytesMax), request, 0);
   const Result<ByteView> body = co_await exchange(message, time_limit);
   if (!body) co_return std::unexpected(body.error());
   versions_ = client::Reply<wire::ApiVersionsResponse>(*body, 0);
@@ -59,8 +59,8 @@ Task<Status> KafkaLink::learn_versions(Nanos time_limit) {
 
 // A release without SASL lacks the handshake or rejects the mechanism. Both count as success, because such a
 // node requires no authentication.
-Task<Status> KafkaLink::log_in(Nanos time_limit, const KafkaCredentials& login) {
-  logged_in_ = false;
+Task<Status> KafkaLink::authenticate_sasl(Nanos time_limit, const KafkaCredentials& login) {
+  is_authenticated_ = false;
   const wire::SaslHandshakeRequest requested{.mechanism = auth::mechanism_name(login.hash)};
   const auto offer = co_await call<wire::SaslHandshakeResponse>(requested, time_limit);
   if (!offer && offer.error().code == Errc::unsupported) co_return Status{};
@@ -76,7 +76,7 @@ Task<Status> KafkaLink::log_in(Nanos time_limit, const KafkaCredentials& login) 
   if (!last) co_return std::unexpected(last.error());
   const Status known = scram.verify(*last);
   if (!known) co_return fail(known.error().code, address_ + ": " + known.error().message);
-  logged_in_ = true;
+  is_authenticated_ = true;
   co_return Status{};
 }
 
@@ -93,7 +93,8 @@ Task<Result<std::string>> KafkaLink::say(std::string word, Nanos time_limit) {
 Task<Status> KafkaLink::perform(KafkaCall& call, Nanos time_limit, std::int16_t newest) {
   const auto version = client::pick_version(versions_.message, call.api(), newest);
   if (!version) co_return fail(Errc::unsupported, address_ + " does not support the required API version");
-  const ByteView request = call.encode(dialogue_, ByteSpan(request_.get(), kRequestBytesMax), *version);
+  const ByteView request =
+      call.encode(request_tracker_, ByteSpan(request_.get(), kRequestBytesMax), *version);
   const Result<ByteView> body = co_await exchange(request, time_limit);
   if (!body) co_return std::unexpected(body.error());
   if (!call.decode(*body, *version))
@@ -113,7 +114,7 @@ Task<Result<ByteView>> KafkaLink::exchange(ByteView request, Nanos time_limit) {
   }
   while (true) {
     if (const auto message = inbox_.next()) {
-      const auto body = dialogue_.take(*message);
+      const auto body = request_tracker_.take(*message);
       if (!body)
         co_return fail(Errc::corruption, address_ + " sent a response that does not match the request");
       usable_ = true;

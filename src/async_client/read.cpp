@@ -93,7 +93,7 @@ Errc take_records(const wire::FetchResponse::Partition& fetched, Isolation isola
   client::AbortedBatches aborted(fetched);
   wire::PlainRecords plain;
   while (const auto batch = batches.next()) {
-    const bool is_aborted = isolation == Isolation::read_committed && aborted.next_is_one(*batch);
+    const bool is_aborted = isolation == Isolation::read_committed && aborted.next_is_aborted(*batch);
     const bool is_unknown = isolation == Isolation::read_uncommitted && batch->transactional();
     if (!is_aborted && !batch->control() && batch->next_offset() > from) {
       const auto records = plain.of(*batch);

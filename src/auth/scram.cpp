@@ -83,14 +83,14 @@ std::string signed_text(std::string_view first_bare, std::string_view challenge,
 }
 
 // Returns the XOR of two strings of equal size.
-std::string either_or(std::string a, std::string_view b) {
+std::string xor_bytes(std::string a, std::string_view b) {
   for (std::size_t i = 0; i < a.size(); ++i) a[i] = static_cast<char>(a[i] ^ b[i]);
   return a;
 }
 
 }  // namespace
 
-Result<ScramServer::Asker> ScramServer::begin(std::string_view client_first) {
+Result<ScramServer::ClaimedIdentity> ScramServer::begin(std::string_view client_first) {
   *this = ScramServer(injected_bug_);
   const std::size_t group_bytes = client_first.contains(kTokenGroupsExtension) ? kGroupBytesOfTokenMax : 0;
   if (client_first.size() > kScramBytesMax + group_bytes) return no_scram("it is too long");
@@ -100,7 +100,7 @@ Result<ScramServer::Asker> ScramServer::begin(std::string_view client_first) {
     return fail(Errc::unsupported, "TLS channel binding is not supported; choose a mechanism without -PLUS");
   // "y" means that the client supports channel binding but the server did not offer it.
   if (binding != "n" && binding != "y") return no_scram("it does not begin with n, or y,");
-  Asker asker;
+  ClaimedIdentity asker;
   if (std::string_view identity = take_part(rest); !identity.empty()) {
     const auto value = take_value(identity, 'a');
     auto name = value ? read_name(*value) : std::nullopt;
@@ -175,7 +175,7 @@ Result<std::string> ScramServer::finish(std::string_view client_final) {
     const std::string signature = hmac(each->hash, each->stored_key, text);
     if (proof->size() != signature.size())
       return no_scram("the proof has the wrong length for this mechanism");
-    if (!same_secret(digest(each->hash, either_or(*proof, signature)), each->stored_key)) continue;
+    if (!same_secret(digest(each->hash, xor_bytes(*proof, signature)), each->stored_key)) continue;
     used_former_ = each != &credential_;
     return "v=" + to_base64(hmac(each->hash, each->server_key, text));
   }
@@ -237,7 +237,7 @@ Result<std::string> ScramClient::respond(std::string_view challenge) {
   const std::string unproven = "c=" + to_base64(header_for(acts_for_)) + ",r=" + std::string(*nonce);
   const std::string text = signed_text(first_bare_, challenge, unproven);
   server_signature_ = hmac(hash_, credential.server_key, text);
-  const std::string proof = either_or(client_key(hash_, salted), hmac(hash_, credential.stored_key, text));
+  const std::string proof = xor_bytes(client_key(hash_, salted), hmac(hash_, credential.stored_key, text));
   return unproven + ",p=" + to_base64(proof);
 }
 

@@ -171,7 +171,7 @@ std::string utf8(std::string_view name) {
   return text;
 }
 
-std::string told(std::string_view text) {
+std::string unescape_client_name(std::string_view text) {
   std::string name = typed(text);
   return is_utf8(name) ? std::string(text) : name;
 }

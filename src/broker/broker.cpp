@@ -35,7 +35,7 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       metadata_receiver_(std::make_unique<MetadataReceiver>(context_, *clients_)),
       coordinators_(std::make_unique<Coordinators>(context_)),
       transactions_(std::make_unique<Transactions>(context_, *coordinators_, metrics)),
-      late_catalog_(std::make_unique<CatalogWaiters>(context_, request_manager_)),
+      catalog_waiters_(std::make_unique<CatalogWaiters>(context_, request_manager_)),
       leader_hints_(std::make_unique<LeaderHints>(context_, request_manager_)),
       canaries_(std::make_unique<Canaries>(context_)),
       produce_queue_(std::make_unique<ProduceQueue>(context_)),
@@ -81,7 +81,7 @@ std::uint32_t Broker::do_work(Nanos now) {
   limit_survey_->do_work(now);
   work += ended_waits_->do_work(context_.router());
   clients_->close_outdated_sessions();  // before requests that waited for the catalog resume
-  work += late_catalog_->do_work(now) + produce_queue_->do_work() + leader_hints_->do_work(now);
+  work += catalog_waiters_->do_work(now) + produce_queue_->do_work() + leader_hints_->do_work(now);
   work += request_manager_.do_work(now);
   clients_->do_work(now);
   context_.denials().do_work(now);

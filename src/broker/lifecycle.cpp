@@ -49,7 +49,7 @@ bool every_group_led(const CoreContext& context) {
 // A new single node sets its feature level first, so that the first client sees all features.
 bool controller_may_start(Broker& broker) {
   return !is_single(broker.context()) ||
-         (every_group_led(broker.context()) && !broker.controller().upgrade().new_log_waits());
+         (every_group_led(broker.context()) && !broker.controller().upgrade().initial_level_pending());
 }
 
 void start_controller(Broker& broker) {
@@ -70,7 +70,7 @@ bool controller_ready(Broker& broker, Nanos now) {
   Controller& controller = broker.controller();
   if (!controller.ready()) return false;
   const bool settled = every_group_led(broker.context()) && broker.context().cluster().current() &&
-                       !controller.upgrade().new_log_waits();
+                       !controller.upgrade().initial_level_pending();
   return is_single(broker.context()) || settled || now - controller.started_at() >= kFirstLeaderTimeout;
 }
 

@@ -121,7 +121,7 @@ void Broker::on_service(RaftGroupId group, NodeId from, peer::Service service, B
     case kServiceQuorumRequest:
     case kServiceQuorum: return quorum_status_->on_service(from, service, payload);
     case kServiceForwardedRequest:
-    case kServiceForwardedResponse: return late_catalog_->on_service(from, service, payload);
+    case kServiceForwardedResponse: return catalog_waiters_->on_service(from, service, payload);
     default: break;
   }
   if (!controller_->live()) return;
@@ -131,7 +131,7 @@ void Broker::on_service(RaftGroupId group, NodeId from, peer::Service service, B
     case kServiceAdminDone: return controller_->relay().on_outcomes(service.tag, payload);
     case kServiceLevels: return controller_->upgrade().on_heard(payload);
     case kServiceCatalogKnown: return controller_->queue().known_at(from, Index(service.tag));
-    case kServiceHome: return controller_->node_admin().on_home(from, payload);
+    case kServiceHome: return controller_->node_admin().on_address_report(from, payload);
     case kServiceLease:
     case kServiceLeaseGiven: return controller_->authorization().on_service(from, service, payload);
     default: break;

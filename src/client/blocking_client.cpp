@@ -37,7 +37,7 @@ Result<BlockingClient> BlockingClient::connect(const std::string& address, const
   if (!versions) return std::unexpected(versions.error());
   client.versions_ = std::move(*versions);
   if (speaker.access != nullptr && speaker.access->login && !is_path(address)) {
-    if (Status status = client.log_in(*speaker.access->login); !status)
+    if (Status status = client.authenticate_sasl(*speaker.access->login); !status)
       return std::unexpected(std::move(status.error()));
   } else {
     client.may_need_authentication_ = !is_path(address) && client.offers(wire::ApiKey::sasl_handshake);
@@ -48,8 +48,8 @@ Result<BlockingClient> BlockingClient::connect(const std::string& address, const
 Status BlockingClient::reauthenticate_if_due() {
   if (!reauthentication_due()) return {};
   reauthenticate_at_ = Deadline::max();
-  const SaslCredentials& login = *speaker_.access->login;
-  Status status = log_in(login);
+  const SaslCredentials& login = *client_program_.access->login;
+  Status status = authenticate_sasl(login);
   if (status && login.tokens != nullptr && session_lifetime_.count() > 0 &&
       session_lifetime_ < kRenewedSessionMin) {
     status =
@@ -60,7 +60,7 @@ Status BlockingClient::reauthenticate_if_due() {
   return status;
 }
 
-Status BlockingClient::log_in(const SaslCredentials& login) {
+Status BlockingClient::authenticate_sasl(const SaslCredentials& login) {
   const auto rejected = [&](wire::ApiKey api, std::string why) {
     return failure(api, Kind::authentication_failed, Errc::invalid_argument, std::move(why));
   };
@@ -73,7 +73,7 @@ Status BlockingClient::log_in(const SaslCredentials& login) {
                               : login.hash            ? auth::mechanism_name(*login.hash)
                                                       : "PLAIN");
   // This client id lets a node authenticate regardless of the listener's enabled mechanisms.
-  if (login.user.starts_with(auth::kNodeUserPrefix)) dialogue_ = RequestTracker(auth::kNodeClientId);
+  if (login.user.starts_with(auth::kNodeUserPrefix)) request_tracker_ = RequestTracker(auth::kNodeClientId);
   const auto begun =
       call<wire::SaslHandshakeResponse>(wire::SaslHandshakeRequest{.mechanism = mechanism}, /*newest=*/1);
   if (!begun) return std::unexpected(begun.error());
@@ -151,7 +151,7 @@ Result<ByteView> BlockingClient::exchange(wire::ApiKey api, ByteView request) {
       return explain_close(api, *socket, Kind::not_sent, error);
     }
     if (const auto message = socket->next_message()) {
-      const auto body = dialogue_.take(*message);
+      const auto body = request_tracker_.take(*message);
       if (!body) return unreadable(api, body.error());
       socket_ = std::move(socket);
       may_need_authentication_ = false;
@@ -172,7 +172,7 @@ Result<ByteView> BlockingClient::exchange(wire::ApiKey api, ByteView request) {
 std::unexpected<Error> BlockingClient::explain_close(wire::ApiKey api, const Socket& socket, Kind kind,
                                                      int error) const {
   if (const auto tls = socket.tls_failure()) return failure(api, tls->kind, tls->code, tls->cause);
-  const bool is_plain = speaker_.access == nullptr || !speaker_.access->tls;
+  const bool is_plain = client_program_.access == nullptr || !client_program_.access->tls;
   const bool is_first = api == wire::ApiKey::api_versions && !is_path(address_);
   const bool is_unauthenticated = may_need_authentication_ && requires_authentication();
   // Older nodes close at once. Newer ones still serve ApiVersions, because the client may continue with SASL.
@@ -190,7 +190,7 @@ std::unexpected<Error> BlockingClient::explain_close(wire::ApiKey api, const Soc
 bool BlockingClient::requires_authentication() const {
   const Deadline deadline =
       std::min<Deadline>(deadline_, Deadline::clock::now() + kAuthenticationProbeTimeout);
-  auto probe = connect(address_, speaker_, deadline, deadline);
+  auto probe = connect(address_, client_program_, deadline, deadline);
   if (!probe) return false;
   probe->may_need_authentication_ = false;
   wire::MetadataRequest request;
@@ -201,8 +201,8 @@ bool BlockingClient::requires_authentication() const {
 
 std::unexpected<Error> BlockingClient::failure(wire::ApiKey api, Kind kind, Errc code, std::string cause,
                                                std::size_t position) const {
-  return fail(code,
-              speaker_.explain({kind, code, std::move(cause), position, address_, &wire::api_info(api)}));
+  return fail(code, client_program_.explain(
+                        {kind, code, std::move(cause), position, address_, &wire::api_info(api)}));
 }
 
 std::unexpected<Error> BlockingClient::unreadable(wire::ApiKey api, const wire::DecodeError& error) const {

@@ -28,7 +28,7 @@ Status BlockingCluster::visit(Deadline deadline, Use use) {
   for (std::size_t i = 0; i < addresses.size(); ++i) {
     const auto now = Clock::now();
     const auto part = (std::max(deadline, now) - now) / static_cast<std::int64_t>(addresses.size() - i);
-    auto client = BlockingClient::connect(addresses[i], speaker_, now + part, now + part);
+    auto client = BlockingClient::connect(addresses[i], client_program_, now + part, now + part);
     const Status used = client ? use(*client) : std::unexpected(client.error());
     if (used) return used;
     last = used.error();
@@ -45,7 +45,7 @@ Result<BlockingClient> BlockingCluster::any(Deadline deadline) {
     if (choice) {
       const auto metadata = metadata_of(client, {});
       if (!metadata) return std::unexpected(metadata.error());
-      contacts_.learn(metadata->message);
+      contacts_.update_from_metadata(metadata->message);
       lost = metadata->message.controller_id < 0;
     }
     found.emplace(std::move(client));
@@ -64,7 +64,7 @@ Result<BlockingClient> BlockingCluster::controller(Deadline deadline) {
   if (!metadata) return std::unexpected(metadata.error());
   const std::string address = address_in(metadata->message, metadata->message.controller_id);
   if (address.empty() || address == found->address()) return found;
-  return BlockingClient::connect(address, speaker_, deadline, deadline);
+  return BlockingClient::connect(address, client_program_, deadline, deadline);
 }
 
 Result<Coordinator> BlockingCluster::coordinator_of(std::string_view name, Deadline deadline, KeyType type) {
@@ -78,7 +78,7 @@ Result<Coordinator> BlockingCluster::coordinator_of(std::string_view name, Deadl
 Result<TopicMap> BlockingCluster::look(BlockingClient& client, const std::string& topic) {
   const auto metadata = metadata_of(client, {&topic, 1});
   if (!metadata) return std::unexpected(metadata.error());
-  contacts_.learn(metadata->message);
+  contacts_.update_from_metadata(metadata->message);
   if (metadata->message.topics.size() != 1)
     return fail(Errc::corruption, client.address() + " returned no metadata for topic " + topic);
   return map_of(metadata->message, metadata->message.topics[0]);

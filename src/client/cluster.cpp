@@ -80,7 +80,7 @@ bool may_describe_cluster(const wire::DescribeClusterResponse& answer) {
          (static_cast<std::uint32_t>(operations) & auth::bit(auth::Operation::describe)) != 0;
 }
 
-void Contacts::learn(const wire::MetadataResponse& metadata) {
+void Contacts::update_from_metadata(const wire::MetadataResponse& metadata) {
   for (const auto& broker : metadata.brokers) {
     std::string address = address_text(broker.host, broker.port);
     std::erase(nodes_, address);

@@ -5,7 +5,7 @@
 namespace esc::client {
 
 Link::Link(io::Loop& loop, const std::string& host, std::uint16_t port, std::string_view client_id)
-    : loop_(loop), dialogue_(client_id) {
+    : loop_(loop), request_tracker_(client_id) {
   const auto id = loop.connect(host, port, *this);
   if (id) id_ = *id;
   dead_ = closed_ = !id;
@@ -36,7 +36,7 @@ void Link::on_received(ByteView bytes, io::ReceiveLoan loan) {
     const auto message = inbox_.next();
     nonsense_ = inbox_.broken();
     if (!message) break;
-    const auto body = dialogue_.take(*message);
+    const auto body = request_tracker_.take(*message);
     if (!body) nonsense_ = body.error().reason;
     if (!body) break;
     const Call call = std::move(calls_.front());

@@ -19,11 +19,11 @@ std::optional<std::int16_t> pick_version(const wire::ApiVersionsResponse& server
 wire::Decoded<ByteView> RequestTracker::take(ByteView message) {
   if (pending_.empty())
     return std::unexpected(wire::DecodeError{Errc::out_of_order, "no request is in flight", 0});
-  const PendingRequest question = pending_.front();
+  const PendingRequest pending_request = pending_.front();
   pending_.pop_front();
-  const auto response = wire::parse_response(message, question.api, question.version);
+  const auto response = wire::parse_response(message, pending_request.api, pending_request.version);
   if (!response) return std::unexpected(response.error());
-  if (response->correlation_id != question.number)
+  if (response->correlation_id != pending_request.number)
     return std::unexpected(
         wire::DecodeError{Errc::out_of_order, "the correlation id does not match the request", 0});
   return response->body;

@@ -12,7 +12,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "tls_line.h"
+#include "tls_client_session.h"
 
 namespace esc::client {
 
@@ -130,7 +130,7 @@ std::expected<std::unique_ptr<Socket>, ClientError> Socket::open(const std::stri
 std::expected<void, ClientError> Socket::start_tls(const Access& access, const std::string& host,
                                                    Deadline deadline) {
   using Kind = ClientError::Kind;
-  auto line = TlsLine::open(access, host);
+  auto line = TlsClientSession::open(access, host);
   if (!line)
     return std::unexpected(
         ClientError{.kind = Kind::bad_certificates, .code = Errc::invalid_argument, .cause = line.error()});

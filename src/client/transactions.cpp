@@ -31,7 +31,7 @@ AbortedBatches::AbortedBatches(const wire::FetchResponse::Partition& fetched) {
   std::ranges::sort(ahead_, std::greater(), &wire::FetchResponse::AbortedTransaction::first_offset);
 }
 
-bool AbortedBatches::next_is_one(const wire::BatchView& batch) {
+bool AbortedBatches::next_is_aborted(const wire::BatchView& batch) {
   for (; !ahead_.empty() && ahead_.back().first_offset <= batch.last_offset(); ahead_.pop_back())
     producers_.insert(ahead_.back().producer_id);
   if (batch.control()) producers_.erase(batch.producer_id());

@@ -56,7 +56,7 @@ struct Table {
     }
   }
   // Copies the assignment from the table to the members.
-  void notify(std::vector<Assignee>& members) const {
+  void write_assignments(std::vector<Assignee>& members) const {
     for (Assignee& member : members) member.partitions.clear();
     for (const auto& [id, topic] : topics) {
       for (std::size_t i = 0; i < topic.owners.size(); ++i) {
@@ -84,13 +84,13 @@ void assign_range(std::vector<Assignee>& members) {
       }
     }
   }
-  table.notify(members);
+  table.write_assignments(members);
 }
 
 // Assigns the partitions of one pool so that its members' loads differ by at most one.
-class Dealer {
+class PoolBalancer {
  public:
-  Dealer(Pool& pool, std::vector<std::uint32_t>& loads) : pool_(pool), loads_(loads) {
+  PoolBalancer(Pool& pool, std::vector<std::uint32_t>& loads) : pool_(pool), loads_(loads) {
     for (const std::uint32_t reader : pool.readers) order_.emplace(loads[reader], reader);
   }
 
@@ -162,13 +162,13 @@ void assign_uniform(std::vector<Assignee>& members) {
       ++loads[i];
     }
   }
-  for (Pool& pool : table.pools) Dealer(pool, loads).deal();
+  for (Pool& pool : table.pools) PoolBalancer(pool, loads).deal();
   bool moved = true;
   for (int round = 0; moved && round < kRoundsMax; ++round) {
     moved = false;
-    for (Pool& pool : table.pools) moved = Dealer(pool, loads).balance() || moved;
+    for (Pool& pool : table.pools) moved = PoolBalancer(pool, loads).balance() || moved;
   }
-  table.notify(members);
+  table.write_assignments(members);
 }
 
 struct Assignor {

@@ -97,7 +97,7 @@ Partitions get_partitions(ByteReader& reader) {
         partitions.push_back({topic, static_cast<std::int32_t>(index)});
     }
   }
-  put_in_order(partitions);
+  sort_unique(partitions);
   return partitions;
 }
 

@@ -65,7 +65,7 @@ LiveConsumer& ConsumerGroup::rename(std::string_view member, std::string_view na
 
 // --- Subscriptions ---
 
-Reading ConsumerGroup::resolve(const Interest& interest, const SharedReading& shared,
+Reading ConsumerGroup::resolve(const Interest& interest, const SharedSubscription& shared,
                                const Topics& topics) const {
   Reading reading;
   const auto add = [&](const TopicInfo& topic) { reading.push_back({topic.id, topic.partitions}); };
@@ -85,7 +85,7 @@ Reading ConsumerGroup::resolve(const Interest& interest, const SharedReading& sh
       if (topic && shared.pattern->matches(topic->name)) add(*topic);
     }
   }
-  put_in_order(reading);
+  sort_unique(reading);
   return reading;
 }
 

@@ -39,7 +39,7 @@ struct Interest {
 };
 
 // A resolved subscription, shared by all members with the same Interest.
-struct SharedReading {
+struct SharedSubscription {
   std::uint32_t members = 0;
   std::optional<TopicPattern> pattern;
   std::string host;  // client address of the first member
@@ -47,7 +47,7 @@ struct SharedReading {
 };
 
 struct LiveConsumer : ConsumerMember {
-  std::map<Interest, SharedReading>::iterator reads;
+  std::map<Interest, SharedSubscription>::iterator reads;
   Partitions target;
   Partitions gained;  // partitions received in the member's current epoch
   Nanos session_until = Coordinator::kNever;
@@ -102,13 +102,13 @@ class ConsumerGroup : public TimedGroup {
   struct Hash {
     std::size_t operator()(const TopicPartition& partition) const;
   };
-  [[nodiscard]] Reading resolve(const Interest& interest, const SharedReading& shared,
+  [[nodiscard]] Reading resolve(const Interest& interest, const SharedSubscription& shared,
                                 const Topics& topics) const;
   void unsubscribe(LiveConsumer& member);
   void make_targets(Nanos now);
   void release(const Partitions& partitions);
 
-  std::map<Interest, SharedReading> readings_;
+  std::map<Interest, SharedSubscription> readings_;
   std::unordered_set<TopicPartition, Hash> taken_;  // partitions that are assigned or being revoked
   std::uint64_t topics_version_ = 0;
   Nanos next_targets_ = 0;

@@ -13,7 +13,7 @@ namespace {
 constexpr std::int32_t kEpochJoin = 0;
 constexpr std::int32_t kEpochLeave = -1;
 // Divides the heartbeat interval of a member that waits for others to release partitions.
-constexpr std::int32_t kHurry = 10;
+constexpr std::int32_t kHeartbeatSpeedup = 10;
 
 // Assigns the value and returns true if it changed.
 template <class T, class U>
@@ -37,7 +37,7 @@ Partitions read_owned(const HeartbeatRequest& request) {
   for (const auto& topic : *request.topic_partitions) {
     for (const std::int32_t index : topic.partitions) owned.push_back({topic.topic_id, index});
   }
-  put_in_order(owned);
+  sort_unique(owned);
   return owned;
 }
 
@@ -85,7 +85,7 @@ bool update_reading(ConsumerGroup& group, LiveConsumer& member, const HeartbeatR
   std::vector<std::string> names = member.topics;
   if (request.subscribed_topic_names) {
     names.assign(request.subscribed_topic_names->begin(), request.subscribed_topic_names->end());
-    put_in_order(names);
+    sort_unique(names);
   }
   std::string pattern(request.subscribed_topic_regex.value_or(member.pattern));
   return group.subscribe(member, std::move(names), std::move(pattern), &viewer, topics);
@@ -181,7 +181,7 @@ void Coordinator::respond_to_consumer(Token token, const ConsumerGroup& group, c
   result.token = token;
   result.member_id = member.id;
   result.generation = member.epoch;
-  result.heartbeat_interval_ms = times_of(group).heartbeat_interval_ms / (waits ? kHurry : 1);
+  result.heartbeat_interval_ms = times_of(group).heartbeat_interval_ms / (waits ? kHeartbeatSpeedup : 1);
   if (with_partitions) result.partitions = member.assigned;
   reply(std::move(result));
 }

@@ -73,7 +73,7 @@ Partitions read_partitions(Reader& reader, const Topics& topics) {
       if (topic && index >= 0 && index < topic->partitions) partitions.push_back({topic->id, index});
     }
   }
-  put_in_order(partitions);
+  sort_unique(partitions);
   return partitions;
 }
 
@@ -92,7 +92,7 @@ std::optional<Subscription> read_subscription(ByteView metadata, const Topics& t
     if (ahead.number<std::int16_t>() >= 0) subscription.rack = std::string(reader.text());
   }
   if (reader.failed() || subscription.version < 0) return std::nullopt;
-  put_in_order(subscription.topics);
+  sort_unique(subscription.topics);
   return subscription;
 }
 

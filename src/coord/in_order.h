@@ -7,7 +7,7 @@
 namespace esc::coord {
 
 template <class T>
-void put_in_order(std::vector<T>& items) {
+void sort_unique(std::vector<T>& items) {
   std::ranges::sort(items);
   items.erase(std::ranges::unique(items).begin(), items.end());
 }

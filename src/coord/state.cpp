@@ -161,12 +161,12 @@ bool State::apply(Index index, WallMs timestamp, ByteView bytes) {
 
 void State::advance(Index index, WallMs timestamp) {
   applied_ = index;
-  if (was_far_ahead(log_time_ms_, timestamp)) end_times_by(timestamp);
+  if (was_far_ahead(log_time_ms_, timestamp)) clamp_timestamps(timestamp);
   log_time_ms_ = log_time_after(log_time_ms_, timestamp);
 }
 
 // Clamps stored timestamps to `now_ms` after a wrong clock has put them in the future.
-void State::end_times_by(std::int64_t now_ms) {
+void State::clamp_timestamps(std::int64_t now_ms) {
   for (auto& [name, group] : groups_) {
     before_change(name);
     group.empty_since_ms = std::min(group.empty_since_ms, now_ms);

@@ -16,7 +16,7 @@ Status may_open_ports(const std::string&) {
   return absent();
 }
 
-Result<io::Ports> open_ports(const io::PortsWanted&, const std::vector<std::uint32_t>&,
+Result<io::Ports> open_ports(const io::PortRequest&, const std::vector<std::uint32_t>&,
                              std::vector<std::string>&) {
   return absent();
 }

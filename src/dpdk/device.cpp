@@ -34,16 +34,16 @@ constexpr std::uint32_t kBuffersOfQueue = 2048;  // enough for both rings and th
 
 // Captures DPDK's log output, which would otherwise mix with the server log on stderr. Only the first message
 // is kept, because later ones are its consequences.
-class Complaints {
+class DpdkLogCapture {
  public:
-  static Complaints& all() {
-    static Complaints complaints;
+  static DpdkLogCapture& all() {
+    static DpdkLogCapture complaints;
     return complaints;
   }
   void begin() {
     cookie_io_functions_t functions{};
     functions.write = [](void* self, const char* text, std::size_t bytes) {
-      static_cast<Complaints*>(self)->note({text, bytes});
+      static_cast<DpdkLogCapture*>(self)->note({text, bytes});
       return static_cast<ssize_t>(bytes);
     };
     rte_openlog_stream(::fopencookie(this, "w", functions));
@@ -65,7 +65,7 @@ class Complaints {
 };
 
 Status rejected(const std::string& what, int error) {
-  return fail(Errc::unsupported, what + " (" + Complaints::all().first_or(error) +
+  return fail(Errc::unsupported, what + " (" + DpdkLogCapture::all().first_or(error) +
                                      "): see /usr/share/doc/escd/reference/kernel-bypass.md for DPDK's "
                                      "requirements and the supported network cards");
 }
@@ -102,7 +102,7 @@ Status start_dpdk(const io::Card& card, const std::vector<std::uint32_t>& cpus) 
   (void)::sched_setaffinity(0, sizeof housekeeping, &housekeeping);
   for (const Constructor* construct = first_constructor; construct != constructors_end; ++construct)
     (*construct)();
-  Complaints::all().begin();
+  DpdkLogCapture::all().begin();
   const int result = rte_eal_init(static_cast<int>(arguments.size()), arguments.data());
   (void)::sched_setaffinity(0, sizeof before, &before);
   if (result < 0) return rejected("cannot initialize DPDK", rte_errno);
@@ -165,7 +165,7 @@ bool take_reset() {
   return reset_flag().exchange(false, std::memory_order_relaxed);
 }
 
-Status Device::open(const io::PortsWanted& wanted, const std::vector<std::uint32_t>& cpus,
+Status Device::open(const io::PortRequest& wanted, const std::vector<std::uint32_t>& cpus,
                     std::vector<std::string>& warnings) {
   if (Status status = start_dpdk(wanted.card, cpus); !status) return status;
   if (const int error = start(wanted.count); error != 0)
@@ -215,7 +215,7 @@ int Device::start(std::uint32_t queues) {
   return error;
 }
 
-Status Device::steer(const io::PortsWanted& wanted, std::uint16_t queue) {
+Status Device::steer(const io::PortRequest& wanted, std::uint16_t queue) {
   rte_flow_attr incoming{};
   incoming.ingress = 1;
   rte_flow_item_udp port{};

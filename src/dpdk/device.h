@@ -20,7 +20,7 @@ class Device {
   ~Device();
   Device(const Device&) = delete;
   Device& operator=(const Device&) = delete;
-  [[nodiscard]] Status open(const io::PortsWanted& wanted, const std::vector<std::uint32_t>& cpus,
+  [[nodiscard]] Status open(const io::PortRequest& wanted, const std::vector<std::uint32_t>& cpus,
                             std::vector<std::string>& warnings);
 
   // Returns the number of queues. Queue i receives UDP port `first_port + i`, and queue 0 also receives all
@@ -31,7 +31,7 @@ class Device {
 
  private:
   [[nodiscard]] int start(std::uint32_t queues);
-  [[nodiscard]] Status steer(const io::PortsWanted& wanted, std::uint16_t queue);
+  [[nodiscard]] Status steer(const io::PortRequest& wanted, std::uint16_t queue);
 
   std::uint16_t queues_ = 0;
   rte_mempool* pool_ = nullptr;

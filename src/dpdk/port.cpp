@@ -83,7 +83,7 @@ class QueuePort final : public io::Port {
 
 }  // namespace
 
-Result<io::Ports> open_ports(const io::PortsWanted& wanted, const std::vector<std::uint32_t>& cpus,
+Result<io::Ports> open_ports(const io::PortRequest& wanted, const std::vector<std::uint32_t>& cpus,
                              std::vector<std::string>& warnings) {
   const auto device = std::make_shared<Device>();
   if (Status status = device->open(wanted, cpus, warnings); !status)

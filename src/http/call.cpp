@@ -12,12 +12,12 @@ namespace esc::http {
 
 Outcome<json::JsonView> Call::object() const {
   const auto body = json::JsonView::parse(request.body);
-  if (!body) return std::unexpected(no_json(request.body));
+  if (!body) return std::unexpected(json_syntax_error(request.body));
   if (!body->is_object()) return reject(400, "the body must be a JSON object");
   return *body;
 }
 
-ApiError no_json(std::string_view text, json::LinePlace begins) {
+ApiError json_syntax_error(std::string_view text, json::LinePlace begins) {
   if (decode_saved_text(text) != text) {
     return {.status = 400,
             .code = 400,

@@ -34,7 +34,7 @@ struct Call {
 };
 
 // Returns an error that explains why `text` is not valid JSON, with the line and column.
-[[nodiscard]] ApiError no_json(std::string_view text, json::LinePlace begins = {});
+[[nodiscard]] ApiError json_syntax_error(std::string_view text, json::LinePlace begins = {});
 
 using HandlerResult = Outcome<ops::HttpResponse>;
 

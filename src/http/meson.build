@@ -7,7 +7,7 @@ module_sources = files('auth/caller_permissions.cpp', 'auth/client_address.cpp',
   'console/api_history.cpp', 'console/api_proxy.cpp', 'console/api_records.cpp', 'console/api_denials.cpp', 'console/api_search.cpp',
   'console/api_session.cpp', 'console/api_state.cpp', 'console/api_topic_changes.cpp', 'console/api_topics.cpp', 'console/api_transactions.cpp',
   'console/api_users.cpp', 'console/console.cpp', 'console/response_cache.cpp', 'fields.cpp', 'parameters.cpp', 'proxy.cpp', 'rest/consumer.cpp',
-  'rest/conversation.cpp', 'rest/delivery.cpp', 'rest/relay.cpp', 'rest/times.cpp', 'rest/v2.cpp', 'rest/v2_consumers.cpp', 'rest/v2_records.cpp',
+  'rest/duplex_exchange.cpp', 'rest/delivery.cpp', 'rest/relay.cpp', 'rest/times.cpp', 'rest/v2.cpp', 'rest/v2_consumers.cpp', 'rest/v2_records.cpp',
   'rest/v2_topics.cpp', 'rest/v3_acls.cpp', 'rest/v3_cluster.cpp', 'rest/v3_configs.cpp', 'rest/v3_groups.cpp', 'rest/v3_partitions.cpp',
   'rest/v3_records.cpp', 'rest/v3_topics.cpp', 'routes.cpp', 'services.cpp', 'site.cpp', 'stream.cpp') + [console_pack]
 module_needs = ['base', 'wire', 'obs', 'client', 'ops', 'auth', 'json', 'async', 'oauth', 'async_client', 'search', 'monitor']

@@ -109,22 +109,22 @@ std::string address_of(const ops::HttpRequest& request, bool tls) {
   return parts_of(request, tls).text();
 }
 
-BrowserRoute browser_way(const ops::HttpRequest& request, bool tls) {
+BrowserRoute browser_route(const ops::HttpRequest& request, bool tls) {
   AddressParts parts = parts_of(request, tls);
   return {.is_encrypted = tls || parts.scheme == "https",
           .path = is_plain_path(parts.path) ? std::move(parts.path) : std::string()};
 }
 
-std::vector<Omission> left_out(const SiteOptions& options, const ops::HttpRequest& request,
-                               const PageView& page) {
+std::vector<Omission> missing_proxy_settings(const SiteOptions& options, const ops::HttpRequest& request,
+                                             const PageView& page) {
   const AddressParts given = parts_of(request, options.tls);
   const AddressParts wanted = parts_of(page.address);
   std::vector<Omission> all;
-  if (!is_same_word(given.host, wanted.host)) all.push_back(no_host(given));
+  if (!equals_ignoring_case(given.host, wanted.host)) all.push_back(no_host(given));
   if (given.scheme != wanted.scheme) all.push_back(no_scheme(given));
   if (given.path != wanted.path) all.push_back(no_path(wanted.path));
   if (!page.has_websocket) all.push_back(no_websocket(wanted.path));
-  if (const std::string_view host = host_in(wanted.host); !goes_by(options.access, host))
+  if (const std::string_view host = host_in(wanted.host); !is_allowed_host(options.access, host))
     all.push_back(no_name(host));
   return all;
 }

@@ -24,7 +24,7 @@ struct BrowserRoute {
   bool is_encrypted = false;
   std::string path{};  // the proxy's path prefix, such as "/console"; empty if there is none
 };
-[[nodiscard]] BrowserRoute browser_way(const ops::HttpRequest& request, bool tls);
+[[nodiscard]] BrowserRoute browser_route(const ops::HttpRequest& request, bool tls);
 
 // The console's own report about its connection to the node.
 struct PageView {
@@ -43,7 +43,8 @@ struct Omission {
   std::vector<Line> lines{};  // the configuration line to add, for each kind of proxy that needs one
 };
 // Compares the console's report with the request's headers, and returns the missing settings.
-[[nodiscard]] std::vector<Omission> left_out(const SiteOptions& options, const ops::HttpRequest& request,
-                                             const PageView& page);
+[[nodiscard]] std::vector<Omission> missing_proxy_settings(const SiteOptions& options,
+                                                           const ops::HttpRequest& request,
+                                                           const PageView& page);
 
 }  // namespace esc::http

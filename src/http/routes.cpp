@@ -204,7 +204,7 @@ Outcome<std::map<std::string, std::string>> parameters_of(const ops::HttpRequest
   std::map<std::string, std::string> query = query_of(request.target);
   if (effect != Effect::reads || request.method != "POST") return query;
   const std::string_view kind = request.field("Content-Type");
-  if (!is_same_word(kind.substr(0, kFormType.size()), kFormType))
+  if (!equals_ignoring_case(kind.substr(0, kFormType.size()), kFormType))
     return reject(415,
                   fmt::format("the body must have the type {} and contain the query parameters", kFormType));
   if (request.body.size() > kFormBytesMax)

@@ -15,7 +15,7 @@ SharedServices::SharedServices(boost::asio::io_context& context, const SiteOptio
                           .previous_secret = site.previous_secret,
                           .tls = site.kafka_tls}),
       nodes(connector),
-      gate(site, nodes, connector.password()),
+      http_authenticator(site, nodes, connector.password()),
       single_sign_on(site, nodes, connector.password()),
       addresses(connector.password()),
       scan_throttle(site.metrics),

@@ -39,7 +39,7 @@ struct SharedServices {
   Kafka nodes;
   const std::shared_ptr<async_client::LinkPool> links =
       std::make_shared<async_client::LinkPool>();  // for the requests of clients
-  HttpAuthenticator gate;
+  HttpAuthenticator http_authenticator;
   SingleSignOn single_sign_on;
   const ClientAddresses addresses;
   search::ScanThrottle scan_throttle;

@@ -40,7 +40,7 @@ std::optional<ops::HttpResponse> reject_compressed(const ops::HttpRequest& head)
   constexpr std::array kCompressions = {"gzip", "x-gzip",   "deflate", "br",
                                         "zstd", "compress", "snappy",  "lz4"};
   const auto is_used = [&](std::string_view name) {
-    return is_same_word(coding.substr(0, coding.find(',')), name);
+    return equals_ignoring_case(coding.substr(0, coding.find(',')), name);
   };
   if (head.method == "GET" || std::ranges::none_of(kCompressions, is_used)) return std::nullopt;
   ops::HttpResponse answer = error_response(
@@ -81,9 +81,10 @@ class Site final : public ops::HttpSite {
       return error_response({.status = 404, .code = 404, .message = "there is no such path"});
     }
     const Effect effect = found.route == nullptr ? Effect::reads : found.route->effect;
-    if (const auto failure = objection(options_.access, head, effect, options_.tls))
+    if (const auto failure = access_error(options_.access, head, effect, options_.tls))
       return error_response(*failure);
-    if (const auto failure = shared_services_->gate.objection(head, effect)) return rejection(*failure, head);
+    if (const auto failure = shared_services_->http_authenticator.access_error(head, effect))
+      return rejection(*failure, head);
     if (auto answer = reject_compressed(head)) return answer;
     if (found.route != nullptr) return other_cluster(found);
     return error_response(
@@ -114,7 +115,7 @@ class Site final : public ops::HttpSite {
     Found found = find_route(request.method, path_of(request.target));
     Outcome<AuthenticatedUser> visitor{};
     const bool is_open = found.route->effect == Effect::none || found.route->effect == Effect::enters;
-    if (!is_open) visitor = co_await shared_services_->gate.enter(request);
+    if (!is_open) visitor = co_await shared_services_->http_authenticator.enter(request);
     if (!visitor) co_return exchange->respond(rejection(visitor.error(), request));
     // Public routes send no requests for the client. They share one cache entry, so they cannot evict users.
     Outcome<std::string> host{};
@@ -131,7 +132,7 @@ class Site final : public ops::HttpSite {
               .query = std::move(*parameters),
               .base = address_of(request, options_.tls),
               .visitor = std::move(*visitor)};
-    if (lives_elsewhere(call, *found.route)) {
+    if (needs_relay(call, *found.route)) {
       const auto answered = co_await response_from_other_node(call, *exchange);
       if (!answered) exchange->respond(error_response(answered.error()));
       co_return;

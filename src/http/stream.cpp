@@ -31,7 +31,7 @@ std::string socket_text(const Message& message) {
 
 }  // namespace
 
-Outcome<StreamPlace> StreamPlace::take(Services& services) {
+Outcome<HttpStreamSlot> HttpStreamSlot::take(Services& services) {
   if (services.shared_services.streams >= Services::kStreamsMax) {
     services.options.usage->reject(obs::HttpUsage::Limit::streams, services.subject);
     return reject(
@@ -40,11 +40,12 @@ Outcome<StreamPlace> StreamPlace::take(Services& services) {
             "this node has reached its limit of {} streams: close unused streams, or use another node",
             Services::kStreamsMax));
   }
-  return StreamPlace(services);
+  return HttpStreamSlot(services);
 }
 
 Task<bool> Stream::open() {
-  socket_ = is_same_word(exchange_.request().field("Upgrade"), "websocket");  // Apache writes "WebSocket"
+  socket_ =
+      equals_ignoring_case(exchange_.request().field("Upgrade"), "websocket");  // Apache writes "WebSocket"
   if (socket_) {
     gone_ = !co_await async::ended<bool>([&](auto done) { exchange_.open_socket(done); });
     if (!gone_) reading_.run(take_credits());
@@ -77,7 +78,7 @@ Task<bool> Stream::is_allowed() {
   const auto now = std::chrono::steady_clock::now();
   if (now < looked_ + kLoginLook) co_return !gone();
   looked_ = now;
-  const bool known = co_await call_.services.shared_services.gate.knows(call_.visitor);
+  const bool known = co_await call_.services.shared_services.http_authenticator.knows(call_.visitor);
   gone_ = gone_ || !known;
   co_return !gone();
 }

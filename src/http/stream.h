@@ -15,17 +15,17 @@
 namespace esc::http {
 
 // Reserves one of the node's Services::kStreamsMax stream slots for the lifetime of this object.
-class StreamPlace {
+class HttpStreamSlot {
  public:
-  [[nodiscard]] static Outcome<StreamPlace> take(Services& services);
-  StreamPlace(StreamPlace&& other) noexcept : services_(std::exchange(other.services_, nullptr)) {}
-  StreamPlace& operator=(StreamPlace&&) = delete;
-  ~StreamPlace() {
+  [[nodiscard]] static Outcome<HttpStreamSlot> take(Services& services);
+  HttpStreamSlot(HttpStreamSlot&& other) noexcept : services_(std::exchange(other.services_, nullptr)) {}
+  HttpStreamSlot& operator=(HttpStreamSlot&&) = delete;
+  ~HttpStreamSlot() {
     if (services_ != nullptr) --services_->shared_services.streams;
   }
 
  private:
-  explicit StreamPlace(Services& services) : services_(&services) { ++services.shared_services.streams; }
+  explicit HttpStreamSlot(Services& services) : services_(&services) { ++services.shared_services.streams; }
   Services* services_;
 };
 

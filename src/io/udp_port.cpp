@@ -86,7 +86,7 @@ class UdpPort final : public Port {
   std::uint32_t gathered_ = 0;
 };
 
-Result<std::unique_ptr<Port>> open_udp_port(const PortsWanted& wanted, std::uint16_t port) {
+Result<std::unique_ptr<Port>> open_udp_port(const PortRequest& wanted, std::uint16_t port) {
   Descriptor socket(::socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   sockaddr_in own = socket_address(wanted.ip, port);
   auto* const any = reinterpret_cast<sockaddr*>(&own);
@@ -110,7 +110,7 @@ Result<std::unique_ptr<Port>> open_udp_port(const PortsWanted& wanted, std::uint
 
 }  // namespace
 
-Result<Ports> open_udp_ports(const PortsWanted& wanted) {
+Result<Ports> open_udp_ports(const PortRequest& wanted) {
   Ports ports;
   for (std::uint32_t i = 0; i < wanted.count; ++i) {
     auto port =

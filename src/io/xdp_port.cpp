@@ -91,7 +91,7 @@ class XdpPort final : public Port {
  public:
   XdpPort(std::shared_ptr<XdpProgram> program, const DatagramAddress& address, std::uint32_t room)
       : program_(std::move(program)), address_(address), room_(room) {}
-  [[nodiscard]] Status open(const PortsWanted& wanted, std::uint32_t queue);
+  [[nodiscard]] Status open(const PortRequest& wanted, std::uint32_t queue);
 
   DatagramAddress address() const override { return address_; }
   std::uint32_t room() const override { return room_; }
@@ -174,7 +174,7 @@ bool XdpPort::share_memory(std::uint32_t receive_chunks) {
          outgoing_.map(fd, offsets.tx, XDP_PGOFF_TX_RING, kChunks);
 }
 
-Status XdpPort::open(const PortsWanted& wanted, std::uint32_t queue) {
+Status XdpPort::open(const PortRequest& wanted, std::uint32_t queue) {
   // With zero copy the card fills its whole receive ring with these chunks, also for other traffic.
   const std::uint32_t receive_chunks = kChunks + (wanted.zero_copy ? wanted.card.receive_ring : 0);
   socket_ = Descriptor(::socket(AF_XDP, SOCK_RAW | SOCK_CLOEXEC, 0));
@@ -236,7 +236,7 @@ Status may_open_xdp_ports() {
                                      "): the kernel needs CONFIG_XDP_SOCKETS; " + std::string(kFix));
 }
 
-Result<Ports> open_xdp_ports(const PortsWanted& wanted) {
+Result<Ports> open_xdp_ports(const PortRequest& wanted) {
   const auto program = std::make_shared<XdpProgram>();
   if (Status status = program->attach(wanted); !status) return std::unexpected(std::move(status.error()));
   Ports ports;

@@ -39,7 +39,7 @@ bpf_insn instruction(int code, int to, int from, std::size_t offset, std::uint32
 }
 
 // Assembles the program. Each failed check jumps to the end, which passes the packet to the kernel.
-std::vector<bpf_insn> assemble(const PortsWanted& wanted, int sockets) {
+std::vector<bpf_insn> assemble(const PortRequest& wanted, int sockets) {
   constexpr int kContext = BPF_REG_1;
   constexpr int kQueue = BPF_REG_2;
   constexpr int kEnd = BPF_REG_3;
@@ -98,7 +98,7 @@ Status rejected(const std::string& what, std::string_view fix) {
 
 }  // namespace
 
-Status XdpProgram::attach(const PortsWanted& wanted) {
+Status XdpProgram::attach(const PortRequest& wanted) {
   bpf_attr map = no_attributes();
   map.map_type = BPF_MAP_TYPE_XSKMAP;
   map.key_size = map.value_size = sizeof(std::uint32_t);
@@ -110,7 +110,7 @@ Status XdpProgram::attach(const PortsWanted& wanted) {
   return load_and_link(wanted, 0);
 }
 
-Status XdpProgram::load_and_link(const PortsWanted& wanted, std::uint32_t flags) {
+Status XdpProgram::load_and_link(const PortRequest& wanted, std::uint32_t flags) {
   const std::vector<bpf_insn> code = assemble(wanted, sockets_.get());
   bpf_attr program = no_attributes();
   program.prog_type = BPF_PROG_TYPE_XDP;

@@ -15,11 +15,11 @@ inline constexpr std::uint32_t kXdpBufferMtu = 3046;
 // port `first_port + q` and arrives on queue q.
 class XdpProgram {
  public:
-  [[nodiscard]] Status attach(const PortsWanted& wanted);
+  [[nodiscard]] Status attach(const PortRequest& wanted);
   [[nodiscard]] Status add(std::uint32_t queue, int socket);
 
  private:
-  [[nodiscard]] Status load_and_link(const PortsWanted& wanted, std::uint32_t flags);
+  [[nodiscard]] Status load_and_link(const PortRequest& wanted, std::uint32_t flags);
 
   Descriptor sockets_;  // BPF map from queue to socket
   Descriptor program_;

@@ -106,7 +106,7 @@ void ConsumerGroupFacts::take_lag(const wire::GroupLagResponse& lag,
   same_topics_since.reset();
 }
 
-void ConsumerGroupFacts::leave_topics(const std::set<std::string>& visible) {
+void ConsumerGroupFacts::retain_topics(const std::set<std::string>& visible) {
   const auto is_hidden = [&](const auto& entry) { return !visible.contains(entry.first); };
   if (std::erase_if(topics, is_hidden) == 0) return;
   looks.clear();
@@ -156,14 +156,14 @@ TopicFigures Survey::topic(const std::string& name, const Permissions& permissio
 std::optional<ConsumerGroupFacts> Survey::group(const std::string& name,
                                                 const Permissions& permissions) const {
   const auto found = groups_.find(name);
-  if (found == groups_.end() || !permissions.describes(auth::ResourceType::group, told(name)))
+  if (found == groups_.end() || !permissions.describes(auth::ResourceType::group, unescape_client_name(name)))
     return std::nullopt;
   ConsumerGroupFacts facts = found->second;
   std::set<std::string> visible;
   for (const auto& entry : facts.topics) {
     if (permissions.describes(auth::ResourceType::topic, entry.first)) visible.insert(entry.first);
   }
-  facts.leave_topics(visible);
+  facts.retain_topics(visible);
   return facts;
 }
 

@@ -58,13 +58,13 @@ void ClientStream::write(const WriteBuffers& buffers, StreamHandler handler) {
 }
 
 void ClientStream::tear_down(boost::beast::role_type role, EndHandler done) {
-  say_end();
+  send_close_notify();
   boost::beast::websocket::async_teardown(role, next_layer().socket(), std::move(done));
 }
 
 // Asio's TLS shutdown is not used, because it waits for the peer's close_notify, which many clients never
 // send.
-void ClientStream::say_end() {
+void ClientStream::send_close_notify() {
   if (tls_ == nullptr || !next_layer().socket().is_open()) return;
   BIO* const word = BIO_new(BIO_s_mem());
   if (word == nullptr) return;

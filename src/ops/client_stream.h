@@ -34,7 +34,7 @@ class ClientStream : public ErasedStream<ClientStream> {
   // `done` runs.
   void encrypt(ssl_ctx_st* context, boost::asio::const_buffer received, StreamHandler done);
   // Sends TLS's close_notify if that is possible without waiting. Nothing can be sent after it.
-  void say_end();
+  void send_close_notify();
   // Ends the connection of a WebSocket.
   void tear_down(boost::beast::role_type role, EndHandler done);
 

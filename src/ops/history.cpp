@@ -102,30 +102,30 @@ std::string read_history(int fd) {
 }  // namespace
 
 // Performs writes in order on a background thread. If the disk stalls, the thread may outlive this object.
-class History::Scribe {
+class History::BackgroundWriter {
  public:
-  explicit Scribe(int fd)
-      : request_manager_(std::make_shared<Dispatcher>(fd)),
-        thread_([request_manager = request_manager_] { request_manager->work(); }) {}
-  Scribe(const Scribe&) = delete;
-  Scribe& operator=(const Scribe&) = delete;
-  ~Scribe() {
-    if (request_manager_->ends_within(kLastWordsWithin)) {
+  explicit BackgroundWriter(int fd)
+      : write_queue_(std::make_shared<WriteQueue>(fd)),
+        thread_([write_queue = write_queue_] { write_queue->work(); }) {}
+  BackgroundWriter(const BackgroundWriter&) = delete;
+  BackgroundWriter& operator=(const BackgroundWriter&) = delete;
+  ~BackgroundWriter() {
+    if (write_queue_->ends_within(kLastWordsWithin)) {
       thread_.join();
     } else {
       thread_.detach();
     }
   }
 
-  void write(std::size_t at, std::string bytes) { request_manager_->put(at, std::move(bytes)); }
+  void write(std::size_t at, std::string bytes) { write_queue_->put(at, std::move(bytes)); }
 
  private:
-  class Dispatcher {
+  class WriteQueue {
    public:
-    explicit Dispatcher(int fd) : fd_(fd) {}
-    Dispatcher(const Dispatcher&) = delete;
-    Dispatcher& operator=(const Dispatcher&) = delete;
-    ~Dispatcher() { ::close(fd_); }
+    explicit WriteQueue(int fd) : fd_(fd) {}
+    WriteQueue(const WriteQueue&) = delete;
+    WriteQueue& operator=(const WriteQueue&) = delete;
+    ~WriteQueue() { ::close(fd_); }
 
     // Queues a write. If the queue is full, the write is dropped and the file has a gap.
     void put(std::size_t at, std::string bytes) {
@@ -172,7 +172,7 @@ class History::Scribe {
 
   static constexpr std::chrono::seconds kLastWordsWithin{2};
 
-  const std::shared_ptr<Dispatcher> request_manager_;
+  const std::shared_ptr<WriteQueue> write_queue_;
   std::thread thread_;  // declared last, because it uses the other members
 };
 
@@ -192,7 +192,7 @@ Result<std::unique_ptr<History>> History::open(const std::string& path, WallMs n
     ::close(fd);
     return std::unexpected(error);
   }
-  history->scribe_ = std::make_unique<Scribe>(fd);
+  history->scribe_ = std::make_unique<BackgroundWriter>(fd);
   if (!known) {
     std::string head;
     put(head, kHistoryMagic);

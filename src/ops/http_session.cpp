@@ -108,7 +108,7 @@ HttpSession::HttpSession(HttpShared& shared, tcp::socket socket)
 
 HttpSession::~HttpSession() {
   shared_.set_connections(shared_.connections - 1);
-  if (endless_ && !gone_) stream_.say_end();
+  if (endless_ && !gone_) stream_.send_close_notify();
 }
 
 void HttpSession::start() {
@@ -176,10 +176,10 @@ void HttpSession::on_header(const ErrorCode& error) {
 
 void HttpSession::on_request() {
   const auto& request = parser_->get();
-  const Manner manner{.version = request.version(),
-                      .head = request.method() == http::verb::head,
-                      // The next request cannot be parsed after an unread body.
-                      .keep_alive = request.keep_alive() && parser_->is_done()};
+  const ResponseForm manner{.version = request.version(),
+                            .head = request.method() == http::verb::head,
+                            // The next request cannot be parsed after an unread body.
+                            .keep_alive = request.keep_alive() && parser_->is_done()};
   if (request.version() == 11 && request.count(http::field::host) != 1)
     return reject(400, "an HTTP/1.1 request must have exactly one Host header");
   const std::string_view path = path_of(view_of(request.target()));
@@ -196,7 +196,7 @@ void HttpSession::on_request() {
   read_body();
 }
 
-void HttpSession::serve_page(const HttpPage& page, Manner manner) {
+void HttpSession::serve_page(const HttpPage& page, ResponseForm manner) {
   if (parser_->get().method() != http::verb::get && !manner.head) {
     return write({.status = 405,
                   .content_type = std::string(kText),
@@ -309,7 +309,7 @@ void HttpSession::post(std::function<void()> work) {
   asio::post(stream_.get_executor(), [self = shared_from_this(), work = std::move(work)] { work(); });
 }
 
-void HttpSession::write_response(HttpResponse answer, Manner manner, StreamHandler done) {
+void HttpSession::write_response(HttpResponse answer, ResponseForm manner, StreamHandler done) {
   const bool has_body = may_have_body(answer.status);
   head_ = head_of(answer, manner.version, manner.keep_alive,
                   has_body ? std::optional(answer.body.size()) : std::nullopt);
@@ -325,7 +325,7 @@ void HttpSession::write_response(HttpResponse answer, Manner manner, StreamHandl
   write_all(head_, body_, std::move(release));
 }
 
-void HttpSession::write(HttpResponse answer, Manner manner) {
+void HttpSession::write(HttpResponse answer, ResponseForm manner) {
   auto next = [this, keep_alive = manner.keep_alive](const ErrorCode& error, std::size_t) {
     if (error) return;
     request_ = {};
@@ -337,7 +337,7 @@ void HttpSession::write(HttpResponse answer, Manner manner) {
 
 void HttpSession::finish() {
   ErrorCode ignored;
-  stream_.say_end();
+  stream_.send_close_notify();
   stream_.next_layer().socket().shutdown(tcp::socket::shutdown_send, ignored);
   expire_after(kLingerTime);
   linger();

@@ -62,7 +62,7 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
  private:
   using ErrorCode = boost::system::error_code;
   // The properties of a request that determine the form of its response.
-  struct Manner {
+  struct ResponseForm {
     unsigned version = 11;
     bool head = false;
     bool keep_alive = false;
@@ -75,7 +75,7 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
   void read_header();
   void on_header(const ErrorCode& error);
   void on_request();
-  void serve_page(const HttpPage& page, Manner manner);
+  void serve_page(const HttpPage& page, ResponseForm manner);
   void take_head();
   void invite(std::function<void()> then);
   void read_body();
@@ -85,8 +85,8 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
   void on_body(const ErrorCode& error);
   [[nodiscard]] HttpResponse not_found() const;
   void reject(unsigned status, const std::string& why);
-  void write(HttpResponse answer, Manner manner);
-  void write_response(HttpResponse answer, Manner manner, StreamHandler done);
+  void write(HttpResponse answer, ResponseForm manner);
+  void write_response(HttpResponse answer, ResponseForm manner, StreamHandler done);
   void write_all(std::string_view first, std::string_view second, StreamHandler done);
   void post(std::function<void()> work);
   void expire_after(std::chrono::nanoseconds time) { stream_.next_layer().expires_after(time); }
@@ -102,7 +102,7 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
   std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
   std::string peer_;
   HttpRequest request_;
-  Manner manner_;                      // for the request that the site is handling
+  ResponseForm manner_;                // for the request that the site is handling
   std::string head_;                   // the response header that is being sent
   std::string body_;                   // the response body, or streamed part, that is being sent
   std::shared_ptr<void> held_;         // HttpResponse::held of the current response

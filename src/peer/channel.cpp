@@ -101,7 +101,7 @@ void Links::Channel::close(Errc reason) {
 void Links::Channel::on_closed(Errc reason) {
   for (const Held& held : held_) links_.env_.transport.release(held.loan);
   held_.clear();
-  end_datagram();
+  end_datagram_path();
   if (close_reason_ != Errc::ok) reason = close_reason_;
   state_ = State::free;
   sending_ = false;
@@ -260,7 +260,7 @@ void Links::Channel::go_up() {
   const std::string other_side = links_.env_.transport.peer_address(connection_);
   if (!other_side.starts_with("127.") && !other_side.starts_with("[::1]"))
     links_.env_.transport.allow_zero_copy(connection_);
-  begin_datagram();
+  begin_datagram_path();
   links_.handler_.on_link_up(peer_->address.node);
   if (held_.empty()) return;
   // Move the buffers out first, because the handler may close this channel.
@@ -386,11 +386,11 @@ ByteView Links::Channel::assemble(ByteView bytes) {
 }
 
 void Links::Channel::deliver(const Header& header, ByteView payload) {
-  if (!is_sound(header, payload) || is_for_datagram(header, payload)) return;
+  if (!is_sound(header, payload) || is_for_datagram_path(header, payload)) return;
   hand_over(header, payload);
   if (datagram_path_ == nullptr) return;
   take_path_messages();  // delivers datagrams that were waiting for this message
-  watch_datagram();
+  watch_datagram_path();
 }
 
 bool Links::Channel::is_sound(const Header& header, ByteView payload) {

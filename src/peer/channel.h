@@ -61,7 +61,7 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   };
 
   explicit Channel(Links& links) : links_(links) {}
-  ~Channel() override { end_datagram(); }
+  ~Channel() override { end_datagram_path(); }
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;
 
@@ -87,7 +87,7 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   [[nodiscard]] bool dialled() const { return dialled_; }
   [[nodiscard]] bool rejected() const { return rejected_; }
   // Returns true if the failed attempt reached no node, or a node other than the intended peer.
-  [[nodiscard]] bool led_astray() const {
+  [[nodiscard]] bool missed_peer() const {
     return !rejected_ || challenge_.rejection == Rejection::wrong_node ||
            challenge_.rejection == Rejection::cluster;
   }
@@ -139,8 +139,8 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   [[nodiscard]] Nanos now() const { return links_.env_.clock.now(); }
 
   // The datagram path (small messages over UDP), implemented in channel_datagrams.cpp.
-  void begin_datagram();
-  void end_datagram();
+  void begin_datagram_path();
+  void end_datagram_path();
   void send_beside_datagram_path(std::span<const struct iovec> pieces, std::uint32_t messages);
   void resend_by_tcp(std::span<const struct iovec> pieces, std::uint32_t messages);
   void on_own_sent();
@@ -148,8 +148,8 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   void take_path_messages();
   // Returns true if a TCP message must not reach the handler, because it controls the datagram path or has
   // already arrived by datagram.
-  [[nodiscard]] bool is_for_datagram(const Header& header, ByteView payload);
-  void watch_datagram();
+  [[nodiscard]] bool is_for_datagram_path(const Header& header, ByteView payload);
+  void watch_datagram_path();
   void on_datagram_timer();
   void log_datagram_path_state();
 

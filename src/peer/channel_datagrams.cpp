@@ -29,7 +29,7 @@ void Links::Channel::send_beside_datagram_path(std::span<const struct iovec> pie
   }
   sent_by_datagram_ = datagram_path_->send(pieces, messages, links_.env_.clock.exact());
   if (!sent_by_datagram_) resend_by_tcp(pieces, messages);
-  watch_datagram();
+  watch_datagram_path();
 }
 
 // Sends the unacknowledged path messages and then any new messages in one TCP send.
@@ -59,7 +59,7 @@ void Links::Channel::on_datagram(ByteSpan bytes) {
   datagram_path_->take(bytes, links_.env_.clock.exact());
   log_datagram_path_state();
   take_path_messages();
-  watch_datagram();
+  watch_datagram_path();
 }
 
 void Links::Channel::take_path_messages() {
@@ -83,7 +83,7 @@ void Links::Channel::take_path_messages() {
 }
 
 // A node without a datagram path ignores the offer and receives no marks.
-bool Links::Channel::is_for_datagram(const Header& header, ByteView payload) {
+bool Links::Channel::is_for_datagram_path(const Header& header, ByteView payload) {
   const auto* const service = std::get_if<Service>(&header.message);
   const std::uint16_t kind = service != nullptr ? service->kind : std::uint16_t{0};
   if (datagram_path_ == nullptr) return kind == kServiceDatagramOffer;
@@ -91,9 +91,9 @@ bool Links::Channel::is_for_datagram(const Header& header, ByteView payload) {
     datagram_path_->take_mark(service->tag);
   } else if (kind == kServiceDatagramOffer) {
     const auto offer = decode_offer(payload);
-    if (!offer || !datagram_path_->meet(*offer, links_.env_.clock.exact()))
+    if (!offer || !datagram_path_->accept_offer(*offer, links_.env_.clock.exact()))
       protocol_error("the peer's datagram path parameters are invalid");
-    watch_datagram();
+    watch_datagram_path();
   } else {
     const DatagramPath::Arrival turn = datagram_path_->arrives_by_tcp(kHeaderBytes + payload.size());
     if (turn == DatagramPath::Arrival::not_yet) protocol_error("messages are missing before this one");
@@ -105,7 +105,7 @@ bool Links::Channel::is_for_datagram(const Header& header, ByteView payload) {
 // --- time ---
 
 // Arms the datagram timer. The timer also delivers on_sent, which must be called from the loop.
-void Links::Channel::watch_datagram() {
+void Links::Channel::watch_datagram_path() {
   const Nanos deadline = sent_by_datagram_ ? now() : datagram_path_->deadline();
   if (deadline == std::numeric_limits<Nanos>::max()) return links_.env_.clock.disarm(datagram_timer_);
   if (!datagram_timer_.armed() || datagram_timer_.deadline != deadline)
@@ -118,7 +118,7 @@ void Links::Channel::on_datagram_timer() {
   if (datagram_path_->advance(now())) resend_by_tcp({}, 0);
   log_datagram_path_state();
   const bool sent = std::exchange(sent_by_datagram_, false);
-  watch_datagram();
+  watch_datagram_path();
   if (!sent) return;
   sending_ = false;
   links_.handler_.on_sent(peer_->address.node);
@@ -151,7 +151,7 @@ void Links::Channel::log_datagram_path_state() {
 // --- opening and closing ---
 
 // The offer is the first message of the link.
-void Links::Channel::begin_datagram() {
+void Links::Channel::begin_datagram_path() {
   const DatagramSetup& setup = links_.options_.datagram_path;
   if (setup.port == nullptr || challenge_.version < kVersionWithDatagram) return;
   const Nonce nonce = setup.injected_bug == InjectedBug::token_kept
@@ -181,7 +181,7 @@ void Links::Channel::begin_datagram() {
   links_.env_.transport.send(connection_, {&piece, 1});
 }
 
-void Links::Channel::end_datagram() {
+void Links::Channel::end_datagram_path() {
   if (datagram_path_ == nullptr) return;
   links_.options_.datagram_path.port->forget(*this);
   links_.env_.clock.disarm(datagram_timer_);

@@ -28,7 +28,7 @@ DatagramPath::~DatagramPath() {
   set_open(false);
 }
 
-bool DatagramPath::meet(const DatagramOffer& theirs, Nanos now) {
+bool DatagramPath::accept_offer(const DatagramOffer& theirs, Nanos now) {
   if (out_ || theirs.key.has_value() != encrypts_) return false;
   out_.emplace(theirs, FrameSeal::Use::write);
   to_ = theirs.address;

@@ -50,7 +50,7 @@ class DatagramPath {
   DatagramPath(const DatagramPath&) = delete;
   DatagramPath& operator=(const DatagramPath&) = delete;
   // Accepts the peer's offer. Returns false if it is a second offer or its encryption does not match.
-  [[nodiscard]] bool meet(const DatagramOffer& theirs, Nanos now);
+  [[nodiscard]] bool accept_offer(const DatagramOffer& theirs, Nanos now);
 
   // --- sending; only while TCP has no send in flight ---
 

@@ -20,7 +20,7 @@ constexpr std::uint32_t kDoublingsMax = 16;
 // Returns the log level of a rejection. Transient and operator-initiated cases are not errors. A joining node
 // dials before it is added, a removed node keeps dialing, and a node may not have opened a new Raft group
 // yet.
-obs::LogLevel gravity(Rejection rejection) {
+obs::LogLevel rejection_log_level(Rejection rejection) {
   if (rejection == Rejection::wrong_group) return obs::LogLevel::info;
   const bool expected =
       rejection == Rejection::unknown_node || rejection == Rejection::removed || rejection == Rejection::busy;
@@ -234,7 +234,7 @@ Nanos Links::proof_of_life() const {
 
 // Handles a new connection that claims this peer's id by probing the existing link. Returns true if that link
 // has outlasted proof_of_life(), which means that two nodes have the same id.
-bool Links::lives_elsewhere(Peer& peer) {
+bool Links::has_duplicate_id(Peer& peer) {
   constexpr Nanos kForgotten = 15 * kSecond;  // three times the default ask_every
   if (peer.active == nullptr) return false;
   const Nanos now = env_.clock.now();
@@ -249,7 +249,7 @@ void Links::accept(const Hello& hello, io::AcceptedSocket socket) {
   Rejection rejection = evaluate(hello);
   Peer* const known = find(hello.from);
   const bool itself = rejection == Rejection::none || rejection == Rejection::direction;
-  if (known != nullptr && itself && lives_elsewhere(*known)) rejection = Rejection::twin;
+  if (known != nullptr && itself && has_duplicate_id(*known)) rejection = Rejection::twin;
   // The peer is up and waiting to be dialed, so skip the backoff.
   if (rejection == Rejection::direction && known != nullptr && !connected(*known)) known->retry_at = 0;
   report_rejection(known, hello, rejection);
@@ -358,7 +358,7 @@ void Links::channel_closed(Channel& channel, Errc reason) {
   if (peer->dialling == &channel) {
     peer->dialling = nullptr;
     if (!channel.rejected() && !shut_down_ && !peer->removed) log_unreachable(*peer, reason);
-    if (channel.led_astray()) look_elsewhere(*peer);
+    if (channel.missed_peer()) look_elsewhere(*peer);
     return dial_later(*peer, channel.rejected());
   }
   if (peer->active != &channel) return;
@@ -423,8 +423,8 @@ bool Links::stopped() const {
 
 void Links::log_rejection(Peer* peer, NodeId node, Rejection rejection, bool by_peer,
                           const std::string& detail) {
-  log_.log_limited(peer != nullptr ? peer->rejection_limiter : unknown_peer_limiter_, gravity(rejection),
-                   "peer_refused",
+  log_.log_limited(peer != nullptr ? peer->rejection_limiter : unknown_peer_limiter_,
+                   rejection_log_level(rejection), "peer_refused",
                    {{"group", options_.group},
                     {"peer", node},
                     {"cluster", std::string_view(options_.cluster_name)},

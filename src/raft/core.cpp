@@ -50,7 +50,7 @@ void Core::tick(Nanos now, Effects& effects) {
     reset_election_deadline();
     if (sole_voter()) election_deadline_ = now;  // no other voter exists
   } else if (late > config_.timeouts.heartbeat_interval) {
-    forgive_pause(late);
+    extend_timeouts_after_pause(late);
   }
   if (role_ == Role::leader) {
     leader_tick(effects);
@@ -287,7 +287,7 @@ void Core::update_deadline() {
 
 // Extends the timeouts after this process was paused, because messages from peers may be waiting in the
 // sockets.
-void Core::forgive_pause(Nanos late) {
+void Core::extend_timeouts_after_pause(Nanos late) {
   if (role_ == Role::leader) {
     quorum_check_after_ = now_ + config_.timeouts.election_timeout_min;
     write_progress_ += std::min(late, now_ - write_progress_);

@@ -127,7 +127,7 @@ void Core::send_appends_to(Progress& peer, Effects& effects) {
 }
 
 // Returns whether the peer has stalled with entries in flight.
-bool Core::stands_still(const Progress& peer) const {
+bool Core::is_stalled(const Progress& peer) const {
   return peer.inflight.count() > 0 && now_ - peer.answered >= kSilence;
 }
 
@@ -147,13 +147,13 @@ bool Core::others_suffice(const Progress& peer) const {
 bool Core::window_open(const Progress& peer) const {
   const Limits& limits = config_.limits;
   if (peer.inflight.count() >= limits.inflight_messages_max) return false;
-  return peer.inflight.bytes() < (stands_still(peer) ? limits.message_bytes_max : limits.inflight_bytes_max);
+  return peer.inflight.bytes() < (is_stalled(peer) ? limits.message_bytes_max : limits.inflight_bytes_max);
 }
 
 // Throttles a peer that is catching up and is not needed for the majority, because it competes with new
 // proposals for network, CPU and disk. The peer may always have one message in flight, or message_bytes_max
 // if no proposal is pending. Beyond that, it gets two entries for each newly committed one.
-bool Core::has_its_turn(Progress& peer) const {
+bool Core::may_send_catch_up(Progress& peer) const {
   if (peer.next > commit_ || !others_suffice(peer)) {
     peer.behind_next = Index(0);
     return true;
@@ -181,7 +181,7 @@ bool Core::send_append(Progress& peer, Effects& effects) {
         peer.behind_next = Index(0);  // a stalled peer earns no catch-up credit
         return false;
       }
-      if (!has_its_turn(peer)) return false;
+      if (!may_send_catch_up(peer)) return false;
       break;
   }
   peer.activity_round = round_;

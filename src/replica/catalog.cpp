@@ -110,15 +110,15 @@ CatalogChange Catalog::apply_change(const DeleteUser& command) {
 CatalogChange Catalog::apply_change(ChangeAcls command) {
   CatalogChange change;
   for (const auth::Acl& rule : command.removed) {
-    const auto known = rules_.find(rule.principal);
-    if (known == rules_.end() || known->second.erase(rule) == 0) continue;
+    const auto known = acls_.find(rule.principal);
+    if (known == acls_.end() || known->second.erase(rule) == 0) continue;
     --acl_count_;
     change.principals.insert(rule.principal);
-    if (known->second.empty()) rules_.erase(known);
+    if (known->second.empty()) acls_.erase(known);
   }
   for (auth::Acl& rule : command.added) {
     std::string principal = rule.principal;
-    if (!rules_[principal].insert(std::move(rule)).second) continue;
+    if (!acls_[principal].insert(std::move(rule)).second) continue;
     ++acl_count_;
     change.principals.insert(std::move(principal));
   }
@@ -161,7 +161,7 @@ void Catalog::save(std::vector<std::byte>& out) const {
   const bool of_level_4 = !logouts_.empty() || std::ranges::any_of(users_, [](const auto& named) {
     return named.second.origin != CredentialOrigin::unrecorded || !named.second.groups.empty();
   });
-  const bool of_level_3 = !users_.empty() || !rules_.empty() || !quotas_.empty();
+  const bool of_level_3 = !users_.empty() || !acls_.empty() || !quotas_.empty();
   const bool of_level_2 =
       !leader_preferences_.empty() || !settings_.empty() || groups_ != RaftGroupCount() || of_level_3;
   const bool with_nodes = !nodes_.nodes.empty() || of_level_2;
@@ -183,7 +183,7 @@ void Catalog::save(std::vector<std::byte>& out) const {
   writer.number(static_cast<std::uint32_t>(users_.size()));
   for (const auto& [name, user] : users_) write_fields(writer, user);
   writer.number(static_cast<std::uint32_t>(acl_count_));
-  for (const auto& [principal, rules] : rules_)
+  for (const auto& [principal, rules] : acls_)
     for (const auth::Acl& rule : rules) write_fields(writer, rule);
   write_fields(writer, quotas_);
   if (!of_level_4) return;
@@ -216,7 +216,7 @@ Status Catalog::load(ByteView state) {
   groups_ = {};
   users_.clear();
   logouts_.clear();
-  rules_.clear();
+  acls_.clear();
   acl_count_ = 0;
   quotas_.clear();
   if (version >= kStateVersionWithNodes) nodes_ = read_fields<NodeList>(reader);
@@ -261,10 +261,10 @@ const Logouts& Catalog::logouts_of(std::string_view user) const {
   return found == logouts_.end() ? kNone : found->second;
 }
 
-const std::set<auth::Acl>& Catalog::rules_of(std::string_view principal) const {
+const std::set<auth::Acl>& Catalog::acls_of_principal(std::string_view principal) const {
   static const std::set<auth::Acl> kNone;
-  const auto found = rules_.find(principal);
-  return found == rules_.end() ? kNone : found->second;
+  const auto found = acls_.find(principal);
+  return found == acls_.end() ? kNone : found->second;
 }
 
 const Topic* Catalog::find(std::string_view name) const {

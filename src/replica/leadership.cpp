@@ -128,8 +128,9 @@ void Leadership::evaluate_fitness(Nanos now) {
   const bool needed = now - parts_.peers->leader_heard_at() >= kFullLeadsAfter;
   // A node being decommissioned stays electable, because it may be the only one with all entries. It
   // transfers leadership immediately.
-  parts_.log.set_electable(((!full && catalog_current_) || needed) && parts_.membership->is_meant() &&
-                           !parts_.snapshots.fetching() && parts_.log.has_room_to_lead());
+  parts_.log.set_electable(((!full && catalog_current_) || needed) &&
+                           parts_.membership->matches_configuration() && !parts_.snapshots.fetching() &&
+                           parts_.log.has_room_to_lead());
   if (!full) {
     full_since_ = 0;
   } else if (full_since_ == 0) {

@@ -41,7 +41,7 @@ std::expected<Appended, Errc> Proposals::append_batch(Partition& partition, Byte
   const auto branch = writer != nullptr ? enter(*writer, *sequenced, ids) : Index(0);
   if (!branch) return std::unexpected(branch.error());
   confirm_clock(partition, batch, max_timestamp);
-  const auto sifted = group_.derived_state.ids().sift(partition, batch, ids);
+  const auto sifted = group_.derived_state.ids().remove_duplicates(partition, batch, ids);
   if (!sifted) return std::unexpected(sifted.error());
   RaftGroupStats& stats = group_.context.stats;
   stats.event_ids_looked_up += ids.ids.size();

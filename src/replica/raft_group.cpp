@@ -80,9 +80,9 @@ std::uint32_t RaftGroup::do_work(Nanos now) {
   work += parts.checkpointer.do_work(now);
   work += parts.expiry.do_work(now, parts.timekeeper.time_is_settled());
   work += parts.compactor.do_work(now);
-  parts.partitions.bury(parts.checkpointer.covered());
+  parts.partitions.destroy_deleted(parts.checkpointer.covered());
   if (parts.peers == nullptr) return work;
-  parts.peers->widen();
+  parts.peers->connect_to_all_configured();
   work += parts.snapshots.do_work(now);
   parts.leadership.evaluate_fitness(now);
   work += parts.membership->do_work(now);

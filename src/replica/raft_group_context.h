@@ -44,7 +44,7 @@ struct RaftGroupContext {
     const auto heard = is_injected(InjectedBug::own_clock_stamps) ? std::nullopt : clock.heard();
     return heard ? *heard + env.clock.now() / kMillisecond : env.clock.wall_ms();
   }
-  // Must be called before an entry changes or deletes the partition's PartitionMemory.
+  // Must be called before an entry changes or deletes the partition's PartitionDerivedState.
   void memory_changes(Partition& partition) const {
     if (before_memory_changes) before_memory_changes(partition);
   }

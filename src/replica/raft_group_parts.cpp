@@ -73,7 +73,7 @@ void RaftGroupParts::on_configuration(const raft::ConfigurationEntry& entry) {
                        {"voters", std::string_view(voters).substr(voters.empty() ? 0 : 1)},
                        {"learners", std::string_view(learners).substr(learners.empty() ? 0 : 1)}});
   // Do this now, because an election could start before the event loop iteration ends.
-  if (membership != nullptr && !membership->is_meant()) log.set_electable(false);
+  if (membership != nullptr && !membership->matches_configuration()) log.set_electable(false);
 }
 
 void RaftGroupParts::on_peer_regressed(NodeId peer) {

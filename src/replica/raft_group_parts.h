@@ -70,7 +70,7 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
   void on_contradiction(const raft::Contradiction& contradiction) override;
   void on_snapshot_wanted(const raft::SnapshotRequest& request) override { snapshots.begin(request); }
   void on_read_response(const raft::ReadResult& answer) override { waiters.respond(answer); }
-  [[nodiscard]] Index was_applied() const override { return commit; }
+  [[nodiscard]] Index applied_through() const override { return commit; }
   [[nodiscard]] std::uint64_t pinned_frame() const override;
 };
 

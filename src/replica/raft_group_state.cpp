@@ -8,10 +8,12 @@ RaftGroupState::RaftGroupState(RaftGroupContext given, ReplicatedLog::Owner& own
     : context(std::move(given)),
       ring(context.options.ring_memory, context.options.frame_bytes_max),
       tail_cache(ring),
-      partitions(context.env.files, context.env.disk,
-                 {.directory = context.options.data_directory + "/partitions",
-                  .store = context.options.store,
-                  .burying = [this](Partition& partition) { derived_state.ids().bury(partition); }}),
+      partitions(
+          context.env.files, context.env.disk,
+          {.directory = context.options.data_directory + "/partitions",
+           .store = context.options.store,
+           .burying =
+               [this](Partition& partition) { derived_state.ids().forget_deleted_partition(partition); }}),
       segments(ring, context.logger,
                {.group = context.options.id,
                 .directory = context.options.data_directory,

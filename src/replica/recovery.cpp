@@ -71,7 +71,7 @@ Status Recovery::load_checkpoint() {
   }
   newest_time_ = checkpoint_.log_ms;
   parts_.machine.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
-  parts_.partitions.highest_id().learn(checkpoint_.partition_max);
+  parts_.partitions.highest_id().raise_to(checkpoint_.partition_max);
   parts_.partitions.highest_id().checkpointed(checkpoint_.through);
   if (Status status = context.listener.load_metadata(group, checkpoint_.metadata); !status)
     return fail(Errc::unsupported, std::move(status.error().message));  // the checksum was valid
@@ -80,7 +80,7 @@ Status Recovery::load_checkpoint() {
     if (!partition) return std::unexpected(partition.error());
     context.listener.on_partition(group, **partition);
   }
-  parts_.derived_state.producers().learn_ids_given(checkpoint_.producer_ids);
+  parts_.derived_state.producers().raise_ids_given(checkpoint_.producer_ids);
   if (Status status = parts_.derived_state.load(checkpoint_, path); !status) return status;
   return parts_.derived_state.ids().load_files();
 }

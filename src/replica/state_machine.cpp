@@ -33,7 +33,7 @@ void StateMachine::advance(Index index) {
   parts_.waiters.committed(index);
 }
 
-void StateMachine::go_on() {
+void StateMachine::apply_deferred() {
   if (held_commit_ > parts_.commit) advance(held_commit_);
   held_commit_ = Index(0);
 }

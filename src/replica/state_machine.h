@@ -25,7 +25,7 @@ class StateMachine {
 
   void advance(Index index);
   // Applies the entries that were committed during a snapshot fetch.
-  void go_on();
+  void apply_deferred();
 
   void adopt_level(FeatureLevel level, WallMs at_ms);
   void create_partition(const PartitionIdentity& identity);

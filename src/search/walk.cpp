@@ -16,9 +16,9 @@ constexpr std::int64_t kFetchBytesMin = 16 * 1024;
 // kernel at once, so every larger response would cause page faults.
 constexpr std::int64_t kFetchBytesMax = 384 * 1024;
 constexpr std::int64_t kPartBytes = 4 * kMiB;  // a backward walk must read a whole Part at a time
-constexpr std::int64_t kFirstPartEvents = 16;
-constexpr std::int64_t kPartGrows = 4;              // growth factor
-constexpr std::int64_t kEventBytesGuessed = 2'000;  // the assumed record size before the first read
+constexpr std::int64_t kFirstPartRecords = 16;
+constexpr std::int64_t kPartGrows = 4;               // growth factor
+constexpr std::int64_t kRecordBytesGuessed = 2'000;  // the assumed record size before the first read
 constexpr std::size_t kSightOverhead = 500;
 constexpr std::chrono::milliseconds kLookAtOnce{50};  // then the walk yields the thread
 constexpr Nanos kLeaderWait = 10 * kSecond;
@@ -66,8 +66,8 @@ Walk::Walk(Kafka& kafka, const std::string& topic, const async_client::Offsets& 
     cursors_.push_back({.partition = spot.partition,
                         .first = std::min(begin->second, end),
                         .last = end,
-                        .part_events = kFirstPartEvents,
-                        .event_bytes = kEventBytesGuessed});
+                        .part_events = kFirstPartRecords,
+                        .event_bytes = kRecordBytesGuessed});
     way_ += end - cursors_.back().first;
   }
   const std::size_t walks = options_.reader == nullptr ? 1 : options_.reader->count();
@@ -102,18 +102,18 @@ std::vector<Walk::Cursor*> Walk::unsure(const Cursor* next) {
   return cursors;
 }
 
-Task<Outcome<std::optional<Walk::Sight>>> Walk::next(Clock::time_point until) {
+Task<Outcome<std::optional<Walk::MatchedRecord>>> Walk::next(Clock::time_point until) {
   while (true) {
     Cursor* const cursor = cursor_of_next();
     std::vector<Cursor*> cursors = unsure(cursor);
-    if (cursors.empty() && cursor == nullptr) co_return std::optional<Sight>();
+    if (cursors.empty() && cursor == nullptr) co_return std::optional<MatchedRecord>();
     if (cursors.empty()) {
-      Sight sight = std::move(cursor->found.front());
+      MatchedRecord sight = std::move(cursor->found.front());
       cursor->found.pop_front();
       cursor->held -= sight.bytes;
-      co_return std::optional<Sight>(std::move(sight));
+      co_return std::optional<MatchedRecord>(std::move(sight));
     }
-    if (Clock::now() >= until) co_return std::optional<Sight>();
+    if (Clock::now() >= until) co_return std::optional<MatchedRecord>();
     const auto read = co_await read_some(std::move(cursors));
     if (!read) co_return std::unexpected(read.error());
   }
@@ -351,8 +351,8 @@ std::int64_t Walk::look_at(Cursor& cursor, const Read& read, Part part) {
   wire::BatchIterator batches(read.batches());
   client::AbortedBatches aborted(read.told());
   while (const auto batch = batches.next()) {
-    event_.fate = aborted.next_is_one(*batch) ? async_client::TransactionOutcome::aborted
-                                              : async_client::TransactionOutcome::counts;
+    event_.fate = aborted.next_is_aborted(*batch) ? async_client::TransactionOutcome::aborted
+                                                  : async_client::TransactionOutcome::counts;
     if (!read.is_stable && batch->transactional())
       event_.fate = read.aborted_until ? async_client::TransactionOutcome::aborted
                                        : async_client::TransactionOutcome::undecided;

@@ -92,7 +92,7 @@ void SimLoop::set_blocking(bool blocking) {
 
 void SimLoop::wake() {
   woken_ = true;
-  run_at(clock_.now() + prng_.between(options_.turn_min, options_.turn_max));
+  run_at(clock_.now() + prng_.between(options_.iteration_min, options_.iteration_max));
 }
 
 void SimLoop::post(Ready ready) {
@@ -123,9 +123,9 @@ std::uint32_t SimLoop::poll(Nanos wait_until) {
   woken_ = false;
   const std::uint32_t work = deliver();
   if (dead_) return work;
-  Nanos next = clock_.now() + prng_.between(options_.turn_min, options_.turn_max);
+  Nanos next = clock_.now() + prng_.between(options_.iteration_min, options_.iteration_max);
   if (options_.gap_one_in > 0 && prng_.chance(1, options_.gap_one_in))
-    next += prng_.between(options_.turn_max, options_.gap_max);
+    next += prng_.between(options_.iteration_max, options_.gap_max);
   if (work == 0 && !woken_ && ready_.empty() && wait_until > now_) {
     const Nanos deadline = timers_.empty() ? wait_until : std::min(wait_until, timers_.begin()->first.first);
     next = std::max(next, host_clock_.global(deadline));
@@ -187,7 +187,7 @@ void SimLoop::arm(io::Timer& timer, Nanos deadline) {
   timer.heap_slot = timer_sequence_++;
   timers_.emplace(std::pair{deadline, timer.heap_slot}, &timer);
   // A network callback may arm a timer while the core sleeps, so schedule a wake-up.
-  run_at(std::max(clock_.now() + options_.turn_max, host_clock_.global(deadline)));
+  run_at(std::max(clock_.now() + options_.iteration_max, host_clock_.global(deadline)));
 }
 
 void SimLoop::disarm(io::Timer& timer) {

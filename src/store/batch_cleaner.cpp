@@ -20,9 +20,9 @@ std::expected<ByteView, Errc> BatchCleaner::records_of(wire::BatchView batch) {
 }
 
 std::expected<bool, Errc> BatchCleaner::note(wire::BatchView batch) {
-  const BatchFate known = fate(batch);
-  if (known == BatchFate::unknown) return std::unexpected(Errc::busy);
-  if (known == BatchFate::aborted) return true;
+  const BatchOutcome known = fate(batch);
+  if (known == BatchOutcome::unknown) return std::unexpected(Errc::busy);
+  if (known == BatchOutcome::aborted) return true;
   const auto records = records_of(batch);
   if (!records) return std::unexpected(records.error());
   wire::RecordIterator iterator(*records, batch.record_count());
@@ -69,12 +69,12 @@ Errc BatchCleaner::clean(wire::BatchView batch, bool last) {
   const auto count = static_cast<std::uint64_t>(batch.record_count());
   if (taken_) ready_.clear();
   taken_ = false;
-  const BatchFate known = fate(batch);
-  if (known == BatchFate::unknown) return Errc::busy;
-  committed_ = known == BatchFate::committed;
+  const BatchOutcome known = fate(batch);
+  if (known == BatchOutcome::unknown) return Errc::busy;
+  committed_ = known == BatchOutcome::committed;
   const Offset anchor = any() ? Offset(load_be<std::int64_t>(pending_.data())) : settings_.from;
   const bool needs_mark = Offset(batch.last_offset()) - anchor > settings_.gap_max || (last && !any());
-  if (known == BatchFate::aborted || count == 0) {
+  if (known == BatchOutcome::aborted || count == 0) {
     records_removed_ += count;
     if (needs_mark) leave_empty(batch);
   } else if (Offset(batch.base_offset()) >= map_end_ && any()) {

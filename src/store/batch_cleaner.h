@@ -83,8 +83,8 @@ class BatchCleaner {
                                   std::optional<WallMs> horizon);
   [[nodiscard]] Errc leave_mark(wire::BatchView batch, ByteView records);
   void leave_empty(wire::BatchView batch);
-  [[nodiscard]] BatchFate fate(wire::BatchView batch) const {
-    return batch.transactional() && settings_.fate_of ? settings_.fate_of(batch) : BatchFate::plain;
+  [[nodiscard]] BatchOutcome fate(wire::BatchView batch) const {
+    return batch.transactional() && settings_.fate_of ? settings_.fate_of(batch) : BatchOutcome::plain;
   }
   void add(ByteView batch);
   [[nodiscard]] bool any() const { return !pending_.empty(); }

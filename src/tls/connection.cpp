@@ -12,7 +12,7 @@
 namespace esc::tls {
 namespace {
 
-constexpr Nanos kLastWords = kSecond;
+constexpr Nanos kCloseNotifyTimeout = kSecond;
 constexpr Nanos kCertificateEvery = 10 * kSecond;  // interval for rechecking a client certificate
 
 // Returns true if the alert means that the client rejected the server's certificate.
@@ -71,7 +71,8 @@ std::expected<io::ConnectionId, Errc> Connection::open(io::AcceptedSocket socket
 
 void Connection::on_received(ByteView bytes, io::ReceiveLoan loan) {
   if (closing_) return net_.inner_.release(loan);
-  if (!handshake_.is_away() && session_->state() == Session::State::open) return receive(bytes, loan);
+  if (!handshake_.step_in_progress() && session_->state() == Session::State::open)
+    return receive(bytes, loan);
   if (std::exchange(is_new_, false) && bytes.front() != kHandshakeRecord) {
     net_.inner_.release(loan);
     reject("the client sent plaintext to a TLS listener",
@@ -120,7 +121,7 @@ void Connection::watch_certificate() {
   const WallMs now = net_.clock_.wall_ms();
   ssl_ctx_st* const context = credentials_->context();
   const bool same_cas = std::exchange(certificate_by_, context) == context;
-  if (now < certificate_ends_ && (same_cas || session_->peer_holds(context, now))) {
+  if (now < certificate_ends_ && (same_cas || session_->verify_peer_chain(context, now))) {
     const Nanos left =
         std::min<WallMs>(certificate_ends_ - now, kCertificateEvery / kMillisecond) * kMillisecond;
     return net_.clock_.arm(timer_, net_.clock_.now() + left);
@@ -156,13 +157,13 @@ void Connection::send(std::span<const struct iovec> pieces) {
   owner_sends_ = true;
   text_.begin(pieces);
   push();
-  if (sending_ || handshake_.is_away() || session_->state() != Session::State::open) return;
+  if (sending_ || handshake_.step_in_progress() || session_->state() != Session::State::open) return;
   sending_ = true;  // an empty send must also complete through the loop
   net_.inner_.send(inner_, {});
 }
 
 void Connection::push() {
-  if (sending_ || handshake_.is_away()) return;
+  if (sending_ || handshake_.step_in_progress()) return;
   if (owner_sends_ && !closing_ && session_->state() == Session::State::open)
     text_.encrypt(*session_, net_.record_.get());
   if (session_->output().empty()) return;
@@ -230,11 +231,11 @@ void Connection::reset_on_close() {
 void Connection::part() {
   closing_ = true;
   certificate_ends_ = 0;
-  if (handshake_.is_away() || owner_sends_ || abrupt_) return net_.inner_.close(inner_);
+  if (handshake_.step_in_progress() || owner_sends_ || abrupt_) return net_.inner_.close(inner_);
   session_->end();
   push();
   if (!sending_) return net_.inner_.close(inner_);
-  net_.clock_.arm(timer_, net_.clock_.now() + kLastWords);
+  net_.clock_.arm(timer_, net_.clock_.now() + kCloseNotifyTimeout);
 }
 
 void Connection::on_closed(Errc reason) {
@@ -244,7 +245,7 @@ void Connection::on_closed(Errc reason) {
   closed_ = reason;
   closing_ = true;
   net_.clock_.disarm(timer_);
-  if (!handshake_.is_away()) return finish();
+  if (!handshake_.step_in_progress()) return finish();
   if (!awaits_alert_) handshake_.abandon();
 }
 

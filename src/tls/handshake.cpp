@@ -38,10 +38,10 @@ void Handshake::run() {
   if (is_void_.load(std::memory_order_relaxed)) return;
   if (in_step_.empty()) {
     ByteView nothing;
-    return session_->shake_hands(nothing);
+    return session_->advance_handshake(nothing);
   }
   for (Arrived& piece : in_step_) {
-    if (session_->state() == Session::State::shakes_hands) session_->shake_hands(piece.bytes);
+    if (session_->state() == Session::State::shakes_hands) session_->advance_handshake(piece.bytes);
   }
 }
 

@@ -38,7 +38,7 @@ class Handshake final : public Step {
   // Starts a step with the bytes received so far. A client's first step has no input.
   void work();
   void receive(ByteView bytes, io::ReceiveLoan loan);
-  [[nodiscard]] bool is_away() const { return is_away_; }
+  [[nodiscard]] bool step_in_progress() const { return is_away_; }
   // Starts the next step of an unfinished handshake. Returns false if no new bytes have arrived.
   bool go_on();
   // Returns the bytes that followed the completed handshake, in order. Some pieces may be empty.

@@ -171,7 +171,7 @@ void Link::send(std::span<const struct iovec> pieces) {
 }
 
 void Link::push() {
-  if (sending_ || owner_closes_ || closed_ || session_ == nullptr || handshake_.is_away()) return;
+  if (sending_ || owner_closes_ || closed_ || session_ == nullptr || handshake_.step_in_progress()) return;
   if (owner_sends_ && state_ == State::open) text_.encrypt(*session_, transport_.record_.get());
   if (session_->output().empty()) return;
   in_flight_.clear();
@@ -223,7 +223,7 @@ void Link::leave() {
 
 void Link::on_closed(Errc reason) {
   closed_ = reason;
-  if (!handshake_.is_away()) end();
+  if (!handshake_.step_in_progress()) end();
 }
 
 void Link::end() {

@@ -115,7 +115,7 @@ WallMs Session::peer_ends() const {
   return ends;
 }
 
-bool Session::peer_holds(ssl_ctx_st* context, WallMs now) const {
+bool Session::verify_peer_chain(ssl_ctx_st* context, WallMs now) const {
   X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
   const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),
                                                                               &X509_STORE_CTX_free);
@@ -146,7 +146,7 @@ void Session::settle(int result) {
   ERR_clear_error();
 }
 
-void Session::shake_hands(ByteView& bytes) {
+void Session::advance_handshake(ByteView& bytes) {
   ESC_ASSERT(state_ == State::shakes_hands);
   ERR_clear_error();  // the error queue is per thread
   input_ = bytes;

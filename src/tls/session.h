@@ -39,7 +39,7 @@ class Session {
     failed,  // failure() gives the cause; output() may hold an alert for the peer
   };
 
-  // A client starts the handshake by calling shake_hands() with no input.
+  // A client starts the handshake by calling advance_handshake() with no input.
   enum class Role : std::uint8_t { server, client };
 
   explicit Session(ssl_ctx_st* context, Role role = Role::server, std::uint64_t sends_per_key = kSendsPerKey);
@@ -52,7 +52,7 @@ class Session {
   [[nodiscard]] State state() const { return state_; }
   // Consumes handshake data from the front of `bytes`. Any bytes that remain after the handshake are input
   // for receive().
-  void shake_hands(ByteView& bytes);
+  void advance_handshake(ByteView& bytes);
   // Returns an upper bound on the plaintext that receive() can produce from `bytes` and any buffered partial
   // record.
   [[nodiscard]] std::size_t room_for(ByteView bytes) const { return unopened_ + bytes.size(); }
@@ -77,7 +77,7 @@ class Session {
   // Returns the earliest expiry time in the verified chain, or 0 if there is no certificate.
   [[nodiscard]] WallMs peer_ends() const;
   // Verifies the certificate against the CAs of `context`, which takes about 0.1 ms.
-  [[nodiscard]] bool peer_holds(ssl_ctx_st* context, WallMs now) const;
+  [[nodiscard]] bool verify_peer_chain(ssl_ctx_st* context, WallMs now) const;
 
   // Returns the bytes to send to the peer. Any of the operations above, including receive(), may append to
   // them.

@@ -137,7 +137,7 @@ void Coordinator::tick(WallMs log_ms) {
   next_look_ = now_ + kLookEvery;
   time_out();
   for (auto& [key, unconfirmed] : unconfirmed_)
-    if (unconfirmed.committed && now_ - unconfirmed.sent >= kAskAgainAfter) send(unconfirmed);
+    if (unconfirmed.committed && now_ - unconfirmed.sent >= kTxnResendInterval) send(unconfirmed);
   forget_idle(log_ms);
   if (now_ < next_tidying_) return;
   // Store confirmations lazily, so that an active producer's next command carries them at no extra cost.

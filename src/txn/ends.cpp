@@ -43,7 +43,7 @@ void Coordinator::join(const Message& message) {
   Message reply{.kind = Message::Kind::joined, .group = message.group, .writer = message.writer};
   reply.branch = message.branch;
   reply.term = message.term;
-  reply.question = message.question;
+  reply.join_request_id = message.join_request_id;
   reply.code = why_over(known, message);
   if (reply.code == wire::ErrorCode::invalid_producer_epoch &&
       options_.injected_bug == InjectedBug::old_epoch_joins)

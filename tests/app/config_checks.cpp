@@ -175,7 +175,7 @@ Observed observe_handshake(TestNode& node) {
 }
 
 Observed observe_listener(TestNode& node) {
-  const broker::MoreListener::Address advertised = broker_of(node).more_listeners.at(0).addresses.at(0);
+  const broker::AdditionalListener::Address advertised = broker_of(node).more_listeners.at(0).addresses.at(0);
   const broker::ListenerRules rules = broker_of(node).rules_of(ListenerId(1));
   return {advertised.host, advertised.port, rules.requires_authentication, rules.takes_certificates,
           observe_handshake(node).text};
@@ -223,8 +223,8 @@ Observed observe_partition_count(TestNode& node) {
 
 // AF_XDP needs privileges and an Ethernet card, so the test supplies the card.
 Observed observe_lane_zero_copy(TestNode& node) {
-  const io::PortsWanted found{.card = {.name = "eth0", .index = 2, .is_up = true, .is_ethernet = true}};
-  return plan_datagram_on(found, node.config().tuning.net, node.parts().plan).ports.zero_copy;
+  const io::PortRequest found{.card = {.name = "eth0", .index = 2, .is_up = true, .is_ethernet = true}};
+  return plan_datagram_path_on(found, node.config().tuning.net, node.parts().plan).ports.zero_copy;
 }
 
 // --- the checks ---------------------------------------------------------------------------------------

@@ -46,7 +46,7 @@ TEST(DatagramPlan, a_node_that_stays_on_tcp_says_why_and_what_helps) {
         std::pair{with_lane(DatagramBackend::udp, "::1"), "has no IPv4 address"},
         std::pair{with_lane(DatagramBackend::xdp), "lo is not an Ethernet interface"},
         std::pair{no_card, ""}}) {
-    const DatagramPlan plan = plan_datagram(config, two_cores());
+    const DatagramPlan plan = plan_datagram_path(config, two_cores());
     const auto [cause, fix] = cause_and_fix(plan.why_not);
     EXPECT_EQ(plan.port, DatagramBackend::off);
     EXPECT_NE(cause.find(word), std::string::npos) << plan.why_not;

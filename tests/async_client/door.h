@@ -72,8 +72,8 @@ class Acceptor {
   [[nodiscard]] int logins_of(std::string_view prefix) {
     const std::scoped_lock lock(mutex_);
     int count = 0;
-    for (const auto& [asker, authenticator] : authenticator_)
-      count += asker.starts_with(prefix) ? authenticator : 0;
+    for (const auto& [asker, login_count] : login_counts_)
+      count += asker.starts_with(prefix) ? login_count : 0;
     return count;
   }
   [[nodiscard]] int node_logins() { return logins_of(auth::kNodeUserPrefix); }
@@ -178,7 +178,7 @@ class Acceptor {
       return conversation.scram.challenge(credential, "nonce");
     }
     auto last = conversation.scram.finish(word);
-    if (last) ++authenticator_[conversation.asker];
+    if (last) ++login_counts_[conversation.asker];
     return last;
   }
 
@@ -199,7 +199,7 @@ class Acceptor {
   std::atomic<int> accepted_ = 0;
   std::mutex mutex_;  // of what follows
   std::map<std::string, User> users_;
-  std::map<std::string, int> authenticator_;
+  std::map<std::string, int> login_counts_;
   std::string acted_for_;
   client::test::Port port_;
   std::list<std::pair<int, std::thread>> connections_;  // of the thread that accepts

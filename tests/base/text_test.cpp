@@ -66,11 +66,11 @@ TEST(Text, random_bytes_come_back_whole_and_never_leave_their_line) {
 TEST(Text, clients_are_told_names_in_utf8_and_may_use_what_they_were_told) {
   for (const std::string& name : {std::string("plain"), std::string("a\nb"), std::string("\\x41")}) {
     EXPECT_EQ(utf8(name), name);
-    EXPECT_EQ(told(name), name);
+    EXPECT_EQ(unescape_client_name(name), name);
   }
   EXPECT_EQ(utf8("caf\xe9"), "caf\\xe9");
   for (const std::string& name : {std::string("caf\xe9"), std::string("\\x41\n\xff")})
-    EXPECT_EQ(told(utf8(name)), name);
+    EXPECT_EQ(unescape_client_name(utf8(name)), name);
 }
 
 TEST(Text, is_cut_between_characters) {

@@ -60,7 +60,7 @@ namespace {
 // A request, and what the client lacks.
 struct Without {
   ApiKey api;
-  std::vector<std::pair<ResourceType, Operation>> authorization;
+  std::vector<std::pair<ResourceType, Operation>> required_permissions;
   ErrorCode denial;
   std::function<ErrorCode()> ask;  // returns what the answer says of the resource
 };
@@ -471,10 +471,10 @@ TEST_F(EachApi, is_refused_without_its_right) {
       SCOPED_TRACE(wire::api_info(each.api).name);
       seen.insert(each.api);
       EXPECT_NE(each.ask(), each.denial) << "with the right";
-      for (const auto& [type, operation] : each.authorization)
+      for (const auto& [type, operation] : each.required_permissions)
         ASSERT_EQ(create(rule(Permission::deny, operation, type)), ErrorCode::none);
       EXPECT_EQ(each.ask(), each.denial);
-      ASSERT_EQ(remove_all(Permission::deny), each.authorization.size());
+      ASSERT_EQ(remove_all(Permission::deny), each.required_permissions.size());
     }
   }
   for (const wire::ApiInfo& api : wire::kApis) EXPECT_TRUE(seen.contains(api.key)) << api.name;

@@ -10,15 +10,21 @@ using Look = CatalogAge::Look;
 
 TEST(CatalogAge, is_current_when_every_core_has_what_was_committed_before_it_had_caught_up) {
   CatalogAge age;
+  EXPECT_FALSE(age.look({.now = 1,
+                         .leader_known = false,
+                         .caught_up = false,
+                         .committed_change = Index(5),
+                         .known = Index(5)}));
   EXPECT_FALSE(age.look(
-      {.now = 1, .leader_known = false, .caught_up = false, .was_applied = Index(5), .known = Index(5)}));
-  EXPECT_FALSE(age.look(
-      {.now = 2, .leader_known = true, .caught_up = false, .was_applied = Index(5), .known = Index(5)}));
+      {.now = 2, .leader_known = true, .caught_up = false, .committed_change = Index(5), .known = Index(5)}));
   EXPECT_FALSE(age.current()) << "the leader may know more";
   EXPECT_FALSE(age.look(
-      {.now = 3, .leader_known = true, .caught_up = true, .was_applied = Index(9), .known = Index(5)}));
-  EXPECT_TRUE(age.look(
-      {.now = 4, .leader_known = true, .caught_up = false, .was_applied = Index(12), .known = Index(9)}));
+      {.now = 3, .leader_known = true, .caught_up = true, .committed_change = Index(9), .known = Index(5)}));
+  EXPECT_TRUE(age.look({.now = 4,
+                        .leader_known = true,
+                        .caught_up = false,
+                        .committed_change = Index(12),
+                        .known = Index(9)}));
   EXPECT_TRUE(age.current());
 }
 
@@ -28,7 +34,7 @@ TEST(CatalogAge, an_election_changes_nothing_and_a_second_without_a_leader_does)
     age.look({.now = now,
               .leader_known = leader,
               .caught_up = caught_up,
-              .was_applied = Index(1),
+              .committed_change = Index(1),
               .known = Index(1)});
     return age.current();
   };

@@ -56,11 +56,11 @@ TEST(CatalogWaiters, what_is_produced_meanwhile_is_stored_in_its_order) {
 
 // franz-go takes an orderly end before any answer for a missing password, see redirect.cpp.
 TEST(CatalogWaiters, who_has_waited_long_enough_is_sent_elsewhere) {
-  for (const bool asks_where : {true, false}) {
+  for (const bool is_lookup_api : {true, false}) {
     World world(1);
     world.lead_with_topic("orders", 1);
     world.broker->context().set_catalog_current(false);
-    if (asks_where) {
+    if (is_lookup_api) {
       ask_for_all_topics(world);
     } else {
       ask_for_the_end(world);
@@ -70,7 +70,7 @@ TEST(CatalogWaiters, who_has_waited_long_enough_is_sent_elsewhere) {
     world.turn_for(kTooLong);
     EXPECT_FALSE(world.answered());
     EXPECT_TRUE(world.net.closed.contains(0));
-    EXPECT_EQ(world.net.reset.contains(0), asks_where);
+    EXPECT_EQ(world.net.reset.contains(0), is_lookup_api);
   }
 }
 

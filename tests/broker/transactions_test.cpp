@@ -149,7 +149,7 @@ TEST_F(InTransactions, a_late_word_that_it_is_over_does_not_abort_what_has_joine
   for (const auto& group : world.groups) {
     for (txn::Message asked : group->participant().take_messages(world.clock.now() + 2 * kSecond)) {
       asked.kind = txn::Message::Kind::over;
-      --asked.question;
+      --asked.join_request_id;
       group->participant().receive(asked);
       ++overs;
     }

@@ -111,15 +111,15 @@ TEST(Cluster, without_a_coordinator_the_answer_says_why) {
 
 TEST(Contacts, those_that_the_user_names_come_before_those_that_metadata_name) {
   Contacts contacts;
-  contacts.learn(metadata_with(kBrokers));
+  contacts.update_from_metadata(metadata_with(kBrokers));
   const Addresses first = {"x:1", "b:9092"};
   EXPECT_EQ(contacts.in_order(first, kNow), (Addresses{"x:1", "b:9092", "[::1]:9094", "a:9092"}));
 }
 
 TEST(Contacts, a_node_that_is_cut_off_names_itself_only_and_the_others_stay) {
   Contacts contacts;
-  contacts.learn(metadata_with(kBrokers));
-  contacts.learn(metadata_with(std::span(kBrokers).first(1)));
+  contacts.update_from_metadata(metadata_with(kBrokers));
+  contacts.update_from_metadata(metadata_with(std::span(kBrokers).first(1)));
   EXPECT_EQ(contacts.in_order({}, kNow), (Addresses{"a:9092", "[::1]:9094", "b:9092"}));
 }
 
@@ -138,7 +138,7 @@ TEST(Contacts, so_many_nodes_are_remembered) {
   Contacts contacts;
   std::vector<Broker> brokers;
   for (std::int32_t i = 0; i < 100; ++i) brokers.push_back({.node_id = i, .host = "a", .port = i});
-  contacts.learn(metadata_with(brokers));
+  contacts.update_from_metadata(metadata_with(brokers));
   const Addresses known = contacts.in_order({}, kNow);
   EXPECT_EQ(known.size(), Contacts::kNodesMax);
   EXPECT_EQ(known.front(), "a:99");

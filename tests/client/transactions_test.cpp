@@ -26,7 +26,7 @@ std::string without_aborted(std::string log, const std::vector<AbortedRange>& li
     EXPECT_TRUE(builder.append(0, {}, {}));
     const ByteView bytes = builder.finish();
     if (letter == 'A' || letter == 'B') buffer[22] |= std::byte{wire::kAttributeControl};
-    if (aborted.next_is_one(*wire::BatchView::parse(bytes))) letter = '-';
+    if (aborted.next_is_aborted(*wire::BatchView::parse(bytes))) letter = '-';
   }
   return log;
 }

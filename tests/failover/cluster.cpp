@@ -31,7 +31,7 @@ escsim::Scenario scenario_for(const ClusterOptions& options) {
   scenario.network.split_one_in = 0;
   scenario.network.retransmit_max = 10 * kMillisecond;
   scenario.loop.disk = {kWrite, kWrite};
-  scenario.loop.turn_max = 2 * kMicrosecond;
+  scenario.loop.iteration_max = 2 * kMicrosecond;
   return scenario;
 }
 

@@ -91,7 +91,7 @@ void run(ByteView input) {
       std::make_unique<DatagramPath>(DatagramSetup{.port = &port, .metrics = &metrics}, offer);
   FrameSeal other_side(offer, FrameSeal::Use::write);
   Nanos now = 0;
-  require(datagram_path->meet(offer, now));
+  require(datagram_path->accept_offer(offer, now));
   for (input = input.subspan(1); input.size() >= kStepBytes; input = input.subspan(kStepBytes)) {
     now += std::to_integer<Nanos>(input[3]) * 10 * kMicrosecond;
     take_step(*datagram_path, other_side, input.data(), now);

@@ -28,7 +28,7 @@ void require(bool condition) {
 class Server {
  public:
   void hear(ByteView bytes) {
-    if (session_.state() == Session::State::shakes_hands) session_.shake_hands(bytes);
+    if (session_.state() == Session::State::shakes_hands) session_.advance_handshake(bytes);
     if (bytes.empty() || session_.state() != Session::State::open) return;
     std::string plain(session_.room_for(bytes), '\0');
     heard_ += plain.substr(0, session_.receive(bytes, std::as_writable_bytes(std::span(plain))));

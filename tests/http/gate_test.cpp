@@ -43,9 +43,9 @@ struct GateTest : testing::Test {
   }
   // It remembers nothing, and knows the secret of the cluster.
   void another_node() {
-    gate.reset();
+    http_authenticator.reset();
     nodes.emplace(connector);
-    gate.emplace(options, *nodes, connector.password());
+    http_authenticator.emplace(options, *nodes, connector.password());
   }
 
   template <class T>
@@ -59,13 +59,13 @@ struct GateTest : testing::Test {
   }
   // The user, or the status.
   std::string enter(const ops::HttpRequest& request) {
-    const auto visitor = finish(gate->enter(request));
+    const auto visitor = finish(http_authenticator->enter(request));
     return visitor ? visitor->user : std::to_string(visitor.error().status);
   }
   // As a browser sends back what it got.
   ops::HttpRequest log_in(const std::string& user, const std::string& password) {
     const ops::HttpRequest page{.method = "POST", .target = "/api/session", .fields = {}, .body = {}};
-    const auto field = finish(gate->log_in(page, user, password));
+    const auto field = finish(http_authenticator->log_in(page, user, password));
     EXPECT_TRUE(field) << field.error().message;
     return request_with("Cookie",
                         "theme=dark; " + field->at(0).value.substr(0, field->at(0).value.find(';')));
@@ -78,7 +78,7 @@ struct GateTest : testing::Test {
   SiteOptions options;
   async_client::Connector connector{context, {.secret = std::string(kSecret)}};
   std::optional<Kafka> nodes;
-  std::optional<HttpAuthenticator> gate;
+  std::optional<HttpAuthenticator> http_authenticator;
 };
 
 TEST_F(GateTest, the_broker_judges_a_password_once) {
@@ -110,12 +110,12 @@ TEST_F(GateTest, a_session_counts_at_every_node_for_half_a_day) {
 
 TEST_F(GateTest, a_session_ends_with_the_password_and_with_the_user) {
   const ops::HttpRequest request = log_in("ann", "secret");
-  const auto visitor = finish(gate->enter(request));
+  const auto visitor = finish(http_authenticator->enter(request));
   ASSERT_TRUE(visitor);
   door.set_user("ann", {.password = "secret", .mark = "first", .locked = true});
   another_node();
   EXPECT_EQ(enter(request), "401");
-  EXPECT_FALSE(finish(gate->knows(*visitor))) << "streams end, too";
+  EXPECT_FALSE(finish(http_authenticator->knows(*visitor))) << "streams end, too";
   door.set_user("ann", {.password = "other", .mark = "second"});
   another_node();
   EXPECT_EQ(enter(request), "401");
@@ -123,14 +123,14 @@ TEST_F(GateTest, a_session_ends_with_the_password_and_with_the_user) {
 }
 
 TEST_F(GateTest, another_node_is_told_from_whom_a_request_is) {
-  const auto visitor = finish(gate->enter(basic("ann", "secret")));
+  const auto visitor = finish(http_authenticator->enter(basic("ann", "secret")));
   ASSERT_TRUE(visitor);
-  const std::string pass = gate->pass_for(*visitor);
+  const std::string pass = http_authenticator->pass_for(*visitor);
   another_node();
   EXPECT_EQ(enter(request_with("Authorization", "Session " + pass)), "ann");
   now += 60'000;
   EXPECT_EQ(enter(request_with("Authorization", "Session " + pass)), "401");
-  EXPECT_EQ(gate->pass_for({}), "");
+  EXPECT_EQ(http_authenticator->pass_for({}), "");
 }
 
 struct GateOfOldBroker : GateTest {

@@ -17,7 +17,7 @@ ops::HttpRequest request(std::vector<ops::HttpField> fields, std::string method 
 
 bool allows(const ops::HttpRequest& request, Effect effect = Effect::reads,
             const Access& access = {.read = true, .changes = true, .host_names = {"node1.example"}}) {
-  return !objection(access, request, effect);
+  return !access_error(access, request, effect);
 }
 
 TEST(Guard, programs_and_own_pages_may_ask) {
@@ -62,8 +62,8 @@ TEST(Guard, pages_of_other_origins_may_not) {
 
 TEST(Guard, the_scheme_is_part_of_the_origin) {
   const auto accepts = [](bool tls, const std::string& scheme, const ops::HttpField& more = {}) {
-    return !objection({.read = true}, request({{"Host", kOwn}, {"Origin", scheme + "://" + kOwn}, more}),
-                      Effect::reads, tls);
+    return !access_error({.read = true}, request({{"Host", kOwn}, {"Origin", scheme + "://" + kOwn}, more}),
+                         Effect::reads, tls);
   };
   EXPECT_TRUE(accepts(true, "https"));
   EXPECT_FALSE(accepts(true, "http"));
@@ -88,12 +88,12 @@ TEST(Guard, a_name_that_the_node_does_not_go_by_is_refused) {
 }
 
 TEST(Guard, what_is_closed_says_which_key_opens_it) {
-  const auto reads = objection({.read = false}, request({{"Host", "10.0.0.1"}}), Effect::reads);
+  const auto reads = access_error({.read = false}, request({{"Host", "10.0.0.1"}}), Effect::reads);
   ASSERT_TRUE(reads);
   EXPECT_EQ(reads->status, 403u);
   EXPECT_NE(reads->message.find("http.allow_read"), std::string::npos);
-  const auto changes =
-      objection({.read = true, .changes = false}, request({{"Host", "10.0.0.1"}}, "POST"), Effect::changes);
+  const auto changes = access_error({.read = true, .changes = false}, request({{"Host", "10.0.0.1"}}, "POST"),
+                                    Effect::changes);
   ASSERT_TRUE(changes);
   EXPECT_NE(changes->message.find("http.allow_changes"), std::string::npos);
   EXPECT_TRUE(allows(request({{"Host", "10.0.0.1"}}), Effect::reads, {.read = true, .changes = false}));
@@ -106,7 +106,7 @@ unsigned status_of(const std::optional<ApiError>& failure) {
 TEST(Guard, where_a_login_is_needed_only_the_login_page_is_open) {
   const Access access{.read = true, .changes = true};
   const auto status = [&](Effect effect) {
-    return status_of(login_objection(access, request({{"Host", kOwn}}), effect, Proof::none));
+    return status_of(missing_credentials_error(access, request({{"Host", kOwn}}), effect, Proof::none));
   };
   EXPECT_EQ(status(Effect::none), 200u);
   for (const Effect effect : {Effect::watches, Effect::reads, Effect::changes})
@@ -118,7 +118,7 @@ TEST(Guard, a_cookie_changes_only_what_the_console_changes) {
   const auto status = [&](Effect effect, Proof proof, bool by_console) {
     const ops::HttpRequest asked =
         by_console ? request({{std::string(kConsoleField), "1"}}, "POST") : request({}, "POST");
-    return status_of(login_objection(access, asked, effect, proof));
+    return status_of(missing_credentials_error(access, asked, effect, proof));
   };
   EXPECT_EQ(status(Effect::reads, Proof::cookie, false), 200u) << "WebSockets send no fields of their own";
   EXPECT_EQ(status(Effect::changes, Proof::cookie, false), 403u);
@@ -131,15 +131,16 @@ TEST(Guard, a_cookie_changes_only_what_the_console_changes) {
 TEST(Guard, takes_no_passwords_where_others_can_read_them) {
   const Access access{.read = true, .changes = true, .takes_passwords = false};
   for (const Effect effect : {Effect::enters, Effect::watches, Effect::reads, Effect::changes}) {
-    const auto failure = login_objection(access, request({}), effect, Proof::field);
+    const auto failure = missing_credentials_error(access, request({}), effect, Proof::field);
     ASSERT_TRUE(failure);
     EXPECT_NE(failure->message.find("admin.tls"), std::string::npos) << failure->message;
   }
-  EXPECT_FALSE(login_objection(access, request({}), Effect::none, Proof::none)) << "the page that says so";
+  EXPECT_FALSE(missing_credentials_error(access, request({}), Effect::none, Proof::none))
+      << "the page that says so";
 }
 
 TEST(Guard, metrics_are_open_on_every_address_by_any_name) {
-  EXPECT_FALSE(objection({.read = false}, request({{"Host", "metrics.example"}}), Effect::watches));
+  EXPECT_FALSE(access_error({.read = false}, request({{"Host", "metrics.example"}}), Effect::watches));
 }
 
 }  // namespace

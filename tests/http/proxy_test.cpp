@@ -47,14 +47,14 @@ TEST(Proxy, links_begin_with_what_the_client_calls_the_node) {
 TEST(Proxy, leaves_nothing_out_when_it_passes_everything_on) {
   const auto passed = proxied_request(
       {{"Host", "events.example"}, {"X-Forwarded-Proto", "https"}, {"X-Forwarded-Prefix", "/console"}});
-  EXPECT_EQ(names_of(left_out(known_as("events.example"), passed, {.address = kPage})), "");
+  EXPECT_EQ(names_of(missing_proxy_settings(known_as("events.example"), passed, {.address = kPage})), "");
   const auto direct = proxied_request({{"Host", "127.0.0.1:9644"}});
-  EXPECT_EQ(names_of(left_out({}, direct, {.address = "http://127.0.0.1:9644/"})), "");
+  EXPECT_EQ(names_of(missing_proxy_settings({}, direct, {.address = "http://127.0.0.1:9644/"})), "");
 }
 
 TEST(Proxy, is_told_which_line_it_lacks) {
   const auto bare = proxied_request({{"Host", "127.0.0.1:9644"}});
-  const auto missing = left_out({}, bare, {.address = kPage, .has_websocket = false});
+  const auto missing = missing_proxy_settings({}, bare, {.address = kPage, .has_websocket = false});
   EXPECT_EQ(names_of(missing), "host scheme path websocket name ");
   EXPECT_EQ(missing[2].lines[0].where, "nginx");
   EXPECT_EQ(missing[2].lines[0].text, "proxy_set_header X-Forwarded-Prefix /console;");

@@ -137,12 +137,12 @@ TEST(Attention, nobody_learns_how_far_a_group_is_behind_on_topics_that_he_may_no
   ConsumerGroupFacts group = group_with("Empty", {100, 200, 300, 400, 500, 600}, 9 * kAMinute);
   group.topics["orders"] = {.lag_events = 40, .lag_ms = 2 * kAMinute};
   group.topics["salaries"] = {.lag_events = 560, .lag_ms = 9 * kAMinute};
-  group.leave_topics({"orders"});
+  group.retain_topics({"orders"});
   const auto need = evaluate_group("billing", group, kLookedAt);
   ASSERT_TRUE(need);
   EXPECT_EQ(need->sentence,
             "Consumer group billing has no active members. Lag on orders: 40 records (2 min).");
-  group.leave_topics({});
+  group.retain_topics({});
   EXPECT_FALSE(evaluate_group("billing", group, kLookedAt));
 }
 
@@ -151,9 +151,9 @@ TEST(Attention, a_hidden_topic_without_lag_hides_the_members_and_the_past) {
   group.topics = {{"orders", {.lag_events = 200}}, {"salaries", {}}};
   group.members = 2;
   group.same_topics_since = kLookedAt;
-  group.leave_topics({"orders", "salaries"});
+  group.retain_topics({"orders", "salaries"});
   EXPECT_EQ(group.same_topics_since, kLookedAt);
-  group.leave_topics({"orders"});
+  group.retain_topics({"orders"});
   EXPECT_FALSE(group.topics.contains("salaries"));
   EXPECT_EQ(group.members, -1);
   EXPECT_TRUE(group.looks.empty());

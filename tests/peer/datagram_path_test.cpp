@@ -28,7 +28,7 @@ struct Kind {
 };
 
 struct Wires {
-  explicit Wires(std::uint64_t of_run, const sim::DatagramFates& fates = {})
+  explicit Wires(std::uint64_t of_run, const sim::DatagramFaults& fates = {})
       : seed(of_run),
         network(clock, Prng(seed).fork(99), {}),
         paths(clock, never_blocked, Prng(seed).fork(98), fates) {}
@@ -144,7 +144,7 @@ struct Talker : LinkHandler, HelloHandler {
 };
 
 struct LanePair : Wires {
-  LanePair(std::uint64_t of_run, const sim::DatagramFates& fates, const Kind& of_low, const Kind& of_high)
+  LanePair(std::uint64_t of_run, const sim::DatagramFaults& fates, const Kind& of_low, const Kind& of_high)
       : Wires(of_run, fates), low(*this, 1, of_low), high(*this, 2, of_high) {
     low.partner = &high;
     high.partner = &low;
@@ -166,7 +166,7 @@ struct LanePair : Wires {
 std::string stormy_run(std::uint64_t seed, InjectedBug injected_bug) {
   Prng prng(seed);
   const auto one_in = [&] { return static_cast<std::uint32_t>(prng.between(4, 100)); };
-  const sim::DatagramFates fates{one_in(), one_in(), one_in(), one_in(), 5 * kMillisecond};
+  const sim::DatagramFaults fates{one_in(), one_in(), one_in(), one_in(), 5 * kMillisecond};
   const auto kind = [&] {
     return Kind{.room = prng.chance(1, 2)   ? 1472u
                         : prng.chance(1, 2) ? 576u

@@ -274,19 +274,19 @@ TEST(Catalog, rules_change_together_and_come_back_from_a_checkpoint) {
   EXPECT_EQ(changed({{}, {old_name, rule("User:b", "old")}}), (Principals{"User:a", "User:b"}));
   EXPECT_EQ(changed({{new_name}, {old_name}}), Principals()) << "one is gone already, the other is there";
   EXPECT_EQ(changed({{old_name}, {new_name}}), Principals{"User:a"});
-  EXPECT_EQ(catalog.rules_of("User:a"), std::set{new_name});
+  EXPECT_EQ(catalog.acls_of_principal("User:a"), std::set{new_name});
   EXPECT_EQ(catalog.acl_count(), 2u);
-  EXPECT_TRUE(catalog.rules_of("User:c").empty());
+  EXPECT_TRUE(catalog.acls_of_principal("User:c").empty());
   std::vector<std::byte> state;
   catalog.save(state);
   Catalog loaded;
   ASSERT_TRUE(loaded.load(state).has_value());
-  EXPECT_EQ(loaded.rules(), catalog.rules());
+  EXPECT_EQ(loaded.all_acls(), catalog.all_acls());
   EXPECT_EQ(loaded.acl_count(), 2u);
   for (std::size_t bytes = 0; bytes < state.size(); ++bytes)
     EXPECT_FALSE(Catalog().load(ByteView(state).first(bytes)).has_value()) << bytes;
   EXPECT_EQ(changed({{new_name, rule("User:b", "old")}, {}}).size(), 2u);
-  EXPECT_TRUE(catalog.rules().empty());
+  EXPECT_TRUE(catalog.all_acls().empty());
   state.clear();
   catalog.save(state);
   EXPECT_EQ(state.size(), without.size()) << "as it was without rules";

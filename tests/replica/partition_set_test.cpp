@@ -47,10 +47,10 @@ class PartitionSetTest : public testing::Test {
     return entries ? *entries : std::vector<io::DirectoryEntry>();
   }
   // Lets go of what it may; with the files gone, the partition goes, too.
-  void bury(Index checkpointed) {
-    set_.bury(checkpointed);
+  void destroy_deleted(Index checkpointed) {
+    set_.destroy_deleted(checkpointed);
     settle();
-    set_.bury(checkpointed);
+    set_.destroy_deleted(checkpointed);
   }
 
   Prng prng_{7};
@@ -79,11 +79,11 @@ TEST_F(PartitionSetTest, a_deleted_partition_is_not_found) {
 TEST_F(PartitionSetTest, files_stay_until_a_checkpoint_covers_the_deletion) {
   fill(set_.create(identity(1)));
   set_.remove(PartitionId(1), Index(5));
-  EXPECT_TRUE(set_.burial_waits(Index(4)));
-  bury(Index(4));
+  EXPECT_TRUE(set_.deletion_awaits_checkpoint(Index(4)));
+  destroy_deleted(Index(4));
   EXPECT_FALSE(files_of(PartitionId(1)).empty());
-  EXPECT_FALSE(set_.burial_waits(Index(5)));
-  bury(Index(5));
+  EXPECT_FALSE(set_.deletion_awaits_checkpoint(Index(5)));
+  destroy_deleted(Index(5));
   EXPECT_TRUE(files_of(PartitionId(1)).empty());
   EXPECT_EQ(buried_, std::vector{PartitionId(1)});
 }
@@ -92,10 +92,10 @@ TEST_F(PartitionSetTest, files_stay_as_long_as_somebody_reads) {
   fill(set_.create(identity(1)));
   set_.pin();
   set_.remove(PartitionId(1), Index(5));
-  bury(Index(5));
+  destroy_deleted(Index(5));
   EXPECT_FALSE(files_of(PartitionId(1)).empty());
   set_.unpin();
-  bury(Index(5));
+  destroy_deleted(Index(5));
   EXPECT_TRUE(files_of(PartitionId(1)).empty());
 }
 
@@ -124,7 +124,7 @@ TEST(HighestId, an_id_is_given_once) {
 
 TEST(HighestId, a_checkpoint_gets_the_id_as_of_its_entry) {
   HighestId highest;
-  highest.learn(PartitionId(2));  // from the checkpoint before
+  highest.raise_to(PartitionId(2));  // from the checkpoint before
   highest.checkpointed(Index(5));
   EXPECT_TRUE(highest.raise(PartitionId(3), Index(10)));
   EXPECT_TRUE(highest.raise(PartitionId(7), Index(20)));

@@ -70,7 +70,7 @@ class ReplicatedLogTest : public testing::Test, private ReplicatedLog::Owner {
   void on_contradiction(const raft::Contradiction&) override { FAIL() << "there is nobody to contradict"; }
   void on_snapshot_wanted(const raft::SnapshotRequest&) override {}
   void on_read_response(const raft::ReadResult&) override {}
-  Index was_applied() const override { return committed_; }
+  Index applied_through() const override { return committed_; }
   std::uint64_t pinned_frame() const override { return UINT64_MAX; }
 
   Prng prng_{11};

@@ -8,20 +8,20 @@ namespace {
 // The producer of a batch says what has become of it.
 class TransactionsInCompaction : public ::testing::Test {
  protected:
-  void put(BatchFate fate, std::string_view key, std::string_view value) {
+  void put(BatchOutcome fate, std::string_view key, std::string_view value) {
     std::vector<std::byte> buffer(256);
     wire::BatchBuilder builder(buffer, {.base_offset = std::ssize(batches),
                                         .producer_id = static_cast<std::int64_t>(fate),
                                         .producer_epoch = 0,
                                         .base_sequence = 0,
-                                        .transactional = fate != BatchFate::plain});
+                                        .transactional = fate != BatchOutcome::plain});
     ASSERT_TRUE(builder.append(1, as_bytes(key), as_bytes(value)));
     buffer.resize(builder.finish().size());
     batches.push_back(std::move(buffer));
   }
   Errc compact() {
     BatchCleaner cleaner({.map_bytes = kMiB, .keys_max = 100, .fate_of = [](wire::BatchView batch) {
-                            return static_cast<BatchFate>(batch.producer_id());
+                            return static_cast<BatchOutcome>(batch.producer_id());
                           }});
     for (const auto& batch : batches)
       if (const auto noted = cleaner.note(*wire::BatchView::parse(batch)); !noted) return noted.error();
@@ -38,9 +38,9 @@ class TransactionsInCompaction : public ::testing::Test {
 };
 
 TEST_F(TransactionsInCompaction, an_aborted_value_replaces_nothing_and_survivors_are_plain) {
-  put(BatchFate::aborted, "a", "never");
-  put(BatchFate::committed, "a", "kept");
-  put(BatchFate::aborted, "a", "never");
+  put(BatchOutcome::aborted, "a", "never");
+  put(BatchOutcome::committed, "a", "kept");
+  put(BatchOutcome::aborted, "a", "never");
   ASSERT_EQ(compact(), Errc::ok);
   EXPECT_EQ(records_of(left), (std::vector<KeyedRecord>{{"a", "kept", 1, Offset(1)}}));
   const wire::BatchView survivor = *wire::BatchView::parse(left);
@@ -49,8 +49,8 @@ TEST_F(TransactionsInCompaction, an_aborted_value_replaces_nothing_and_survivors
 }
 
 TEST_F(TransactionsInCompaction, where_all_was_aborted_no_key_stays_and_offsets_stay_dense) {
-  put(BatchFate::aborted, "a", "never");
-  put(BatchFate::aborted, "b", "never");
+  put(BatchOutcome::aborted, "a", "never");
+  put(BatchOutcome::aborted, "b", "never");
   for (int pass = 0; pass < 2; ++pass) {
     ASSERT_EQ(compact(), Errc::ok);
     const wire::BatchView empty = *wire::BatchView::parse(left);
@@ -62,8 +62,8 @@ TEST_F(TransactionsInCompaction, where_all_was_aborted_no_key_stays_and_offsets_
 }
 
 TEST_F(TransactionsInCompaction, it_does_not_guess) {
-  put(BatchFate::plain, "a", "kept");
-  put(BatchFate::unknown, "a", "perhaps");
+  put(BatchOutcome::plain, "a", "kept");
+  put(BatchOutcome::unknown, "a", "perhaps");
   EXPECT_EQ(compact(), Errc::busy);
 }
 

@@ -18,7 +18,7 @@ struct BothEnds {
   BothEnds(ssl_ctx_st* dialler, ssl_ctx_st* acceptor)
       : client(dialler, Session::Role::client), server(acceptor) {
     ByteView nothing;
-    client.shake_hands(nothing);
+    client.advance_handshake(nothing);
     for (int round = 0; round < 3; ++round) exchange();
   }
   void exchange() {
@@ -28,7 +28,7 @@ struct BothEnds {
   static std::string carry(Session& from, Session& to) {
     const std::vector<std::byte> bytes = std::exchange(from.output(), {});
     ByteView part(bytes);
-    if (to.state() == Session::State::shakes_hands) to.shake_hands(part);
+    if (to.state() == Session::State::shakes_hands) to.advance_handshake(part);
     if (part.empty() || to.state() != Session::State::open) return {};
     std::string plain(to.room_for(part), '\0');
     plain.resize(to.receive(part, std::as_writable_bytes(std::span(plain))));

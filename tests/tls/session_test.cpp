@@ -24,7 +24,7 @@ struct Talk {
     const std::string bytes = client.take();
     for (std::size_t at = 0; at < bytes.size(); at += std::min(piece, bytes.size() - at)) {
       ByteView part = as_bytes(std::string_view(bytes).substr(at, piece));
-      if (session.state() == Session::State::shakes_hands) session.shake_hands(part);
+      if (session.state() == Session::State::shakes_hands) session.advance_handshake(part);
       if (part.empty() || session.state() != Session::State::open) continue;
       std::string plain(session.room_for(part), '\0');
       const std::size_t found = session.receive(part, std::as_writable_bytes(std::span(plain)));
@@ -33,7 +33,7 @@ struct Talk {
     answer = std::exchange(session.output(), {});
     client.hear(answer);
   }
-  void shake_hands() {
+  void advance_handshake() {
     for (int round = 0; round < 4; ++round) exchange();
     ASSERT_TRUE(client.is_open());
     ASSERT_EQ(session.state(), Session::State::open);
@@ -61,7 +61,7 @@ INSTANTIATE_TEST_SUITE_P(Versions, TlsSession, ::testing::Values(TLS1_2_VERSION,
 
 TEST_P(TlsSession, changes_its_key_where_the_version_allows_it) {
   Talk talk(GetParam(), SIZE_MAX, 3);
-  talk.shake_hands();
+  talk.advance_handshake();
   for (int i = 0; i < 10; ++i) talk.session.send(as_bytes("x"));
   talk.client.say("request");
   talk.exchange();
@@ -76,7 +76,7 @@ TEST_P(TlsSession, bytes_arrive_whole_however_the_stream_is_cut) {
   for (const std::size_t piece :
        {std::size_t{1}, std::size_t{3}, std::size_t{1000}, std::size_t{17'000}, SIZE_MAX}) {
     Talk talk(GetParam(), piece);
-    talk.shake_hands();
+    talk.advance_handshake();
     talk.client.say(text);
     talk.session.send(as_bytes(text));
     talk.exchange();
@@ -96,7 +96,7 @@ TEST_P(TlsSession, a_request_may_come_together_with_the_end_of_the_handshake) {
 
 TEST_P(TlsSession, long_sends_leave_as_full_records) {
   Talk talk(GetParam());
-  talk.shake_hands();
+  talk.advance_handshake();
   talk.session.send(as_bytes(pattern(4 * kRecordBytes)));
   talk.exchange();
   const std::vector<std::size_t> lengths = records_in(talk.answer);
@@ -106,7 +106,7 @@ TEST_P(TlsSession, long_sends_leave_as_full_records) {
 
 TEST_P(TlsSession, each_side_tells_the_other_that_it_ends) {
   Talk talk(GetParam());
-  talk.shake_hands();
+  talk.advance_handshake();
   talk.client.say("last");
   talk.client.end();
   talk.exchange();
@@ -119,7 +119,7 @@ TEST_P(TlsSession, each_side_tells_the_other_that_it_ends) {
 
 TEST_P(TlsSession, a_damaged_record_ends_the_session_with_an_alert) {
   Talk talk(GetParam());
-  talk.shake_hands();
+  talk.advance_handshake();
   talk.client.say("hello");
   std::string bytes = talk.client.take();
   bytes.back() = static_cast<char>(bytes.back() ^ 1);
@@ -132,7 +132,7 @@ TEST_P(TlsSession, a_damaged_record_ends_the_session_with_an_alert) {
 
 TEST(TlsSessions, new_keys_are_taken_and_given) {
   Talk talk(TLS1_3_VERSION);
-  talk.shake_hands();
+  talk.advance_handshake();
   for (int round = 0; round < 100; ++round) {
     talk.client.ask_for_new_keys();
     talk.client.say("x");
@@ -148,7 +148,7 @@ TEST(TlsSessions, new_keys_are_taken_and_given) {
 TEST(TlsSessions, what_is_no_handshake_fails) {
   Session session(credentials().context());
   ByteView bytes = as_bytes(std::string_view("\x16\x03\x01\x00\x05hello", 10));
-  session.shake_hands(bytes);
+  session.advance_handshake(bytes);
   EXPECT_EQ(session.state(), Session::State::failed);
 }
 

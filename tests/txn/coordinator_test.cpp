@@ -116,7 +116,7 @@ TEST_F(Coordinating, a_decision_is_told_when_it_is_committed_and_until_it_is_con
   EXPECT_EQ(state(), "PrepareCommit");
   EXPECT_FALSE(join(owner).has_value()) << "the end is the answer";
   elect();
-  tick(kAskAgainAfter);
+  tick(kTxnResendInterval);
   ASSERT_FALSE(messages.empty());
   confirm_ends();
   EXPECT_EQ(state(), "CompleteCommit");
@@ -134,7 +134,7 @@ TEST_F(Coordinating, its_own_group_may_take_the_end_right_behind_the_decision) {
   messages.clear();
   (void)call(end(owner, Verdict::commit));
   EXPECT_TRUE(own_end && own_end->group == kHome && messages.empty());
-  tick(kAskAgainAfter);
+  tick(kTxnResendInterval);
   EXPECT_EQ(messages.size(), 1U) << "it may have had no room";
 }
 

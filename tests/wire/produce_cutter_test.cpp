@@ -1,5 +1,5 @@
 // What the cutter reads in pieces is what the decoder reads as a whole.
-#include "esc/wire/produce_cutter.h"
+#include "esc/wire/incremental_produce_parser.h"
 
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@
 namespace esc::wire::test {
 namespace {
 
-using Step = ProduceCutter::Step;
+using Step = IncrementalProduceParser::Step;
 
 std::vector<std::byte> block(8 << 20);
 std::vector<std::byte> output(8 << 20);
@@ -34,7 +34,7 @@ std::string describe(const ProduceRequest& request) {
 
 // The same, read in fragments of at most `bytes_max`.
 std::string cut(ByteView frame, std::size_t bytes_max, Prng& prng) {
-  ProduceCutter cutter;
+  IncrementalProduceParser cutter;
   std::string text;
   std::uint32_t records_left = 0;
   while (true) {
@@ -99,7 +99,7 @@ TEST(ProduceCutter, damage_ends_in_an_error_and_never_reads_on) {
   for (std::size_t i = 0; i < frame.size(); ++i) {
     std::vector<std::byte> damaged = frame;
     damaged[i] ^= std::byte{0xff};
-    ProduceCutter cutter;
+    IncrementalProduceParser cutter;
     ByteView rest = damaged;
     for (Step step = cutter.next(rest); step != Step::end && step != Step::failed && step != Step::more;
          step = cutter.next(rest)) {
@@ -114,7 +114,7 @@ TEST(ProduceCutter, fields_that_never_end_are_refused) {
   std::vector<std::byte> frame = encode_frame(request, 9);
   frame.resize(frame.size() - 2);
   for (int i = 0; i < 4; ++i) frame.push_back(std::byte{0xff});  // a tag of 2^32 bytes
-  ProduceCutter cutter;
+  IncrementalProduceParser cutter;
   std::vector<std::byte> more(1 << 20, std::byte{0xff});
   ByteView bytes = frame;
   Step step = cutter.next(bytes);

@@ -104,7 +104,7 @@ void AuthenticatingProducer::dial() {
     say(first_, [this](std::string_view challenge) {
       const auto answer = scram_->respond(challenge);
       if (!answer) return world_.model.fail(name_ + ": " + answer.error().message);
-      say(forges_ ? forge(challenge) : *answer, [this](std::string_view) { logged_in(); });
+      say(forges_ ? forge(challenge) : *answer, [this](std::string_view) { on_authenticated(); });
     });
   });
 }
@@ -135,7 +135,7 @@ std::string AuthenticatingProducer::forge(std::string_view challenge) const {
   return unproven + ",p=" + base64_of(proof);
 }
 
-void AuthenticatingProducer::logged_in() {
+void AuthenticatingProducer::on_authenticated() {
   world_.trace.event(name_, "has authenticated");
   if (forges_) return world_.model.fail(name_ + ": authenticated with a nonce that the server did not send");
   if (standing_->locked_out) evaluate(dialled_at_, "authentication succeeded");

@@ -40,7 +40,7 @@ class AuthenticatingProducer final : public Sender {
   // The next message of the login; `then` hears what the node says to it.
   void say(const std::string& message, std::function<void(std::string_view)> then);
   [[nodiscard]] std::string forge(std::string_view challenge) const;
-  void logged_in();
+  void on_authenticated();
   void read();
   void on_read(Nanos asked_at, ByteView body);
   void write();

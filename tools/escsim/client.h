@@ -198,7 +198,7 @@ class IdempotentProducer final : public Sender {
   Nanos work(Nanos now) override;
   void ask_id();
   void begin_batch(std::int32_t partition);
-  void send_datagram(std::int32_t partition);
+  void send_partition(std::int32_t partition);
   void on_response(std::int32_t partition, std::uint64_t ticket, const ByteView* body);
 
   std::uint64_t next_number_;

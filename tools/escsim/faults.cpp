@@ -42,7 +42,7 @@ void Faults::begin() {
   every(s.copy_every, &Faults::copy);
   every(s.all_full_every, &Faults::fill_disks);
   every(s.sever_every, &Faults::sever);
-  every(s.datagram_cut_every, &Faults::cut_datagram);
+  every(s.datagram_cut_every, &Faults::cut_datagram_path);
 }
 
 void Faults::every(Nanos mean, Strike strike) {
@@ -195,7 +195,7 @@ void Faults::resume(Host& host) {
 }
 
 // Beside every other fault: it must not count as one.
-void Faults::cut_datagram() {
+void Faults::cut_datagram_path() {
   if (hosts_.size() < 2) return;
   const Host& from = *hosts_[prng_.below(hosts_.size())];
   const Host& to = another(from);

@@ -63,7 +63,7 @@ class Faults {
   // Every group has been heard of, or leads, since the last start: others know of that.
   [[nodiscard]] bool remembered(const Host& host) const;
   void fill_disks();
-  void cut_datagram();
+  void cut_datagram_path();
   void sever();
   void let_through(Host& host);
   void cut_for_long(Host& host);

@@ -41,13 +41,13 @@ Nanos IdempotentProducer::work(Nanos now) {
     return stopping() ? INT64_MAX : now + kErrorPause;
   }
   for (std::int32_t partition = 0; partition < world_.scenario.partitions; ++partition)
-    send_datagram(partition);
+    send_partition(partition);
   if (!stopping() && now >= next_send_) {
     const auto partition =
         static_cast<std::int32_t>(prng_.below(static_cast<std::uint64_t>(world_.scenario.partitions)));
     next_send_ = now + prng_.between(0, world_.scenario.think_max);
     begin_batch(partition);
-    send_datagram(partition);
+    send_partition(partition);
   }
   const Nanos soon = now + kErrorPause;  // what waits for a leader
   return stopping() ? soon : std::min(soon, std::max(next_send_, now + kMillisecond));
@@ -66,7 +66,7 @@ void IdempotentProducer::begin_batch(std::int32_t partition) {
 }
 
 // In order: what is in flight behind a batch that failed will fail, too, or is repeated as well.
-void IdempotentProducer::send_datagram(std::int32_t partition) {
+void IdempotentProducer::send_partition(std::int32_t partition) {
   PartitionState& partition_state = partition_states_[static_cast<std::size_t>(partition)];
   if (loop_->now() < partition_state.not_before) return;
   for (std::size_t i = 0; i < partition_state.pending.size(); ++i) {

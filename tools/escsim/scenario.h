@@ -97,7 +97,7 @@ struct Scenario {
   bool upgrades = false;     // the nodes run the release before, and are replaced one by one
   bool secured = false;      // ACLs are enforced, and one user's access changes during the run
   bool datagram_paths = false;  // most nodes have a port for datagrams, not always with the same room
-  sim::DatagramFates datagrams;
+  sim::DatagramFaults datagrams;
   Nanos datagram_cut_every = 0;  // datagrams from one node to another are lost for a while, and TCP goes on
   Nanos sever_every = 0;         // the leader of group 0 and another node lose each other for long
   // All disks but one are lost for good then, and an operator lets that node go on alone; 0: never.

@@ -138,7 +138,7 @@ Result<ServerKind> identify_server(Client& client) {
   return ServerKind{.is_escd = !reply->message.finalized_features.empty()};
 }
 
-Result<Acls> rules_of(Client& client) {
+Result<Acls> fetch_acls(Client& client) {
   Acls rules;
   if (Status status = add_matching(client, filter_for(anything()), rules, true); !status)
     return std::unexpected(status.error());

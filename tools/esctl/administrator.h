@@ -35,7 +35,7 @@ struct ServerKind {
 [[nodiscard]] Result<ServerKind> identify_server(Client& client);
 
 // Returns all ACLs of the server, which may be escd or Apache Kafka.
-[[nodiscard]] Result<std::set<auth::Acl>> rules_of(Client& client);
+[[nodiscard]] Result<std::set<auth::Acl>> fetch_acls(Client& client);
 [[nodiscard]] Status make_acls(Client& client, std::span<const auth::Acl> rules);
 
 }  // namespace esc::esctl

@@ -134,10 +134,10 @@ client::ClientProgram speaker() {
 
 }  // namespace
 
-AccessForNow::AccessForNow(client::Access access)
+ScopedAccess::ScopedAccess(client::Access access)
     : before_(std::exchange(client::program_access(), std::move(access))) {}
 
-AccessForNow::~AccessForNow() {
+ScopedAccess::~ScopedAccess() {
   client::program_access() = std::move(before_);
 }
 

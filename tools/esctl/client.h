@@ -16,12 +16,12 @@ using Client = client::BlockingClient;
 
 // Overrides the settings of --command-config for its lifetime. No connection may be open when it is
 // constructed or destroyed.
-class AccessForNow {
+class ScopedAccess {
  public:
-  explicit AccessForNow(client::Access access);
-  ~AccessForNow();
-  AccessForNow(const AccessForNow&) = delete;
-  AccessForNow& operator=(const AccessForNow&) = delete;
+  explicit ScopedAccess(client::Access access);
+  ~ScopedAccess();
+  ScopedAccess(const ScopedAccess&) = delete;
+  ScopedAccess& operator=(const ScopedAccess&) = delete;
 
  private:
   client::Access before_;

@@ -114,7 +114,7 @@ Result<Health> examine(const Options& options) {
     health.report = report ? std::move(*report) : *earlier;
     health.told = evaluate(health.report);
   } while (elects(health.told) && Clock::now() < look_until);
-  health.report.unrecognized = earlier->unrecognized;  // the members were asked now
+  health.report.unexpected_node_id = earlier->unexpected_node_id;  // the members were asked now
   std::vector<std::string>& unhealthy = health.told.unhealthy;
   if (!canary) {
     unhealthy.push_back("cannot create the canary topic: " + first_sentence(canary.error().message));
@@ -240,7 +240,7 @@ Json status_json(const Health& health) {
   json.set("partitions", json_or_null(health.report.partitions));
   json.set("partitions_without_leader", json_or_null(health.report.without_leader));
   json.set("to_do", health.report.groups_to_do());
-  json.set("asked_a_stranger", json_or_null(health.report.unrecognized));
+  json.set("asked_a_stranger", json_or_null(health.report.unexpected_node_id));
   return json.set("nodes", std::move(nodes)).set("groups", groups_json(health));
 }
 
@@ -281,11 +281,11 @@ std::string status_text(const Health& health) {
                                                      : Tone::bad;
   std::string text =
       fmt::format("Cluster {}: {}\n", report.cluster_id, paint(health_name(health.code()), tone));
-  if (report.unrecognized >= 0) {
+  if (report.unexpected_node_id >= 0) {
     text += fmt::format(
         "Node {} is not a member of this cluster, so this status comes from the other nodes. Stop the node\n"
         "and remove it from --bootstrap\n",
-        report.unrecognized);
+        report.unexpected_node_id);
   }
   for (const auto* list : {&health.told.unhealthy, &health.told.degraded, &health.told.notes}) {
     for (const std::string& failure : *list) text += fmt::format("  - {}\n", failure);

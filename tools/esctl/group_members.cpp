@@ -16,9 +16,9 @@ using wire::ErrorCode;
 template <class Member>
 DescribedMember describe(const Member& member, const wire::NullableString& instance) {
   DescribedMember described;
-  described.id = told(member.member_id);
+  described.id = unescape_client_name(member.member_id);
   if (instance) described.instance = std::string(*instance);
-  described.client_id = told(member.client_id);
+  described.client_id = unescape_client_name(member.client_id);
   described.host = member.client_host;
   return described;
 }

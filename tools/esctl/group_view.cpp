@@ -184,8 +184,8 @@ Status list_of_node(const wire::MetadataResponse::Broker& broker, Deadline deadl
   const auto reply = client->call<wire::ListGroupsResponse>(wire::ListGroupsRequest{});
   if (!reply) return std::unexpected(reply.error());
   for (const auto& group : reply->message.groups) {
-    groups[told(group.group_id)] = {std::string(group.group_state), std::string(group.protocol_type),
-                                    broker.node_id};
+    groups[unescape_client_name(group.group_id)] = {std::string(group.group_state),
+                                                    std::string(group.protocol_type), broker.node_id};
   }
   return {};
 }
@@ -271,7 +271,7 @@ Status group_describe(const Options& options, const std::string& group) {
   fmt::print("Lag          {}\n\n", text_of(totals));
   Table table({{"MEMBER"}, {"INSTANCE"}, {"CLIENT"}, {"HOST"}, {"ASSIGNMENT"}});
   for (const DescribedMember& member : found->members) {
-    table.add({member.id, told(member.instance.value_or("-")), member.client_id, member.host,
+    table.add({member.id, unescape_client_name(member.instance.value_or("-")), member.client_id, member.host,
                text_of(member.assignment)});
   }
   fmt::print("{}", found->members.empty() ? "No members.\n" : table.text());

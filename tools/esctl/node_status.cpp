@@ -249,7 +249,7 @@ Result<ClusterReport> report_cluster(const Bootstrap& bootstrap, Deadline deadli
   auto better = leader ? ask_for_report(*leader, deadline) : std::unexpected(leader.error());
   if (!better) return std::move(told->report);
   if (std::ranges::find(better->report.nodes, told->by, &NodeReport::id) == better->report.nodes.end())
-    better->report.unrecognized = told->by;
+    better->report.unexpected_node_id = told->by;
   return std::move(better->report);
 }
 

@@ -72,9 +72,9 @@ struct ClusterReport {
   std::int64_t topics = 0;
   std::int64_t partitions = 0;
   std::int64_t without_leader = 0;
-  std::vector<NodeReport> nodes;   // sorted by id
-  std::string reported_by;         // the address of the node that supplied the metadata
-  std::int32_t unrecognized = -1;  // the id of the bootstrap node if it is not a member, otherwise -1
+  std::vector<NodeReport> nodes;         // sorted by id
+  std::string reported_by;               // the address of the node that supplied the metadata
+  std::int32_t unexpected_node_id = -1;  // the id of the bootstrap node if it is not a member, otherwise -1
 
   // Returns the number of active Raft groups.
   [[nodiscard]] std::size_t groups() const;

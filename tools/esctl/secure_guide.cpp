@@ -57,7 +57,8 @@ bool SecureGuide::await_whole() const {
   return false;
 }
 
-void SecureGuide::notify(const SecureNode& node, bool needs_files, const Commands& commands) const {
+void SecureGuide::print_instructions(const SecureNode& node, bool needs_files,
+                                     const Commands& commands) const {
   const std::string host = host_of(node.secure);
   const io::HostPlace place = io::find_host(host);
   const bool is_here = place == io::HostPlace::here || place == io::HostPlace::named_loopback;
@@ -81,7 +82,7 @@ bool SecureGuide::run(const Step& step) const {
     if (!await_whole()) return false;
     if (is_done()) continue;  // the node was restarting
     if (!step.may_begin()) return false;
-    notify(node, step.needs_files, step.commands);
+    print_instructions(node, step.needs_files, step.commands);
     if (!waits_) {
       say("When that is done, run the same command again.");
       return false;
@@ -218,8 +219,8 @@ bool SecureGuide::install_certificates(bool guides) const {
   for (const SecureNode& node : with_file(folder_, plan_, kPendingFile)) {
     if (is_installed(node)) continue;
     if (!guides) return false;
-    notify(node, true,
-           [](const SecureNode&, const std::string& folder) { return commands_to_renew(folder); });
+    print_instructions(
+        node, true, [](const SecureNode&, const std::string& folder) { return commands_to_renew(folder); });
     const bool done = await(fmt::format("Waiting for node {}.", node.id), [&] { return is_installed(node); });
     if (done) say(fmt::format("{} presents its new certificate.", label_of(node)));
     all = all && done;

@@ -51,7 +51,7 @@ class SecureGuide {
   // Returns false if the condition does not hold and the guide does not wait.
   [[nodiscard]] bool await(const std::string& what, const std::function<bool()>& reached) const;
   [[nodiscard]] bool await_whole() const;
-  void notify(const SecureNode& node, bool needs_files, const Commands& commands) const;
+  void print_instructions(const SecureNode& node, bool needs_files, const Commands& commands) const;
 
   const SecurePlan plan_;
   const SecureProbe probe_;

@@ -20,7 +20,7 @@ Deadline probe_deadline() {
 }
 
 Status check_served(const std::string& address, client::Access access) {
-  const AccessForNow for_probe(std::move(access));
+  const ScopedAccess for_probe(std::move(access));
   auto connection = connect_to(address, probe_deadline());
   if (!connection) return std::unexpected(connection.error());
   const auto metadata = client::metadata_of(*connection, {});
@@ -36,7 +36,7 @@ client::Access without_login(client::Access access) {
 
 template <class Response, class Request>
 Result<Reply<Response>> ask_at(const std::string& address, client::Access access, const Request& request) {
-  const AccessForNow for_probe(std::move(access));
+  const ScopedAccess for_probe(std::move(access));
   auto connection = connect_to(address, probe_deadline());
   if (!connection) return std::unexpected(connection.error());
   return connection->call<Response>(request);
@@ -146,7 +146,7 @@ bool SecureProbe::knows_secret(const SecureNode& node, const std::string& secret
   client::Access as_node = administrator_;
   as_node.login = client::SaslCredentials{
       .hash = auth::Hash::sha_256, .user = std::move(user), .password = std::move(password)};
-  const AccessForNow access(std::move(as_node));
+  const ScopedAccess access(std::move(as_node));
   return connect_to(node.secure, probe_deadline()).has_value();
 }
 
@@ -168,10 +168,10 @@ Result<Reply<wire::DescribeClientsResponse>> SecureProbe::clients(const SecureNo
 bool SecureProbe::is_whole(const SecurePlan& plan) const {
   ClusterReport report;
   for (const SecureNode& node : plan) {
-    const AccessForNow with_tls(administrator_);
+    const ScopedAccess with_tls(administrator_);
     report.nodes.push_back(report_node(node.id, node.secure, probe_deadline()));
     if (report.nodes.back().answered()) continue;
-    const AccessForNow plaintext(client::Access{.tls = false, .login = administrator_.login});
+    const ScopedAccess plaintext(client::Access{.tls = false, .login = administrator_.login});
     report.nodes.back() = report_node(node.id, node.open, probe_deadline());
   }
   return caught_up(report);

@@ -70,7 +70,7 @@ std::vector<std::size_t> Table::widths(std::size_t width) const {
     widths.push_back(widest);
   }
   for (std::size_t i = columns_.size(); width > 0 && i-- > 0 && total(widths) > width;)
-    if (columns_[i].can_be_missed) widths[i] = 0;
+    if (columns_[i].may_be_dropped) widths[i] = 0;
   while (width > 0 && total(widths) > width) {
     std::size_t widest = columns_.size();
     for (std::size_t i = 0; i < columns_.size(); ++i) {

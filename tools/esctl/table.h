@@ -17,7 +17,7 @@ class Table {
   struct Column {
     std::string title;
     Align align = Align::left;
-    bool can_be_missed = false;
+    bool may_be_dropped = false;
   };
 
   explicit Table(std::vector<Column> columns) : columns_(std::move(columns)) {}

@@ -116,7 +116,7 @@ std::vector<std::string> topics_of(const Transaction& transaction) {
 
 Json coordinated_json(const Coordinated& one, WallMs now) {
   Json json = Json::object();
-  json.set("transactional_id", told(one.transaction.id)).set("state", one.transaction.state);
+  json.set("transactional_id", unescape_client_name(one.transaction.id)).set("state", one.transaction.state);
   json.set("producer_id", one.transaction.producer_id)
       .set("open_ms", json_or_null(one.transaction.open_ms(now)));
   json.set("coordinator", json_or_null(one.coordinator));
@@ -144,7 +144,7 @@ void print_transactions(const Options& options, const std::vector<Coordinated>& 
                {"TOPICS"}});
   for (const auto& [one, coordinator] : all) {
     const std::int64_t open_ms = one.open_ms(now);
-    table.add({told(one.id), one.state, open_ms < 0 ? "-" : duration_text(open_ms),
+    table.add({unescape_client_name(one.id), one.state, open_ms < 0 ? "-" : duration_text(open_ms),
                std::to_string(one.producer_id), std::to_string(coordinator),
                one.partitions.empty() ? "-" : fmt::format("{}", fmt::join(topics_of(one), " "))});
   }

@@ -99,7 +99,7 @@ Result<ImportSource> read_source(const Options& options, const UserImportOptions
       fmt::print(stderr, "esctl: {}\n", warning);
     access = std::move(file->access);
   }
-  const AccessForNow for_kafka(std::move(access));
+  const ScopedAccess for_kafka(std::move(access));
   auto kafka = cluster_at(client::addresses_in(from.bootstrap)).any(options.deadline());
   if (!kafka) return std::unexpected(kafka.error());
   const auto users = kafka->call<wire::DescribeUserScramCredentialsResponse>(
@@ -116,7 +116,7 @@ Result<ImportSource> read_source(const Options& options, const UserImportOptions
   source.locked = *std::move(locked);
   for (const auto& user : users->message.results)
     if (!source.locked.contains(std::string(user.user))) source.users.emplace_back(user.user);
-  const auto rules = rules_of(*kafka);
+  const auto rules = fetch_acls(*kafka);
   if (!rules) return std::unexpected(rules.error());
   auto acls = plan_acl_import(*rules, host_matching_of(*kind), from.with_groups);
   if (!acls) return std::unexpected(acls.error());

@@ -53,7 +53,7 @@ class ConsumerMembership {
  private:
   Task<void> live();            // the heartbeat loop
   Task<Outcome<Nanos>> beat();  // sends a heartbeat and returns the delay until the next
-  Task<Outcome<void>> learn_names();
+  Task<Outcome<void>> resolve_topic_names();
 
   // use() may replace this pointer at any time. A coroutine therefore copies it before a co_await, which
   // keeps the old client alive.
@@ -64,7 +64,7 @@ class ConsumerMembership {
   std::int32_t epoch_ = 0;
   bool reports_partitions_ = true;           // the next heartbeat must include the owned partitions
   bool responded_ = false;                   // the first heartbeat has completed
-  std::map<wire::Uuid, std::string> names_;  // topic names by topic id, filled by learn_names()
+  std::map<wire::Uuid, std::string> names_;  // topic names by topic id, filled by resolve_topic_names()
   std::set<PartitionRef> partitions_;
   std::uint64_t version_ = 0;
   std::optional<ApiError> failure_;

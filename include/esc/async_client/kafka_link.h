@@ -47,10 +47,10 @@ class KafkaLink {
   // Connects, with TLS if there is a key, and requests the broker's API versions.
   [[nodiscard]] Task<Status> open(Nanos time_limit, std::optional<ops::NodeKey> key);
   // Authenticates by SCRAM. A later call replaces the principal.
-  [[nodiscard]] Task<Status> log_in(Nanos time_limit, const KafkaCredentials& login);
-  // Returns true if the broker has verified the password. It stays false after a successful log_in() if the
-  // broker's release has no SASL support.
-  [[nodiscard]] bool logged_in() const { return logged_in_; }
+  [[nodiscard]] Task<Status> authenticate_sasl(Nanos time_limit, const KafkaCredentials& login);
+  // Returns true if the broker has verified the password. It stays false after a successful
+  // authenticate_sasl() if the broker's release has no SASL support.
+  [[nodiscard]] bool is_authenticated() const { return is_authenticated_; }
 
   // Sends the request and decodes the response. Uses the highest common API version, up to `newest`.
   [[nodiscard]] Task<Status> perform(KafkaCall& call, Nanos time_limit, std::int16_t newest);
@@ -75,7 +75,7 @@ class KafkaLink {
 
   [[nodiscard]] Task<Status> connect(Nanos time_limit);
   [[nodiscard]] Task<Status> start_tls(ops::NodeKey key, Nanos time_limit);
-  [[nodiscard]] Task<Status> learn_versions(Nanos time_limit);
+  [[nodiscard]] Task<Status> fetch_api_versions(Nanos time_limit);
   // Sends one SASL message and returns the broker's reply.
   [[nodiscard]] Task<Result<std::string>> say(std::string word, Nanos time_limit);
   // Sends a request and returns the response body, which is valid until the next call.
@@ -86,8 +86,8 @@ class KafkaLink {
   std::optional<ops::NodeKey> key_;
   client::Inbox inbox_;
   bool usable_ = false;
-  bool logged_in_ = false;
-  client::RequestTracker dialogue_;
+  bool is_authenticated_ = false;
+  client::RequestTracker request_tracker_;
   client::Reply<wire::ApiVersionsResponse> versions_;
   // The buffer for the outgoing request. It is left uninitialized, because most requests use little of it.
   std::unique_ptr<std::byte[]> request_ = std::make_unique_for_overwrite<std::byte[]>(kRequestBytesMax);

@@ -50,14 +50,14 @@ class ScramServer {
  public:
   ScramServer() = default;
   explicit ScramServer(BugInjection<InjectedBug> injected_bug) : injected_bug_(injected_bug) {}
-  struct Asker {
+  struct ClaimedIdentity {
     std::string user{};
     std::string acts_for{};       // the authorization identity; empty if the user acts as itself
     NodeExtensions extensions{};  // not validated
   };
   // Parses the client-first message. Fails with Errc::corruption if it is malformed, and with
   // Errc::unsupported if it requires delegation tokens, channel binding or another mandatory extension.
-  [[nodiscard]] Result<Asker> begin(std::string_view client_first);
+  [[nodiscard]] Result<ClaimedIdentity> begin(std::string_view client_first);
   // Returns the server-first message. If the user does not exist, pass the result of unknown_user(). `former`
   // is the credential of a replaced password that has the same salt and is still accepted.
   [[nodiscard]] std::string challenge(const Credential& credential, std::string_view nonce,

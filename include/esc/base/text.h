@@ -36,7 +36,7 @@ void append_escaped(std::string& out, TextPlace place, std::string_view text);
 // fail, on one invalid byte.
 [[nodiscard]] std::string utf8(std::string_view name);
 // Reverses utf8() for a name that a client sends back.
-[[nodiscard]] std::string told(std::string_view text);
+[[nodiscard]] std::string unescape_client_name(std::string_view text);
 
 // Returns whether `text` is valid UTF-8 without control characters.
 [[nodiscard]] bool is_text(std::string_view text);

@@ -34,7 +34,7 @@ inline constexpr std::string_view kAuditTopic = "__audit";
 class Audit {
  public:
   // An action of a client. `name` and `detail` may contain untrusted text.
-  struct Deed {
+  struct AuditedAction {
     std::string_view act;              // for example "login" or "create_topic"
     std::string_view result = "done";  // "done", or the reason for the rejection
     std::string_view name{};           // the name of the affected resource
@@ -59,7 +59,7 @@ class Audit {
 
   // Returns true if auditing is enabled. Otherwise note() does nothing.
   [[nodiscard]] bool on() const { return on_; }
-  void note(const ClientIdentity& client, const Deed& deed);
+  void note(const ClientIdentity& client, const AuditedAction& deed);
   // Writes the repetition counts of the entries whose ten-second window has ended.
   void do_work(Nanos now);
   // Returns the entries that are not yet in the audit topic, oldest first. The caller removes an entry after

@@ -81,7 +81,7 @@ class Broker final : public replica::RaftGroupObserver {
   [[nodiscard]] MetadataReceiver& metadata_receiver() { return *metadata_receiver_; }
   [[nodiscard]] Coordinators& coordinators() { return *coordinators_; }
   [[nodiscard]] Transactions& transactions() { return *transactions_; }
-  [[nodiscard]] CatalogWaiters& late_catalog() { return *late_catalog_; }
+  [[nodiscard]] CatalogWaiters& catalog_waiters() { return *catalog_waiters_; }
   [[nodiscard]] LeaderHints& leader_hints() { return *leader_hints_; }
   [[nodiscard]] ProduceQueue& produce_queue() { return *produce_queue_; }
   [[nodiscard]] ProducerIds& producer_ids() { return *producer_ids_; }
@@ -107,7 +107,7 @@ class Broker final : public replica::RaftGroupObserver {
   std::unique_ptr<MetadataReceiver> metadata_receiver_;
   std::unique_ptr<Coordinators> coordinators_;
   std::unique_ptr<Transactions> transactions_;
-  std::unique_ptr<CatalogWaiters> late_catalog_;
+  std::unique_ptr<CatalogWaiters> catalog_waiters_;
   std::unique_ptr<LeaderHints> leader_hints_;
   std::unique_ptr<Canaries> canaries_;  // must outlive `produce_queue_`, which may hold its calls
   std::unique_ptr<ProduceQueue> produce_queue_;

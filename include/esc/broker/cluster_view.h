@@ -92,7 +92,7 @@ class ClusterView {
     order_leaders();
     authorization_ = {};
     changed_principals_.clear();
-    for (const auto& [principal, rules] : catalog_.rules()) changed_principals_.insert(principal);
+    for (const auto& [principal, rules] : catalog_.all_acls()) changed_principals_.insert(principal);
     static_cast<void>(takes_access_settings());
     authorization_changed_at_ = all_changed_at_ = catalog_.applied();
     return status;

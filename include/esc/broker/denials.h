@@ -104,7 +104,7 @@ class Denials {
   Principals principals_;
   std::size_t count_ = 0;
   std::size_t waiting_ = 0;
-  std::string last_iteration_;  // the principal whose waiting entry was logged last
+  std::string last_logged_principal_;  // the principal whose waiting entry was logged last
   std::uint64_t dropped_ = 0;
   obs::LogLimiter drop_limiter_{.burst = 1, .interval = 60 * kSecond};
   // The times at which the two token buckets of the rate limit are full again.

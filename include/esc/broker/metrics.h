@@ -20,7 +20,7 @@ struct BrokerMetrics {
   obs::Counter& protocol_errors;
   obs::Counter& evictions;
   obs::Counter& connections_idle;
-  obs::Counter& authenticator;
+  obs::Counter& authentications_succeeded;
   obs::Counter& authentication_failures;
   obs::Counter& denials;
   obs::Counter& audit_dropped;

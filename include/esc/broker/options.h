@@ -63,7 +63,7 @@ struct FileSetting {
 };
 
 // An additional client listener. The addresses of the first listener are in replica::NodeRecord.
-struct MoreListener {
+struct AdditionalListener {
   struct Address {
     NodeId node;
     std::string host;
@@ -98,7 +98,7 @@ struct BrokerOptions {
   std::string cluster_id;                  // the id that is reported to clients
   std::string advertised_host;
   std::uint16_t advertised_port = 0;
-  std::vector<MoreListener> more_listeners;  // indexed by ListenerId - 1
+  std::vector<AdditionalListener> more_listeners;  // indexed by ListenerId - 1
   // Indexed by ListenerId. A listener without an entry requires no authentication.
   std::vector<ListenerRules> listener_rules;
   // The number of listen addresses that accept unauthenticated remote clients.

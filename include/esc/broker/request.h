@@ -40,8 +40,8 @@ struct Request : ListNode<Request> {
   ResponseBuffer answer;
   FixedVector<ByteSpan, kDataBuffersMax>
       data;  // Buffers from the response pool that hold fetched records. The response points into them.
-  LeaderHint* leader_notes = nullptr;  // current leaders to redirect the client to (leader_hints.h)
-  MemoryWaiter memory_waiter;          // the queue entry while the request waits for `data` buffers
+  LeaderHint* pending_leader_hints = nullptr;  // current leaders to redirect the client to (leader_hints.h)
+  MemoryWaiter memory_waiter;                  // the queue entry while the request waits for `data` buffers
   void (*when_memory)(Broker&, Request&) = nullptr;  // retries the allocation of those buffers
   // If set, this is called when the request becomes the oldest pending request of its connection.
   void (*when_first)(Broker&, Request&) = nullptr;

@@ -66,7 +66,7 @@ class RequestManager {
   [[nodiscard]] BufferPool& response_pool() { return response_pool_; }
   // Returns the queue that allocates memory for incoming bytes. It leaves a reserve for fully received
   // requests, which need little memory to finish.
-  [[nodiscard]] MemoryQueue& request_line() { return request_line_; }
+  [[nodiscard]] MemoryQueue& request_memory_queue() { return request_memory_queue_; }
   void wait_for_memory(MemoryWaiter& waiter);
   // Allocates a buffer for fetched records and adds it to Request::data. If the result is empty, the caller
   // should call wait_for_response_memory().
@@ -86,7 +86,7 @@ class RequestManager {
   // Returns true if waiting Fetch requests should complete early to free memory. Each holds little, but there
   // can be thousands.
   [[nodiscard]] bool wants_fetches_to_end() const {
-    return !beginning_.empty() || (!request_line_.empty() && is_short_of_memory());
+    return !beginning_.empty() || (!request_memory_queue_.empty() && is_short_of_memory());
   }
 
   // --- receive buffers, which return to the kernel when no request references them -------------------
@@ -120,8 +120,8 @@ class RequestManager {
   std::vector<std::unique_ptr<Request[]>> slabs_;
   std::vector<Request*> free_;
   std::size_t in_use_ = 0;
-  MemoryQueue request_line_;                    // connections that wait for memory
-  MemoryQueue response_line_;                   // Fetch requests that wait for memory
+  MemoryQueue request_memory_queue_;            // connections that wait for memory
+  MemoryQueue response_memory_queue_;           // Fetch requests that wait for memory
   std::deque<Request*> beginning_;              // requests that wait to start, in arrival order
   std::vector<std::uint32_t> loan_references_;  // the reference count of each receive buffer
   std::size_t loans_ = 0;                       // the number of referenced receive buffers

@@ -51,7 +51,7 @@ class BlockingClient {
     static_assert(Request::kApi == Response::kApi);
     if (Status status = reauthenticate_if_due(); !status) return std::unexpected(std::move(status.error()));
     const ByteSpan buffer(request_.get(), kRequestBytesMax);
-    const auto body = exchange(Request::kApi, dialogue_.ask(buffer, request, version));
+    const auto body = exchange(Request::kApi, request_tracker_.ask(buffer, request, version));
     if (!body) return std::unexpected(body.error());
     Reply<Response> reply(*body, version);
     if (!reply) return unreadable(Request::kApi, reply.error);
@@ -81,10 +81,10 @@ class BlockingClient {
                  Deadline deadline)
       : socket_(std::move(socket)),
         address_(address),
-        speaker_(speaker),
+        client_program_(speaker),
         deadline_(deadline),
-        dialogue_(speaker.client_id) {}
-  [[nodiscard]] Status log_in(const SaslCredentials& login);
+        request_tracker_(speaker.client_id) {}
+  [[nodiscard]] Status authenticate_sasl(const SaslCredentials& login);
   [[nodiscard]] Status present_token(TokenSource& tokens, std::string_view message);
   // Sends one SaslAuthenticate request and returns the server's SASL message.
   [[nodiscard]] Result<std::string> present(std::string_view token);
@@ -98,12 +98,12 @@ class BlockingClient {
 
   std::unique_ptr<Socket> socket_;  // null after a failure
   std::string address_;
-  ClientProgram speaker_;
+  ClientProgram client_program_;
   Deadline deadline_;
   Deadline reauthenticate_at_ = Deadline::max();
   std::chrono::milliseconds session_lifetime_{};  // zero if the session does not expire
   bool may_need_authentication_ = false;  // no credentials were sent, and only ApiVersions has had a response
-  RequestTracker dialogue_;
+  RequestTracker request_tracker_;
   Reply<wire::ApiVersionsResponse> versions_;
   // The buffer for the current request. It is left uninitialized, because most requests use little of it.
   std::unique_ptr<std::byte[]> request_ = std::make_unique_for_overwrite<std::byte[]>(kRequestBytesMax);

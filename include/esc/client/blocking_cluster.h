@@ -26,7 +26,7 @@ class BlockingCluster {
  public:
   // `addresses` are the bootstrap servers.
   BlockingCluster(std::vector<std::string> addresses, const ClientProgram& speaker)
-      : addresses_(std::move(addresses)), speaker_(speaker) {}
+      : addresses_(std::move(addresses)), client_program_(speaker) {}
 
   // Connects to any responsive node. A node that reports no controller may be isolated, so it is the last
   // choice.
@@ -48,7 +48,7 @@ class BlockingCluster {
   [[nodiscard]] Result<TopicMap> look(BlockingClient& client, const std::string& topic);
 
   std::vector<std::string> addresses_;
-  ClientProgram speaker_;
+  ClientProgram client_program_;
   Contacts contacts_;
 };
 

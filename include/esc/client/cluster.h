@@ -70,7 +70,7 @@ class Contacts {
   static constexpr std::chrono::seconds kAvoided{1};
 
   // Adds the nodes in `metadata`. Known nodes are kept, because an isolated node lists only itself.
-  void learn(const wire::MetadataResponse& metadata);
+  void update_from_metadata(const wire::MetadataResponse& metadata);
   // Moves a node to the end of the order for the duration kAvoided. Call it after a failed request.
   void avoid(const std::string& address, Time now);
   // Returns the addresses in `first`, followed by those learned from metadata. Avoided nodes come last.

@@ -32,7 +32,7 @@ class Link final : public io::ConnectionHandler {
   template <class Request>
   void call(const Request& request, std::int16_t version, Nanos timeout, ResponseHandler handler) {
     if (dead_) return handler(nullptr);
-    const ByteView bytes = dialogue_.ask(ByteSpan(request_.get(), kRequestBytesMax), request, version);
+    const ByteView bytes = request_tracker_.ask(ByteSpan(request_.get(), kRequestBytesMax), request, version);
     ESC_ASSERT(!bytes.empty());
     calls_.push_back({loop_.now() + timeout, std::move(handler)});
     out_.emplace_back(bytes.begin(), bytes.end());
@@ -69,7 +69,7 @@ class Link final : public io::ConnectionHandler {
   bool dead_ = false;
   bool closed_ = false;
   const char* nonsense_ = nullptr;
-  RequestTracker dialogue_;
+  RequestTracker request_tracker_;
   Inbox inbox_;
   std::deque<std::vector<std::byte>> out_;
   std::deque<Call> calls_;

@@ -67,7 +67,7 @@ struct ClientError {
   return address.starts_with('/');
 }
 
-class TlsLine;
+class TlsClientSession;
 struct Access;
 
 class Socket {
@@ -115,7 +115,7 @@ class Socket {
   void forget(std::size_t bytes);
 
   int fd_;
-  std::unique_ptr<TlsLine> tls_;  // null without TLS
+  std::unique_ptr<TlsClientSession> tls_;  // null without TLS
   std::vector<iovec> out_;
   std::size_t out_head_ = 0;
   Inbox inbox_;

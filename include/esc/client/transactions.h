@@ -34,7 +34,7 @@ class AbortedBatches {
   explicit AbortedBatches(const wire::FetchResponse::Partition& fetched);
   // Returns true if the batch is aborted. Call it for every batch in offset order, including markers. A
   // marker itself never counts as aborted.
-  [[nodiscard]] bool next_is_one(const wire::BatchView& batch);
+  [[nodiscard]] bool next_is_aborted(const wire::BatchView& batch);
 
  private:
   std::vector<wire::FetchResponse::AbortedTransaction> ahead_;  // not reached yet, in descending offset order

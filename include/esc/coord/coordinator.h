@@ -40,7 +40,7 @@
 #include <vector>
 
 #include "esc/base/bug_injection.h"
-#include "esc/coord/ledger.h"
+#include "esc/coord/proposal_queue.h"
 #include "esc/coord/state.h"
 #include "esc/coord/topics.h"
 #include "esc/wire/api/consumer_group_heartbeat.h"
@@ -437,7 +437,7 @@ class Coordinator {
   std::map<std::string, std::unique_ptr<ConsumerGroup>, std::less<>>
       consumers_;                                // active KIP-848 groups; never also in live_
   std::set<std::pair<Nanos, std::string>> due_;  // next check of each group in live_ and consumers_
-  Ledger<Completion> ledger_;
+  ProposalQueue<Completion> ledger_;
   std::vector<Response> responses_;
   Nanos next_expiry_ = 0;
   Nanos now_ = 0;  // time of the last tick

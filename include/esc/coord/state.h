@@ -203,7 +203,7 @@ class State {
   void forget(Decoded& command);
   void expire(std::int64_t until_ms);
   // Lowers stored timestamps to `now_ms` after a wrong clock has put them in the future.
-  void end_times_by(std::int64_t now_ms);
+  void clamp_timestamps(std::int64_t now_ms);
   void drop(std::map<std::string, StoredGroup, std::less<>>::iterator group);
   // staged_offsets.cpp
   void stage(Decoded& command, Index index);

@@ -17,7 +17,7 @@ namespace esc::dpdk {
 // Initializes DPDK and opens the ports. Call it at most once per process. DPDK's own threads run on `cpus`.
 // If the device has too few queues or cannot steer datagrams to them, the function returns fewer ports than
 // requested and adds the cause to `warnings`.
-[[nodiscard]] Result<io::Ports> open_ports(const io::PortsWanted& wanted,
+[[nodiscard]] Result<io::Ports> open_ports(const io::PortRequest& wanted,
                                            const std::vector<std::uint32_t>& cpus,
                                            std::vector<std::string>& warnings);
 // Returns true if the device has been reset externally since the last call. A reset stops its traffic. Any

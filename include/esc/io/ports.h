@@ -55,17 +55,17 @@ struct Card {
 
 // Describes the ports to open. Port i uses UDP port `first_port + i` and, with kernel bypass, receive queue i
 // of the network interface `card`.
-struct PortsWanted {
+struct PortRequest {
   Card card;
   std::uint32_t ip = 0;
   std::uint16_t first_port = 0;  // with kernel UDP, 0 selects free ports
   std::uint32_t count = 1;
   bool zero_copy = false;  // use the zero-copy mode of AF_XDP
 };
-[[nodiscard]] Result<Ports> open_udp_ports(const PortsWanted& wanted);
+[[nodiscard]] Result<Ports> open_udp_ports(const PortRequest& wanted);
 // Opens AF_XDP ports. An XDP program redirects their datagrams and passes all other packets to the kernel.
 // The program is detached when the ports are destroyed or the process exits.
-[[nodiscard]] Result<Ports> open_xdp_ports(const PortsWanted& wanted);
+[[nodiscard]] Result<Ports> open_xdp_ports(const PortRequest& wanted);
 // Checks whether this process is allowed to open AF_XDP ports, without changing any interface.
 [[nodiscard]] Status may_open_xdp_ports();
 

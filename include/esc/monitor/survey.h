@@ -81,7 +81,7 @@ struct ConsumerGroupFacts {
   // unchanged.
   void take_lag(const wire::GroupLagResponse& lag, const async_client::DescribedGroup* group);
   // Removes all topics that are not in `visible`, and all values that would reveal the lag on them.
-  void leave_topics(const std::set<std::string>& visible);
+  void retain_topics(const std::set<std::string>& visible);
 };
 
 class Survey {

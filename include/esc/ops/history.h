@@ -61,7 +61,7 @@ class History {
   [[nodiscard]] const std::vector<Mark>& marks() const { return marks_; }
 
  private:
-  class Scribe;  // writes the file on the background thread
+  class BackgroundWriter;  // writes the file on the background thread
   struct Row {
     std::int64_t minute = -1;
     std::vector<float> values;  // indexed by series slot
@@ -76,7 +76,7 @@ class History {
   std::vector<Row> rows_;              // a ring buffer indexed by minute
   std::vector<Mark> marks_;
   std::uint64_t marks_made_ = 0;  // total since the file was created
-  std::unique_ptr<Scribe> scribe_;
+  std::unique_ptr<BackgroundWriter> scribe_;
 };
 
 }  // namespace esc::ops

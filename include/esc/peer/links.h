@@ -210,7 +210,7 @@ class Links {
   [[nodiscard]] Nanos proof_of_life() const;
   // Records that another connection claims the peer's id, and calls on_link_doubted(). Returns true if the
   // existing link has survived such claims for proof_of_life(), which means that two processes use the id.
-  [[nodiscard]] bool lives_elsewhere(Peer& peer);
+  [[nodiscard]] bool has_duplicate_id(Peer& peer);
   void report_rejection(Peer* peer, const Hello& hello, Rejection rejection);
   // Queues a channel that has completed the handshake to become its peer's link.
   void authenticated(Channel& channel);

@@ -169,12 +169,12 @@ class Core {
   void send_appends_to(Progress& peer, Effects& effects);
   [[nodiscard]] bool send_append(Progress& peer, Effects& effects);
   // Returns true if the peer has stalled with entries in flight.
-  [[nodiscard]] bool stands_still(const Progress& peer) const;
+  [[nodiscard]] bool is_stalled(const Progress& peer) const;
   // Returns true if the other voters can commit without this peer.
   [[nodiscard]] bool others_suffice(const Progress& peer) const;
   [[nodiscard]] bool window_open(const Progress& peer) const;
   // Returns false if the peer is catching up and must be throttled in favor of new proposals.
-  [[nodiscard]] bool has_its_turn(Progress& peer) const;
+  [[nodiscard]] bool may_send_catch_up(Progress& peer) const;
   void advance_match(Progress& peer, Index received, Index durable, Effects& effects);
   void advance_commit(Effects& effects);
   // Reports a Contradiction and returns true if the peer acknowledges entries that this leader lacks.
@@ -201,7 +201,7 @@ class Core {
   void send(NodeId to, Term term, const Payload& payload, Effects& effects);
   void update_deadline();
   // Extends the timeouts after the process was paused for the duration `late`.
-  void forgive_pause(Nanos late);
+  void extend_timeouts_after_pause(Nanos late);
   [[nodiscard]] bool sole_voter() const;
   [[nodiscard]] bool all_durable() const;
   void on_stale(const Message& message, Effects& effects);

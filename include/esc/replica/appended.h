@@ -16,7 +16,7 @@ struct Appended {
   bool duplicate = false;
   std::uint32_t dropped = 0;  // number of records dropped because of duplicate event ids
   WallMs append_time = -1;    // the assigned timestamp if the topic uses LogAppendTime, otherwise -1
-  Index branch{0};            // entry that began the transaction branch, or 0; see Participant::standing()
+  Index branch{0};  // entry that began the transaction branch, or 0; see Participant::branch_status()
 };
 
 // The state of one idempotent producer in a partition.

@@ -63,8 +63,8 @@ class Catalog {
   [[nodiscard]] const std::map<std::string, Logouts, std::less<>>& logouts() const { return logouts_; }
   // ACLs, indexed by principal for fast lookup.
   using Acls = std::map<std::string, std::set<auth::Acl>, std::less<>>;
-  [[nodiscard]] const Acls& rules() const { return rules_; }
-  [[nodiscard]] const std::set<auth::Acl>& rules_of(std::string_view principal) const;
+  [[nodiscard]] const Acls& all_acls() const { return acls_; }
+  [[nodiscard]] const std::set<auth::Acl>& acls_of_principal(std::string_view principal) const;
   [[nodiscard]] std::size_t acl_count() const { return acl_count_; }
   // Client quotas. Each limit applies per node.
   using Quotas = std::map<QuotaEntity, QuotaValues>;
@@ -103,7 +103,7 @@ class Catalog {
   RaftGroupCount groups_;
   std::map<std::string, User, std::less<>> users_;
   std::map<std::string, Logouts, std::less<>> logouts_;
-  Acls rules_;
+  Acls acls_;
   std::size_t acl_count_ = 0;
   Quotas quotas_;
   RaftGroupId groups_used_;

@@ -104,7 +104,7 @@ class FrameRing {
   [[nodiscard]] Allocation allocate(std::uint32_t body_bytes, std::uint64_t reserve_bytes);
   // Like allocate(), but puts the entry alone in a heap-allocated frame. No frame may be open, and the caller
   // must limit the number of such frames. Returns a null entry if no descriptor is free.
-  [[nodiscard]] Allocation allocate_apart(std::uint32_t body_bytes);
+  [[nodiscard]] Allocation allocate_on_heap(std::uint32_t body_bytes);
   // Returns true if the body would fit in an empty frame.
   [[nodiscard]] bool fits(std::uint64_t body_bytes) const {
     return logfmt::entry_bytes(body_bytes) + logfmt::kFrameHeaderBytes <= frame_bytes_max_;

@@ -30,8 +30,8 @@ class Participant {
   [[nodiscard]] virtual std::expected<Index, Errc> enter(const txn::Writer& writer) = 0;
   // Returns the coordinator's response for the branch that began at the committed entry `branch`, or nullopt
   // if there is no response yet. ErrorCode::none means that the branch belongs to the transaction.
-  [[nodiscard]] virtual std::optional<wire::ErrorCode> standing(std::int64_t producer,
-                                                                Index branch) const = 0;
+  [[nodiscard]] virtual std::optional<wire::ErrorCode> branch_status(std::int64_t producer,
+                                                                     Index branch) const = 0;
 
   // Handles a message from a transaction coordinator. If this node cannot handle the message now, for example
   // because it is not the leader, it drops the message. Dropping is safe because the coordinator resends

@@ -99,7 +99,7 @@ struct EpochEnd {
 
 // The state that a partition derives from its batches. It is identical on all replicas at the same Raft
 // index.
-struct PartitionMemory {
+struct PartitionDerivedState {
   std::unique_ptr<PartitionIds> ids;  // created when the first event id arrives
   std::vector<EpochStart> epochs;     // leader epochs of the committed records, ascending
   Index through{0};                   // the last Raft index that this state reflects
@@ -178,8 +178,8 @@ class Partition {
 
   // --- mutators for the components of the Raft group ---
 
-  [[nodiscard]] PartitionMemory& memory() { return memory_; }
-  [[nodiscard]] const PartitionMemory& memory() const { return memory_; }
+  [[nodiscard]] PartitionDerivedState& memory() { return memory_; }
+  [[nodiscard]] const PartitionDerivedState& memory() const { return memory_; }
   [[nodiscard]] PartitionTailCache& tail() { return tail_; }
   [[nodiscard]] const PartitionTailCache& tail() const { return tail_; }
   [[nodiscard]] SegmentBacklog& backlog() { return backlog_; }
@@ -219,7 +219,7 @@ class Partition {
   std::optional<store::CompactionRules> compaction_;
   bool log_append_time_ = false;
   bool deleted_ = false;
-  PartitionMemory memory_;
+  PartitionDerivedState memory_;
   IntrusiveList<FetchWaiter> waiters_;
   PartitionTailCache tail_;
   SegmentBacklog backlog_{*this};

@@ -48,7 +48,7 @@ class Walk {
   Walk& operator=(const Walk&) = delete;
 
   // A matching record, formatted as JSON.
-  struct Sight {
+  struct MatchedRecord {
     std::int64_t offset = 0;
     std::int64_t timestamp = -1;
     std::size_t bytes = 0;  // approximate memory use
@@ -56,7 +56,7 @@ class Walk {
   };
   // Returns the next matching record, as soon as no partition can have one that precedes it. Returns nullopt
   // if the deadline passes or over() is true.
-  [[nodiscard]] Task<Outcome<std::optional<Sight>>> next(Clock::time_point until);
+  [[nodiscard]] Task<Outcome<std::optional<MatchedRecord>>> next(Clock::time_point until);
   // Returns true if the whole range has been read and all matches have been returned.
   [[nodiscard]] bool over() const;
   // Returns the offsets at which a later walk can resume. Pass them as `to` if the walk goes backward, and as
@@ -78,7 +78,7 @@ class Walk {
     std::int32_t partition = 0;
     std::int64_t first = 0;
     std::int64_t last = 0;
-    std::deque<Sight> found{};  // buffered matches, in the order of delivery
+    std::deque<MatchedRecord> found{};  // buffered matches, in the order of delivery
     // The timestamp of the examined record that adjoins the unread range, or nullopt before the first read.
     // The merge assumes that no unread record of this partition precedes that time in the walk's direction.
     std::optional<std::int64_t> edge{};

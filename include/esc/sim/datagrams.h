@@ -20,7 +20,7 @@
 namespace esc::sim {
 
 // Fault rates and latencies. A `*_one_in` value of N affects one datagram in N, and 0 disables the fault.
-struct DatagramFates {
+struct DatagramFaults {
   std::uint32_t lost_one_in = 0;
   std::uint32_t doubled_one_in = 0;
   std::uint32_t damaged_one_in = 0;
@@ -36,7 +36,7 @@ class SimPort;
 // clock.
 class DatagramPaths {
  public:
-  DatagramPaths(SimClock& clock, const Network& network, Prng prng, const DatagramFates& fates)
+  DatagramPaths(SimClock& clock, const Network& network, Prng prng, const DatagramFaults& fates)
       : clock_(clock), network_(network), prng_(prng), fates_(fates) {}
 
   // Drops all datagrams in one direction until heal(). TCP streams are not affected.
@@ -53,7 +53,7 @@ class DatagramPaths {
   SimClock& clock_;
   const Network& network_;
   Prng prng_;
-  DatagramFates fates_;
+  DatagramFaults fates_;
   std::set<std::pair<HostNumber, HostNumber>> cut_;
   std::map<Place, SimPort*> ports_;
 };

@@ -39,8 +39,8 @@ struct SimLoopOptions {
   std::uint32_t receive_buffers = 64;
   std::uint32_t receive_buffer_bytes = 16 * 1024;
   std::uint32_t connections_max = 1000;
-  Nanos turn_min = 500;  // range of the virtual duration of one loop iteration
-  Nanos turn_max = 8 * kMicrosecond;
+  Nanos iteration_min = 500;  // range of the virtual duration of one loop iteration
+  Nanos iteration_max = 8 * kMicrosecond;
   // Simulates preemption. One in this many iterations is followed by a pause of up to `gap_max`; 0 disables
   // the pauses.
   std::uint32_t gap_one_in = 0;

@@ -204,8 +204,8 @@ struct CompactionRules {
 
 // The outcome of a batch's transaction. `plain` means non-transactional. Transaction markers count as
 // aborted.
-enum class BatchFate : std::uint8_t { plain, committed, aborted, unknown };
-using FateOf = std::function<BatchFate(wire::BatchView)>;
+enum class BatchOutcome : std::uint8_t { plain, committed, aborted, unknown };
+using FateOf = std::function<BatchOutcome(wire::BatchView)>;
 
 struct CompactionResult {
   std::uint64_t segments_before = 0;

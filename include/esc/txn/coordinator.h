@@ -21,7 +21,7 @@
 #include <utility>
 #include <vector>
 
-#include "esc/coord/ledger.h"
+#include "esc/coord/proposal_queue.h"
 #include "esc/txn/options.h"
 #include "esc/txn/state.h"
 
@@ -87,7 +87,7 @@ class Coordinator {
 
   // --- Raft log ---
 
-  // Returns the next command to append to the Raft log, or null if there is none (see coord::Ledger).
+  // Returns the next command to append to the Raft log, or null if there is none (see coord::ProposalQueue).
   [[nodiscard]] const std::vector<std::byte>* proposal() const { return ledger_.proposal(); }
   // Reports that proposal() was appended at `index`. If the command ends a transaction in which this Raft
   // group participates, returns the end message. The caller may append it next, so that one commit covers
@@ -205,7 +205,7 @@ class Coordinator {
   WallMs wall_ms_ = 0;
 
   Nanos leading_since_ = 0;
-  coord::Ledger<Completion> ledger_;
+  coord::ProposalQueue<Completion> ledger_;
   Completion ready_;
   std::map<std::string, Proposed, std::less<>> proposed_;
   std::map<std::string, Open, std::less<>> open_;

@@ -25,8 +25,8 @@
 
 namespace esc::txn {
 
-inline constexpr FeatureLevel kSince{3};                     // the feature level that transactions require
-inline constexpr Nanos kAskAgainAfter = 100 * kMillisecond;  // retry interval for join and end
+inline constexpr FeatureLevel kSince{3};  // the feature level that transactions require
+inline constexpr Nanos kTxnResendInterval = 100 * kMillisecond;  // retry interval for join and end
 // The longest time that a request waits for the previous transaction to finish.
 inline constexpr Nanos kTimeout = 2 * kSecond;
 
@@ -81,7 +81,7 @@ struct Message {
   Term term{0};
   // The sequence number of the join. The response repeats it, so that the participant can ignore an outdated
   // rejection.
-  std::uint64_t question = 0;
+  std::uint64_t join_request_id = 0;
   Verdict verdict = Verdict::none;               // end only
   wire::ErrorCode code = wire::ErrorCode::none;  // over only; the error for the producer
   std::vector<PartitionId> partitions{};         // join only; reported by DescribeTransactions
@@ -93,7 +93,7 @@ struct Message {
     return is_for_coordinator() ? coordinator_of(writer.owner.producer) : group;
   }
   static void describe(auto& fields, auto& self) {
-    fields(self.kind, self.group, self.writer, self.number, self.branch, self.term, self.question,
+    fields(self.kind, self.group, self.writer, self.number, self.branch, self.term, self.join_request_id,
            self.verdict, self.code, self.partitions);
   }
 };

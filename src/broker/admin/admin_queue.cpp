@@ -51,7 +51,7 @@ std::uint32_t AdminQueue::do_work(Nanos now, Index known) {
     if (call.cursor == 0 && !still_allowed(context_, call)) reject_outdated(call);
     if (group.leading() && (call.term == Term(0) || call.term == group.term())) {
       call.term = group.term();
-      if (upgrade_.new_log_waits() || !propose(call)) return 0;
+      if (upgrade_.initial_level_pending() || !propose(call)) return 0;
     } else {
       if (!settle_last(call, now)) return 0;
       if (hand_over(call)) return 1;
@@ -88,7 +88,7 @@ void AdminQueue::reply(AdminCall& call) {
 }
 
 std::uint32_t AdminQueue::reply_to_revocations(Index known) {
-  return look_again(revocations_, [&](AdminCall& call) {
+  return poll_waiting_calls(revocations_, [&](AdminCall& call) {
     if (!holds_everywhere(call, known)) {
       if (!context_.shutting_down()) return false;
       for (CatalogRequest& admin_request : call.admin_requests) {
@@ -111,7 +111,7 @@ bool AdminQueue::holds_everywhere(const AdminCall& call, Index known) const {
   if (call.last_index > known) return false;
   return std::ranges::all_of(context_.cluster().nodes(), [&](const NodeView& node) {
     const NodeId id = node.record.node;
-    return id == context_.options().node || update_.knows(id, call.last_index) ||
+    return id == context_.options().node || catalog_progress_.knows(id, call.last_index) ||
            leases_.are_over(id, call.revoked_at, now);
   });
 }
@@ -192,7 +192,7 @@ bool AdminQueue::settle_last(AdminCall& call, Nanos now) {
           wire::ErrorCode::request_timed_out,
           "this node lost leadership before the change was confirmed; check whether the change was applied");
       last.settled = true;
-    } else if (has_come_true(master_, last) && !forgets) {
+    } else if (is_reflected_in_catalog(master_, last) && !forgets) {
       call.committed = call.expected;
     }
     call.expected = call.committed;
@@ -237,7 +237,7 @@ bool AdminQueue::known_everywhere(AdminCall& call, Nanos now) {
     const NodeId id = node.record.node;
     return id == context_.options().node || !group.linked(id) ||
            group.level_max(id) < kLevelOfCatalogProgress ||
-           update_.has(id, call.last_index, call.known_since, now);
+           catalog_progress_.has(id, call.last_index, call.known_since, now);
   });
 }
 

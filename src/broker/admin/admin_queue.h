@@ -40,7 +40,7 @@ class AdminQueue {
   // Replies to a call whose outcomes are all final. The reply to a revocation is delayed.
   void reply(AdminCall& call);
   // Records that `node` has applied the catalog up to `index`.
-  void known_at(NodeId node, Index index) { update_.hear(node, index); }
+  void known_at(NodeId node, Index index) { catalog_progress_.hear(node, index); }
 
  private:
   [[nodiscard]] bool propose(AdminCall& call);
@@ -66,7 +66,7 @@ class AdminQueue {
   const Upgrade& upgrade_;
   AdminRelay& relay_;
   const GivenLeases& leases_;
-  CatalogProgress update_;
+  CatalogProgress catalog_progress_;
   IntrusiveList<AdminCall> calls_;
   IntrusiveList<AdminCall> revocations_;  // applied revocations whose replies are delayed
 };

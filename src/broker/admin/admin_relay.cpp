@@ -84,7 +84,7 @@ void AdminRelay::take(AdminCall& call, Nanos now) {
 
 std::uint32_t AdminRelay::do_work(const View& view) {
   last_now_ = view.now;
-  std::uint32_t work = look_again(waiting_, [&](AdminCall& call) { return advance(call, view); });
+  std::uint32_t work = poll_waiting_calls(waiting_, [&](AdminCall& call) { return advance(call, view); });
   for (std::size_t count = responses_.size(); count > 0; --count) {
     Response answer = std::move(responses_.front());
     responses_.pop_front();
@@ -102,7 +102,8 @@ std::uint32_t AdminRelay::do_work(const View& view) {
 
 bool AdminRelay::advance(AdminCall& call, const View& view) {
   // A node that stops does not wait for the leader's response, so the leader may have applied the request.
-  if (call.asked != NodeId(0) && (view.shutting_down || asked_in_vain(call, view))) lost(call, view.now);
+  if (call.asked != NodeId(0) && (view.shutting_down || should_stop_waiting(call, view)))
+    lost(call, view.now);
   if (view.shutting_down)
     settle_all(call, wire::ErrorCode::not_controller, "this node is shutting down; retry on another node");
   if (std::ranges::none_of(call.admin_requests, open)) {
@@ -136,7 +137,7 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
 
 // Returns true to stop waiting for the node that received the call. A deposed leader gets a grace period only
 // if its response is reliable (Hooks::sure) and some request is not idempotent.
-bool AdminRelay::asked_in_vain(AdminCall& call, const View& view) {
+bool AdminRelay::should_stop_waiting(AdminCall& call, const View& view) {
   if (!hooks_.linked(call.asked)) return true;
   if (call.asked == view.leader) return false;
   const auto may_repeat = [](const CatalogRequest& admin_request) {

@@ -80,7 +80,7 @@ class AdminRelay {
   [[nodiscard]] bool advance(AdminCall& call, const View& view);
   // Returns true if the relay should stop waiting for a response, because the node that received the call is
   // disconnected or has lost leadership.
-  [[nodiscard]] bool asked_in_vain(AdminCall& call, const View& view);
+  [[nodiscard]] bool should_stop_waiting(AdminCall& call, const View& view);
   void ask(AdminCall& call, const View& view);
   // Handles the loss of the link or the leader before the response has arrived.
   void lost(AdminCall& call, Nanos now);

@@ -19,7 +19,7 @@
 namespace esc::broker {
 
 // In each type, kRepeatable is true if the request is idempotent. If the outcome of any other request is
-// unknown, has_come_true() looks for its effect in the catalog.
+// unknown, is_reflected_in_catalog() looks for its effect in the catalog.
 
 struct CreateTopic {
   static constexpr bool kRepeatable = false;

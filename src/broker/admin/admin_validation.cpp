@@ -244,12 +244,12 @@ std::string access_problem(const CoreContext& context, const replica::Catalog& m
     return name + " needs feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize";
   }
   const BrokerOptions& options = context.options();
-  const auto may_log_in = [&options](const auto& named) {
+  const auto may_authenticate = [&options](const auto& named) {
     const replica::User& user = named.second;
     return is_administrator(options, user) && !user.locked && !user.credentials.empty();
   };
   if (key == kAuthorizationKey && wanted != nullptr && *wanted == "on" && !options.token_may_administer() &&
-      std::ranges::none_of(master.users(), may_log_in)) {
+      std::ranges::none_of(master.users(), may_authenticate)) {
     return "no user would be able to manage ACLs; create an administrator first with esctl user create NAME "
            "--administrator";
   }
@@ -396,7 +396,9 @@ Validated Validator::operator()(const RemoveUser& admin_request) const {
 }
 
 Validated Validator::operator()(const ChangeAcls& admin_request) const {
-  const auto is_known = [this](const auth::Acl& acl) { return master.rules_of(acl.principal).contains(acl); };
+  const auto is_known = [this](const auth::Acl& acl) {
+    return master.acls_of_principal(acl.principal).contains(acl);
+  };
   replica::ChangeAcls command;
   const std::set<auth::Acl> added(admin_request.added.begin(), admin_request.added.end());
   for (const auth::Acl& acl : std::set<auth::Acl>(admin_request.removed.begin(), admin_request.removed.end()))
@@ -484,7 +486,7 @@ std::optional<replica::CatalogCommand> validate_request(CoreContext& context, co
   return {};
 }
 
-bool has_come_true(const replica::Catalog& master, const CatalogRequest& admin_request) {
+bool is_reflected_in_catalog(const replica::Catalog& master, const CatalogRequest& admin_request) {
   return std::visit(
       [&]<class T>(const T& asked) {
         if constexpr (T::kRepeatable)

@@ -27,7 +27,8 @@ inline constexpr std::size_t kQuotasMax = 10'000;
 
 // Returns true if the catalog shows the effect of a request that was proposed. Always returns false for an
 // idempotent request, which can simply be repeated.
-[[nodiscard]] bool has_come_true(const replica::Catalog& master, const CatalogRequest& admin_request);
+[[nodiscard]] bool is_reflected_in_catalog(const replica::Catalog& master,
+                                           const CatalogRequest& admin_request);
 
 // Returns the Raft groups that can receive new partitions. A Raft group added after bootstrap starts only
 // when all nodes have opened it, so it is excluded until it has had a leader.

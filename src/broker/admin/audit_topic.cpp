@@ -49,7 +49,7 @@ std::uint32_t AuditTopic::do_work(Nanos now) {
   if (context_.has_audit_topic()) send_next(now);
   if (waiting_.empty()) return 0;
   waiting_.for_each([&](Call& each) { ask_leader(static_cast<AuditCall&>(each), now); });
-  return look_again(waiting_, [&](Call& each) {
+  return poll_waiting_calls(waiting_, [&](Call& each) {
     const auto& call = static_cast<AuditCall&>(each);
     if (call.outcome == AuditCall::Outcome::none && now < call.deadline && !context_.shutting_down())
       return false;
@@ -116,7 +116,7 @@ void AuditTopic::ask_for_producer(RaftGroupId group) {
     self.under_way_ = false;
     self.producer_ = static_cast<ProducerIdCall&>(call).id;
     self.sequence_ = 0;
-    self.compressed_ = 0;
+    self.batched_entries_ = 0;
   };
   under_way_ = true;
   context_.router().send(producer_call_);
@@ -125,13 +125,13 @@ void AuditTopic::ask_for_producer(RaftGroupId group) {
 // A retry must contain exactly the same entries, because it reuses the sequence number.
 void AuditTopic::build_batch() {
   const std::deque<Audit::Reported>& lines = context_.audit().for_topic();
-  const std::size_t wanted = compressed_ > 0 ? compressed_ : lines.size();
+  const std::size_t wanted = batched_entries_ > 0 ? batched_entries_ : lines.size();
   batch_.resize(kAuditBatchBytes);
   wire::BatchBuilder builder(batch_,
                              {.producer_id = producer_, .producer_epoch = 0, .base_sequence = sequence_});
-  for (compressed_ = 0; compressed_ < wanted; ++compressed_) {
-    const std::string event = audit_event(lines[compressed_], context_.options().node);
-    if (!builder.append(lines[compressed_].time, {}, wire::NullableBytes(as_bytes(event)))) break;
+  for (batched_entries_ = 0; batched_entries_ < wanted; ++batched_entries_) {
+    const std::string event = audit_event(lines[batched_entries_], context_.options().node);
+    if (!builder.append(lines[batched_entries_].time, {}, wire::NullableBytes(as_bytes(event)))) break;
   }
   batch_.resize(builder.finish().size());
 }
@@ -141,10 +141,11 @@ void AuditTopic::sent(AuditCall::Outcome outcome) {
   if (outcome == AuditCall::Outcome::no_such_producer) producer_ = -1;
   if (outcome != AuditCall::Outcome::stored) return;
   std::deque<Audit::Reported>& lines = context_.audit().for_topic();
-  lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(compressed_));
+  lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(batched_entries_));
   // Sequences wrap from 2147483647 to 0.
-  sequence_ = static_cast<std::int32_t>((static_cast<std::uint32_t>(sequence_) + compressed_) & INT32_MAX);
-  compressed_ = 0;
+  sequence_ =
+      static_cast<std::int32_t>((static_cast<std::uint32_t>(sequence_) + batched_entries_) & INT32_MAX);
+  batched_entries_ = 0;
 }
 
 // --- storing batches in this core's Raft groups ----------------------------------------------------

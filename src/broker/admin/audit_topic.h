@@ -73,7 +73,7 @@ class AuditTopic {
   std::int64_t producer_ = -1;
   std::int32_t sequence_ = 0;
   std::vector<std::byte> batch_;
-  std::size_t compressed_ = 0;  // the number of entries in the batch, starting with the oldest
+  std::size_t batched_entries_ = 0;  // the number of entries in the batch, starting with the oldest
   // State for storing batches in this core's Raft groups.
   IntrusiveList<Call> waiting_;
   std::uint64_t last_tag_;

@@ -33,7 +33,7 @@ class AuthorizationLease {
   static constexpr Nanos kOver = 5950 * kMillisecond;
   static constexpr Nanos kAskEvery = kSecond;
   static constexpr Nanos kAskAgainAfter = 200 * kMillisecond;  // the interval without a valid lease
-  static constexpr std::size_t kForwardedRequestsMax = 16;     // the limit of pending lease requests
+  static constexpr std::size_t kPendingLeaseRequestsMax = 16;  // the limit of pending lease requests
 
   // Tags match responses to requests. They start above `tags_from` and must not repeat after a restart,
   // because an old response may still arrive.
@@ -44,7 +44,7 @@ class AuthorizationLease {
   [[nodiscard]] std::uint64_t next_tag() const { return last_tag_ + 1; }
   // Records that a request was sent. `now` must not be later than the actual send time.
   void asked(Nanos now) {
-    if (lease_requests_.size() == kForwardedRequestsMax) lease_requests_.erase(lease_requests_.begin());
+    if (lease_requests_.size() == kPendingLeaseRequestsMax) lease_requests_.erase(lease_requests_.begin());
     lease_requests_.push_back({.tag = ++last_tag_, .asked_at = now, .newest = {}});
     ask_at_ = now + (now < until_ ? kAskEvery : kAskAgainAfter);
   }

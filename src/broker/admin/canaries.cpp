@@ -15,7 +15,7 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::string_view kCanaryEvent = "canary";
+constexpr std::string_view kCanaryRecord = "canary";
 constexpr std::size_t kCanaryBatchBytes = 256;
 // The produce timeout, which covers waiting for room in the frame ring and for replicas.
 constexpr Nanos kCanaryTimeout = kSecond;
@@ -84,7 +84,7 @@ std::uint32_t Canaries::do_work(Nanos now) {
   any_update_ = false;
   look_at_ = now + kCanaryLookEvery;
   look_after(now);
-  return look_again(waiting_, [&](Call& each) {
+  return poll_waiting_calls(waiting_, [&](Call& each) {
     if (!finished(static_cast<CanaryCall&>(each), now)) return false;
     context_.router().reply(each);
     return true;
@@ -127,7 +127,8 @@ void Canaries::send(RaftGroupId group, const TopicView& topic, PartitionId parti
   place = std::make_unique<Canary>(group);
   Canary& canary = *place;
   wire::BatchBuilder builder(canary.bytes);
-  const bool fits = builder.append(context_.router().time(), {}, wire::NullableBytes(as_bytes(kCanaryEvent)));
+  const bool fits =
+      builder.append(context_.router().time(), {}, wire::NullableBytes(as_bytes(kCanaryRecord)));
   ESC_ASSERT(fits);
   canary.event.partition = partition;
   canary.event.group = group;

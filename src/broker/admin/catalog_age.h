@@ -24,7 +24,7 @@ class CatalogAge {
     Nanos now = 0;
     bool leader_known = false;  // Raft group 0 has a known leader
     bool caught_up = false;     // the local replica has reached that leader's commit index
-    Index was_applied;          // the latest catalog change that is committed on this node
+    Index committed_change;     // the latest catalog change that is committed on this node
     Index known;                // the latest catalog change that all local cores have applied
   };
 
@@ -39,7 +39,7 @@ class CatalogAge {
     if (lost_at_ != 0 && seen.now - lost_at_ >= kAwayAfter) away_ = true;
     lost_at_ = 0;
     if (current_ && !away_) return false;
-    if (seen.caught_up && !wanted_) wanted_ = seen.was_applied;
+    if (seen.caught_up && !wanted_) wanted_ = seen.committed_change;
     const bool current = wanted_ && seen.known >= *wanted_;
     if (current) {
       away_ = false;

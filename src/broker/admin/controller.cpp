@@ -192,8 +192,8 @@ void Controller::watch_age(Nanos now) {
   if (!age_.look({.now = now,
                   .leader_known = group.leader() != NodeId(0),
                   // Wait for the initial feature level of a new cluster.
-                  .caught_up = group.caught_up() && !upgrade_.new_log_waits(),
-                  .was_applied = master_.applied(),
+                  .caught_up = group.caught_up() && !upgrade_.initial_level_pending(),
+                  .committed_change = master_.applied(),
                   .known = finished_}))
     return;
   has_caught_up_ = has_caught_up_ || age_.current();

@@ -31,8 +31,8 @@ void move(replica::NodeRecord& record, const replica::NodeRecord& home) {
 }
 
 // Returns the reason why the node cannot use its new addresses, or an empty string if it can.
-std::string reject_home(const replica::NodeRecord& moved, const std::vector<replica::NodeRecord>& nodes,
-                        FeatureLevel level, const std::function<bool(NodeId)>& here) {
+std::string reject_address(const replica::NodeRecord& moved, const std::vector<replica::NodeRecord>& nodes,
+                           FeatureLevel level, const std::function<bool(NodeId)>& here) {
   if (!usable_address(moved.host, moved.port) || !usable_address(moved.peer_host, moved.peer_port))
     return "the node's configuration file has an address that cannot be connected to";
   if (level < kLevelWithNames && !numeric_address(moved.peer_host))
@@ -99,7 +99,7 @@ std::vector<NodeAddresses::Rejected> NodeAddresses::settle(replica::NodeList& no
     all_fit = true;
     for (std::size_t i = 0; i < before.size(); ++i) {
       if (same_home(nodes.nodes[i], before[i])) continue;
-      std::string why = reject_home(nodes.nodes[i], nodes.nodes, level, here);
+      std::string why = reject_address(nodes.nodes[i], nodes.nodes, level, here);
       if (why.empty()) continue;
       rejected.push_back({before[i].node, std::move(why)});
       move(nodes.nodes[i], before[i]);

@@ -35,7 +35,7 @@ bool counts(CoreContext& here, NodeId node) {
 }  // namespace
 
 NodeAdmin::NodeAdmin(CoreContext& context, const Upgrade& upgrade)
-    : context_(context), upgrade_(upgrade), homes_(own_record(context.options())) {}
+    : context_(context), upgrade_(upgrade), node_addresses_(own_record(context.options())) {}
 
 replica::NodeList NodeAdmin::current(const replica::Catalog& master, const BrokerOptions& options) {
   if (!master.nodes().nodes.empty()) return master.nodes();
@@ -57,7 +57,7 @@ std::uint32_t NodeAdmin::do_work(Nanos now, const replica::Catalog& master, Inde
   }
   const std::uint32_t work = respond(master, known);
   if (group.leading() && pending_ <= master.applied()) finish_removal(now, master);
-  if (group.leading() && pending_ <= master.applied()) follow_homes(now, master);
+  if (group.leading() && pending_ <= master.applied()) propose_address_changes(now, master);
   report_address(now, master);
   return work;
 }
@@ -213,9 +213,9 @@ void NodeAdmin::report_address(Nanos now, const replica::Catalog& master) {
   const NodeId leader = group.leader();
   const NodeId told = leader == context_.options().node || !group.linked(leader) ? NodeId(0) : leader;
   const std::vector<std::byte> next_update =
-      homes_.next_update({.now = now, .leader = told, .list = &master.nodes()});
+      node_addresses_.next_update({.now = now, .leader = told, .list = &master.nodes()});
   if (!next_update.empty() && !group.send_service(told, {.kind = kServiceHome, .tag = 0}, next_update))
-    homes_.on_send_failed();
+    node_addresses_.on_send_failed();
 }
 
 // The first replicated node list comes from this node's configuration file. It must include every Raft
@@ -227,15 +227,15 @@ bool NodeAdmin::has_all_members(const replica::NodeList& nodes) const {
   });
 }
 
-void NodeAdmin::follow_homes(Nanos now, const replica::Catalog& master) {
+void NodeAdmin::propose_address_changes(Nanos now, const replica::Catalog& master) {
   if (now < next_settling_ || context_.options().nodes.size() < 2) return;
   next_settling_ = now + kSettleInterval;
   // A new cluster sets its feature level first.
-  if (upgrade_.new_log_waits()) return;
+  if (upgrade_.initial_level_pending()) return;
   const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   const replica::NodeList before = current(master, context_.options());
   replica::NodeList nodes = before;
-  const auto rejected = homes_.settle(nodes, context_.cluster().level(), [&](NodeId node) {
+  const auto rejected = node_addresses_.settle(nodes, context_.cluster().level(), [&](NodeId node) {
     return node == context_.options().node || group.linked(node);
   });
   for (const NodeAddresses::Rejected& each : rejected)

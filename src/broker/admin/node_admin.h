@@ -40,7 +40,7 @@ class NodeAdmin {
   std::uint32_t do_work(Nanos now, const replica::Catalog& master, Index known);
 
   // Handles kServiceHome, in which another node reports its addresses.
-  void on_home(NodeId from, ByteView payload) { homes_.on_report(from, payload); }
+  void on_address_report(NodeId from, ByteView payload) { node_addresses_.on_report(from, payload); }
 
   // Returns the node list of the catalog, or that of the configuration file if the catalog has none.
   [[nodiscard]] static replica::NodeList current(const replica::Catalog& master,
@@ -59,7 +59,7 @@ class NodeAdmin {
   [[nodiscard]] bool propose(const replica::NodeList& nodes, Index& index);
   void report_address(Nanos now, const replica::Catalog& master);
   // Proposes a new node list if nodes have reported new addresses.
-  void follow_homes(Nanos now, const replica::Catalog& master);
+  void propose_address_changes(Nanos now, const replica::Catalog& master);
   // Returns true if the list includes every member of Raft group 0.
   [[nodiscard]] bool has_all_members(const replica::NodeList& nodes) const;
   void finish_removal(Nanos now, const replica::Catalog& master);
@@ -73,7 +73,7 @@ class NodeAdmin {
   bool checking_ = false;
   NodeId nobody_counts_;  // a leaving node that all Raft groups have removed; 0 if none
   Nanos next_check_ = 0;
-  NodeAddresses homes_;
+  NodeAddresses node_addresses_;
   Nanos next_settling_ = 0;
   obs::LogLimiter rejection_limiter_{.burst = 1, .interval = 60 * kSecond};
 };

@@ -20,12 +20,12 @@ std::uint32_t Upgrade::do_work(Nanos now) {
   if (now >= next_look_ || !admin_requests_.empty()) look(now);
   if (context_.options().injected_bug == InjectedBug::level_raised_early)
     first->raise_level(first->level_max(context_.options().node));
-  if (new_log_waits()) {
+  if (initial_level_pending()) {
     look(now);  // the nodes that just elected the leader are connected now
-    if (new_log_waits()) first->raise_level(std::min(first->begun_at(), level_of_seen()));
+    if (initial_level_pending()) first->raise_level(std::min(first->begun_at(), level_of_seen()));
   }
   // Keep the first entry, which identifies the Raft log as new.
-  first->keep_whole_log(first->core().commit_index() == Index(0) || new_log_waits());
+  first->keep_whole_log(first->core().commit_index() == Index(0) || initial_level_pending());
   if (now >= next_report_) notify(now);
   return respond();
 }
@@ -36,7 +36,7 @@ void Upgrade::on_level(FeatureLevel level) {
       [this, level](const auto&) { known_level_ = std::max(known_level_, level); });
 }
 
-bool Upgrade::new_log_waits() const {
+bool Upgrade::initial_level_pending() const {
   const replica::RaftGroup* const first = context_.group(RaftGroupId(0));
   return first != nullptr && master_.applied() == Index(0) && first->level() < first->begun_at() &&
          first->level() < level_of_seen();

@@ -46,7 +46,7 @@ class Upgrade {
   // Returns true if a new cluster is about to set its initial feature level. Decisions that depend on the
   // feature level must wait. Returns false once any metadata change is committed, because the leader sets the
   // feature level first.
-  [[nodiscard]] bool new_log_waits() const;
+  [[nodiscard]] bool initial_level_pending() const;
   void enqueue(FeatureLevelRequest& admin_request) { admin_requests_.push_back(admin_request); }
   // Handles kServiceLevels, in which a peer reports the feature levels of the nodes that it cannot reach.
   void on_heard(ByteView payload);

@@ -94,9 +94,9 @@ std::vector<const auth::Acl*> find_acls(const replica::Catalog& catalog, const a
       if (auth::matches(filter, acl)) found.push_back(&acl);
   };
   if (filter.principal) {
-    look_at(catalog.rules_of(*filter.principal));
+    look_at(catalog.acls_of_principal(*filter.principal));
   } else {
-    for (const auto& [principal, rules] : catalog.rules()) look_at(rules);
+    for (const auto& [principal, rules] : catalog.all_acls()) look_at(rules);
   }
   std::ranges::sort(found, {}, [](const auth::Acl* acl) -> const auth::Acl& { return *acl; });
   return found;

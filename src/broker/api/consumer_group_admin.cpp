@@ -174,7 +174,7 @@ struct ListCall final : CoordinatorCall {
     const Access access(broker.context(), *request);
     const bool sees_all = access.has_on_cluster(auth::Operation::describe);
     std::erase_if(groups, [&](const coord::GroupSummary& group) {
-      return !sees_all && !access.shows(auth::ResourceType::group, told(group.id));
+      return !sees_all && !access.shows(auth::ResourceType::group, unescape_client_name(group.id));
     });
     std::ranges::move(groups, std::back_inserter(state->groups));
     if (--state->outstanding == 0) respond_to_list(broker, *request, *state);
@@ -253,7 +253,7 @@ void handle_describe_groups(Broker& broker, Request& request) {
   for (std::size_t i = 0, count = asked->groups.size(); i < count; ++i) {
     auto call = std::make_unique<DescribeCall>();
     call->request = &request;
-    const std::string name = told(asked->groups[i]);
+    const std::string name = unescape_client_name(asked->groups[i]);
     call->view.id = name;
     call->state = state;
     call->slot = i;
@@ -292,7 +292,7 @@ void handle_delete_groups(Broker& broker, Request& request) {
     state->results[i].group_id = asked->groups_names[i];
     auto call = std::make_unique<DeleteCall>();
     call->request = &request;
-    const std::string name = told(asked->groups_names[i]);
+    const std::string name = unescape_client_name(asked->groups_names[i]);
     call->name = name;
     call->state = state;
     call->slot = i;

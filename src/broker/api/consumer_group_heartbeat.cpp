@@ -274,7 +274,7 @@ void handle_consumer_group_describe(Broker& broker, Request& request) {
   for (std::size_t i = 0, count = asked->group_ids.size(); i < count; ++i) {
     auto call = std::make_unique<ConsumerDescribeCall>();
     call->request = &request;
-    const std::string name = told(asked->group_ids[i]);
+    const std::string name = unescape_client_name(asked->group_ids[i]);
     call->view.id = name;
     call->state = state;
     call->slot = i;

@@ -21,10 +21,10 @@ struct WaitingCall : CoordinatorCall {
   Index authorization_known;  // authorization_changed_at() when the request was authorized
 
   // Authorizes the client again after the wait and replaces the response if access is denied. Returns false
-  // if still_knows() has closed the connection.
+  // if recheck_client() has closed the connection.
   [[nodiscard]] bool reauthorize(Broker& broker, std::string_view group_id) {
     CoreContext& context = broker.context();
-    if (!still_knows(context, broker.request_manager(), *request)) return false;
+    if (!recheck_client(context, broker.request_manager(), *request)) return false;
     if (answer.code != wire::ErrorCode::none ||
         context.cluster().authorization_changed_at() == authorization_known)
       return true;

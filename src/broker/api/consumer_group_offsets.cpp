@@ -66,9 +66,10 @@ struct StagingCall final : CommitCall<wire::TxnOffsetCommitResponse> {
   }
   bool may_finish(CoreContext& context) override {
     if (answer.code != wire::ErrorCode::none) return true;
-    const auto standing = context.group(group)->participant().standing(writer.owner.producer, branch);
-    if (!standing && context.env().clock.now() < deadline && !context.shutting_down()) return false;
-    answer.code = standing.value_or(wire::ErrorCode::coordinator_load_in_progress);
+    const auto branch_status =
+        context.group(group)->participant().branch_status(writer.owner.producer, branch);
+    if (!branch_status && context.env().clock.now() < deadline && !context.shutting_down()) return false;
+    answer.code = branch_status.value_or(wire::ErrorCode::coordinator_load_in_progress);
     if (answer.code == wire::ErrorCode::not_leader_or_follower)
       answer.code = wire::ErrorCode::not_coordinator;
     if (answer.code == wire::ErrorCode::transaction_abortable && version < 4)

@@ -247,7 +247,7 @@ std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
     setting.key = key.name;
     setting.type = key.type;
     setting.documentation = key.documentation;
-    add_log(context, key.name, own, setting);
+    add_dynamic_layers(context, key.name, own, setting);
     setting.add_file(key.name, value_of(key, context.file_options()), value_of(key, built_in));
     if (!check_against_file(context.file_options(), key.name, setting.layers.front().value))
       std::ranges::stable_partition(setting.layers,
@@ -255,7 +255,7 @@ std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
   }
   for (const std::string_view throttle : throttle_keys()) {
     Setting setting{.key = throttle, .type = ConfigType::int64, .documentation = "No effect"};
-    add_log(context, throttle, own, setting);
+    add_dynamic_layers(context, throttle, own, setting);
     if (!setting.layers.empty()) all.push_back(std::move(setting));
   }
   const std::string replicas = std::to_string(context.replication_factor());

@@ -172,21 +172,21 @@ constexpr std::array<wire::ApiVersionsResponse::FinalizedFeature, 2> kFinalized 
 
 void end_session(Broker& broker, Request& request);
 void respond_to_api_versions(Broker& broker, Request& request, wire::ErrorCode code);
-bool is_meant(const CoreContext& context, const wire::ApiVersionsRequest& asked);
-wire::ErrorCode authorize(const CoreContext& context, std::int16_t version,
-                          const wire::ApiVersionsRequest& asked);
+bool is_addressed_to_this_node(const CoreContext& context, const wire::ApiVersionsRequest& asked);
+wire::ErrorCode validate_api_versions(const CoreContext& context, std::int16_t version,
+                                      const wire::ApiVersionsRequest& asked);
 
 }  // namespace
 
 void handle_request(Broker& broker, Request& request) {
   if (request.connection != nullptr) request.connection->note_client_id(request.header.client_id);
-  const bool unrecognized = request.connection != nullptr && request.connection->login().missing;
-  if (unrecognized && !allowed_before_authentication(request.header.api->key)) {
+  const bool needs_authentication = request.connection != nullptr && request.connection->login().missing;
+  if (needs_authentication && !allowed_before_authentication(request.header.api->key)) {
     const bool was_here = request.connection->login().done != nullptr;
     return was_here ? end_session(broker, request)
                     : broker.request_manager().protocol_error(request, kLogInFirst);
   }
-  if (broker.late_catalog().holds_up(request)) return broker.late_catalog().hold(request);
+  if (broker.catalog_waiters().holds_up(request)) return broker.catalog_waiters().hold(request);
   run_handler(broker, request);
 }
 
@@ -210,7 +210,8 @@ void handle_api_versions(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<wire::ApiVersionsRequest>(request);
   if (asked == nullptr) return;
   note_software(request, asked->client_software_name, asked->client_software_version);
-  respond_to_api_versions(broker, request, authorize(broker.context(), request.header.version, *asked));
+  respond_to_api_versions(broker, request,
+                          validate_api_versions(broker.context(), request.header.version, *asked));
 }
 
 namespace {
@@ -225,16 +226,17 @@ void end_session(Broker& broker, Request& request) {
   broker.request_manager().complete(request);
 }
 
-wire::ErrorCode authorize(const CoreContext& context, std::int16_t version,
-                          const wire::ApiVersionsRequest& asked) {
+wire::ErrorCode validate_api_versions(const CoreContext& context, std::int16_t version,
+                                      const wire::ApiVersionsRequest& asked) {
   const bool valid = version < 3 || (wire::valid_client_software(asked.client_software_name) &&
                                      wire::valid_client_software(asked.client_software_version));
   if (!valid) return wire::ErrorCode::invalid_request;
-  return is_meant(context, asked) ? wire::ErrorCode::none : wire::ErrorCode::rebootstrap_required;
+  return is_addressed_to_this_node(context, asked) ? wire::ErrorCode::none
+                                                   : wire::ErrorCode::rebootstrap_required;
 }
 
 // Returns false if the client expected another cluster or node, which means that its metadata is stale.
-bool is_meant(const CoreContext& context, const wire::ApiVersionsRequest& asked) {
+bool is_addressed_to_this_node(const CoreContext& context, const wire::ApiVersionsRequest& asked) {
   return asked.cluster_id.value_or(context.options().cluster_id) == context.options().cluster_id &&
          (asked.node_id < 0 || asked.node_id == to_wire(context.options().node));
 }

@@ -105,11 +105,11 @@ void hurry(CoreContext& context, Request& request);
 void begin_read(Broker& broker, Request& request);
 bool give_buffers(Broker& broker, Request& request, FetchState& state);
 bool give_reads(Request& request, FetchState& state);
-std::uint64_t branch_of(const BufferPool& pool);
+std::uint64_t record_buffer_limit(const BufferPool& pool);
 void finish_read(void* context);
 void respond_to_fetch(Broker& broker, Request& request);
-void respond_to_update(Broker& broker, Request& request, FetchState& state);
-void respond_to_all(Broker& broker, Request& request, FetchState& state);
+void respond_with_updates(Broker& broker, Request& request, FetchState& state);
+void respond_with_all(Broker& broker, Request& request, FetchState& state);
 void respond_with_nothing(Broker& broker, Request& request, const wire::FetchRequest& fetch, bool by_id);
 void no_memory(Broker& broker, Request& request);
 void reject(Broker& broker, Request& request, wire::ErrorCode code);
@@ -346,8 +346,8 @@ bool give_buffers(Broker& broker, Request& request, FetchState& state) {
   for (FetchCall& call : state.parts) {
     call.buffer = {};
     if (call.first == nullptr || call.bytes_ready == 0) continue;  // offsets and errors only
-    const std::uint64_t limit = std::min<std::uint64_t>(state.bytes_max_per_core,
-                                                        branch_of(broker.request_manager().response_pool()));
+    const std::uint64_t limit = std::min<std::uint64_t>(
+        state.bytes_max_per_core, record_buffer_limit(broker.request_manager().response_pool()));
     const auto bytes = std::max<std::uint64_t>(std::min(call.bytes_ready, limit), call.bytes_needed);
     const ByteSpan block =
         broker.request_manager().allocate_records(request, std::max<std::size_t>(bytes, kBufferBytesMin));
@@ -377,7 +377,7 @@ bool give_reads(Request& request, FetchState& state) {
 
 // Returns the size limit of one record buffer. It is large while the pool is free, so that a lagging consumer
 // catches up, and shrinks as the pool fills.
-std::uint64_t branch_of(const BufferPool& pool) {
+std::uint64_t record_buffer_limit(const BufferPool& pool) {
   const std::size_t left = pool.capacity() - std::min(pool.used(), pool.capacity());
   return std::bit_floor(std::max(left / 4, pool.capacity() / 32));
 }
@@ -420,14 +420,15 @@ void keep_aborted(Request& request, FetchCall& call) {
 
 void respond_to_fetch(Broker& broker, Request& request) {
   const bool unchecked = broker.context().options().injected_bug == InjectedBug::parked_fetch_unchecked;
-  if (!unchecked && !knows_client(broker.context(), request))
-    return send_elsewhere(broker.context(), broker.request_manager(), request);
+  if (!unchecked && !can_authorize_client(broker.context(), request))
+    return redirect_client(broker.context(), broker.request_manager(), request);
   FetchState& state = state_of(request);
-  state.session_id == 0 ? respond_to_all(broker, request, state) : respond_to_update(broker, request, state);
+  state.session_id == 0 ? respond_with_all(broker, request, state)
+                        : respond_with_updates(broker, request, state);
 }
 
 // Sends a session's response, which lists only the partitions that changed.
-void respond_to_update(Broker& broker, Request& request, FetchState& state) {
+void respond_with_updates(Broker& broker, Request& request, FetchState& state) {
   FetchSession* const session = request.connection == nullptr ? nullptr : request.connection->fetch_session;
   if (session == nullptr || session->id() != state.session_id)
     return reject(broker, request, wire::ErrorCode::fetch_session_id_not_found);
@@ -435,10 +436,10 @@ void respond_to_update(Broker& broker, Request& request, FetchState& state) {
     return reject(broker, request, wire::ErrorCode::invalid_fetch_session_epoch);
   check_again(broker.context(), request, session, state);
   ResponseList list(request, state.committed_only);
-  const std::size_t news = session->count_update(state.items);
+  const std::size_t news = session->count_updates(state.items);
   if (!list.prepare(news, news)) return no_memory(broker, request);
   const std::string* topic = nullptr;
-  session->take_update(state.items, [&](const std::string& name, std::int32_t index, const FetchItem& item) {
+  session->take_updates(state.items, [&](const std::string& name, std::int32_t index, const FetchItem& item) {
     if (&name != topic) {
       topic = &name;
       wire::Uuid id{};
@@ -451,7 +452,7 @@ void respond_to_update(Broker& broker, Request& request, FetchState& state) {
 }
 
 // Sends a response that lists every requested partition.
-void respond_to_all(Broker& broker, Request& request, FetchState& state) {
+void respond_with_all(Broker& broker, Request& request, FetchState& state) {
   check_again(broker.context(), request, nullptr, state);
   ResponseList list(request, state.committed_only);
   if (!list.prepare(state.asked->topics.size(), state.items.size())) return no_memory(broker, request);

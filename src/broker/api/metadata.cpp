@@ -127,7 +127,8 @@ void handle_metadata(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<wire::MetadataRequest>(request);
   if (asked == nullptr) return;
   const bool wants_nodes_only = asked->topics && asked->topics->empty() && request.header.version > 0;
-  if (!broker.context().cluster().current() && !wants_nodes_only) return broker.late_catalog().hold(request);
+  if (!broker.context().cluster().current() && !wants_nodes_only)
+    return broker.catalog_waiters().hold(request);
   const bool may_create = broker.context().options().auto_create_topics && asked->allow_auto_topic_creation;
   if (wants_all(*asked, request.header.version) || !may_create)
     return respond_to_metadata(broker, request, *asked, nullptr);

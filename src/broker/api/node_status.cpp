@@ -108,7 +108,7 @@ namespace {
 // Authorizes the client again after the wait. On failure, completes the request and returns false.
 bool is_still_authorized(Broker& broker, Request& request, Index authorization_known) {
   CoreContext& context = broker.context();
-  if (!still_knows(context, broker.request_manager(), request)) return false;
+  if (!recheck_client(context, broker.request_manager(), request)) return false;
   if (context.cluster().authorization_changed_at() == authorization_known) return true;
   StatusResponse rejected;
   rejected.error_code = Access(context, request).check_cluster(auth::Operation::describe);

@@ -42,7 +42,7 @@ struct PasswordCheck : SideCall {
 // Verifies an OAUTHBEARER token's signature on the side thread.
 struct TokenCheck : SideCall {
   Request* request = nullptr;
-  TokenValidator* validate = nullptr;
+  TokenValidator* token_validator = nullptr;
   auth::Bearer told;
   WallMs time = 0;
   Result<auth::Token> found{};
@@ -180,7 +180,7 @@ void authenticate_scram(Broker& broker, Request& request, std::string_view messa
   const auto asker = scram.begin(message);
   if (!asker) return reject(broker, request, "", asker.error().message);
   auto claim = broker.authenticator().examine(*login.chosen, asker->user, asker->acts_for, asker->extensions);
-  if (!claim) return broker.late_catalog().hold(request);
+  if (!claim) return broker.catalog_waiters().hold(request);
   const ListenerRules rules = broker.context().options().rules_of(request.connection->listener());
   if (asker->extensions.plaintext && !rules.accepts_plaintext_nodes)
     claim->objection = "a node sent this authentication in plaintext, and another program has forwarded it";
@@ -203,7 +203,7 @@ void respond_to_challenge(Broker& broker, Request& request, std::string_view mes
 }
 
 // Closes the connection without a response, so that the client retries.
-void leave_unanswered(Broker& broker, Request& request, std::string_view reason) {
+void close_without_response(Broker& broker, Request& request, std::string_view reason) {
   broker.context().log().log_limited(broker.authenticator().limiter(), obs::LogLevel::info, "login_put_off",
                                      {{"reason", reason}, {"client", request.client().address}});
   request.respond = false;
@@ -226,9 +226,9 @@ void authenticate_plain(Broker& broker, Request& request, std::string_view messa
   const auto told = auth::parse_plain(message);
   if (!told) return reject(broker, request, "", "the client sent a malformed PLAIN message");
   auto claim = broker.authenticator().examine(Mechanism::plain, told->user, told->acts_for);
-  if (!claim) return broker.late_catalog().hold(request);
+  if (!claim) return broker.catalog_waiters().hold(request);
   if (broker.authenticator().checks == kChecksMax)
-    return leave_unanswered(broker, request, "too many clients are authenticating at the same time");
+    return close_without_response(broker, request, "too many clients are authenticating at the same time");
   auto check = std::make_unique<PasswordCheck>();
   check->request = &request;
   check->claim = std::move(*claim);
@@ -273,14 +273,15 @@ void wait_for_key(Broker& broker, std::unique_ptr<TokenCheck> check) {
   if (timed_out && check->issuer_lacks_key)
     return reject_token(broker, request, "", check->found.error().message);
   if (timed_out || context.shutting_down())
-    return leave_unanswered(broker, request, check->found.error().message);
+    return close_without_response(broker, request, check->found.error().message);
   request.timer.context = check.release();
   request.timer.fire = [](io::Timer& timer) {
     std::unique_ptr<TokenCheck> waiting(static_cast<TokenCheck*>(timer.context));
     Request& asked = *waiting->request;
     if (asked.connection == nullptr) return asked.broker->request_manager().complete(asked);
     if (asked.broker->authenticator().checks >= kChecksMax)
-      return leave_unanswered(*asked.broker, asked, "too many clients are authenticating at the same time");
+      return close_without_response(*asked.broker, asked,
+                                    "too many clients are authenticating at the same time");
     look_at_token(*asked.broker, std::move(waiting));
   };
   context.env().clock.arm(request.timer, now + kKeyPause);
@@ -295,7 +296,7 @@ void end_token_check(SideCall& call, Broker& broker) {
   if (!found && found.error().code == Errc::not_found) return wait_for_key(broker, std::move(check));
   if (!found) return reject_token(broker, request, "", found.error().message);
   if (!broker.authenticator().knows_users())
-    return leave_unanswered(broker, request, "the users may have changed during authentication");
+    return close_without_response(broker, request, "the users may have changed during authentication");
   Claim claim = broker.authenticator().examine_bearer(*found);
   if (!check->told.acts_for.empty() && check->told.acts_for != claim.name)
     claim.objection = "the user may not impersonate another user";
@@ -308,17 +309,17 @@ void end_token_check(SideCall& call, Broker& broker) {
 void authenticate_bearer(Broker& broker, Request& request, std::string_view message) {
   auto told = auth::parse_bearer(message);
   if (!told) return reject_token(broker, request, "", told.error().message);
-  if (!broker.authenticator().knows_users()) return broker.late_catalog().hold(request);
+  if (!broker.authenticator().knows_users()) return broker.catalog_waiters().hold(request);
   if (broker.authenticator().checks == kChecksMax)
-    return leave_unanswered(broker, request, "too many clients are authenticating at the same time");
+    return close_without_response(broker, request, "too many clients are authenticating at the same time");
   auto check = std::make_unique<TokenCheck>();
   check->request = &request;
-  check->validate = broker.context().options().tokens;
+  check->token_validator = broker.context().options().tokens;
   check->told = std::move(*told);
   check->run = [](SideCall& call) {
     auto& self = static_cast<TokenCheck&>(call);
-    self.found = self.validate->validate(self.told.token, self.time);
-    self.issuer_lacks_key = !self.found && self.validate->issuer_lacks_key(self.told.token);
+    self.found = self.token_validator->validate(self.told.token, self.time);
+    self.issuer_lacks_key = !self.found && self.token_validator->issuer_lacks_key(self.told.token);
   };
   check->done = &end_token_check;
   check->unauthenticated = true;
@@ -334,7 +335,7 @@ void admit(Broker& broker, Request& request, Claim claim, std::string_view last_
   const Claim* const before = connection.login().done.get();
   const bool is_node = claim.known_by == IdentitySource::node;
   if (!broker.authenticator().holds(claim) || (!is_node && !broker.context().knows_authorization()))
-    return leave_unanswered(broker, request, "the user may have changed during authentication");
+    return close_without_response(broker, request, "the user may have changed during authentication");
   if (before != nullptr && !before->is_provisional() &&
       (before->name != claim.name || before->user.name != claim.user.name))
     return reject(broker, request, claim.name, "this connection is already authenticated as another user");
@@ -343,7 +344,7 @@ void admit(Broker& broker, Request& request, Claim claim, std::string_view last_
   connection.admit(std::move(claim));
   const Claim& admitted = *connection.login().done;
   if (admitted.token_failure.empty())
-    context.metrics().authenticator.add();
+    context.metrics().authentications_succeeded.add();
   else
     log_failure(broker, request, "", admitted.token_failure);
   if (!is_node && context.audit().on()) {

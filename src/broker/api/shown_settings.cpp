@@ -22,14 +22,14 @@ std::vector<Setting> settings_of_topic(const CoreContext& context, const TopicSe
     setting.documentation = now[i].documentation;
     if (find_setting(overrides, now[i].key) != nullptr)
       setting.layers.push_back({std::string(now[i].key), now[i].value, Source::topic});
-    if (!now[i].node_key.empty()) add_log(context, now[i].node_key, own, setting);
+    if (!now[i].node_key.empty()) add_dynamic_layers(context, now[i].node_key, own, setting);
     setting.add_file(now[i].node_key.empty() ? now[i].key : now[i].node_key, of_file[i].value,
                      unless_set[i].value);
   }
   return all;
 }
 
-void add_log(const CoreContext& context, std::string_view name, bool own, Setting& setting) {
+void add_dynamic_layers(const CoreContext& context, std::string_view name, bool own, Setting& setting) {
   const replica::Catalog& catalog = context.cluster().catalog();
   const auto add = [&](const replica::SettingsOwner& owner, Source source) {
     if (const std::string* const value = find_setting(catalog.settings_of(owner), name))

@@ -46,6 +46,6 @@ struct Setting {
                                                      const TopicSettings& settings,
                                                      const TopicOverrides& overrides, bool own);
 // Appends the dynamic values of the node setting `name`. `own` is as in settings_of_topic().
-void add_log(const CoreContext& context, std::string_view name, bool own, Setting& setting);
+void add_dynamic_layers(const CoreContext& context, std::string_view name, bool own, Setting& setting);
 
 }  // namespace esc::broker

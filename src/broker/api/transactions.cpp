@@ -87,7 +87,7 @@ class NamedPartitions {
   NamedPartitions(const ClusterView& cluster, const Access& access) : cluster_(cluster), access_(access) {}
 
   [[nodiscard]] wire::Array<Topic> of(const std::vector<PartitionId>& partitions) {
-    if (!partitions.empty() && names_.empty()) learn_names();
+    if (!partitions.empty() && names_.empty()) resolve_topic_names();
     std::map<std::string_view, std::vector<std::int32_t>> by_topic;
     for (const PartitionId id : partitions)
       if (const auto name = names_.find(id); name != names_.end())
@@ -99,7 +99,7 @@ class NamedPartitions {
   }
 
  private:
-  void learn_names() {
+  void resolve_topic_names() {
     for (const auto& [name, topic] : cluster_.catalog().topics())
       for (std::int32_t index = 0; const replica::PartitionAssignment& partition : topic.partitions)
         names_[partition.id] = {topic.name, index++};

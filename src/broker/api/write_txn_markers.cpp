@@ -15,14 +15,14 @@ namespace {
 constexpr Nanos kAbortTimeout = 5 * kSecond;
 constexpr Nanos kAbortLookEvery = 20 * kMillisecond;
 
-struct Abortion {
+struct PendingAbort {
   txn::Owner owner;
   std::optional<wire::ErrorCode> outcome;
   bool was_open = false;
 };
 
 struct AbortState {
-  std::span<Abortion> abortions;
+  std::span<PendingAbort> pending_aborts;
   std::span<wire::WriteTxnMarkersResponse::Marker> markers;
   std::span<wire::WriteTxnMarkersResponse::Partition> partitions;  // storage shared by all markers
   Nanos next_look = 0;
@@ -30,60 +30,61 @@ struct AbortState {
 
 // Requests the abort or records its outcome, on the core of the coordinator's Raft group. As in Kafka, a
 // transaction that is not open counts as aborted.
-void push_abortion(Broker& broker, Abortion& abortion) {
-  const RaftGroupId home = txn::coordinator_of(abortion.owner.producer);
-  if (abortion.outcome || !broker.context().group(home)->caught_up()) return;
-  const txn::Record* const record = broker.transactions().of(home).state().find(abortion.owner.producer);
-  if (record != nullptr && record->owner == abortion.owner && record->open()) {
-    abortion.was_open = true;
+void advance_abort(Broker& broker, PendingAbort& pending_abort) {
+  const RaftGroupId home = txn::coordinator_of(pending_abort.owner.producer);
+  if (pending_abort.outcome || !broker.context().group(home)->caught_up()) return;
+  const txn::Record* const record = broker.transactions().of(home).state().find(pending_abort.owner.producer);
+  if (record != nullptr && record->owner == pending_abort.owner && record->open()) {
+    pending_abort.was_open = true;
     return broker.transactions().send(
-        {.kind = txn::Message::Kind::abort, .group = home, .writer = {abortion.owner, {}}});
+        {.kind = txn::Message::Kind::abort, .group = home, .writer = {pending_abort.owner, {}}});
   }
   if (record == nullptr) {
-    abortion.outcome = abortion.was_open ? wire::ErrorCode::none : wire::ErrorCode::unknown_producer_id;
-  } else if (record->previous == abortion.owner && record->verdict == txn::Verdict::commit) {
-    abortion.outcome = wire::ErrorCode::invalid_txn_state;  // the producer committed first
+    pending_abort.outcome =
+        pending_abort.was_open ? wire::ErrorCode::none : wire::ErrorCode::unknown_producer_id;
+  } else if (record->previous == pending_abort.owner && record->verdict == txn::Verdict::commit) {
+    pending_abort.outcome = wire::ErrorCode::invalid_txn_state;  // the producer committed first
   } else {
-    const bool meant =
-        record->owner == abortion.owner || record->previous == abortion.owner || abortion.was_open;
-    abortion.outcome = meant ? wire::ErrorCode::none : wire::ErrorCode::invalid_producer_epoch;
+    const bool meant = record->owner == pending_abort.owner || record->previous == pending_abort.owner ||
+                       pending_abort.was_open;
+    pending_abort.outcome = meant ? wire::ErrorCode::none : wire::ErrorCode::invalid_producer_epoch;
   }
 }
 
-void respond_to_abortions(Broker& broker, Request& request, const AbortState& state) {
+void respond_to_aborts(Broker& broker, Request& request, const AbortState& state) {
   for (std::size_t m = 0, at = 0; m < state.markers.size(); ++m) {
     for (const auto& topic : state.markers[m].topics)
       for (std::size_t p = 0; p < topic.partitions.size(); ++p)
         state.partitions[at++].error_code =
-            state.abortions[m].outcome.value_or(wire::ErrorCode::request_timed_out);
+            state.pending_aborts[m].outcome.value_or(wire::ErrorCode::request_timed_out);
   }
   wire::WriteTxnMarkersResponse response;
   response.markers = state.markers;
   broker.request_manager().respond(request, response);
 }
 
-void push_abortions(io::Timer& timer) {
+void advance_aborts(io::Timer& timer) {
   auto& request = *static_cast<Request*>(timer.context);
   auto& state = *static_cast<AbortState*>(request.state);
   Broker& broker = *request.broker;
   // Respond now if the connection fired the timer early.
-  if (broker.context().env().clock.now() < state.next_look)
-    return respond_to_abortions(broker, request, state);
+  if (broker.context().env().clock.now() < state.next_look) return respond_to_aborts(broker, request, state);
   ask_every_core(
       broker.context().router(),
       [&state](Broker& target) {
-        for (Abortion& abortion : state.abortions) {
-          const bool here = has_coordinator(target.context().options(), abortion.owner.producer) &&
-                            target.context().group(txn::coordinator_of(abortion.owner.producer)) != nullptr;
-          if (here) push_abortion(target, abortion);
+        for (PendingAbort& pending_abort : state.pending_aborts) {
+          const bool here =
+              has_coordinator(target.context().options(), pending_abort.owner.producer) &&
+              target.context().group(txn::coordinator_of(pending_abort.owner.producer)) != nullptr;
+          if (here) advance_abort(target, pending_abort);
         }
       },
       [&broker, &request, &state](auto&) {
         io::Clock& clock = broker.context().env().clock;
-        const bool all =
-            std::ranges::all_of(state.abortions, [](const auto& each) { return each.outcome.has_value(); });
+        const bool all = std::ranges::all_of(state.pending_aborts,
+                                             [](const auto& each) { return each.outcome.has_value(); });
         if (all || clock.now() - request.started >= kAbortTimeout || broker.context().shutting_down())
-          return respond_to_abortions(broker, request, state);
+          return respond_to_aborts(broker, request, state);
         state.next_look = clock.now() + kAbortLookEvery;
         clock.arm(request.timer, state.next_look);
       });
@@ -112,10 +113,10 @@ void handle_write_txn_markers(Broker& broker, Request& request) {
   }
   const auto states = request.memory.allocate<AbortState>(1);
   auto topics = request.memory.allocate<Response::Topic>(topic_count);
-  const AbortState state{request.memory.allocate<Abortion>(asked->markers.size()),
+  const AbortState state{request.memory.allocate<PendingAbort>(asked->markers.size()),
                          request.memory.allocate<Response::Marker>(asked->markers.size()),
                          request.memory.allocate<Response::Partition>(partition_count)};
-  if (states.data() == nullptr || topics.data() == nullptr || state.abortions.data() == nullptr ||
+  if (states.data() == nullptr || topics.data() == nullptr || state.pending_aborts.data() == nullptr ||
       state.markers.data() == nullptr || state.partitions.data() == nullptr)
     return broker.request_manager().protocol_error(request, "no memory for the response");
   const Access access(broker.context(), request);
@@ -124,7 +125,7 @@ void handle_write_txn_markers(Broker& broker, Request& request) {
                              : access.check_cluster(auth::Operation::alter);
   for (std::size_t m = 0, at = 0; m < asked->markers.size(); ++m) {
     const auto& marker = asked->markers[m];
-    state.abortions[m] = {
+    state.pending_aborts[m] = {
         {marker.producer_id, marker.producer_epoch},
         rejection != wire::ErrorCode::none ? rejection : rejection_of_marker(broker.context(), marker)};
     state.markers[m] = {marker.producer_id, topics.first(marker.topics.size())};
@@ -136,8 +137,8 @@ void handle_write_txn_markers(Broker& broker, Request& request) {
   }
   request.state = &(states[0] = state);
   request.timer.context = &request;
-  request.timer.fire = &push_abortions;
-  push_abortions(request.timer);
+  request.timer.fire = &advance_aborts;
+  advance_aborts(request.timer);
 }
 
 }  // namespace esc::broker

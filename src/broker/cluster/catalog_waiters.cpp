@@ -29,7 +29,7 @@ CatalogWaiters::~CatalogWaiters() {
 bool CatalogWaiters::holds_up(const Request& request) const {
   const wire::ApiKey api = request.header.api->key;
   if (allowed_before_authentication(api)) return false;  // these handlers decide when to wait
-  return !knows_client(context_, request) ||
+  return !can_authorize_client(context_, request) ||
          ((!context_.cluster().current() || !waiting_.empty()) && asks_for_topics(api));
 }
 
@@ -37,14 +37,14 @@ void CatalogWaiters::hold(Request& request) {
   if (!request_manager_.detach_frame(request)) return;
   // Another node would advertise the first listener's addresses and does not know the client's identity. It
   // might not enforce ACLs either, because its configuration file can differ.
-  if (asks_where(request.header.api->key) && came_first_way(request) && knows_client(context_, request) &&
-      context_.options().authorization != AuthorizationMode::on)
+  if (is_lookup_api(request.header.api->key) && uses_first_listener(request) &&
+      can_authorize_client(context_, request) && context_.options().authorization != AuthorizationMode::on)
     return pass_on(request);
   waiting_.push_back(&request);
 }
 
 std::uint32_t CatalogWaiters::do_work(Nanos now) {
-  std::uint32_t work = look_again(forwarded_, [&](Call& call) {
+  std::uint32_t work = poll_waiting_calls(forwarded_, [&](Call& call) {
     const bool over = is_over(static_cast<ForwardedRequest&>(call), now);
     if (over) context_.router().reply(call);
     return over;
@@ -52,14 +52,14 @@ std::uint32_t CatalogWaiters::do_work(Nanos now) {
   while (!waiting_.empty()) {
     Request& request = *waiting_.front();
     const bool gone = is_gone(request);
-    const bool known = context_.cluster().current() && knows_client(context_, request);
+    const bool known = context_.cluster().current() && can_authorize_client(context_, request);
     if (!gone && !known && !context_.shutting_down() && now - request.started < kTimeout) break;
     waiting_.pop_front();
     ++work;
     if (known && !gone) {
       run_handler(*request.broker, request);
     } else {
-      send_elsewhere(context_, request_manager_, request);
+      redirect_client(context_, request_manager_, request);
     }
   }
   return work;
@@ -74,13 +74,13 @@ void CatalogWaiters::pass_on(Request& request) {
   forwarded->deadline = request.started + kTimeout;
   forwarded->target = context_.router().core_of(RaftGroupId(0));
   forwarded->run = [](Call& base, Broker& target) {
-    CatalogWaiters& there = target.late_catalog();
+    CatalogWaiters& there = target.catalog_waiters();
     static_cast<ForwardedRequest&>(base).tag = ++there.last_tag_;
     there.forwarded_.push_back(base);
   };
   forwarded->done = [](Call& base, Broker& origin) {
     const std::unique_ptr<ForwardedRequest> owned(&static_cast<ForwardedRequest&>(base));
-    origin.late_catalog().take_response(*owned);
+    origin.catalog_waiters().take_response(*owned);
   };
   context_.router().send(*forwarded.release());
 }
@@ -114,7 +114,7 @@ NodeId CatalogWaiters::next_target(std::size_t asked) const {
 
 void CatalogWaiters::take_response(ForwardedRequest& forwarded) {
   Request& request = *forwarded.request;
-  const bool any = !forwarded.answer.empty() && !is_gone(request) && knows_client(context_, request);
+  const bool any = !forwarded.answer.empty() && !is_gone(request) && can_authorize_client(context_, request);
   const ByteSpan room = any ? request.answer.next_buffer(forwarded.answer.size()) : ByteSpan();
   if (room.empty()) {  // fall back to waiting on this node
     waiting_.push_back(&request);
@@ -140,7 +140,7 @@ void CatalogWaiters::on_service(NodeId from, peer::Service service, ByteView pay
 
 void CatalogWaiters::respond_for(NodeId from, std::uint64_t tag, ByteView frame) {
   const auto header = wire::parse_request(frame);
-  if (!context_.cluster().current() || !header || !asks_where(header->api->key)) return;
+  if (!context_.cluster().current() || !header || !is_lookup_api(header->api->key)) return;
   // Only the forwarding node knows the client's identity. It responds itself once its ACLs are current.
   if (context_.options().authorization == AuthorizationMode::on) return;
   const ByteSpan copy = request_manager_.request_pool().allocate(frame.size());
@@ -153,7 +153,9 @@ void CatalogWaiters::respond_for(NodeId from, std::uint64_t tag, ByteView frame)
   request->assembled = copy;
   request->frame = ByteView(copy).first(frame.size());
   request->frame_bytes = static_cast<std::uint32_t>(frame.size());
-  request->pass_back = [](Broker& broker, Request& answered) { broker.late_catalog().pass_back(answered); };
+  request->pass_back = [](Broker& broker, Request& answered) {
+    broker.catalog_waiters().pass_back(answered);
+  };
   request->for_node = from;
   request->for_tag = tag;
   request_manager_.dispatch(*request);

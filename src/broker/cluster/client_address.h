@@ -18,7 +18,7 @@ struct ClientAddress {
 // Returns true if the client receives the first listener's addresses. This applies to clients of that
 // listener, to clients of the admin socket (which has no addresses) and to requests forwarded by another
 // node.
-[[nodiscard]] bool came_first_way(const Request& request);
+[[nodiscard]] bool uses_first_listener(const Request& request);
 
 // Returns the node's advertised address for the request's listener, or nullopt if it has none.
 [[nodiscard]] std::optional<ClientAddress> address_for(const Request& request,

@@ -14,13 +14,13 @@ void LeaderHints::note(Request& request, RaftGroupId group, wire::ErrorCode code
   if (!sought && code != wire::ErrorCode::fenced_leader_epoch) return;
   const auto notes = request.memory.allocate<LeaderHint>(1);
   if (notes.data() == nullptr) return;  // the client falls back to Metadata
-  notes[0] = {.group = group, .leader = &leader, .sought = sought, .next = request.leader_notes};
-  request.leader_notes = notes.data();
+  notes[0] = {.group = group, .leader = &leader, .sought = sought, .next = request.pending_leader_hints};
+  request.pending_leader_hints = notes.data();
 }
 
 void LeaderHints::begin(Wait& wait, Request& request, void (*send_response)(LeaderHints&, Request&)) {
   wait.request = &request;
-  wait.unknown = request.leader_notes;
+  wait.unknown = request.pending_leader_hints;
   wait.since = context_.env().clock.now();
   wait.send_response = send_response;
   if (!wait.patient || is_over(wait, wait.since)) return send_response(*this, request);
@@ -49,7 +49,7 @@ bool LeaderHints::is_over(Wait& wait, Nanos now) const {
 }
 
 std::uint32_t LeaderHints::do_work(Nanos now) {
-  return look_again(waiting_, [&](Wait& wait) {
+  return poll_waiting_calls(waiting_, [&](Wait& wait) {
     const bool over = is_over(wait, now);
     if (over) wait.send_response(*this, *wait.request);  // frees `wait`
     return over;
@@ -61,7 +61,7 @@ std::span<const wire::NodeEndpoint> LeaderHints::name_leaders(Request& request) 
   const auto endpoints = request.memory.allocate<wire::NodeEndpoint>(cluster.nodes().size());
   if (endpoints.data() == nullptr) return {};
   std::size_t count = 0;
-  for (const LeaderHint* note = request.leader_notes; note != nullptr; note = note->next) {
+  for (const LeaderHint* note = request.pending_leader_hints; note != nullptr; note = note->next) {
     // A restarted node can win an election while it still counts as gone, because its link for Raft group 0
     // comes up separately. The response carries its address, so the client does not need it from metadata.
     const NodeView* const node = cluster.find_node(cluster.group(note->group).leader);

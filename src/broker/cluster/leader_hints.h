@@ -37,7 +37,7 @@ class LeaderHints {
   // response may wait for elections to finish.
   template <class Response>
   void respond(Request& request, const Response& response, bool patient = true) {
-    if (request.leader_notes == nullptr) return request_manager_.respond(request, response);
+    if (request.pending_leader_hints == nullptr) return request_manager_.respond(request, response);
     const auto kept = request.memory.allocate<Response>(1);
     const auto waits = request.memory.allocate<Wait>(1);
     if (kept.data() == nullptr || waits.data() == nullptr)
@@ -45,10 +45,10 @@ class LeaderHints {
     kept[0] = response;
     request.state = kept.data();
     waits[0].patient = patient;
-    begin(waits[0], request, [](LeaderHints& news, Request& waited) {
-      auto& send_response = *static_cast<Response*>(waited.state);
-      send_response.node_endpoints = news.name_leaders(waited);
-      news.request_manager_.respond(waited, send_response);
+    begin(waits[0], request, [](LeaderHints& hints, Request& waited) {
+      auto& kept_response = *static_cast<Response*>(waited.state);
+      kept_response.node_endpoints = hints.name_leaders(waited);
+      hints.request_manager_.respond(waited, kept_response);
     });
   }
   std::uint32_t do_work(Nanos now);

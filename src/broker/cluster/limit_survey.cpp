@@ -70,7 +70,7 @@ void LimitSurvey::measure_catalog() {
                            });
   context.limits().measure(Limit::users, catalog.users().size(), kUsersMax);
   context.limits().measure(Limit::acls, catalog.acl_count(), kAclsMax, [&] {
-    return largest_entry("principal", catalog.rules(), [](const auto& rules) { return rules.size(); });
+    return largest_entry("principal", catalog.all_acls(), [](const auto& rules) { return rules.size(); });
   });
   context.limits().measure(Limit::quotas, catalog.quotas().size(), kQuotasMax);
   context.limits().measure(Limit::settings, catalog.settings().size(), kSettingsOwnersMax);

@@ -55,7 +55,7 @@ void QuorumStatus::enqueue(QuorumCall& call) {
 }
 
 std::uint32_t QuorumStatus::do_work(Nanos now) {
-  return look_again(waiting_, [&](Call& call) {
+  return poll_waiting_calls(waiting_, [&](Call& call) {
     const bool finished = advance(static_cast<QuorumCall&>(call), now);
     if (finished) context_.router().reply(call);
     return finished;

@@ -14,19 +14,19 @@ bool knows_a_leader(const ClusterView& cluster) {
   return false;
 }
 
-void notify(CoreContext& context, const Request& request, std::string_view reason) {
+void log_redirect(CoreContext& context, const Request& request, std::string_view reason) {
   context.log().log_limited(context.client_limiter(), obs::LogLevel::info, "client_sent_elsewhere",
                             {{"reason", reason},
                              {"client", request.client().address},
                              {"client_id", request.header.client_id.value_or("")}});
 }
 
-void end_unanswered(RequestManager& request_manager, Request& request) {
+void end_without_response(RequestManager& request_manager, Request& request) {
   request.respond = false;
   request.close_after = true;
   // franz-go treats a graceful close before the first lookup response as missing credentials and drops its
   // records, so lookups get a TCP reset. kafkajs stops fetching from a node only after a graceful close.
-  request.reset_after = asks_where(request.header.api->key);
+  request.reset_after = is_lookup_api(request.header.api->key);
   request.answer.release();
   request_manager.complete(request);
 }
@@ -50,7 +50,7 @@ void note_search_for_leaders(CoreContext& context, Request& request) {
   if (since == 0) since = now;
   if (now - since < kLeaderTimeout) return;
   request.close_after = true;
-  notify(context, request, "this node knows no leader of any Raft group");
+  log_redirect(context, request, "this node knows no leader of any Raft group");
 }
 
 bool depends_on_catalog(const CoreContext& context, const Request& request) {
@@ -88,25 +88,26 @@ bool asks_for_topics(wire::ApiKey api) {
   }
 }
 
-bool asks_where(wire::ApiKey api) {
+bool is_lookup_api(wire::ApiKey api) {
   return api == wire::ApiKey::metadata || api == wire::ApiKey::find_coordinator ||
          api == wire::ApiKey::describe_topic_partitions;
 }
 
-void send_elsewhere(CoreContext& context, RequestManager& request_manager, Request& request) {
+void redirect_client(CoreContext& context, RequestManager& request_manager, Request& request) {
   if (request.connection != nullptr && !request.connection->login().over) {
-    notify(context, request,
-           knows_client(context, request) ? "this node's topic metadata may be out of date"
-                                          : "this node has had no contact with the controller for 5 seconds, "
-                                            "so its users and ACLs may be out of date");
+    log_redirect(context, request,
+                 can_authorize_client(context, request)
+                     ? "this node's topic metadata may be out of date"
+                     : "this node has had no contact with the controller for 5 seconds, "
+                       "so its users and ACLs may be out of date");
   }
-  end_unanswered(request_manager, request);
+  end_without_response(request_manager, request);
 }
 
-bool still_knows(CoreContext& context, RequestManager& request_manager, Request& request) {
+bool recheck_client(CoreContext& context, RequestManager& request_manager, Request& request) {
   const bool gone = request.connection != nullptr && request.connection->login().over;
-  if (!gone && knows_client(context, request)) return true;
-  send_elsewhere(context, request_manager, request);
+  if (!gone && can_authorize_client(context, request)) return true;
+  redirect_client(context, request_manager, request);
   return false;
 }
 
@@ -120,9 +121,9 @@ void note_software(Request& request, std::string_view name, std::string_view ver
 
 bool send_to_coordinator(CoreContext& context, RequestManager& request_manager, Request& request) {
   if (request.connection == nullptr || !request.connection->is_librdkafka) return false;
-  notify(context, request,
-         "the client requested the offsets of a consumer group that another node coordinates");
-  end_unanswered(request_manager, request);
+  log_redirect(context, request,
+               "the client requested the offsets of a consumer group that another node coordinates");
+  end_without_response(request_manager, request);
   return true;
 }
 

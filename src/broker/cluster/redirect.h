@@ -34,7 +34,7 @@ void note_search_for_leaders(CoreContext& context, Request& request);
 // Returns true if the client's access depends on the users or ACLs in the catalog (the cluster metadata).
 [[nodiscard]] bool depends_on_catalog(const CoreContext& context, const Request& request);
 // Returns false if the client's access depends on users or ACLs that may be out of date on this node.
-[[nodiscard]] inline bool knows_client(const CoreContext& context, const Request& request) {
+[[nodiscard]] inline bool can_authorize_client(const CoreContext& context, const Request& request) {
   return context.knows_authorization() || !depends_on_catalog(context, request);
 }
 // Returns true for the APIs that clients use before they are authenticated.
@@ -42,12 +42,12 @@ void note_search_for_leaders(CoreContext& context, Request& request);
 // Returns true if the API needs a current catalog.
 [[nodiscard]] bool asks_for_topics(wire::ApiKey api);
 // Returns true for read-only lookups to which every node gives the same response.
-[[nodiscard]] bool asks_where(wire::ApiKey api);
+[[nodiscard]] bool is_lookup_api(wire::ApiKey api);
 // Closes the connection without responding.
-void send_elsewhere(CoreContext& context, RequestManager& request_manager, Request& request);
-// Rechecks the client after a request has waited. If its authentication was revoked or knows_client() is
-// false, closes the connection and returns false.
-[[nodiscard]] bool still_knows(CoreContext& context, RequestManager& request_manager, Request& request);
+void redirect_client(CoreContext& context, RequestManager& request_manager, Request& request);
+// Rechecks the client after a request has waited. If its authentication was revoked or can_authorize_client()
+// is false, closes the connection and returns false.
+[[nodiscard]] bool recheck_client(CoreContext& context, RequestManager& request_manager, Request& request);
 
 void note_software(Request& request, std::string_view name, std::string_view version);
 // Disconnects a librdkafka client (case 3). Returns false for other clients, which must receive the error.

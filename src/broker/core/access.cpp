@@ -100,7 +100,7 @@ std::uint32_t Access::operations(ResourceType type, std::string_view name) const
   if (context_.options().injected_bug == InjectedBug::allow_before_deny) {
     auth::Authorizer authorization;
     client_.principals().for_each([&](std::string_view who) {
-      std::set<auth::Acl> rules = context_.cluster().catalog().rules_of(who);
+      std::set<auth::Acl> rules = context_.cluster().catalog().acls_of_principal(who);
       std::erase_if(rules, [](const auth::Acl& rule) { return rule.permission != auth::Permission::allow; });
       authorization.set(who, rules);
     });

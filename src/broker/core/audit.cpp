@@ -17,7 +17,7 @@ constexpr std::size_t kForTopicMax = 5000;
 
 }  // namespace
 
-void Audit::note(const ClientIdentity& client, const Deed& deed) {
+void Audit::note(const ClientIdentity& client, const AuditedAction& deed) {
   if (!on_) return;
   Line line{.act = std::string(deed.act),
             .result = std::string(deed.result),

@@ -27,7 +27,7 @@ const auth::Authorizer& ClusterView::authorizer_for(const auth::Principals& clie
   client.for_each([this](std::string_view who) {
     const auto changed = changed_principals_.find(who);
     if (changed == changed_principals_.end()) return;
-    authorization_.set(who, catalog_.rules_of(who));
+    authorization_.set(who, catalog_.acls_of_principal(who));
     changed_principals_.erase(changed);
   });
   return authorization_;

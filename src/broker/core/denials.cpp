@@ -64,9 +64,9 @@ void Denials::note(const ClientIdentity& client, const Missing& missing) {
 void Denials::do_work(Nanos now) {
   while (waiting_ > 0 && take_line(now, 0)) {
     const auto waits = [](const auto& each) { return !each.second.waiting.empty(); };
-    auto next = std::find_if(principals_.upper_bound(last_iteration_), principals_.end(), waits);
+    auto next = std::find_if(principals_.upper_bound(last_logged_principal_), principals_.end(), waits);
     if (next == principals_.end()) next = std::ranges::find_if(principals_, waits);
-    last_iteration_ = next->first;
+    last_logged_principal_ = next->first;
     Principal& principal = next->second;
     write(principal.waiting.front(), now);
     principal.logged.splice(principal.logged.end(), principal.waiting, principal.waiting.begin());

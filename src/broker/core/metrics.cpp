@@ -30,7 +30,8 @@ BrokerMetrics::BrokerMetrics(obs::Scope& scope)
       connections_idle(
           scope.counter("esc_connections_idle_total",
                         "Connections closed after being idle for tuning.limits.connection_idle_ms.")),
-      authenticator(scope.counter("esc_logins_total", "Successful authentications of Kafka clients.")),
+      authentications_succeeded(
+          scope.counter("esc_logins_total", "Successful authentications of Kafka clients.")),
       authentication_failures(
           scope.counter("esc_login_failures_total", "Failed authentications of Kafka clients.")),
       denials(scope.counter(

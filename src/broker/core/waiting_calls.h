@@ -10,7 +10,7 @@ namespace esc::broker {
 // Unlinks each call and passes it to `finished`. Calls for which it returns false go back into the list in
 // their original order. Returns the number of finished calls.
 template <class T, class F>
-std::uint32_t look_again(IntrusiveList<T>& waiting, F&& finished) {
+std::uint32_t poll_waiting_calls(IntrusiveList<T>& waiting, F&& finished) {
   std::uint32_t count = 0;
   IntrusiveList<T> still;
   while (!waiting.empty()) {

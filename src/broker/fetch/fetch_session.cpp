@@ -171,7 +171,7 @@ std::size_t FetchSession::fill(const ClusterView& cluster, std::span<FetchItem> 
   return first;
 }
 
-std::size_t FetchSession::count_update(std::span<const FetchItem> items) const {
+std::size_t FetchSession::count_updates(std::span<const FetchItem> items) const {
   std::size_t count = 0;
   auto item = items.begin();
   for (const Partition& partition : partitions_) {

@@ -74,11 +74,11 @@ class FetchSession : public ListNode<FetchSession> {
       if (partition.wanted) visit(*partition.topic, *item++);
   }
   // Returns how many of the items, after reading, belong in the incremental response.
-  [[nodiscard]] std::size_t count_update(std::span<const FetchItem> items) const;
+  [[nodiscard]] std::size_t count_updates(std::span<const FetchItem> items) const;
   // Calls notify(topic, index, item) for each item that belongs in the response, and remembers the offsets
   // sent. The next fetch starts with the first partition whose records did not fit.
   template <class Notify>
-  void take_update(std::span<const FetchItem> items, Notify&& notify);
+  void take_updates(std::span<const FetchItem> items, Notify&& notify);
 
   Nanos used_at = 0;
 
@@ -110,7 +110,7 @@ class FetchSession : public ListNode<FetchSession> {
 };
 
 template <class Notify>
-void FetchSession::take_update(std::span<const FetchItem> items, Notify&& notify) {
+void FetchSession::take_updates(std::span<const FetchItem> items, Notify&& notify) {
   const std::size_t before = first_;
   std::size_t waited_after = partitions_.size();   // first starved partition at or after first_
   std::size_t waited_before = partitions_.size();  // first starved partition before first_

@@ -206,13 +206,13 @@ std::uint32_t Coordinators::do_work(Nanos now) {
     work += flush(here);
   }
   work += forwarded_reads_.do_work(now);
-  work += look_again(beginning_, [this](Call& base) {
+  work += poll_waiting_calls(beginning_, [this](Call& base) {
     auto& call = static_cast<CoordinatorCall&>(base);
     const bool ready = context_.shutting_down() || call.may_begin(context_);
     if (ready) begin(*call.owner, call);
     return ready;
   });
-  return work + look_again(finishing_, [this](Call& call) {
+  return work + poll_waiting_calls(finishing_, [this](Call& call) {
            const bool ready = static_cast<CoordinatorCall&>(call).may_finish(context_);
            if (ready) context_.router().reply(call);
            return ready;

@@ -112,12 +112,12 @@ bool has_standing(CoreContext& context, ProduceItem& item, bool in_time) {
   TransactionalItem& transaction = *item.transaction;
   if (transaction.branch == Index(0) || context.options().injected_bug == InjectedBug::join_not_awaited)
     return true;
-  const auto standing = context.group(item.group)
-                            ->participant()
-                            .standing(transaction.writer.owner.producer, transaction.branch);
-  if (!standing && in_time) return false;
+  const auto branch_status = context.group(item.group)
+                                 ->participant()
+                                 .branch_status(transaction.writer.owner.producer, transaction.branch);
+  if (!branch_status && in_time) return false;
   transaction.branch = Index(0);
-  item.code = standing.value_or(wire::ErrorCode::request_timed_out);
+  item.code = branch_status.value_or(wire::ErrorCode::request_timed_out);
   if (item.code != wire::ErrorCode::transaction_abortable) return true;
   item.reason = "the partition was not added to an open transaction";
   if (!transaction.knows_abortable) item.code = wire::ErrorCode::invalid_txn_state;

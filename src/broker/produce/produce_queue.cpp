@@ -27,7 +27,7 @@ std::uint32_t ProduceQueue::do_work() {
 
 std::uint32_t ProduceQueue::resume_held() {
   bool full = false;
-  return look_again(held_, [&](ProduceCall& call) {
+  return poll_waiting_calls(held_, [&](ProduceCall& call) {
     if (full || is_held(context_, call)) return false;
     const Connection* const connection = call.connection;
     const AppendedUpTo appended = append_batches(call);
@@ -54,7 +54,7 @@ std::uint32_t ProduceQueue::resume_blocked() {
 }
 
 std::uint32_t ProduceQueue::reply_replicated() {
-  return look_again(replicating_, [this](ProduceCall& call) {
+  return poll_waiting_calls(replicating_, [this](ProduceCall& call) {
     const bool finished = replicated(context_, call);
     if (finished) context_.router().reply(call);
     return finished;

@@ -52,7 +52,7 @@ ProduceTerms terms_of_topic(CoreContext& context, const Request& request, Produc
   if (depends_on_catalog(context, request))
     terms.authorization_known = context.cluster().authorization_changed_at();
   // A streamed request may have started before the users and ACLs became stale.
-  if (terms.rejected == wire::ErrorCode::none && !knows_client(context, request))
+  if (terms.rejected == wire::ErrorCode::none && !can_authorize_client(context, request))
     terms.rejected = wire::ErrorCode::request_timed_out;
   if (terms.rejected == wire::ErrorCode::none && !topic.empty())
     terms.rejected = Access(context, request).check_topic(auth::Operation::write, topic);

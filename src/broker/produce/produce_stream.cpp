@@ -53,28 +53,28 @@ ProduceStream::Taken ProduceStream::take(ByteView& bytes) {
 
 void ProduceStream::read_fields(ByteView& bytes) {
   const bool last = bytes.empty();
-  const wire::ProduceCutter::Step step = cutter_.next(bytes);
+  const wire::IncrementalProduceParser::Step step = cutter_.next(bytes);
   const wire::ProduceFields& fields = cutter_.fields();
   switch (step) {
-    case wire::ProduceCutter::Step::more:
+    case wire::IncrementalProduceParser::Step::more:
       if (last || frame_left_ == 0) fail("message ends inside a field");
       return;
-    case wire::ProduceCutter::Step::request:
+    case wire::IncrementalProduceParser::Step::request:
       if (!begin_request(fields)) return fail("no memory for the topics of the request");
       if (!broker_.quotas().admit_produce(request_.connection, frame_bytes_, fields.acks != 0))
         fail(Quotas::kProduceRejected);
       return;
-    case wire::ProduceCutter::Step::topic:
+    case wire::IncrementalProduceParser::Step::topic:
       if (!begin_topic(fields)) fail("no memory for the partitions of the request");
       return;
-    case wire::ProduceCutter::Step::partition:
+    case wire::IncrementalProduceParser::Step::partition:
       partitions_[partitions_begun_].index = fields.index;
       batch_bytes_ = fields.record_bytes;
       batch_read_ = 0;
       phase_ = Phase::room;
       return;
-    case wire::ProduceCutter::Step::end: phase_ = Phase::over; return;
-    case wire::ProduceCutter::Step::failed: fail(cutter_.error().reason); return;
+    case wire::IncrementalProduceParser::Step::end: phase_ = Phase::over; return;
+    case wire::IncrementalProduceParser::Step::failed: fail(cutter_.error().reason); return;
   }
 }
 
@@ -124,8 +124,8 @@ bool ProduceStream::find_room() {
   if (taken && batch_bytes_ > produce_limits(broker_.context(), *view).batch_bytes_max)
     item.evaluate({wire::ErrorCode::message_too_large, "batch exceeds max.message.bytes"});
   if (item.code == wire::ErrorCode::none && batch_bytes_ > 0) {
-    filling_ =
-        broker_.request_manager().request_line().allocate(request_.connection->memory_waiter(), batch_bytes_);
+    filling_ = broker_.request_manager().request_memory_queue().allocate(request_.connection->memory_waiter(),
+                                                                         batch_bytes_);
     if (filling_.empty()) {
       if (filled_->items > 0) send_round();
       broker_.request_manager().wait_for_memory(request_.connection->memory_waiter());
@@ -166,7 +166,7 @@ void ProduceStream::end_batch() {
   ProduceItem& item = filled_->work.items[filled_->items++];
   item.held = std::exchange(filling_, {});
   if (request_.connection != nullptr)
-    broker_.request_manager().request_line().settle(request_.connection->memory_waiter());
+    broker_.request_manager().request_memory_queue().settle(request_.connection->memory_waiter());
   if (item.code == wire::ErrorCode::none) {
     const TopicView* const view = topic();
     prepare_item(broker_, filled_->memory, terms_now(view), view, item.answer->index,

@@ -2,7 +2,7 @@
 // (produce_round.h), and each round is sent as soon as it is full. Memory use therefore depends on the
 // largest batch instead of the request size, which is 100 MiB for some clients.
 //
-//   bytes -> ProduceCutter -> one buffer per batch -> round -> append, commit -> buffers freed
+//   bytes -> IncrementalProduceParser -> one buffer per batch -> round -> append, commit -> buffers freed
 //
 // Threading: the connection's core. Memory: two rounds at a time, plus the results in the request's memory.
 // The stream deletes itself when the request completes.
@@ -11,7 +11,7 @@
 #include <array>
 #include <memory>
 
-#include "esc/wire/produce_cutter.h"
+#include "esc/wire/incremental_produce_parser.h"
 #include "produce_round.h"
 
 namespace esc::broker {
@@ -71,7 +71,7 @@ class ProduceStream {
   const std::uint32_t frame_bytes_;
   std::uint32_t frame_left_;
   Phase phase_ = Phase::fields;
-  wire::ProduceCutter cutter_;
+  wire::IncrementalProduceParser cutter_;
   ProduceTerms terms_;
   std::string_view failure_;
 

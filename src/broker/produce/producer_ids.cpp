@@ -21,7 +21,7 @@ void ProducerIds::enqueue(ProducerIdCall& call) {
 }
 
 std::uint32_t ProducerIds::do_work(Nanos now) {
-  return look_again(waiting_, [&](Call& call) {
+  return poll_waiting_calls(waiting_, [&](Call& call) {
     const bool finished = advance(static_cast<ProducerIdCall&>(call), now);
     if (finished) context_.router().reply(call);
     return finished;

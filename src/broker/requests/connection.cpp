@@ -90,7 +90,7 @@ void Connection::open(io::ConnectionId id, ListenerId listener, Nanos now) {
   if (rules.of_administrators) client_.principal = kSocketPrincipal;
   login_ = {.missing = rules.requires_authentication && !rules.of_administrators};
   may_show_certificate_ = rules.takes_certificates;
-  closing_ = receive_paused_ = sending_ = streamed_ = deaf_ = lingers_ = is_librdkafka = false;
+  closing_ = receive_paused_ = sending_ = streamed_ = discards_input_ = lingers_ = is_librdkafka = false;
   prefix_bytes_ = frame_bytes_ = lead_bytes_ = partial_used_ = request_count_ = responses_in_send_ = 0;
   request_bytes_ = 0;
   sending_bytes_ = 0;
@@ -126,7 +126,7 @@ void Connection::watch_idle() {
 
 void Connection::on_received(ByteView bytes, io::ReceiveLoan loan) {
   last_progress_ = context_.env().clock.now();
-  if (std::exchange(may_show_certificate_, false)) log_in_by_certificate();
+  if (std::exchange(may_show_certificate_, false)) authenticate_by_certificate();
   if (closing_) {
     context_.env().net.release(loan);
     return;
@@ -163,7 +163,7 @@ void Connection::add_to(ClientHistory& history, bool is_open) const {
               {.open = is_open ? 1U : 0U, .closed = is_open ? 0U : 1U, .last_active = last_progress_});
 }
 
-void Connection::log_in_by_certificate() {
+void Connection::authenticate_by_certificate() {
   const std::string subject = context_.env().net.peer_subject(id_);
   if (closing_ || subject.empty()) return;
   if (!broker_.authenticator().knows_users()) {
@@ -175,7 +175,7 @@ void Connection::log_in_by_certificate() {
   auto claim = broker_.authenticator().examine_certificate(listener_, subject,
                                                            context_.env().net.peer_alternative_names(id_));
   if (claim) {
-    context_.metrics().authenticator.add();
+    context_.metrics().authentications_succeeded.add();
     admit(std::move(*claim));
     return context_.audit().note(client_, {.act = "login", .detail = "certificate"});
   }
@@ -222,7 +222,7 @@ ByteView Connection::consume(ByteView bytes, io::ReceiveLoan loan) {
   ESC_ASSERT(!in_consume_);
   in_consume_ = true;
   // Handling a request can close the connection or stop its input.
-  while (!bytes.empty() && !closing_ && !deaf_) {
+  while (!bytes.empty() && !closing_ && !discards_input_) {
     if (frame_bytes_ == 0 && !begin_frame(bytes)) continue;  // closing, or the prefix is not complete
     if (stream_ == nullptr && partial_.empty() && !may_start_request()) break;
     if (streamed_) {
@@ -250,12 +250,12 @@ ByteView Connection::consume(ByteView bytes, io::ReceiveLoan loan) {
       const ByteSpan assembled = partial_;
       partial_ = {};
       partial_used_ = 0;
-      request_manager_.request_line().settle(memory_waiter_);
+      request_manager_.request_memory_queue().settle(memory_waiter_);
       start_request(ByteView(assembled).first(frame_bytes_), {}, assembled);
     }
   }
   in_consume_ = false;
-  return deaf_ ? ByteView() : bytes;
+  return discards_input_ ? ByteView() : bytes;
 }
 
 // Reads the size prefix and, for a large request, the API key that decides whether it is streamed. Returns
@@ -334,7 +334,7 @@ bool Connection::grow_partial(std::size_t bytes_here) {
   } else if (first && lead_bytes_ + bytes_here <= kPartialBytesLeast) {
     wanted = std::min(wanted, lead_bytes_ + bytes_here);  // only a few bytes have arrived
   }
-  const ByteSpan larger = request_manager_.request_line().allocate(memory_waiter_, wanted);
+  const ByteSpan larger = request_manager_.request_memory_queue().allocate(memory_waiter_, wanted);
   if (larger.empty()) return false;
   if (first) {
     std::memcpy(larger.data(), prefix_.data() + wire::kSizePrefixBytes, lead_bytes_);
@@ -427,7 +427,7 @@ void Connection::feed_stream(ByteView& bytes) {
   const ProduceStream::Taken taken = stream_->take(bytes);
   if (taken == ProduceStream::Taken::part) return;
   if (taken == ProduceStream::Taken::broken) {
-    deaf_ = true;
+    discards_input_ = true;
     bytes = {};
   }
   stream_ = nullptr;
@@ -504,7 +504,7 @@ void Connection::on_sent() {
     if (request.reset_after && may_reset) context_.env().net.reset_on_close(id_);
     request_manager_.release(request);
   }
-  if (close_now || (deaf_ && end_at_ == 0 && requests_.empty())) {
+  if (close_now || (discards_input_ && end_at_ == 0 && requests_.empty())) {
     if (!lingers_ || close_now) return close();
     // A close with unread input resets the connection, and some clients drop a response that arrives together
     // with the end of TLS. So the connection discards its input for a moment.
@@ -561,19 +561,19 @@ void Connection::end_soon() {
 }
 
 void Connection::close_after_responses() {
-  deaf_ = true;
+  discards_input_ = true;
   if (requests_.empty()) return close();
   hurry(true);
 }
 
 void Connection::end_after(Nanos wait) {
-  deaf_ = true;
+  discards_input_ = true;
   end_at_ = context_.env().clock.now() + wait;
   watch_idle();
 }
 
 void Connection::hold(Nanos until) {
-  if (closing_ || deaf_ || until <= held_until_ || context_.shutting_down()) return;
+  if (closing_ || discards_input_ || until <= held_until_ || context_.shutting_down()) return;
   held_until_ = until;
   if (!receive_paused_) {
     receive_paused_ = true;
@@ -596,8 +596,8 @@ bool Connection::let_go() {
 
 void Connection::end() {
   login_.over = true;
-  if (closing_ || deaf_) return;
-  deaf_ = true;
+  if (closing_ || discards_input_) return;
+  discards_input_ = true;
   if (stream_ != nullptr) std::exchange(stream_, nullptr)->abandon();
   end_soon();
 }
@@ -610,7 +610,7 @@ void Connection::abandon_input() {
   context_.env().clock.disarm(response_timer_);
   if (!login_.certificate_problem.empty()) report_rejected_certificate();
   drop_partial();
-  request_manager_.request_line().leave(memory_waiter_);
+  request_manager_.request_memory_queue().leave(memory_waiter_);
   for (const Stalled& stalled : stalled_) request_manager_.release_loan(stalled.loan);
   stalled_.clear();
 }

@@ -114,7 +114,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void reject_frame(const wire::DecodeError& error);
   void reject_unauthenticated(std::uint32_t frame_bytes);
   void note_first_request(std::string_view client_id);
-  void log_in_by_certificate();
+  void authenticate_by_certificate();
   void report_rejected_certificate();
   void close_after_responses();
   [[nodiscard]] bool grow_partial(std::size_t bytes_here);
@@ -157,10 +157,10 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   FixedVector<Stalled, 64> stalled_;
   bool receive_paused_ = false;
   bool closing_ = false;
-  bool deaf_ = false;     // input is discarded, and the connection closes after the last response
-  Nanos end_at_ = 0;      // close time set by end_after(), or 0
-  Nanos held_until_ = 0;  // end of the current hold(), or 0
-  bool lingers_ = false;  // the connection stays open for a moment after its last response
+  bool discards_input_ = false;  // input is discarded, and the connection closes after the last response
+  Nanos end_at_ = 0;             // close time set by end_after(), or 0
+  Nanos held_until_ = 0;         // end of the current hold(), or 0
+  bool lingers_ = false;         // the connection stays open for a moment after its last response
   bool in_consume_ = false;
   bool sending_ = false;
   std::uint32_t responses_in_send_ = 0;

@@ -209,7 +209,7 @@ const std::shared_ptr<SharedMeter>& Quotas::meter_at(QuotaUse::Of of, double rat
   const double before = std::exchange(shared->rate, rate);
   if (before > 0 && before < rate) {
     shared->meter.shorten_debt(before / rate, context_.env().clock.now());
-    shared->untold = static_cast<Nanos>(static_cast<double>(shared->untold) * (before / rate));
+    shared->unreported = static_cast<Nanos>(static_cast<double>(shared->unreported) * (before / rate));
   }
   return shared;
 }
@@ -218,15 +218,15 @@ void Quotas::charge(const std::shared_ptr<SharedMeter>& meter, Nanos price) {
   const Nanos now = context_.env().clock.now();
   meter->meter.use(price, now);
   if (price == 0 || context_.router().cores() == 1) return;
-  if (meter->untold == 0) untold_.push_back(meter);
-  meter->untold = std::min(meter->untold + price, QuotaMeter::kDebtMax);
+  if (meter->unreported == 0) unreported_.push_back(meter);
+  meter->unreported = std::min(meter->unreported + price, QuotaMeter::kDebtMax);
   if (!timer_.armed()) context_.env().clock.arm(timer_, now + kReportEvery);
 }
 
 void Quotas::notify() {
   std::vector<QuotaUse> uses;
-  for (const auto& meter : std::exchange(untold_, {}))
-    uses.push_back({.of = meter->of, .price = std::exchange(meter->untold, 0), .rate = meter->rate});
+  for (const auto& meter : std::exchange(unreported_, {}))
+    uses.push_back({.of = meter->of, .price = std::exchange(meter->unreported, 0), .rate = meter->rate});
   if (context_.shutting_down()) return;
   notify_every_core(context_.router(), [from = this, uses = std::move(uses)](Broker& target) {
     if (&target.quotas() != from) target.quotas().add(uses);

@@ -49,8 +49,8 @@ struct QuotaUse {
 struct SharedMeter {
   QuotaUse::Of of;
   QuotaMeter meter;
-  double rate = 0;   // the current quota
-  Nanos untold = 0;  // usage not yet reported to the other cores
+  double rate = 0;       // the current quota
+  Nanos unreported = 0;  // usage not yet reported to the other cores
 };
 
 // The quotas that apply to one connection.
@@ -120,7 +120,7 @@ class Quotas {
   std::map<QuotaUse::Of, std::shared_ptr<SharedMeter>> meters_;
   Nanos next_sweep_ = 0;
   // The meters with usage that has not been reported to the other cores.
-  std::vector<std::shared_ptr<SharedMeter>> untold_;
+  std::vector<std::shared_ptr<SharedMeter>> unreported_;
   io::Timer timer_;  // armed while there is unreported usage
 };
 

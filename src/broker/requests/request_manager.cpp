@@ -28,8 +28,8 @@ RequestManager::RequestManager(CoreContext& context, Broker& broker, Serve serve
       serve_(serve),
       request_pool_(context.options().request_pool_bytes),
       response_pool_(context.options().response_pool_bytes),
-      request_line_(request_pool_, context.options().stall_timeout),
-      response_line_(response_pool_, context.options().stall_timeout),
+      request_memory_queue_(request_pool_, context.options().stall_timeout),
+      response_memory_queue_(response_pool_, context.options().stall_timeout),
       loan_references_(context.options().receive_buffers + io::kShortReceiveBuffers, 0),
       last_iteration_(context.started_at()) {
   grow();
@@ -150,7 +150,7 @@ void RequestManager::release(Request& request) {
   ESC_ASSERT(!request.linked());
   context_.env().clock.disarm(request.timer);
   release_frame(request);
-  if (request.memory_waiter.linked()) response_line_.leave(request.memory_waiter);
+  if (request.memory_waiter.linked()) response_memory_queue_.leave(request.memory_waiter);
   request.memory.release();
   request.answer.release();
   if (!request.data.empty()) free_records(request);
@@ -161,7 +161,7 @@ void RequestManager::release(Request& request) {
   request.pass_back = nullptr;
   request.respond = true;
   request.state = nullptr;
-  request.leader_notes = nullptr;
+  request.pending_leader_hints = nullptr;
   request.when_first = nullptr;
   --in_use_;
   free_.push_back(&request);
@@ -212,7 +212,7 @@ ByteSpan RequestManager::allocate_records(Request& request, std::size_t bytes) {
   // The kernel buffers some responses even if the client reads none, so such a client gets a low priority.
   if (response_pool_.used() > response_pool_.capacity() / 2 && request.connection != nullptr)
     request.memory_waiter.behind = request.memory_waiter.behind || request.connection->is_behind();
-  const ByteSpan block = response_line_.allocate(request.memory_waiter, bytes);
+  const ByteSpan block = response_memory_queue_.allocate(request.memory_waiter, bytes);
   if (!block.empty()) request.data.push_back(block);
   return block;
 }
@@ -220,14 +220,14 @@ ByteSpan RequestManager::allocate_records(Request& request, std::size_t bytes) {
 void RequestManager::free_records(Request& request) {
   for (const ByteSpan buffer : request.data) response_pool_.free(buffer);
   request.data.clear();
-  response_line_.settle(request.memory_waiter);
+  response_memory_queue_.settle(request.memory_waiter);
 }
 
 // --- waiting for memory --------------------------------------------------------------------------------
 
 void RequestManager::wait_for_memory(MemoryWaiter& waiter) {
   context_.metrics().memory_stalls.add();
-  request_line_.join(waiter, context_.env().clock.now());
+  request_memory_queue_.join(waiter, context_.env().clock.now());
 }
 
 void RequestManager::wait_for_response_memory(Request& request, void (*retry)(Broker&, Request&)) {
@@ -238,18 +238,18 @@ void RequestManager::wait_for_response_memory(Request& request, void (*retry)(Br
     auto& waiting = *static_cast<Request*>(waiter.context);
     waiting.when_memory(*waiting.broker, waiting);
   };
-  response_line_.join(request.memory_waiter, context_.env().clock.now());
+  response_memory_queue_.join(request.memory_waiter, context_.env().clock.now());
 }
 
 bool RequestManager::is_under_pressure() const {
   const bool all_lent = loans_ >= context_.options().receive_buffers;
-  return !request_line_.empty() || !response_line_.empty() || !beginning_.empty() || all_lent;
+  return !request_memory_queue_.empty() || !response_memory_queue_.empty() || !beginning_.empty() || all_lent;
 }
 
 std::uint32_t RequestManager::do_work(Nanos now) {
   // Serve waiters before starting new requests, or a stream of small requests could starve them.
-  std::uint32_t work = request_line_.serve(now);
-  work += response_line_.serve(now);
+  std::uint32_t work = request_memory_queue_.serve(now);
+  work += response_memory_queue_.serve(now);
   return work + begin_waiting();
 }
 

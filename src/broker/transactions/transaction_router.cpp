@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kMessagesWaitingMax = 100'000;  // per Raft group
 // A payload may exceed this by one message and still fits on every peer link.
-constexpr std::size_t kPathMessageBytes = 12 * kKiB;
+constexpr std::size_t kForwardedBytes = 12 * kKiB;
 
 struct ForwardCall : Call {
   std::deque<txn::Message> messages;
@@ -58,7 +58,7 @@ bool TransactionRouter::send_to_leader(replica::RaftGroup& group) {
   payload_.clear();
   ByteWriter writer(payload_);
   auto next = waiting.begin();
-  for (; next != waiting.end() && payload_.size() < kPathMessageBytes; ++next) write_fields(writer, *next);
+  for (; next != waiting.end() && payload_.size() < kForwardedBytes; ++next) write_fields(writer, *next);
   if (!group.send_service(group.leader(), {.kind = kServiceTransactions}, payload_)) return false;
   waiting.erase(waiting.begin(), next);
   return true;

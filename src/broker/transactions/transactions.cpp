@@ -25,7 +25,7 @@ void ask_coordinator(CoreContext& context, txn::Request request,
 Transactions::Transactions(CoreContext& context, Coordinators& groups, obs::Scope& metrics)
     : context_(context),
       groups_(groups),
-      post_(context),
+      transaction_router_(context),
       metrics_(metrics),
       machines_(context.options().groups) {}
 
@@ -92,7 +92,7 @@ std::uint32_t Transactions::do_work(Nanos now) {
     work += flush(here);
     metrics_.show(id, here.coordinator, here.term != Term(0), now);
   }
-  return work + post_.do_work();
+  return work + transaction_router_.do_work();
 }
 
 std::uint32_t Transactions::flush(Machine& machine) {
@@ -121,7 +121,7 @@ void Transactions::send(txn::Message message) {
   if (message.to() >= RaftGroupId(context_.options().groups) || context_.shutting_down()) return;
   const replica::RaftGroup* const group = context_.group(message.to());
   if (group != nullptr && group->leading()) return deliver(message);
-  post_.send(std::move(message));
+  transaction_router_.send(std::move(message));
 }
 
 void Transactions::on_service(RaftGroupId group, ByteView payload) {

@@ -81,7 +81,7 @@ class Transactions {
 
   CoreContext& context_;
   Coordinators& groups_;
-  TransactionRouter post_;
+  TransactionRouter transaction_router_;
   TransactionMetrics metrics_;
   std::vector<std::unique_ptr<Machine>> machines_;  // by Raft group; null until the group is known here
 };

@@ -21,7 +21,7 @@ constexpr std::size_t kKnownMax = 1'000;
 constexpr std::size_t kEndedHereMax = 10'000;
 constexpr Nanos kUserWithin = 2 * kSecond;
 constexpr Nanos kLoginWithin = 5 * kSecond;
-constexpr Nanos kTurnWithin = 10 * kSecond;
+constexpr Nanos kSlotTimeout = 10 * kSecond;
 constexpr Nanos kRejectionAfter = 100 * kMillisecond;  // slows down password guessing
 constexpr WallMs kPassMs = 60'000;
 constexpr std::size_t kKeyBytes = 32;
@@ -56,9 +56,10 @@ Proof HttpAuthenticator::proof_of(const ops::HttpRequest& request) const {
   return bearer_token(request).empty() ? Proof::none : Proof::token;
 }
 
-std::optional<ApiError> HttpAuthenticator::objection(const ops::HttpRequest& request, Effect effect) const {
+std::optional<ApiError> HttpAuthenticator::access_error(const ops::HttpRequest& request,
+                                                        Effect effect) const {
   if (!options_.requires_authentication()) return std::nullopt;
-  return login_objection(options_.access, request, effect, proof_of(request));
+  return missing_credentials_error(options_.access, request, effect, proof_of(request));
 }
 
 Task<Outcome<AuthenticatedUser>> HttpAuthenticator::enter(const ops::HttpRequest& request) {
@@ -108,7 +109,7 @@ Task<Outcome<AuthenticatedUser>> HttpAuthenticator::admit(const ops::HttpRequest
   auto visitor = co_await visitor_of(token);
   if (visitor) co_return std::move(visitor);
   async::Semaphore::Place place(checks_);
-  const bool may_report = co_await place.comes(kTurnWithin);
+  const bool may_report = co_await place.comes(kSlotTimeout);
   if (!may_report) co_return std::move(visitor);
   const async_client::Caller caller{.user = std::string(auth::kNobody), .host = peer_host(request)};
   const std::string_view cause = cut(visitor.error().message, kCauseBytesMax);
@@ -174,11 +175,11 @@ Task<Outcome<HttpAuthenticator::Known>> HttpAuthenticator::look_up(std::string u
                          "tokens over HTTP need feature level 4: upgrade all nodes, then run esctl cluster "
                          "upgrade --finalize");
       }
-      const bool may_log_in = is_local ? !told.locked && !told.credentials.empty() : is_free_name;
-      if (may_log_in) found.mark = as_text(told.mark);
+      const bool may_authenticate = is_local ? !told.locked && !told.credentials.empty() : is_free_name;
+      if (may_authenticate) found.mark = as_text(told.mark);
       // Unknown names are not cached, because an unauthenticated client can send any name.
-      if (!may_log_in) cache.erase(user);
-      if (!may_log_in) co_return std::move(found);
+      if (!may_authenticate) cache.erase(user);
+      if (!may_authenticate) co_return std::move(found);
       if (cache.size() >= kKnownMax) cache.clear();
       Known& kept = cache[user];
       if (kept.mark == found.mark) found.password = kept.password;
@@ -202,7 +203,7 @@ Task<Outcome<std::string>> HttpAuthenticator::check(const BasicCredentials& logi
   if (!known->mark.empty() && hash == known->password) co_return known->mark;
   // The queue is first in, first out, so a client that guesses passwords cannot lock others out.
   async::Semaphore::Place place(checks_);
-  const bool has_come = co_await place.comes(kTurnWithin);
+  const bool has_come = co_await place.comes(kSlotTimeout);
   if (!has_come) co_return reject(503, 50302, "too many logins are in progress. Try again");
   const async_client::KafkaCredentials asked{
       .user = login.user, .password = login.password, .acts_for = {}, .hash = known->hash};
@@ -211,13 +212,13 @@ Task<Outcome<std::string>> HttpAuthenticator::check(const BasicCredentials& logi
   const auto connected = co_await nodes_.connector().open(options_.kafka_address(), caller, kLoginWithin);
   if (!connected) co_return reject(503, 50302, connected.error().message);
   async_client::KafkaLink& link = **connected;
-  const Status opened = co_await link.log_in(kLoginWithin, asked);
+  const Status opened = co_await link.authenticate_sasl(kLoginWithin, asked);
   if (!opened && opened.error().code == async_client::KafkaLink::kLoginRejected) {
     co_await nodes_.pause(kRejectionAfter);
     co_return reject(401, 40101, opened.error().message);
   }
   if (!opened) co_return reject(503, 50302, opened.error().message);
-  if (!link.logged_in() || known->mark.empty()) co_return log_in_again();
+  if (!link.is_authenticated() || known->mark.empty()) co_return log_in_again();
   const auto kept = known_.find(login.user);
   if (kept != known_.end() && kept->second.mark == known->mark) kept->second.password = hash;
   co_return known->mark;

@@ -34,7 +34,7 @@ class HttpAuthenticator {
   HttpAuthenticator& operator=(const HttpAuthenticator&) = delete;
 
   // Returns an error if the request requires authentication but has no acceptable kind of credentials.
-  [[nodiscard]] std::optional<ApiError> objection(const ops::HttpRequest& request, Effect effect) const;
+  [[nodiscard]] std::optional<ApiError> access_error(const ops::HttpRequest& request, Effect effect) const;
   // Verifies the request's credentials and returns its user.
   [[nodiscard]] Task<Outcome<AuthenticatedUser>> enter(const ops::HttpRequest& request);
   // Returns true if an earlier authentication is still valid. Long-running requests call this repeatedly.

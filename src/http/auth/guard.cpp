@@ -38,9 +38,9 @@ bool own_origin(const Access& access, const ops::HttpRequest& request, bool tls)
   if (!plaintext && !origin.starts_with("https://")) return false;
   origin.remove_prefix(origin.find("://") + 3);
   if (origin.empty()) return false;
-  if (is_same_word(origin, request.field("Host"))) return true;
-  const bool forwarded = is_same_word(origin, first_of(request.field("X-Forwarded-Host")));
-  return (site == "same-origin" || forwarded) && goes_by(access, host_in(origin));
+  if (equals_ignoring_case(origin, request.field("Host"))) return true;
+  const bool forwarded = equals_ignoring_case(origin, first_of(request.field("X-Forwarded-Host")));
+  return (site == "same-origin" || forwarded) && is_allowed_host(access, host_in(origin));
 }
 
 std::optional<ApiError> forbidden(std::string message) {
@@ -49,7 +49,7 @@ std::optional<ApiError> forbidden(std::string message) {
 
 }  // namespace
 
-bool is_same_word(std::string_view a, std::string_view b) {
+bool equals_ignoring_case(std::string_view a, std::string_view b) {
   return a.size() == b.size() && (a.empty() || ::strncasecmp(a.data(), b.data(), a.size()) == 0);
 }
 
@@ -63,17 +63,17 @@ std::string_view host_in(std::string_view authority) {
 
 // An attacker can point a domain at this node (DNS rebinding), but the Host header then contains that domain
 // and not an IP address or one of the node's names.
-bool goes_by(const Access& access, std::string_view host) {
-  const auto is_host = [host](const std::string& name) { return is_same_word(name, host); };
-  return is_address(host) || is_same_word(host, "localhost") ||
+bool is_allowed_host(const Access& access, std::string_view host) {
+  const auto is_host = [host](const std::string& name) { return equals_ignoring_case(name, host); };
+  return is_address(host) || equals_ignoring_case(host, "localhost") ||
          std::ranges::any_of(access.host_names, is_host);
 }
 
-std::optional<ApiError> objection(const Access& access, const ops::HttpRequest& request, Effect effect,
-                                  bool tls) {
+std::optional<ApiError> access_error(const Access& access, const ops::HttpRequest& request, Effect effect,
+                                     bool tls) {
   if (effect == Effect::watches) return std::nullopt;
   const std::string_view host = host_in(request.field("Host"));
-  if (!host.empty() && !goes_by(access, host)) {
+  if (!host.empty() && !is_allowed_host(access, host)) {
     return forbidden(fmt::format(
         "this node does not accept the host name {}: use its IP address, or add the name to http.host_names",
         host));
@@ -96,8 +96,8 @@ std::optional<ApiError> objection(const Access& access, const ops::HttpRequest& 
   return std::nullopt;
 }
 
-std::optional<ApiError> login_objection(const Access& access, const ops::HttpRequest& request, Effect effect,
-                                        Proof proof) {
+std::optional<ApiError> missing_credentials_error(const Access& access, const ops::HttpRequest& request,
+                                                  Effect effect, Proof proof) {
   if (effect == Effect::none) return std::nullopt;
   if (!access.takes_passwords) {
     return forbidden(fmt::format(

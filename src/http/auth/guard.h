@@ -12,14 +12,14 @@
 namespace esc::http {
 
 // Returns an error if the request must be rejected. `tls` is true if the port uses TLS.
-[[nodiscard]] std::optional<ApiError> objection(const Access& access, const ops::HttpRequest& request,
-                                                Effect effect, bool tls = false);
+[[nodiscard]] std::optional<ApiError> access_error(const Access& access, const ops::HttpRequest& request,
+                                                   Effect effect, bool tls = false);
 
 // Returns the host without the port: "node" for "node:9644", and "::1" for "[::1]:9644".
 [[nodiscard]] std::string_view host_in(std::string_view authority);
-[[nodiscard]] bool is_same_word(std::string_view a, std::string_view b);  // ignores case
+[[nodiscard]] bool equals_ignoring_case(std::string_view a, std::string_view b);  // ignores case
 // Returns true if `host` is an IP address, localhost or one of this node's host names.
-[[nodiscard]] bool goes_by(const Access& access, std::string_view host);
+[[nodiscard]] bool is_allowed_host(const Access& access, std::string_view host);
 
 // The header that marks a request from the console. A page of another origin cannot send it, because the node
 // rejects the browser's CORS preflight (OPTIONS).
@@ -29,7 +29,8 @@ inline constexpr std::string_view kConsoleField = "X-EventStreamCore-Console";
 // cookie needs extra checks, because a browser attaches it regardless of which page causes the request.
 enum class Proof : std::uint8_t { none, cookie, field, token };
 // Returns an error if the request requires authentication but has no acceptable kind of credentials.
-[[nodiscard]] std::optional<ApiError> login_objection(const Access& access, const ops::HttpRequest& request,
-                                                      Effect effect, Proof proof);
+[[nodiscard]] std::optional<ApiError> missing_credentials_error(const Access& access,
+                                                                const ops::HttpRequest& request,
+                                                                Effect effect, Proof proof);
 
 }  // namespace esc::http

@@ -32,7 +32,7 @@ Task<bool> may_watch(Call& call) {
   co_return may;
 }
 
-Task<Outcome<void>> need_to_watch(Call& call) {
+Task<Outcome<void>> require_monitoring_access(Call& call) {
   const bool may = co_await try_to_watch(call);
   if (may) co_return Outcome<void>();
   co_return monitoring_denied();

@@ -10,7 +10,7 @@ namespace esc::http {
 // previous result applies, so that operators can still monitor a failing cluster.
 [[nodiscard]] Task<bool> may_watch(Call& call);
 // Like may_watch(), for a request that cannot be served without the permission. The broker records a denial.
-[[nodiscard]] Task<Outcome<void>> need_to_watch(Call& call);
+[[nodiscard]] Task<Outcome<void>> require_monitoring_access(Call& call);
 // Returns the error for a denied request. Its message explains how to grant the permission.
 [[nodiscard]] std::unexpected<ApiError> monitoring_denied();
 

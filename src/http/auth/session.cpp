@@ -105,7 +105,7 @@ std::string Sessions::in_cookie(const ops::HttpRequest& request) const {
 }
 
 std::string_view Sessions::cookie(const ops::HttpRequest& request, std::string_view suffix) const {
-  const std::string name = cookie_name(browser_way(request, tls_)).append(suffix);
+  const std::string name = cookie_name(browser_route(request, tls_)).append(suffix);
   std::string_view rest = request.field("Cookie");
   while (!rest.empty()) {
     std::string_view pair = rest.substr(0, rest.find(';'));
@@ -136,7 +136,7 @@ std::vector<ops::HttpField> Sessions::cookie_fields(const ops::HttpRequest& requ
 
 ops::HttpField Sessions::cookie_field(const ops::HttpRequest& request, std::string_view value,
                                       std::string_view suffix) const {
-  const BrowserRoute way = browser_way(request, tls_);
+  const BrowserRoute way = browser_route(request, tls_);
   const WallMs life_ms = value.empty() ? 0 : kLifeMs;
   return {.name = "Set-Cookie",
           .value = fmt::format("{}{}={}; Path={}; Max-Age={}; HttpOnly; SameSite=Strict{}", cookie_name(way),

@@ -91,7 +91,7 @@ Task<HandlerResult> groups_page(Call& call) {
   const auto permissions = co_await permissions_of(call.services);
   // Describe on the cluster lists all consumer groups, but does not allow describing them.
   const auto is_hidden = [&](const async_client::ListedGroup& group) {
-    return !permissions->describes(auth::ResourceType::group, told(group.id));
+    return !permissions->describes(auth::ResourceType::group, unescape_client_name(group.id));
   };
   const monitor::Survey& survey = call.services.shared_services.survey;
   std::vector<async_client::ListedGroup> all = *groups;

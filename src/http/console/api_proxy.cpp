@@ -12,7 +12,7 @@ Task<HandlerResult> api_proxy(Call& call) {
   if (!page.address.contains("://")) query.reject_field("page", "must be a URL, such as https://HOST/PATH");
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   Json list = Json::array();
-  for (const Omission& omission : left_out(call.services.options, call.request, page)) {
+  for (const Omission& omission : missing_proxy_settings(call.services.options, call.request, page)) {
     Json lines = Json::object();
     for (const auto& line : omission.lines) lines[std::string(line.where)] = line.text;
     Json json = {{"what", omission.what}, {"effect", omission.effect}};

@@ -189,7 +189,7 @@ Task<Outcome<void>> stream_records(Call& call, ops::HttpExchange& exchange) {
     exchange.respond(no_content());
     co_return Outcome<void>();
   }
-  const auto place = StreamPlace::take(call.services);
+  const auto place = HttpStreamSlot::take(call.services);
   if (!place) co_return std::unexpected(place.error());
   const auto requested = RecordsQuery::of(call);
   if (!requested) co_return std::unexpected(requested.error());

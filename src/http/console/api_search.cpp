@@ -21,7 +21,7 @@ constexpr std::int64_t kHits = 200;
 constexpr std::int64_t kHitsMax = 1'000;
 constexpr std::chrono::milliseconds kProgressEvery{500};
 constexpr std::string_view kSearched = "end";  // suffix of the last id; prevents a restart of the search
-constexpr double kShareReported = 0.01;        // progress needed to estimate the remaining time
+constexpr double kProgressForEstimate = 0.01;  // progress needed to estimate the remaining time
 
 struct SearchQuery {
   std::string topic;
@@ -117,7 +117,7 @@ class Search {
                  {"reached", json::or_null(now.reached)},
                  {"hits", hits_}};
     json["left_ms"] = nullptr;
-    if (now.share > kShareReported)
+    if (now.share > kProgressForEstimate)
       json["left_ms"] = static_cast<std::int64_t>(elapsed_ms * (1 - now.share) / now.share);
     // A client that reconnects resumes from this id.
     return {.event = "progress", .id = search::id_of(walk_.position()), .data = json::text_of(json)};
@@ -155,7 +155,7 @@ Task<Outcome<void>> stream_search(Call& call, ops::HttpExchange& exchange) {
     exchange.respond(no_content());
     co_return Outcome<void>();
   }
-  const auto place = StreamPlace::take(call.services);
+  const auto place = HttpStreamSlot::take(call.services);
   if (!place) co_return std::unexpected(place.error());
   auto requested = SearchQuery::of(call);
   if (!requested) co_return std::unexpected(std::move(requested.error()));

@@ -25,7 +25,7 @@ HandlerResult session_response(Outcome<HttpAuthenticator::Cookies> cookies) {
 // Returns the issuer that the path names.
 Outcome<oauth::Issuer*> sso_issuer(const Call& call) {
   for (oauth::Issuer* const issuer : call.services.shared_services.single_sign_on.issuers())
-    if (is_same_word(issuer->config().name, call.parts[0])) return issuer;
+    if (equals_ignoring_case(issuer->config().name, call.parts[0])) return issuer;
   return reject(404, "this node has no issuer with that name and a client_id");
 }
 
@@ -39,8 +39,8 @@ Outcome<SsoAttempt> sso_attempt(const Call& call, Fields& fields) {
   if (const auto read = fields.check(); !read) return std::unexpected(read.error());
   return SsoAttempt{.issuer = *issuer,
                     .redirect_uri = page + "login/" + lower_case((*issuer)->config().name),
-                    .browser = std::string(
-                        call.services.shared_services.gate.sessions().cookie(call.request, kBrowserCookie))};
+                    .browser = std::string(call.services.shared_services.http_authenticator.sessions().cookie(
+                        call.request, kBrowserCookie))};
 }
 
 }  // namespace
@@ -50,7 +50,7 @@ Task<HandlerResult> api_session(Call& call) {
   const SiteOptions& options = call.services.options;
   Outcome<AuthenticatedUser> visitor{};  // credentials are ignored on an insecure port
   if (options.access.takes_passwords)
-    visitor = co_await call.services.shared_services.gate.enter(call.request);
+    visitor = co_await call.services.shared_services.http_authenticator.enter(call.request);
   if (!visitor && visitor.error().status != kLogInFirst) co_return std::unexpected(visitor.error());
   const bool is_known = visitor && !visitor->user.empty();
   Json json = {{"user", is_known ? Json(visitor->user) : Json(nullptr)}};
@@ -72,7 +72,8 @@ Task<HandlerResult> api_log_in(Call& call) {
   const std::string password = fields.needed_text("password");
   if (user.empty() || password.empty()) fields.reject_field("password", "and user must not be empty");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
-  auto cookies = co_await call.services.shared_services.gate.log_in(call.request, user, password);
+  auto cookies =
+      co_await call.services.shared_services.http_authenticator.log_in(call.request, user, password);
   co_return session_response(std::move(cookies));
 }
 
@@ -88,8 +89,8 @@ Task<HandlerResult> api_begin_sso(Call& call) {
   const auto url = co_await shared_services.single_sign_on.begin(*attempt);
   if (!url) co_return std::unexpected(url.error());
   ops::HttpResponse response = json_response({{"url", *url}});
-  response.fields.push_back(
-      shared_services.gate.sessions().cookie_field(call.request, attempt->browser, kBrowserCookie));
+  response.fields.push_back(shared_services.http_authenticator.sessions().cookie_field(
+      call.request, attempt->browser, kBrowserCookie));
   co_return std::move(response);
 }
 
@@ -129,15 +130,15 @@ Task<HandlerResult> api_finish_sso(Call& call) {
   if (code.empty())
     co_return reject(401, 40101, "the issuer rejected the login: " + issuer_error_text(error, description));
   const auto token = co_await shared_services.single_sign_on.finish(*attempt, state, code);
-  auto cookies = co_await shared_services.gate.log_in(call.request, token);
+  auto cookies = co_await shared_services.http_authenticator.log_in(call.request, token);
   co_return session_response(std::move(cookies));
 }
 
 Task<HandlerResult> api_log_out(Call& call) {
-  HttpAuthenticator& gate = call.services.shared_services.gate;
-  const Outcome<void> ended = co_await gate.log_out(call.request);
+  HttpAuthenticator& http_authenticator = call.services.shared_services.http_authenticator;
+  const Outcome<void> ended = co_await http_authenticator.log_out(call.request);
   ops::HttpResponse answer = ended ? no_content() : error_response(ended.error());
-  answer.fields = gate.sessions().cookie_fields(call.request);
+  answer.fields = http_authenticator.sessions().cookie_fields(call.request);
   co_return std::move(answer);
 }
 

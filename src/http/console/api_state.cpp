@@ -29,7 +29,7 @@ Task<HandlerResult> api_state(Call& call) {
 }
 
 Task<Outcome<void>> stream_state(Call& call, ops::HttpExchange& exchange) {
-  const auto place = StreamPlace::take(call.services);
+  const auto place = HttpStreamSlot::take(call.services);
   if (!place) co_return std::unexpected(place.error());
   Stream stream(call, exchange);
   bool open = co_await stream.open();
@@ -44,7 +44,7 @@ Task<Outcome<void>> stream_state(Call& call, ops::HttpExchange& exchange) {
 }
 
 Task<HandlerResult> metrics_page(Call& call) {
-  const auto allowed = co_await need_to_watch(call);
+  const auto allowed = co_await require_monitoring_access(call);
   if (!allowed) co_return std::unexpected(allowed.error());
   const auto permissions = co_await permissions_of(call.services);
   ops::HttpResponse page = call.services.options.metrics_page();

@@ -59,7 +59,7 @@ ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::strin
   ops::HttpRequest request = given;
   const auto remove = [&request](std::string_view name) {
     std::erase_if(request.fields,
-                  [name](const ops::HttpField& field) { return is_same_word(field.name, name); });
+                  [name](const ops::HttpField& field) { return equals_ignoring_case(field.name, name); });
   };
   remove("Origin");  // this node has checked it
   remove(kRelayedField);
@@ -96,8 +96,8 @@ Task<OtherNodes::Node> OtherNodes::look_up(std::string kafka, std::int32_t id) {
   co_return found;
 }
 
-Task<Outcome<void>> OtherNodes::learn() {
-  if (std::chrono::steady_clock::now() < learnt_ + kNodesKnownFor) co_return Outcome<void>();
+Task<Outcome<void>> OtherNodes::refresh_nodes() {
+  if (std::chrono::steady_clock::now() < refreshed_at_ + kNodesKnownFor) co_return Outcome<void>();
   const std::vector<std::string> none;
   const auto metadata = co_await kafka_.metadata(&none);
   if (!metadata) co_return std::unexpected(metadata.error());
@@ -107,17 +107,17 @@ Task<Outcome<void>> OtherNodes::learn() {
     nodes.push_back(co_await look_up(client::address_text(broker.host, broker.port), broker.node_id));
   }
   nodes_ = std::move(nodes);
-  learnt_ = std::chrono::steady_clock::now();
+  refreshed_at_ = std::chrono::steady_clock::now();
   co_return Outcome<void>();
 }
 
 Task<Outcome<RelayedResponse>> OtherNodes::ask(const ops::HttpRequest& request, const Call& call) {
-  const auto learnt = co_await learn();
+  const auto learnt = co_await refresh_nodes();
   if (!learnt) co_return std::unexpected(learnt.error());
   std::string silent;
   const std::vector<Node> nodes = nodes_;
   const SharedServices& shared_services = call.services.shared_services;
-  const std::string pass = shared_services.gate.pass_for(call.visitor);
+  const std::string pass = shared_services.http_authenticator.pass_for(call.visitor);
   const ops::HttpRequest relayed =
       relayed_request(request, pass,
                       shared_services.addresses.sign(call.visitor.user, call.kafka.caller().host,
@@ -135,14 +135,14 @@ Task<Outcome<RelayedResponse>> OtherNodes::ask(const ops::HttpRequest& request, 
       continue;
     }
     if (!response) {
-      learnt_ = {};
+      refreshed_at_ = {};
       co_return reject(503, 50302, fmt::format("node {} did not respond", node.id));
     }
     if (!response->body.contains(Consumers::kNotHere))
       co_return RelayedResponse(std::move(*response), std::move(client));
     client->close();
   }
-  learnt_ = {};
+  refreshed_at_ = {};
   co_return reject(404, 40403,
                    silent.empty()
                        ? "no node has this consumer"
@@ -152,7 +152,7 @@ Task<Outcome<RelayedResponse>> OtherNodes::ask(const ops::HttpRequest& request, 
                                      silent));
 }
 
-bool lives_elsewhere(const Call& call, const Route& route) {
+bool needs_relay(const Call& call, const Route& route) {
   // Any node can fetch the committed offsets of a consumer group.
   if (route.method == "GET" && route.path.ends_with("/offsets")) return false;
   return route.path.starts_with("/consumers/*/instances/*") && call.request.field(kRelayedField).empty() &&

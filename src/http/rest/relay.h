@@ -63,17 +63,17 @@ class OtherNodes {
     // relay uses the same key to authenticate the node's HTTP port.
     std::optional<ops::NodeKey> key{};
   };
-  Task<Outcome<void>> learn();  // refreshes nodes_ if the list is older than 30 seconds
+  Task<Outcome<void>> refresh_nodes();  // refreshes nodes_ if the list is older than 30 seconds
   Task<Node> look_up(std::string kafka, std::int32_t id);
 
   Kafka& kafka_;
   const std::int32_t own_;
   std::vector<Node> nodes_;
-  std::chrono::steady_clock::time_point learnt_{};  // when nodes_ was refreshed
+  std::chrono::steady_clock::time_point refreshed_at_{};  // when nodes_ was refreshed
 };
 
 // Returns true if the request must be relayed, because this node does not have its consumer instance.
-[[nodiscard]] bool lives_elsewhere(const Call& call, const Route& route);
+[[nodiscard]] bool needs_relay(const Call& call, const Route& route);
 // Relays the request and sends the response to the client. Fails if no node has the consumer instance.
 [[nodiscard]] Task<Outcome<void>> response_from_other_node(Call& call, ops::HttpExchange& exchange);
 

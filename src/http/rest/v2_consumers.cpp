@@ -152,10 +152,10 @@ Task<Outcome<std::shared_ptr<Delivery>>> give_records(Call& call, ops::HttpExcha
 
 // Returns true if another node has an instance with this name, which can happen behind a load balancer.
 Task<bool> is_elsewhere(Call& call, const std::string& name) {
-  ops::HttpRequest question{.method = "GET", .target = {}, .fields = {}, .body = {}};
-  question.target =
+  ops::HttpRequest lookup_request{.method = "GET", .target = {}, .fields = {}, .body = {}};
+  lookup_request.target =
       "/consumers/" + percent_encoded(call.parts[0]) + "/instances/" + percent_encoded(name) + "/assignments";
-  auto answer = co_await call.services.others.ask(question, call);
+  auto answer = co_await call.services.others.ask(lookup_request, call);
   if (!answer) co_return false;
   answer->take();
   co_return answer->answer.status == kFound || answer->answer.status == kBusy;

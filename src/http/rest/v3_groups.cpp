@@ -18,7 +18,7 @@ v3::Resource group_place(const Call& call, std::string_view group) {
 }
 
 // Converts to upper snake case, for example "PreparingRebalance" to "PREPARING_REBALANCE".
-std::string shouted(std::string_view word) {
+std::string upper_snake_case(std::string_view word) {
   std::string name;
   for (const char c : word) {
     const bool upper = c >= 'A' && c <= 'Z';
@@ -36,8 +36,8 @@ Json group_json(const Call& call, const async_client::ListedGroup& group, std::s
   json["consumer_group_id"] = id;
   json["is_simple"] = assignor.empty() && group.state == "Empty";
   json["partition_assignor"] = assignor;
-  json["state"] = shouted(group.state);
-  json["type"] = shouted(group.kind);
+  json["state"] = upper_snake_case(group.state);
+  json["type"] = upper_snake_case(group.kind);
   json["is_mixed_consumer_group"] = false;
   json["coordinator"] = v3::Resource::broker(call, group.coordinator).related();
   json["consumers"] = place.related("consumers");

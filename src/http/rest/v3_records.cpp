@@ -8,7 +8,7 @@
 #include "../parameters.h"
 #include "../services.h"
 #include "../stream.h"
-#include "conversation.h"
+#include "duplex_exchange.h"
 #include "esc/async_client/produce.h"
 #include "esc/base/base64.h"
 #include "times.h"
@@ -19,8 +19,8 @@ namespace esc::http {
 namespace {
 
 constexpr std::size_t kBatchEntriesMax = 1'000;
-constexpr std::size_t kBodyEventsMax = 100'000;  // does not apply in streaming mode
-constexpr std::size_t kEventsAtOnce = 1'000;
+constexpr std::size_t kBodyRecordsMax = 100'000;  // does not apply in streaming mode
+constexpr std::size_t kRecordsAtOnce = 1'000;
 
 // A key or value, with the type that the client specified.
 struct Data {
@@ -95,7 +95,7 @@ Json error_json(const ApiError& failure) {
 Task<Outcome<std::vector<Outcome<Json>>>> store(Call& call, std::vector<Outcome<Wanted>> wanted) {
   // A streaming request can outlast its token, whose expiry the brokers do not know.
   if (!call.visitor.is_local()) {
-    const bool is_valid = co_await call.services.shared_services.gate.knows(call.visitor);
+    const bool is_valid = co_await call.services.shared_services.http_authenticator.knows(call.visitor);
     if (!is_valid) co_return reject(401, 40101, "the token or the session has expired: send a new request");
   }
   std::vector<async_client::NewRecord> records;
@@ -142,10 +142,11 @@ class FieldsInOrder {
 
 // Parses the records of a body or body chunk, which is a sequence of JSON objects. It returns them in
 // batches, because parsed records need much more memory than their text.
-class EventReader {
+class JsonRecordReader {
  public:
   // `begins` is the position of this chunk in the body. The constructor advances it to the next chunk.
-  EventReader(Outcome<std::string> body, json::LinePlace& begins) : body_(std::move(body)), fields_(begins) {
+  JsonRecordReader(Outcome<std::string> body, json::LinePlace& begins)
+      : body_(std::move(body)), fields_(begins) {
     if (!body_) {
       fault_ = body_.error();
       return;
@@ -156,19 +157,19 @@ class EventReader {
     if (!all_is_json) {
       const std::size_t read =
           values_.empty() ? 0 : values_.back().before().size() + values_.back().text().size();
-      fault_ = no_json(text.substr(read), begins.behind(text.substr(0, read)));
+      fault_ = json_syntax_error(text.substr(read), begins.behind(text.substr(0, read)));
     }
     begins = begins.behind(text);
   }
-  EventReader(const EventReader&) = delete;
-  EventReader& operator=(const EventReader&) = delete;
+  JsonRecordReader(const JsonRecordReader&) = delete;
+  JsonRecordReader& operator=(const JsonRecordReader&) = delete;
 
   // Invalid text after the last object counts as one more record.
   [[nodiscard]] std::size_t count() const { return values_.size() + (fault_ ? 1 : 0); }
   // Returns the next batch, which is empty at the end.
   [[nodiscard]] std::vector<Outcome<Wanted>> next() {
     std::vector<Outcome<Wanted>> some;
-    for (; some.size() < kEventsAtOnce && read_ < count(); ++read_) {
+    for (; some.size() < kRecordsAtOnce && read_ < count(); ++read_) {
       if (read_ < values_.size()) {
         some.push_back(wanted_of(fields_.of(values_[read_])));
       } else {
@@ -199,11 +200,11 @@ std::string lines_of(const Outcome<std::vector<Outcome<Json>>>& answers, std::si
 }
 
 // Produces all records and returns their results in one body. A single record's result sets the HTTP status.
-Task<HandlerResult> store_all(Call& call, EventReader& events) {
+Task<HandlerResult> store_all(Call& call, JsonRecordReader& events) {
   const bool alone = events.count() == 1;
-  if (events.count() > kBodyEventsMax)
+  if (events.count() > kBodyRecordsMax)
     co_return reject(413, fmt::format("a body must not have more than {} records, except in streaming mode",
-                                      kBodyEventsMax));
+                                      kBodyRecordsMax));
   ops::HttpResponse answer{.content_type = "application/json", .body = {}};
   while (true) {
     std::vector<Outcome<Wanted>> some = events.next();
@@ -217,7 +218,7 @@ Task<HandlerResult> store_all(Call& call, EventReader& events) {
 }
 
 // Produces the records and streams their results. Returns false if the client has disconnected.
-Task<bool> store_and_say(Call& call, EventReader& events, Conversation& talk) {
+Task<bool> store_and_say(Call& call, JsonRecordReader& events, DuplexExchange& talk) {
   while (true) {
     std::vector<Outcome<Wanted>> some = events.next();
     if (some.empty()) co_return true;
@@ -232,16 +233,16 @@ Task<bool> store_and_say(Call& call, EventReader& events, Conversation& talk) {
 
 Task<HandlerResult> v3_produce(Call& call) {
   json::LinePlace begins;
-  EventReader events(call.request.body, begins);
+  JsonRecordReader events(call.request.body, begins);
   if (events.count() == 0) co_return reject(400, "the body has no record");
   co_return co_await store_all(call, events);
 }
 
 // Handles streaming mode, which acknowledges each record as soon as it is stored.
 Task<Outcome<void>> v3_produce_stream(Call& call, ops::HttpExchange& exchange) {
-  Conversation talk(call.kafka, exchange);
+  DuplexExchange talk(call.kafka, exchange);
   json::LinePlace begins;
-  std::optional<EventReader> events;
+  std::optional<JsonRecordReader> events;
   events.emplace(co_await talk.hear(), begins);
   if (events->count() == 0) co_return reject(400, "the body has no record");
   const bool over = co_await talk.is_over();
@@ -251,7 +252,7 @@ Task<Outcome<void>> v3_produce_stream(Call& call, ops::HttpExchange& exchange) {
     exchange.respond(std::move(*answer));
     co_return Outcome<void>();
   }
-  const auto place = StreamPlace::take(call.services);
+  const auto place = HttpStreamSlot::take(call.services);
   if (!place) co_return std::unexpected(place.error());
   co_await talk.begin();
   while (events->count() > 0) {

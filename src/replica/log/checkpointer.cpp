@@ -73,7 +73,7 @@ bool Checkpointer::due(Nanos now) {
     return !parts_.ring.has_queued() && parts_.log.wal().in_flight() == 0 && parts_.segments.idle();
   const bool voided = covered_ < void_before() && target() >= void_before();
   return voided || now - last_ >= parts_.context.options.checkpoint_interval ||
-         (parts_.partitions.burial_waits(covered_) && now - last_ >= kDeletedAfter) ||
+         (parts_.partitions.deletion_awaits_checkpoint(covered_) && now - last_ >= kDeletedAfter) ||
          parts_.log.bytes_written() - log_bytes_ >= parts_.context.options.checkpoint_bytes ||
          parts_.log.disk_is_short();
 }

@@ -90,7 +90,7 @@ FrameRing::Allocation FrameRing::allocate(std::uint32_t body_bytes, std::uint64_
   return add_entry(bytes);
 }
 
-FrameRing::Allocation FrameRing::allocate_apart(std::uint32_t body_bytes) {
+FrameRing::Allocation FrameRing::allocate_on_heap(std::uint32_t body_bytes) {
   ESC_ASSERT(!open_);
   if (entries_free() == 0 || frames_free() == 0) return {};
   const std::uint64_t bytes = logfmt::entry_bytes(body_bytes);

@@ -59,7 +59,7 @@ std::expected<FrameRing::Allocation, Errc> ReplicatedLog::allocate(std::uint32_t
     ++context_.stats.busy_rejections;
     return std::unexpected(Errc::busy);
   }
-  if (!ring_.fits(body_bytes)) return allocate_apart(body_bytes);
+  if (!ring_.fits(body_bytes)) return allocate_on_heap(body_bytes);
   if (!ring_.open_has_room(body_bytes) && !seal()) return std::unexpected(Errc::busy);
   const std::uint64_t reserve = whom == For::producers ? kReservedFrames * ring_.frame_bytes_max() : 0;
   // Evict cached frames, so that a new frame can grow to full size while the disk is busy.
@@ -74,13 +74,13 @@ std::expected<FrameRing::Allocation, Errc> ReplicatedLog::allocate(std::uint32_t
   return allocation;
 }
 
-std::expected<FrameRing::Allocation, Errc> ReplicatedLog::allocate_apart(std::uint32_t body_bytes) {
+std::expected<FrameRing::Allocation, Errc> ReplicatedLog::allocate_on_heap(std::uint32_t body_bytes) {
   const bool has_room = has_room_apart(logfmt::entry_bytes(body_bytes));
   if (!has_room || !seal()) {
     ++context_.stats.busy_rejections;
     return std::unexpected(Errc::busy);
   }
-  const FrameRing::Allocation allocation = ring_.allocate_apart(body_bytes);
+  const FrameRing::Allocation allocation = ring_.allocate_on_heap(body_bytes);
   if (allocation.entry == nullptr) return std::unexpected(Errc::busy);
   note_opened();
   return allocation;

@@ -39,7 +39,7 @@ class ReplicatedLog {
     virtual void on_snapshot_wanted(const raft::SnapshotRequest& request) = 0;
     virtual void on_read_response(const raft::ReadResult& answer) = 0;
     // Returns the last applied index.
-    [[nodiscard]] virtual Index was_applied() const = 0;
+    [[nodiscard]] virtual Index applied_through() const = 0;
     // Returns the oldest frame in use by a send, or UINT64_MAX if there is none.
     [[nodiscard]] virtual std::uint64_t pinned_frame() const = 0;
   };
@@ -144,7 +144,7 @@ class ReplicatedLog {
     raft::WriteMark mark;
   };
 
-  [[nodiscard]] std::expected<FrameRing::Allocation, Errc> allocate_apart(std::uint32_t body_bytes);
+  [[nodiscard]] std::expected<FrameRing::Allocation, Errc> allocate_on_heap(std::uint32_t body_bytes);
   Index fill(const FrameRing::Allocation& allocation, logfmt::EntryKind kind, PartitionId partition,
              std::uint32_t body_bytes, Index index);
   void note_opened();

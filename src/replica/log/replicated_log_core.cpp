@@ -141,7 +141,7 @@ void ReplicatedLog::write_own(const raft::LogWrite& write, const raft::WriteMark
   const auto bytes = static_cast<std::uint32_t>(body.size());
   FrameRing::Allocation allocation = ring_.allocate(bytes, 0);
   // The ring may be full of uncommitted entries.
-  if (allocation.entry == nullptr) allocation = ring_.allocate_apart(bytes);
+  if (allocation.entry == nullptr) allocation = ring_.allocate_on_heap(bytes);
   ESC_ASSERT_MSG(allocation.entry != nullptr, "no space for the first entry of a term");
   std::copy(body.begin(), body.end(), allocation.entry + logfmt::kEntryHeaderBytes);
   fill(allocation, kind, PartitionId(0), bytes, write.first);
@@ -181,8 +181,8 @@ void ReplicatedLog::copy_entry(const logfmt::EntryView& entry, Term term, const 
   if (apart || !ring_.open_has_room(entry.header.size)) ring_.seal();
   const bool opens = !ring_.has_open();
   FrameRing::Allocation allocation =
-      apart ? ring_.allocate_apart(entry.header.size) : ring_.allocate(entry.header.size, 0);
-  if (allocation.entry == nullptr && !apart) allocation = ring_.allocate_apart(entry.header.size);
+      apart ? ring_.allocate_on_heap(entry.header.size) : ring_.allocate(entry.header.size, 0);
+  if (allocation.entry == nullptr && !apart) allocation = ring_.allocate_on_heap(entry.header.size);
   ESC_ASSERT_MSG(allocation.entry != nullptr, "space for the entry was not reserved");
   if (opens) note_opened();
   std::memcpy(allocation.entry, &entry.header, sizeof entry.header);
@@ -213,7 +213,7 @@ void ReplicatedLog::copy_entry(const logfmt::EntryView& entry, Term term, const 
 
 // Discards the ring's unapplied entries and the whole WAL after a snapshot.
 void ReplicatedLog::reset(const raft::LogWrite& write, const raft::WriteMark& mark) {
-  const Index from = owner_.was_applied().next();
+  const Index from = owner_.applied_through().next();
   ring_.truncate(from);
   wal_->discard_from(from);
   // Entries after the snapshot must start a new frame.

@@ -429,7 +429,7 @@ bool Membership::admits(const raft::Message& message) {
   return !given || voted_for_ == sender;
 }
 
-bool Membership::is_meant() const {
+bool Membership::matches_configuration() const {
   if (group_.context.is_injected(InjectedBug::blank_disk_is_member)) return true;
   const raft::Configuration& members = group_.log.core().configuration();
   return known_newer_by_ == NodeId(0) &&

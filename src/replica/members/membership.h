@@ -79,7 +79,7 @@ class Membership {
   [[nodiscard]] bool is_member() const { return state() == State::member; }
   // Returns true if the configuration lists this incarnation and no rollback was detected. A snapshot from
   // before a disk replacement still lists the old incarnation, whose vote this replica must not use.
-  [[nodiscard]] bool is_meant() const;
+  [[nodiscard]] bool matches_configuration() const;
   // Returns the initial configuration, which has no voters if it is unknown.
   [[nodiscard]] raft::Configuration base() const;
   [[nodiscard]] const ForcedReconfiguration& reconfiguration() const { return file_.reconfiguration; }

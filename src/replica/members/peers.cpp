@@ -297,7 +297,7 @@ void Peers::set_nodes(const NodeList& nodes) {
 
 // A node that the local list shows as removed may have rejoined and become the leader. Allow connections to
 // all configured nodes until the list is updated or a listed node leads.
-void Peers::widen() {
+void Peers::connect_to_all_configured() {
   constexpr Nanos kWidenAfter = 2 * kSecond;
   const Nanos now = parts_.context.now;
   const NodeId leader = parts_.log.core().leader();

@@ -44,7 +44,7 @@ class Peers final : private peer::LinkHandler {
   std::uint32_t do_work(Nanos now);
   // Connects to all configured nodes if no leader is known for a while, because the node list may be
   // outdated.
-  void widen();
+  void connect_to_all_configured();
   // Returns the last time at which a leader was known. The initial value is the startup time.
   [[nodiscard]] Nanos leader_heard_at() const { return leader_heard_at_; }
   [[nodiscard]] Nanos next_deadline() const { return links_->next_deadline(); }

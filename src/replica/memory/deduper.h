@@ -18,7 +18,7 @@
 
 namespace esc::replica {
 
-// The result of Deduper::sift().
+// The result of Deduper::remove_duplicates().
 struct DeduplicatedBatch {
   ByteView batch;                // the remaining records; the input itself if it had no duplicates
   std::uint32_t duplicates = 0;  // number of dropped records; `batch` is empty if all were dropped
@@ -33,12 +33,13 @@ class Deduper {
   // Removes duplicates and marks the remaining ids as pending, with offsets starting at `next`. Call
   // take_back() if the append fails. Returns busy while an id is being read from disk (retry later), and
   // io_error if that read failed.
-  [[nodiscard]] std::expected<DeduplicatedBatch, Errc> sift(Partition& partition, PartitionIds& ids,
-                                                            Offset next, ByteView batch,
-                                                            const BatchIds& given, WallMs now);
+  [[nodiscard]] std::expected<DeduplicatedBatch, Errc> remove_duplicates(Partition& partition,
+                                                                         PartitionIds& ids, Offset next,
+                                                                         ByteView batch,
+                                                                         const BatchIds& given, WallMs now);
   void take_back(PartitionIds& ids);
   // Returns one id per remaining record, with a placeholder for records without one. Valid until the next
-  // sift().
+  // remove_duplicates().
   [[nodiscard]] std::span<const dedup::Id> kept() const { return kept_; }
 
   [[nodiscard]] IdFiles& files() { return files_; }

@@ -104,7 +104,7 @@ void DerivedState::save_sections(Partition& partition, CheckpointPartition& out,
                                  std::vector<ForgottenIds>& forgotten, bool with_aborted) {
   ids_.collect(partition, forgotten);
   branches_.forget_aborted(partition, out.state);
-  const PartitionMemory& memory = partition.memory();
+  const PartitionDerivedState& memory = partition.memory();
   out.memory.clear();
   out.memory_through = memory.through;
   if (context_.is_injected(InjectedBug::producers_not_in_checkpoint)) return;
@@ -153,7 +153,7 @@ Status DerivedState::load(Partition& partition, const CheckpointPartition& recor
                                        std::to_string(partition.id().value()) +
                                        " cannot be read; use the build that wrote the checkpoint");
   };
-  PartitionMemory& memory = partition.memory();
+  PartitionDerivedState& memory = partition.memory();
   memory.epochs.clear();
   memory.ids.reset();
   memory.transactions = {};

@@ -13,12 +13,12 @@ EventIds::EventIds(const RaftGroupContext& context, const PartitionSet& partitio
       partitions_(partitions),
       deduper_(context.env.disk, context.options.data_directory + "/ids") {}
 
-std::expected<DeduplicatedBatch, Errc> EventIds::sift(Partition& partition, ByteView batch,
-                                                      const BatchIds& ids) {
+std::expected<DeduplicatedBatch, Errc> EventIds::remove_duplicates(Partition& partition, ByteView batch,
+                                                                   const BatchIds& ids) {
   if (ids.ids.empty()) return DeduplicatedBatch{.batch = batch};
   ESC_ASSERT(ids.ids.size() == static_cast<std::size_t>(wire::BatchView::parse(batch)->record_count()));
-  return deduper_.sift(partition, partition.memory().event_ids(), partition.next_offset(), batch, ids,
-                       context_.time());
+  return deduper_.remove_duplicates(partition, partition.memory().event_ids(), partition.next_offset(), batch,
+                                    ids, context_.time());
 }
 
 void EventIds::take_back(Partition& partition, const BatchIds& ids) {
@@ -84,7 +84,7 @@ Status EventIds::remember(Partition& partition, const EntryRecord& record, const
   return {};
 }
 
-void EventIds::bury(Partition& partition) {
+void EventIds::forget_deleted_partition(Partition& partition) {
   if (partition.memory().ids == nullptr) return;
   dedup::Window& window = partition.memory().ids->window;
   window.clear();

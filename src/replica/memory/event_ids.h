@@ -26,13 +26,14 @@ class EventIds {
 
   // --- leader only ---
 
-  // Removes duplicates from the batch and marks the remaining ids as pending. See Deduper::sift() for errors.
-  [[nodiscard]] std::expected<DeduplicatedBatch, Errc> sift(Partition& partition, ByteView batch,
-                                                            const BatchIds& ids);
-  // Undoes sift() after a failed append.
+  // Removes duplicates from the batch and marks the remaining ids as pending. See
+  // Deduper::remove_duplicates() for errors.
+  [[nodiscard]] std::expected<DeduplicatedBatch, Errc> remove_duplicates(Partition& partition, ByteView batch,
+                                                                         const BatchIds& ids);
+  // Undoes remove_duplicates() after a failed append.
   void take_back(Partition& partition, const BatchIds& ids);
-  // Returns the entry size for a batch plus the ids kept by the last sift(). write() stores those ids in the
-  // entry.
+  // Returns the entry size for a batch plus the ids kept by the last remove_duplicates(). write() stores
+  // those ids in the entry.
   [[nodiscard]] std::size_t body_bytes(std::size_t batch_bytes) const;
   void write(EntryRecord& record, const DeduplicatedBatch& sifted, const dedup::Limits& limits) const;
   [[nodiscard]] std::span<const dedup::Id> kept() const { return deduper_.kept(); }
@@ -45,7 +46,7 @@ class EventIds {
   [[nodiscard]] Status remember(Partition& partition, const EntryRecord& record, const wire::BatchView& batch,
                                 OpenTransaction* open);
   // Discards the event ids of a deleted partition and removes their files.
-  void bury(Partition& partition);
+  void forget_deleted_partition(Partition& partition);
   [[nodiscard]] EventIdStats stats() const;
 
   // --- checkpoints ------------------------------------------------------------------------------------

@@ -40,7 +40,7 @@ void Producers::commit(const ProducerBatch& batch) {
 
 // Only the leader that proposed a block uses it. Its remaining ids are abandoned when the leader changes.
 void Producers::commit(Index entry, const ProducerIdBlock& block) {
-  learn_ids_given(block.first + block.count);
+  raise_ids_given(block.first + block.count);
   if (entry != block_entry_) return;
   block_entry_ = Index(0);
   next_id_ = block.first;

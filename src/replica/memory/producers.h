@@ -46,7 +46,7 @@ class Producers {
   [[nodiscard]] ProducerTable& table() { return committed_; }
   [[nodiscard]] const ProducerTable& table() const { return committed_; }
   [[nodiscard]] std::uint64_t ids_given() const { return ids_given_; }
-  void learn_ids_given(std::uint64_t count) { ids_given_ = std::max(ids_given_, count); }
+  void raise_ids_given(std::uint64_t count) { ids_given_ = std::max(ids_given_, count); }
 
  private:
   RaftGroupId group_;

@@ -22,9 +22,9 @@ store::CompactionRules stable_rules(const Partition& partition) {
 }
 
 // Classifies transactional batches by the partition's transaction state at the start of a compaction.
-class Fates {
+class BatchClassifier {
  public:
-  Fates(const RaftGroupContext& context, const Partition& partition)
+  BatchClassifier(const RaftGroupContext& context, const Partition& partition)
       : context_(context),
         decided_until_(
             std::min(partition.memory().transactions.known_until, partition.last_stable_offset())) {
@@ -34,16 +34,16 @@ class Fates {
     std::ranges::sort(aborted_, {}, &place_of);
   }
 
-  store::BatchFate operator()(wire::BatchView batch) const {
+  store::BatchOutcome operator()(wire::BatchView batch) const {
     const Offset offset(batch.base_offset());
-    if (offset >= decided_until_) return store::BatchFate::unknown;  // files are ahead of the Raft log
+    if (offset >= decided_until_) return store::BatchOutcome::unknown;  // files are ahead of the Raft log
     const auto next =
         std::ranges::lower_bound(aborted_, std::pair(batch.producer_id(), offset), {}, &place_of);
     if (batch.control() ||
         (next != aborted_.end() && next->producer == batch.producer_id() && next->first <= offset))
-      return store::BatchFate::aborted;
-    return context_.is_injected(InjectedBug::survivors_stay_transactional) ? store::BatchFate::plain
-                                                                           : store::BatchFate::committed;
+      return store::BatchOutcome::aborted;
+    return context_.is_injected(InjectedBug::survivors_stay_transactional) ? store::BatchOutcome::plain
+                                                                           : store::BatchOutcome::committed;
   }
 
  private:
@@ -113,7 +113,7 @@ void Compactor::begin(Partition& partition) {
   paused_ = false;
   op_ = {};
   op_.rules = stable_rules(partition);
-  op_.fate_of = Fates(group_.context, partition);
+  op_.fate_of = BatchClassifier(group_.context, partition);
   op_.now_ms = group_.context.time();
   op_.memory_bytes = group_.context.options.compaction_memory_bytes;
   op_.hash_key[0] = group_.context.env.prng.next();

@@ -32,7 +32,7 @@ class HighestId {
     return true;
   }
   // Adopts the highest id stored in a checkpoint.
-  void learn(PartitionId id) { now_ = std::max(now_, id); }
+  void raise_to(PartitionId id) { now_ = std::max(now_, id); }
   // Discards the history up to `index`, which a checkpoint now covers.
   void checkpointed(Index index) {
     checkpointed_ = at(index);

@@ -7,7 +7,7 @@
 
 namespace esc::replica {
 
-struct PartitionSet::Grave {
+struct PartitionSet::DeletedPartition {
   enum class State : std::uint8_t { waiting, digging, done };
 
   std::unique_ptr<Partition> partition;
@@ -46,26 +46,26 @@ Partition& PartitionSet::add(const PartitionIdentity& identity, std::unique_ptr<
 
 void PartitionSet::remove(PartitionId id, Index at) {
   std::erase(list_, find(id));
-  graves_.push_back(std::make_unique<Grave>());
+  graves_.push_back(std::make_unique<DeletedPartition>());
   graves_.back()->partition = std::move(by_id_[id.value()]);
   graves_.back()->deleted_at = at;
 }
 
-void PartitionSet::bury(Index checkpointed) {
+void PartitionSet::destroy_deleted(Index checkpointed) {
   for (std::size_t i = 0; i < graves_.size();) {
-    Grave& grave = *graves_[i];
+    DeletedPartition& grave = *graves_[i];
     store::PartitionLog& log = grave.partition->log();
-    if (grave.state == Grave::State::done && log.idle()) {
+    if (grave.state == DeletedPartition::State::done && log.idle()) {
       graves_.erase(graves_.begin() + static_cast<std::ptrdiff_t>(i));
       continue;
     }
-    if (grave.state == Grave::State::waiting && pins_ == 0 && log.idle() &&
+    if (grave.state == DeletedPartition::State::waiting && pins_ == 0 && log.idle() &&
         grave.deleted_at <= checkpointed) {
-      grave.state = Grave::State::digging;
+      grave.state = DeletedPartition::State::digging;
       options_.burying(*grave.partition);
       grave.destroy.context = &grave;
       grave.destroy.done = [](store::SyncOp& op, Errc) {
-        static_cast<Grave*>(op.context)->state = Grave::State::done;
+        static_cast<DeletedPartition*>(op.context)->state = DeletedPartition::State::done;
       };
       log.destroy(grave.destroy);
     }
@@ -73,7 +73,7 @@ void PartitionSet::bury(Index checkpointed) {
   }
 }
 
-bool PartitionSet::burial_waits(Index checkpointed) const {
+bool PartitionSet::deletion_awaits_checkpoint(Index checkpointed) const {
   return !graves_.empty() && graves_.back()->deleted_at > checkpointed;
 }
 

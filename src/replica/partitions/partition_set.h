@@ -1,7 +1,7 @@
 // Owns the partitions of a Raft group from their creation until their files are removed.
 //
-// A deleted partition disappears from lookups immediately. bury() destroys it and removes its files once no
-// read is in flight and a checkpoint covers the deletion.
+// A deleted partition disappears from lookups immediately. destroy_deleted() destroys it and removes its
+// files once no read is in flight and a checkpoint covers the deletion.
 //
 // Threading: the Raft group's CPU core.
 #pragma once
@@ -51,14 +51,14 @@ class PartitionSet {
   // These count file reads in flight. No partition is destroyed while the count is nonzero.
   void pin() { ++pins_; }
   void unpin() { --pins_; }
-  void bury(Index checkpointed);
+  void destroy_deleted(Index checkpointed);
   // Returns true if a deleted partition is waiting for a checkpoint.
-  [[nodiscard]] bool burial_waits(Index checkpointed) const;
+  [[nodiscard]] bool deletion_awaits_checkpoint(Index checkpointed) const;
   // Removes the files of unknown partitions with blocking I/O.
   void remove_unclaimed_files();
 
  private:
-  struct Grave;
+  struct DeletedPartition;
 
   Partition& add(const PartitionIdentity& identity, std::unique_ptr<store::PartitionLog> log);
   [[nodiscard]] bool may_have_files(PartitionId id) const;
@@ -70,7 +70,7 @@ class PartitionSet {
   Options options_;
   std::vector<std::unique_ptr<Partition>> by_id_;  // slot = PartitionId value
   std::vector<Partition*> list_;
-  std::vector<std::unique_ptr<Grave>> graves_;  // deleted partitions, newest last
+  std::vector<std::unique_ptr<DeletedPartition>> graves_;  // deleted partitions, newest last
   std::uint32_t pins_ = 0;
   HighestId highest_id_;
 };

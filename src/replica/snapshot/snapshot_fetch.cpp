@@ -374,8 +374,8 @@ void SnapshotFetch::finish_records() {
   for (const ForgottenIds& ids : before) {
     if (std::find(after.begin(), after.end(), ids) == after.end()) neighbours_.checkpointer.forget(ids);
   }
-  group_.derived_state.producers().learn_ids_given(checkpoint_.producer_ids);
-  group_.partitions.highest_id().learn(checkpoint_.partition_max);
+  group_.derived_state.producers().raise_ids_given(checkpoint_.producer_ids);
+  group_.partitions.highest_id().raise_to(checkpoint_.partition_max);
   neighbours_.checkpointer.install(checkpoint_.through, checkpoint_.through_term, checkpoint_.configuration);
 }
 

@@ -166,10 +166,10 @@ void SnapshotSource::on_records_request(NodeId from, std::uint64_t tag, ByteView
   Partition* const partition = group_.partitions.find(request_.partition);
   // Serve from the start of the files, even if the log start offset is inside a segment.
   const bool held = partition != nullptr && request_.offset < partition->log().next_offset();
-  if (!held || !fits_checkpoint_of(from, partition->log())) return respond_to_records(Errc::not_found, {});
+  if (!held || !fits_checkpoint_of(from, partition->log())) return respond_with_records(Errc::not_found, {});
   const bool goes_on = request_.position > 0 && request_.partition == long_partition_ &&
                        request_.offset == long_offset_ && !long_batch_.empty();
-  if (goes_on) return respond_to_part();
+  if (goes_on) return respond_with_part();
   reserve_buffer();
   read_records();
 }
@@ -206,22 +206,22 @@ void SnapshotSource::on_records(Errc code) {
     long_partition_ = request_.partition;
     long_offset_ = request_.offset;
     long_batch_ = read_.bytes;
-    return respond_to_part();
+    return respond_with_part();
   }
   if (code == Errc::ok && read_.bytes.empty()) code = Errc::not_found;
-  respond_to_records(code == Errc::ok ? Errc::ok : Errc::not_found,
-                     code == Errc::ok ? read_.bytes : ByteView{});
+  respond_with_records(code == Errc::ok ? Errc::ok : Errc::not_found,
+                       code == Errc::ok ? read_.bytes : ByteView{});
 }
 
-void SnapshotSource::respond_to_part() {
+void SnapshotSource::respond_with_part() {
   const std::size_t at = std::min<std::size_t>(request_.position, long_batch_.size());
   const std::size_t part =
       std::min<std::size_t>(kPartBytes, peers_->message_bytes_max(to_) - kMessageOverhead);
-  respond_to_records(Errc::ok, long_batch_.subspan(at, std::min(part, long_batch_.size() - at)),
-                     static_cast<std::uint32_t>(long_batch_.size()));
+  respond_with_records(Errc::ok, long_batch_.subspan(at, std::min(part, long_batch_.size() - at)),
+                       static_cast<std::uint32_t>(long_batch_.size()));
 }
 
-void SnapshotSource::respond_to_records(Errc code, ByteView records, std::uint32_t batch_bytes) {
+void SnapshotSource::respond_with_records(Errc code, ByteView records, std::uint32_t batch_bytes) {
   out_.clear();
   ByteWriter writer(out_);
   encode(SnapshotRecords{request_.partition, request_.offset, code, records, batch_bytes}, writer);
@@ -268,10 +268,10 @@ void SnapshotSource::on_ids_step() {
   }
   phase_ = Phase::idle;
   const bool ok = ids_error_ == Errc::ok && ids_bytes_ > 0;
-  respond_to_ids(ok ? Errc::ok : Errc::not_found, ok ? ByteView(buffer_).first(ids_bytes_) : ByteView{});
+  respond_with_ids(ok ? Errc::ok : Errc::not_found, ok ? ByteView(buffer_).first(ids_bytes_) : ByteView{});
 }
 
-void SnapshotSource::respond_to_ids(Errc code, ByteView entries) {
+void SnapshotSource::respond_with_ids(Errc code, ByteView entries) {
   out_.clear();
   ByteWriter writer(out_);
   encode(SnapshotIds{ids_request_, code, entries}, writer);

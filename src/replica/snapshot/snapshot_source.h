@@ -61,10 +61,10 @@ class SnapshotSource {
   void send_state();
   void read_records();
   void on_records(Errc code);
-  void respond_to_records(Errc code, ByteView records, std::uint32_t batch_bytes = 0);
-  void respond_to_part();
+  void respond_with_records(Errc code, ByteView records, std::uint32_t batch_bytes = 0);
+  void respond_with_part();
   void on_ids_step();
-  void respond_to_ids(Errc code, ByteView entries);
+  void respond_with_ids(Errc code, ByteView entries);
   void reply(std::uint16_t kind);
 
   RaftGroupState& group_;

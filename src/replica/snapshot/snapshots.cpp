@@ -75,7 +75,7 @@ void Snapshots::installed() {
 void Snapshots::end(const raft::SnapshotDone& done) {
   fetch_.reset();
   group_.log.snapshot_ended(done);
-  neighbours_.machine.go_on();
+  neighbours_.machine.apply_deferred();
 }
 
 bool Snapshots::holds_state() const {

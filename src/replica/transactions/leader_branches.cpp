@@ -107,7 +107,7 @@ bool LeaderBranches::has_written(const txn::Writer& writer, PartitionId partitio
 void LeaderBranches::wrote(const txn::Writer& writer, Partition& partition, std::span<const dedup::Id> ids) {
   Live& branch = branches_.at(writer.owner.producer);
   if (branch.partitions.insert(partition.id()).second)
-    ask_at(branch, std::min(branch.ask_at, context_.now + txn::kAskAgainAfter));
+    ask_at(branch, std::min(branch.ask_at, context_.now + txn::kTxnResendInterval));
   for (const dedup::Id id : ids) {
     if (id.none()) continue;
     partition.memory().event_ids().undecided.insert(id,
@@ -117,7 +117,7 @@ void LeaderBranches::wrote(const txn::Writer& writer, Partition& partition, std:
   }
 }
 
-std::optional<wire::ErrorCode> LeaderBranches::standing(std::int64_t producer, Index begun) const {
+std::optional<wire::ErrorCode> LeaderBranches::branch_status(std::int64_t producer, Index begun) const {
   if (!leading_ || context_.failed || context_.shutting_down) return wire::ErrorCode::not_leader_or_follower;
   if (const Live* const branch = find_open(producer); branch != nullptr && branch->begun == begun)
     return branch->joined ? std::optional(wire::ErrorCode::none) : std::nullopt;
@@ -139,7 +139,7 @@ void LeaderBranches::receive(const txn::Message& message) {
     return;
   }
   // Ignore a stale rejection. A later transaction of the same epoch may have adopted the branch since.
-  if (message.term != log_.term() || message.question <= branch.joined_after) return;
+  if (message.term != log_.term() || message.join_request_id <= branch.joined_after) return;
   if (append({.writer = branch.writer, .verdict = txn::Verdict::abort})) {
     if (rejected_.size() == kRejectionsKept) rejected_.pop_front();
     rejected_.emplace_back(branch.begun, message.code);
@@ -209,11 +209,11 @@ std::vector<txn::Message> LeaderBranches::take_messages(Nanos now) {
         txn::Message{.group = context_.options.id, .writer = branch.writer, .number = branch.after});
     join.branch = branch.begun;
     join.term = log_.term();
-    join.question = ++requests_;
+    join.join_request_id = ++requests_;
     std::ranges::copy_n(branch.partitions.begin(),
                         static_cast<std::ptrdiff_t>(std::min(branch.partitions.size(), join.kPartitionsMax)),
                         std::back_inserter(join.partitions));
-    ask_at(branch, now + (branch.joined ? kJoinAgainAfter : txn::kAskAgainAfter));
+    ask_at(branch, now + (branch.joined ? kJoinAgainAfter : txn::kTxnResendInterval));
   }
   return std::exchange(messages_, {});
 }

@@ -39,7 +39,8 @@ class LeaderBranches final : public Participant {
 
   [[nodiscard]] bool holds_up(const txn::Writer& writer) const override;
   [[nodiscard]] std::expected<Index, Errc> enter(const txn::Writer& writer) override;
-  [[nodiscard]] std::optional<wire::ErrorCode> standing(std::int64_t producer, Index branch) const override;
+  [[nodiscard]] std::optional<wire::ErrorCode> branch_status(std::int64_t producer,
+                                                             Index branch) const override;
   void receive(const txn::Message& message) override;
   [[nodiscard]] std::vector<txn::Message> take_messages(Nanos now) override;
   [[nodiscard]] Uses take_uses() override;

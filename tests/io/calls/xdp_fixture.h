@@ -41,7 +41,7 @@ struct XdpCallsTest : CallsTest {
     return {.containing = "(bpf, " + std::to_string(command) + ")", .times = times};
   }
 
-  PortsWanted wanted{
+  PortRequest wanted{
       .card = {.name = "card0", .index = 7, .mtu = 1500}, .ip = INADDR_LOOPBACK, .first_port = 9400};
 };
 

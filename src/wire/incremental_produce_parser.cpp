@@ -1,4 +1,4 @@
-#include "esc/wire/produce_cutter.h"
+#include "esc/wire/incremental_produce_parser.h"
 
 #include <algorithm>
 #include <limits>
@@ -15,7 +15,7 @@ constexpr std::size_t kBytesAhead = 512;           // bytes added to an incomple
 }  // namespace
 
 // Reads the field types that occur between batches, in flexible or non-flexible encoding.
-class ProduceCutter::Source : public Reader {
+class IncrementalProduceParser::Source : public Reader {
  public:
   Source(ByteView bytes, bool flexible) : Reader(bytes), flexible_(flexible) {}
 
@@ -50,7 +50,7 @@ class ProduceCutter::Source : public Reader {
   bool flexible_;
 };
 
-ProduceCutter::Step ProduceCutter::next(ByteView& bytes) {
+IncrementalProduceParser::Step IncrementalProduceParser::next(ByteView& bytes) {
   if (cut_is_read_) cut_.clear();
   cut_is_read_ = false;
   while (true) {
@@ -78,7 +78,8 @@ ProduceCutter::Step ProduceCutter::next(ByteView& bytes) {
   }
 }
 
-ProduceCutter::Step ProduceCutter::read_request(ByteView bytes, Source& source, State& state) {
+IncrementalProduceParser::Step IncrementalProduceParser::read_request(ByteView bytes, Source& source,
+                                                                      State& state) {
   const auto header = parse_request(bytes);
   if (!header) {
     source.fail(header.error().code, header.error().reason);
@@ -101,7 +102,7 @@ ProduceCutter::Step ProduceCutter::read_request(ByteView bytes, Source& source, 
   return Step::request;
 }
 
-ProduceCutter::Step ProduceCutter::read_on(Source& source, State& state) {
+IncrementalProduceParser::Step IncrementalProduceParser::read_on(Source& source, State& state) {
   ProduceFields& fields = state.fields;
   if (state.after_records) source.skip_tags();
   state.after_records = false;

@@ -1,4 +1,4 @@
-#include "conversation.h"
+#include "duplex_exchange.h"
 
 #include <fmt/format.h>
 
@@ -18,12 +18,12 @@ constexpr Nanos kLastWordTakenWithin = 1 * kSecond;
 
 }  // namespace
 
-Conversation::Conversation(Kafka& kafka, ops::HttpExchange& exchange)
+DuplexExchange::DuplexExchange(Kafka& kafka, ops::HttpExchange& exchange)
     : kafka_(kafka), exchange_(exchange), heard_(kafka.context()), said_(kafka.context()) {
   reading_.run(read());
 }
 
-Task<void> Conversation::read() {
+Task<void> DuplexExchange::read() {
   while (!objects_.broken() && !rejects_) {
     while (objects_.any() && objects_.size() > kObjectBytesMax) co_await kafka_.pause(async::kOthersPause);
     const auto part =
@@ -38,7 +38,7 @@ Task<void> Conversation::read() {
   heard_.ring();
 }
 
-Task<Outcome<std::string>> Conversation::hear() {
+Task<Outcome<std::string>> DuplexExchange::hear() {
   while (!objects_.any() && !heard_all_) co_await heard_.wait(kWordsTakenWithin);
   if (objects_.any()) co_return objects_.take();
   if (objects_.size() > kObjectBytesMax) {
@@ -48,20 +48,20 @@ Task<Outcome<std::string>> Conversation::hear() {
   co_return objects_.take_rest();
 }
 
-Task<bool> Conversation::is_over() {
+Task<bool> DuplexExchange::is_over() {
   const auto end = std::chrono::steady_clock::now() + std::chrono::nanoseconds(kEndComesWithin);
   while (!heard_all_ && !objects_.any() && std::chrono::steady_clock::now() < end)
     co_await heard_.wait(kEndComesWithin);
   co_return heard_all_&& objects_.size() == 0 && !rejects_;
 }
 
-Task<void> Conversation::begin() {
+Task<void> DuplexExchange::begin() {
   ops::HttpResponse head{.content_type = "application/json", .body = {}};
   head.fields = {{"X-Accel-Buffering", "no"}};
   gone_ = !co_await async::ended<bool>([&](auto done) { exchange_.begin(std::move(head), done); });
 }
 
-Task<void> Conversation::write() {
+Task<void> DuplexExchange::write() {
   const async::Busy busy(writing_);
   while (!responses_.empty() && !gone_) {
     std::string text = std::exchange(responses_, {});
@@ -70,20 +70,20 @@ Task<void> Conversation::write() {
   }
 }
 
-Task<bool> Conversation::say(std::string answers) {
+Task<bool> DuplexExchange::say(std::string answers) {
   responses_ += answers;
   if (!writing_) writing_now_.run(write());
   while (responses_.size() > kResponseBytesMax && !gone_) co_await said_.wait(kWordsTakenWithin);
   co_return !gone_;
 }
 
-Task<void> Conversation::discard() {
+Task<void> DuplexExchange::discard() {
   (void)co_await async::ended<bool>([&](auto done) { exchange_.confirm(done); });
   said_.ring();
 }
 
 // Drains the input, because closing a socket with unread data makes the kernel discard the last response.
-Task<void> Conversation::end() {
+Task<void> DuplexExchange::end() {
   while (writing_ && !gone_) co_await said_.wait(kWordsTakenWithin);
   if (heard_all_ && !rejects_) co_return;
   if (heard_all_ && !gone_) {

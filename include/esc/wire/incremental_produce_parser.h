@@ -31,7 +31,7 @@ struct ProduceFields {
   std::uint32_t record_bytes = 0;
 };
 
-class ProduceCutter {
+class IncrementalProduceParser {
  public:
   enum class Step : std::uint8_t {
     more,       // all input was consumed, and the next step needs more

@@ -1,4 +1,4 @@
-#include "tls_line.h"
+#include "tls_client_session.h"
 
 #include <arpa/inet.h>
 #include <openssl/err.h>
@@ -44,20 +44,20 @@ bool expect_host(SSL* ssl, const Access& access, const std::string& host) {
 
 }  // namespace
 
-void TlsLine::Free::operator()(ssl_ctx_st* context) const {
+void TlsClientSession::Free::operator()(ssl_ctx_st* context) const {
   SSL_CTX_free(context);
 }
 
-void TlsLine::Free::operator()(ssl_st* ssl) const {
+void TlsClientSession::Free::operator()(ssl_st* ssl) const {
   SSL_free(ssl);
 }
 
-TlsLine::~TlsLine() = default;
+TlsClientSession::~TlsClientSession() = default;
 
-std::expected<std::unique_ptr<TlsLine>, std::string> TlsLine::open(const Access& access,
-                                                                   const std::string& host) {
+std::expected<std::unique_ptr<TlsClientSession>, std::string> TlsClientSession::open(
+    const Access& access, const std::string& host) {
   ERR_clear_error();
-  std::unique_ptr<TlsLine> line(new TlsLine);
+  std::unique_ptr<TlsClientSession> line(new TlsClientSession);
   line->context_.reset(SSL_CTX_new(TLS_client_method()));
   SSL_CTX* const context = line->context_.get();
   if (context == nullptr || SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1)
@@ -82,8 +82,8 @@ std::expected<std::unique_ptr<TlsLine>, std::string> TlsLine::open(const Access&
   return line;
 }
 
-int TlsLine::on_certificate_request(ssl_st* ssl, void* context) {
-  TlsLine& line = *static_cast<TlsLine*>(context);
+int TlsClientSession::on_certificate_request(ssl_st* ssl, void* context) {
+  TlsClientSession& line = *static_cast<TlsClientSession*>(context);
   line.certificate_requested_ = true;
   if (!line.certificate_) return 1;
   const Status status = load_client_certificate(ssl, *line.certificate_);
@@ -91,7 +91,7 @@ int TlsLine::on_certificate_request(ssl_st* ssl, void* context) {
   return status ? 1 : 0;
 }
 
-std::string TlsLine::server_certificate() const {
+std::string TlsClientSession::server_certificate() const {
   X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
   const std::unique_ptr<BIO, decltype(&BIO_free)> text(BIO_new(BIO_s_mem()), BIO_free);
   if (certificate == nullptr || PEM_write_bio_X509(text.get(), certificate) != 1) return {};
@@ -100,11 +100,11 @@ std::string TlsLine::server_certificate() const {
   return {data, static_cast<std::size_t>(bytes)};
 }
 
-bool TlsLine::is_open() const {
+bool TlsClientSession::is_open() const {
   return SSL_is_init_finished(ssl_.get()) != 0;
 }
 
-ClientError TlsLine::failure() const {
+ClientError TlsClientSession::failure() const {
   using Kind = ClientError::Kind;
   const auto because = [](Kind kind, std::string cause) {
     return ClientError{.kind = kind, .code = Errc::unsupported, .cause = std::move(cause)};
@@ -120,7 +120,7 @@ ClientError TlsLine::failure() const {
   return because(Kind::no_agreement, failure_);
 }
 
-bool TlsLine::take(std::size_t bytes, Inbox& inbox) {
+bool TlsClientSession::take(std::size_t bytes, Inbox& inbox) {
   constexpr std::byte kAlert{21};
   constexpr std::byte kHandshake{22};
   heard_tls_ = heard_tls_ || input_[0] == kHandshake || input_[0] == kAlert;
@@ -147,7 +147,7 @@ bool TlsLine::take(std::size_t bytes, Inbox& inbox) {
   }
 }
 
-bool TlsLine::say(ByteView bytes) {
+bool TlsClientSession::say(ByteView bytes) {
   if (bytes.empty()) return true;
   ERR_clear_error();
   std::size_t said = 0;
@@ -159,7 +159,7 @@ bool TlsLine::say(ByteView bytes) {
   return true;
 }
 
-void TlsLine::collect_output() {
+void TlsClientSession::collect_output() {
   BIO* const from = SSL_get_wbio(ssl_.get());
   const std::size_t fresh = BIO_ctrl_pending(from);
   if (fresh == 0) return;
@@ -168,7 +168,7 @@ void TlsLine::collect_output() {
   (void)BIO_read(from, output_.data() + before, static_cast<int>(fresh));
 }
 
-void TlsLine::sent(std::size_t bytes) {
+void TlsClientSession::sent(std::size_t bytes) {
   sent_ += bytes;
   if (sent_ < output_.size()) return;
   output_.clear();

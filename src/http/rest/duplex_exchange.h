@@ -16,14 +16,14 @@
 
 namespace esc::http {
 
-class Conversation {
+class DuplexExchange {
  public:
   static constexpr std::size_t kObjectBytesMax = 2 * kMiB;
   static constexpr std::size_t kResponseBytesMax = 4 * kMiB;  // buffered for a client that is not reading yet
 
-  Conversation(Kafka& kafka, ops::HttpExchange& exchange);
-  Conversation(const Conversation&) = delete;
-  Conversation& operator=(const Conversation&) = delete;
+  DuplexExchange(Kafka& kafka, ops::HttpExchange& exchange);
+  DuplexExchange(const DuplexExchange&) = delete;
+  DuplexExchange& operator=(const DuplexExchange&) = delete;
 
   // Waits for at least one object and returns the text of all that have arrived, or an empty string at the
   // end of the body. An object that is too long causes an error and ends the input.

@@ -19,15 +19,15 @@ struct ssl_st;
 
 namespace esc::client {
 
-class TlsLine {
+class TlsClientSession {
  public:
   // Starts a session with `host`, a name or an IP address. output() then holds the ClientHello. Returns an
   // error message if the trust store cannot be loaded.
-  [[nodiscard]] static std::expected<std::unique_ptr<TlsLine>, std::string> open(const Access& access,
-                                                                                 const std::string& host);
-  ~TlsLine();
-  TlsLine(const TlsLine&) = delete;
-  TlsLine& operator=(const TlsLine&) = delete;
+  [[nodiscard]] static std::expected<std::unique_ptr<TlsClientSession>, std::string> open(
+      const Access& access, const std::string& host);
+  ~TlsClientSession();
+  TlsClientSession(const TlsClientSession&) = delete;
+  TlsClientSession& operator=(const TlsClientSession&) = delete;
 
   // Returns true once the handshake is complete and the server is verified.
   [[nodiscard]] bool is_open() const;
@@ -53,7 +53,7 @@ class TlsLine {
     void operator()(ssl_ctx_st* context) const;
     void operator()(ssl_st* ssl) const;
   };
-  TlsLine() = default;
+  TlsClientSession() = default;
   void collect_output();
   static int on_certificate_request(ssl_st* ssl, void* context);
 

@@ -18,7 +18,7 @@
 namespace esc::coord {
 
 template <class Completion>
-class Ledger {
+class ProposalQueue {
  public:
   Completion& propose(std::vector<std::byte> command, Completion completion) {
     return entries_.emplace_back(std::move(command), Index(0), std::move(completion)).completion;
