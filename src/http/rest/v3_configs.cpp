@@ -6,6 +6,7 @@
 #include "../handlers.h"
 #include "esc/async_client/configs.h"
 #include "esc/async_client/topic_directory.h"
+#include "esc/base/setting_aliases.h"
 #include "v3.h"
 
 namespace esc::http {
@@ -177,7 +178,7 @@ Task<HandlerResult> v3_config(Call& call) {
   const auto reply = co_await async_client::describe_configs(call.kafka, owned->owner);
   if (!reply) co_return std::unexpected(reply.error());
   const auto& configs = reply->message.results[0].configs;
-  const auto found = std::ranges::find(configs, std::string_view(call.parts.back()), &Config::name);
+  const auto found = std::ranges::find(configs, released_setting_name(call.parts.back()), &Config::name);
   if (found == configs.end())
     co_return reject(404, 40403, owned->owner.shown() + ": there is no setting " + call.parts.back());
   co_return json_response(config_json(call, *owned, *found));

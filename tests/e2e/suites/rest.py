@@ -143,7 +143,7 @@ def settings_of_brokers_through_any_node(context: Context) -> None:
     _, webs = start(context)
     base = path("v3", "clusters", webs[0].get("/v3/clusters")["data"][0]["cluster_id"])
     all_brokers, second = f"{base}/broker-configs/log.retention.ms", f"{base}/brokers/2/configs/log.retention.ms"
-    check(webs[0].get(second)["is_default"], "nobody has set it")
+    check(all(webs[0].get(target)["is_default"] for target in (second, f"{base}/brokers/2/configs/kafka.when_isolated")), "both have defaults")
     check_equal(webs[0].ask("PUT", all_brokers, {"value": "7200000"}).status, 204, "for all brokers")
     check_equal(webs[2].ask("PUT", second, {"value": "3600000"}).status, 204, "for one broker")
 
