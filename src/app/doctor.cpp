@@ -30,7 +30,7 @@ Finding evaluate_cpus(const Result<topo::Plan>& plan) {
   }
   Finding finding{.subject = "CPUs",
                   .event = "",
-                  .says = fmt::format("{} data core{} on CPUs {}, other threads on {}", plan->cores.size(),
+                  .says = fmt::format("{} data core{} on CPU {}, other threads on CPU {}", plan->cores.size(),
                                       plan->cores.size() == 1 ? "" : "s", plan->data_cpus.to_string(),
                                       plan->housekeeping_cpus.to_string())};
   if (plan->warnings.empty()) return finding;

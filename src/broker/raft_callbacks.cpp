@@ -25,7 +25,7 @@ Status evaluate(bool known, RaftGroupId group, Index index) {
   return fail(Errc::unsupported, "entry " + std::to_string(index.value()) + " of Raft group " +
                                      std::to_string(group.value()) +
                                      " is a command that this release (" ESC_VERSION
-                                     ") does not know: start the newer release that wrote it");
+                                     ") does not support; start the newer release that wrote it");
 }
 
 }  // namespace

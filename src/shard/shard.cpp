@@ -494,7 +494,7 @@ void Shard::look_for_users() {
   const std::string fix =
       too_early
           ? "first run esctl cluster upgrade --finalize, which must reach every node without authentication; "
-            "until then, set kafka.require_authentication = false and kafka.authorization = off"
+            "until then, disable authentication and authorization in the [kafka] section"
           : "run this command on this machine, as root or as the user that runs escd: esctl user --socket " +
                 options_.own_socket + " create NAME --administrator";
   log_.warn("no_users", {{"cause", "authentication is required, but no user exists yet"}, {"fix", fix}});

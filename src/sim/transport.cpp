@@ -41,7 +41,7 @@ void SimTransport::detach(io::ConnectionId connection) {
   Network::EndPtr* const end = loop_.find(connection);
   if (end == nullptr || (*end)->closing) return;
   ESC_ASSERT_MSG((*end)->connected && !(*end)->sending && !(*end)->paused,
-                 "only a quiet connection can change hands");
+                 "only an idle connection can be detached");
   loop_.post({.kind = SimLoop::Ready::Kind::detached, .connection = connection});
 }
 

@@ -32,6 +32,8 @@ std::optional<std::uint32_t> checksum_of(const replica::FrameRing& ring, Index i
 }
 
 void size_log(const Scenario& s, replica::RaftGroupOptions& group) {
+  group.store.punch_bytes = 8 * kKiB;       // segments are small here
+  group.store.direct_bytes_min = 4 * kKiB;  // and so are appends
   group.wal.cluster_id = kClusterNumber;
   group.wal.node = group.node;
   group.wal.segment_bytes = s.wal_segment_bytes;
@@ -96,8 +98,6 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   options.seed = prng_.next();
 
   replica::RaftGroupOptions& group = options.group;
-  group.store.punch_bytes = 8 * kKiB;       // segments are small here
-  group.store.direct_bytes_min = 4 * kKiB;  // and so are appends
   group.node = node();
   group.level_max = ran_;
   for (std::uint32_t member = 1; lists_others && booted_as_ != Role::joining && member <= s.nodes; ++member)

@@ -123,7 +123,8 @@ Result<Health> examine(const Options& options) {
     health.canary = std::move(*canary);
   }
   if (health.report.without_leader > 0)
-    unhealthy.push_back(fmt::format("{} partitions have no leader", health.report.without_leader));
+    unhealthy.push_back(fmt::format("{} partition{} no leader", health.report.without_leader,
+                                    health.report.without_leader == 1 ? " has" : "s have"));
   return health;
 }
 
@@ -301,8 +302,9 @@ std::string status_text(const Health& health) {
     text += client::capitalized(client::stops_text(health.told, report.nodes.size())) + "\n";
   text += report.topics < 0 ? "The topics are unknown because no reachable node has had contact with a "
                               "majority since it started\n"
-                            : fmt::format("{} topics, {} partitions, {} without a leader\n", report.topics,
-                                          report.partitions, report.without_leader);
+                            : fmt::format("{} topic{}, {} partition{}, {} without a leader\n", report.topics,
+                                          report.topics == 1 ? "" : "s", report.partitions,
+                                          report.partitions == 1 ? "" : "s", report.without_leader);
   if (const std::string next = report.groups_to_do(); !next.empty()) text += next + "\n";
   text += "\n";
   Table nodes({{"NODE", right},

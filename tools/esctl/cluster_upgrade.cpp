@@ -87,7 +87,7 @@ Json to_json(const wire::UpgradeResponse& answer) {
 }
 
 std::string next_step(const wire::UpgradeResponse& answer) {
-  if (answer.level >= answer.level_max) return "No upgrade is pending.";
+  if (answer.level >= answer.level_max) return "The upgrade is complete.";
   if (!can_follow(answer))
     return "Not ready to finalize. Upgrade the nodes that support only a lower feature level, and start the "
            "nodes whose feature level is unknown.";

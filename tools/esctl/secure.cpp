@@ -131,9 +131,8 @@ void say_result(const SecureProbe& probe, const SecurePlan& plan) {
                           "Remove each of them from\n"
                           "kafka.listeners, or configure it to require TLS and authentication:\n" +
                               remaining);
-  say("ACLs control what each client may do. Create them with esctl acl. To log the requests that they "
-      "would\n"
-      "deny, run esctl config set kafka.authorization=observe.");
+  say("ACLs control what each client may do. Create them with esctl acl. If authorization is still off,\n"
+      "esctl config set kafka.authorization=observe logs the requests that the ACLs would deny.");
 }
 
 Json ports_json(const std::vector<PlaintextPort>& ports) {

@@ -78,7 +78,7 @@ std::string remaining_clients_text(const RemainingClients& remaining) {
         "\nThese clients use kafka.listen, or have used it recently. OPEN and CLOSED count connections.\n\n" +
         client_table(remaining.clients);
   } else if (remaining.complete && !remaining.observed_ms.empty()) {
-    text = "\nNo client has used kafka.listen recently.\n";
+    text = "\nNo client has used the main listener (kafka.listen) recently.\n";
   }
   if (!remaining.observed_ms.empty()) {
     text += fmt::format(

@@ -46,7 +46,7 @@ Status delete_records(const Options& options, const std::string& topic, const Fo
     if (!client::passes(code) || std::chrono::steady_clock::now() >= deadline) {
       const bool compacted = code == wire::ErrorCode::policy_violation;
       return std::unexpected(
-          server_error(what, code, compacted ? "a compacted topic keeps the newest record of each key" : ""));
+          server_error(what, code, compacted ? "records cannot be deleted from a compacted topic" : ""));
     }
     std::this_thread::sleep_for(kLeaderPause);
   }

@@ -121,13 +121,13 @@ void Clients::evict_stalled(Nanos now) {
     const Nanos stalled = now - connection.last_progress(now);
     if (stalled < time_limit) return;
     context_.metrics().evictions.add();
-    context_.log().log_limited(context_.client_limiter(), obs::LogLevel::warn, "client_evicted",
-                               {{"client", connection.client().address},
-                                {"reason", connection.sending() ? "the client does not read its responses"
-                                                                : "the client does not finish its request"},
-                                {"holds_bytes", held},
-                                {"stalled_ms", stalled / kMillisecond},
-                                {"evictions_total", context_.metrics().evictions.value()}});
+    context_.log().log_limited(
+        context_.client_limiter(), obs::LogLevel::warn, "client_evicted",
+        {{"client", connection.client().address},
+         {"reason", connection.sending() ? "does not read its answers" : "does not finish its request"},
+         {"holds_bytes", held},
+         {"stalled_ms", stalled / kMillisecond},
+         {"evictions_total", context_.metrics().evictions.value()}});
     connection.close();
   });
 }

@@ -140,9 +140,8 @@ constexpr std::array kTopicFileKeys = {
 constexpr std::array kGroupKeys = {
     ConsumerGroupKey{"consumer.heartbeat.interval.ms", &coord::ConsumerTimes::heartbeat_interval_ms, 100,
                      60'000, "Heartbeat interval of members that use group.protocol=consumer"},
-    ConsumerGroupKey{
-        "consumer.session.timeout.ms", &coord::ConsumerTimes::session_timeout_ms, 1'000, 1'800'000,
-        "A member that uses group.protocol=consumer is removed after this time without a heartbeat"},
+    ConsumerGroupKey{"consumer.session.timeout.ms", &coord::ConsumerTimes::session_timeout_ms, 1'000,
+                     1'800'000, "Session timeout of members that use group.protocol=consumer"},
 };
 
 template <class Keys>
