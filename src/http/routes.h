@@ -13,8 +13,12 @@
 
 namespace esc::http {
 
-// The kind of access that a route needs. `none` is public, `enters` is a login or logout, and `watches` reads
-// metrics. `reads` and `changes` read and modify the cluster's data.
+// The kind of access that a route needs:
+// - `none`: the route is public.
+// - `enters`: the route logs a user in or out.
+// - `watches`: the route reads metrics.
+// - `reads`: the route reads the cluster's data.
+// - `changes`: the route modifies the cluster's data.
 enum class Effect : std::uint8_t { none, enters, watches, reads, changes };
 
 struct Route {
@@ -37,8 +41,9 @@ struct Found {
 [[nodiscard]] Found find_route(std::string_view method, std::string_view path);
 
 [[nodiscard]] std::map<std::string, std::string> query_of(std::string_view target);
-// Returns the query parameters. For a read-only POST, it adds the form fields of the body, because the
-// offsets of many partitions can exceed the maximum length of a URL.
+// Returns the query parameters. For a POST request that only reads data, the result also includes the form
+// fields of the body. Clients use such a POST when their parameters, such as the offsets of many partitions,
+// are too long for a URL.
 [[nodiscard]] Outcome<std::map<std::string, std::string>> parameters_of(const ops::HttpRequest& request,
                                                                         Effect effect);
 [[nodiscard]] inline std::string_view path_of(std::string_view target) {

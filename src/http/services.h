@@ -34,24 +34,24 @@ struct SharedServices {
   const SiteOptions& options;
   const monitor::LocalNode local;
   async_client::Connector connector;
-  // A client with the node's own identity. No user's ACLs filter its responses, so a handler must not pass
-  // them on to HTTP clients.
+  // A Kafka client that authenticates as the node itself. The responses that it receives are not filtered by
+  // any user's ACLs, so a handler must not pass them on to HTTP clients.
   Kafka nodes;
   const std::shared_ptr<async_client::LinkPool> links =
-      std::make_shared<async_client::LinkPool>();  // for the requests of clients
+      std::make_shared<async_client::LinkPool>();  // broker connections used on behalf of HTTP clients
   HttpAuthenticator http_authenticator;
   SingleSignOn single_sign_on;
   const ClientAddresses addresses;
   search::ScanThrottle scan_throttle;
   monitor::Survey survey;
   std::size_t streams = 0;  // the number of open streams
-  // Counts the requests for a page of records that are in progress, so that they can divide one memory
-  // budget. Each request holds a copy of this pointer until its response is sent, and use_count() counts the
-  // copies.
+  // Counts the running requests that read a page of records. These requests divide one memory budget among
+  // themselves. Each request holds a copy of this pointer until its response is sent, and use_count() counts
+  // the copies.
   const std::shared_ptr<void> page = std::make_shared<char>();
 };
 
-// The state that a user shares between all client addresses.
+// The state of one user that does not depend on the address from which the user connects.
 struct UserServices {
   explicit UserServices(SharedServices& shared_services)
       : consumers(shared_services.nodes, shared_services.options.consumer_idle),
@@ -86,7 +86,8 @@ class Services {
   SharedServices& shared_services;
   const std::string subject;  // names the user in reports about limits
   const SiteOptions& options;
-  const std::shared_ptr<Kafka> shared_kafka;  // for consumer instances, which can outlive this object
+  // Owns `kafka`. Consumer instances share the ownership, because they can outlive this object.
+  const std::shared_ptr<Kafka> shared_kafka;
   Kafka& kafka;
   async_client::Producers& producers;
   Consumers& consumers;
@@ -95,16 +96,17 @@ class Services {
   async_client::TopicDirectory catalog;
   ResponseCache shared;
   monitor::State state;
-  bool may_watch = false;  // the broker's last decision about Describe on the cluster
+  bool may_watch = false;  // true if the user had Describe permission on the cluster at the last check
   std::shared_ptr<const monitor::Permissions> last_permissions = std::make_shared<monitor::Permissions>();
 };
 
-// Creates and caches the Services of each recent caller.
+// Creates and caches the Services of each recent caller. A caller is a combination of user, user groups and
+// client address.
 class ServicesByUser {
  public:
   static constexpr std::size_t kUsersMax = 256;  // the limit on users that are active at the same time
-  // Beyond this number of callers, the least recently used one without a request in progress loses its
-  // caches.
+  // The number of callers whose Services are cached. When the cache is full, it evicts the least recently
+  // seen caller that has no request in progress.
   static constexpr std::size_t kCallersKept = 512;
 
   explicit ServicesByUser(SharedServices& shared_services) : shared_services_(shared_services) {
@@ -112,7 +114,7 @@ class ServicesByUser {
   }
 
   // Returns the Services for this user at the client address `host`, and creates them if necessary. Fails if
-  // kUsersMax other users are active, unless the client is anonymous.
+  // kUsersMax other users are active. Anonymous clients are exempt from that limit.
   [[nodiscard]] Outcome<std::shared_ptr<Services>> of(const AuthenticatedUser& visitor,
                                                       const std::string& host);
 

@@ -25,21 +25,25 @@ class Issuers;
 
 namespace esc::http {
 
-// The kinds of requests that the HTTP port allows. If authentication is required, `read` and `changes` apply
-// only to authenticated users. /livez and /readyz are always open.
+// The kinds of requests that the HTTP port allows. `read` allows requests that read the cluster's data.
+// `changes` additionally allows requests that modify it, such as creating a topic. If the node requires
+// authentication, a client must also authenticate before it can make either kind of request. /livez and
+// /readyz are always open.
 struct Access {
   bool read = false;
   bool changes = false;
-  bool metrics = false;         // /metrics is open even if authentication is required
-  bool takes_passwords = true;  // true if the port uses TLS or is reachable only from this machine
+  bool metrics = false;  // if true, /metrics never requires authentication
+  // True if clients may send passwords. This requires a port that uses TLS or is reachable only from this
+  // machine.
+  bool takes_passwords = true;
   // Host names that browsers may use for this node. IP addresses and localhost are always accepted.
   std::vector<std::string> host_names{};
 };
 
 struct SiteOptions {
   Access access;
-  // Returns true if unauthenticated clients get only the login page. It is called on the HTTP server's
-  // thread, and its result may change at any time.
+  // Returns true if clients must authenticate. Unauthenticated clients then get only the login page. The
+  // function is called on the HTTP server's thread, and its result may change at any time.
   std::function<bool()> requires_authentication = [] { return false; };
   std::function<ops::HttpResponse()> metrics_page{};  // renders /metrics
   std::int32_t node = 0;                              // this node's id

@@ -1,8 +1,12 @@
-// The interface of a core's datagram port. The core's peer links share the port for the datagram path, which
-// sends small messages over UDP with TCP as the fallback. The implementations use kernel UDP, AF_XDP, DPDK or
-// the simulator. A datagram may be lost, duplicated, corrupted or reordered.
+// The interface of a core's datagram port. Nodes can send small messages to each other over UDP, with TCP as
+// the fallback. This feature is called the datagram path. All of a core's links to other nodes use the same
+// port.
 //
-// Each datagram begins with an 8-byte token that selects its handler.
+// The implementations use kernel UDP, AF_XDP, DPDK or the simulator. A datagram may be lost, duplicated,
+// corrupted or reordered.
+//
+// Each datagram begins with an 8-byte token. The port delivers the datagram to the handler that was
+// registered for that token with listen().
 //
 // Threading: a port belongs to one core. The event loop calls the handlers, which may call send().
 #pragma once

@@ -44,11 +44,14 @@ struct OpenFlags {
 // object again.
 struct DiskOp {
   enum class Kind : std::uint8_t {
-    open,        // opens `path` with `flags` and sets `file`
-    close,       // closes `file`
-    read,        // reads `file` at `offset` into `buffer`; short only at the end of the file
-    write,       // writes all of `buffer` or `pieces` to `file` at `offset`, or fails
-    sync_data,   // fdatasync on `file`; with `uncached`, then evicts `length` bytes at `offset`
+    open,   // opens `path` with `flags` and sets `file`
+    close,  // closes `file`
+    // Reads from `file` at `offset` into `buffer`. It fills the whole buffer unless the file ends first.
+    read,
+    write,  // writes all of `buffer` or `pieces` to `file` at `offset`, or fails
+    // Calls fdatasync on `file`. If `uncached` is set, the operation then evicts `length` bytes, starting at
+    // `offset`, from the page cache.
+    sync_data,
     sync_range,  // starts write-back of `length` bytes at `offset`; does not make them durable
     truncate,    // sets the size of `file` to `length`
     allocate,    // allocates `length` bytes at `offset`, growing the file; new space reads as zeros
@@ -65,17 +68,18 @@ struct DiskOp {
   FileHandle file{};
   std::uint64_t offset = 0;
   std::uint64_t length = 0;
-  // For write and sync_data, a hint to evict the data from the page cache after write-back. The flag is
-  // cleared if the kernel does not support uncached writes.
+  // A hint to evict the data from the page cache once it is on disk. It applies to `write` and `sync_data`. A
+  // write operation resets this flag to false if the kernel does not support uncached writes (RWF_DONTCACHE).
   bool uncached = false;
-  ByteSpan buffer{};                       // read target, or write source (not modified)
-  std::span<const struct iovec> pieces{};  // write source when buffer is empty; at most IOV_MAX
-  const char* path = nullptr;              // NUL-terminated
+  ByteSpan buffer{};  // read target, or write source (not modified)
+  // The data to write if `buffer` is empty. The list has at most IOV_MAX elements.
+  std::span<const struct iovec> pieces{};
+  const char* path = nullptr;  // NUL-terminated
   const char* path2 = nullptr;
   Done done = nullptr;
   void* context = nullptr;  // for the caller
 
-  // Results, valid in `done`.
+  // The results of the operation. They are valid when `done` is called.
   Errc error = Errc::ok;
   int os_error = 0;
   std::uint64_t transferred = 0;
@@ -89,11 +93,12 @@ struct DiskOp {
 class Disk {
  public:
   virtual ~Disk() = default;
-  // Queues the operation. The call never blocks or fails. The implementation continues short reads and
-  // writes. Operations on the same file may complete in any order.
+  // Queues the operation. The call never blocks or fails. If the kernel transfers only part of the data, the
+  // implementation submits the rest automatically. Operations on the same file may complete in any order.
   virtual void submit(DiskOp& op) = 0;
-  // Registers the source memory of O_DIRECT writes, so that the kernel pins it only once. Call it only at
-  // startup. Registration is a hint and may fail silently if locked memory is limited.
+  // Registers a memory region that holds the data for O_DIRECT writes. The kernel then pins the region once
+  // instead of for every write. Call this function only at startup. Registration is a hint and may fail
+  // silently if locked memory is limited.
   virtual void register_memory(ByteSpan region) = 0;
 };
 
@@ -103,8 +108,10 @@ struct DirectoryEntry {
   bool is_directory = false;
 };
 
-// Blocking file access for startup and offline tools. Error messages include the path. Opening an existing
-// file for writing waits for any direct writes that a killed process left in flight.
+// Blocking file access for startup and offline tools. Error messages include the path.
+//
+// The kernel may still be executing the O_DIRECT writes of a process that was killed. When open() opens an
+// existing file for writing, it waits until such writes have finished.
 class Files {
  public:
   virtual ~Files() = default;

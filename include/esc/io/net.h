@@ -11,9 +11,10 @@
 
 namespace esc::io {
 
-// The number and size of the small reserve buffers. When all regular receive buffers are in use, each client
-// connection receives into one small buffer at a time. There are enough for thousands of connections to hold
-// one each. Their ReceiveLoan indexes follow those of the regular buffers.
+// The number and size of the small receive buffers that the event loop keeps in reserve. When all regular
+// receive buffers are in use, each client connection receives into one small buffer at a time. There are
+// enough for thousands of connections to hold one each. In ReceiveLoan::buffer, the small buffers are
+// numbered after the regular ones.
 inline constexpr std::uint32_t kShortReceiveBuffers = 16 * 1024;
 inline constexpr std::uint32_t kShortReceiveBytes = 4096;
 
@@ -50,7 +51,9 @@ class Net : public Streams {
   [[nodiscard]] virtual std::string peer_alternative_names(ConnectionId) { return {}; }
 
   struct CertificateEnd {
-    std::string_view listener;  // empty for the node's default certificate; lives as long as this Net
+    // The name of the listener that presents the certificate, or empty for the node's default certificate.
+    // The view is valid for the lifetime of this Net.
+    std::string_view listener;
     WallMs end = 0;
   };
   // Returns the expiry time of each certificate that the node presents to clients.

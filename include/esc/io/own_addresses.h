@@ -8,10 +8,12 @@
 namespace esc::io {
 
 enum class HostPlace : std::uint8_t {
-  here,            // an address of this machine, or a name that resolves to one
-  named_loopback,  // a name that resolves only to loopback addresses, like the host name on Debian
-  elsewhere,       // an address that this machine cannot bind
-  unknown,         // the name does not exist, or no name server responded
+  here,  // an address of this machine, or a name that resolves to one
+  // A name that resolves only to loopback addresses. For example, Debian maps the machine's host name to
+  // 127.0.1.1.
+  named_loopback,
+  elsewhere,  // an address that this machine cannot bind
+  unknown,    // the name does not exist, or no name server responded
 };
 [[nodiscard]] HostPlace find_host(const std::string& host);
 // Returns true for a loopback address or a name reserved for one, such as localhost. Does not resolve names.

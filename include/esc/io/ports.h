@@ -63,8 +63,9 @@ struct PortRequest {
   bool zero_copy = false;  // use the zero-copy mode of AF_XDP
 };
 [[nodiscard]] Result<Ports> open_udp_ports(const PortRequest& wanted);
-// Opens AF_XDP ports. An XDP program redirects their datagrams and passes all other packets to the kernel.
-// The program is detached when the ports are destroyed or the process exits.
+// Opens AF_XDP ports and attaches an XDP program to the interface. The program redirects the datagrams that
+// are addressed to these ports, and passes all other packets to the kernel's network stack. The program is
+// detached when the ports are destroyed or the process exits.
 [[nodiscard]] Result<Ports> open_xdp_ports(const PortRequest& wanted);
 // Checks whether this process is allowed to open AF_XDP ports, without changing any interface.
 [[nodiscard]] Status may_open_xdp_ports();

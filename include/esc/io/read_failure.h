@@ -1,10 +1,11 @@
-// Classifies the errno of a failed read. If the device has lost the data, the result is Errc::corruption,
-// which is repaired in the same way as a checksum mismatch. Any other failure is Errc::io_error. This applies
-// only to reads, because a failed write or sync is not recoverable.
+// Classifies the errno of a failed read. If the device has lost the data, the result is Errc::corruption, and
+// the node repairs the data as it would after a checksum mismatch. Any other failure is Errc::io_error.
+// Failed writes and syncs are not classified, because they are never recoverable.
 //
-// Linux reports a medium error as ENODATA, or as EIO through the page cache, and mismatched protection
-// information as EILSEQ (see blk_status_to_errno in blk-core.c). File systems report failures of their own
-// checksums as EBADMSG or EUCLEAN.
+// Linux reports an unreadable sector (a medium error) as ENODATA, or as EIO if the read went through the page
+// cache. It reports a mismatch of the device's integrity data (protection information) as EILSEQ. See
+// blk_status_to_errno in blk-core.c. File systems report failures of their own checksums as EBADMSG or
+// EUCLEAN.
 #pragma once
 
 #include <cerrno>

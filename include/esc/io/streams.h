@@ -24,7 +24,8 @@ struct ConnectionId {
   bool operator==(const ConnectionId&) const = default;
 };
 
-// A connection that no core serves yet, because it has just been accepted or detached.
+// A connection that no core serves yet. It has just been accepted, or a core has released it with
+// Transport::detach().
 struct AcceptedSocket {
   std::intptr_t handle = -1;  // a file descriptor for TCP; opaque for other transports
   ListenerId listener;        // the listener that accepted a client connection

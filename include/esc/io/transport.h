@@ -14,9 +14,9 @@ class TransportHandler : public ConnectionHandler {
   // Completes detach() and passes ownership of the socket to the handler. It is called instead of
   // on_closed(). All bytes received so far have been delivered, and later bytes stay in the socket.
   virtual void on_detached(AcceptedSocket) {}
-  // Reports that zero-copy sending (see allow_zero_copy()) has been turned off for this connection. `copied`
-  // is true if the kernel copied the data anyway, as on loopback, and false if it rejected zero-copy sends.
-  // No data is lost.
+  // Reports that zero-copy sending (see allow_zero_copy()) has been turned off for this connection. No data
+  // is lost. `copied` gives the reason. It is true if the kernel accepted a zero-copy send but still copied
+  // the data, as it does on the loopback interface. It is false if the kernel rejected zero-copy sends.
   virtual void on_zero_copy_ended(bool /*copied*/) {}
 };
 
@@ -29,8 +29,8 @@ class Transport : public Streams {
                                                      AcceptHandler& handler) = 0;
   virtual void stop_listening() = 0;
   // These work like Net::adopt() and Net::connect(). The connection closes with Errc::timeout if the peer
-  // acknowledges nothing for about `silence_ms`, even while idle. A value of 0 selects the timeout of client
-  // connections.
+  // sends no TCP acknowledgment for about `silence_ms`. An unreachable peer is detected on an idle connection
+  // too. If `silence_ms` is 0, the timeout is the same as for client connections.
   [[nodiscard]] virtual std::expected<ConnectionId, Errc> adopt(AcceptedSocket socket,
                                                                 TransportHandler& handler,
                                                                 std::uint32_t silence_ms) = 0;

@@ -38,8 +38,10 @@ namespace esc::io {
 class Port;
 
 struct LoopOptions {
-  std::uint32_t submission_entries = 256;   // power of two
-  std::uint32_t completion_entries = 4096;  // power of two, 4-8 times the usual number of requests
+  std::uint32_t submission_entries = 256;  // power of two
+  // The size of the completion queue. It must be a power of two, and should be 4 to 8 times the usual number
+  // of io_uring requests in flight.
+  std::uint32_t completion_entries = 4096;
   std::uint32_t connections_max = 10'000;
   std::uint32_t receive_buffers = 128;  // power of two, at most 32768
   std::uint32_t receive_buffer_bytes = 64 * 1024;
@@ -52,9 +54,9 @@ struct LoopOptions {
   std::vector<std::uint32_t> worker_cpus{};  // CPU affinity of the workers; empty for the default
   std::uint32_t listen_backlog = 1024;
   std::uint32_t tcp_user_timeout_ms = 180'000;  // TCP_USER_TIMEOUT of client connections
-  // The smallest send that uses zero copy on connections that allow it; 0 disables zero copy. For smaller
-  // sends, copying is cheaper than pinning pages, handling a second completion and waiting for the
-  // acknowledgment.
+  // The minimum size of a zero-copy send (see Transport::allow_zero_copy()). A value of 0 disables zero copy.
+  // For smaller sends, copying is cheaper than pinning pages, handling a second completion and waiting for
+  // the acknowledgment.
   std::uint32_t zero_copy_bytes_min = 256 * 1024;
   // The longest round-trip time at which zero copy is used. A zero-copy send delays on_sent(), and thus the
   // next send, by one round trip.
@@ -64,7 +66,8 @@ struct LoopOptions {
   obs::Histogram* direct_write_times = nullptr;  // optional metric, in nanoseconds
   std::string data_directory{};                  // used to report disk space; see disk_report.h
   std::string log_directory{};                   // WAL directory; empty means data_directory
-  Nanos sleep_max = 100 * kMillisecond;          // longest wait; bounds the cost of a lost wake-up
+  // The longest time for which one poll() sleeps. If a wake-up is lost, work is delayed by at most this time.
+  Nanos sleep_max = 100 * kMillisecond;
   // If true, an idle iteration yields the CPU while a durable write is in flight, because the kernel may need
   // this CPU to complete the write. Intended for callers that spin on poll(0).
   bool spin_yield = false;
@@ -92,7 +95,7 @@ struct LoopStats {
   std::uint64_t direct_writes = 0;        // the disk_writes that were durable WAL writes
   std::uint64_t direct_write_ns = 0;      // total duration of direct_writes
   std::uint64_t disk_writes_fixed = 0;    // writes from registered memory
-  std::uint64_t disk_continuations = 0;   // short transfers continued
+  std::uint64_t disk_continuations = 0;   // partial reads and writes whose remainder was resubmitted
   std::uint64_t disk_ops_delayed = 0;     // operations queued because of disk_ops_max
   std::uint64_t disk_ops_on_workers = 0;  // operations that always run on an io-wq worker
   std::uint64_t disk_errors = 0;

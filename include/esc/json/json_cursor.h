@@ -37,7 +37,7 @@ class JsonCursor {
 
  private:
   bool take(char wanted);
-  bool take_comma();  // expects no comma before the first element
+  bool take_comma();  // consumes the comma before an element; the first element needs none
   bool pass_string();
   bool pass_nested();
   bool pass_word();

@@ -10,8 +10,9 @@ namespace esc::json {
 class JsonObjects {
  public:
   void add(std::string_view part);
-  // Removes and returns the text of all complete objects, which may be empty. If the stream has anything but
-  // whitespace between objects, broken() becomes true and this function returns all buffered text.
+  // Removes and returns the text of all complete objects, or an empty string if no object is complete yet.
+  // Only whitespace is allowed between objects. If other text appears there, broken() becomes true and this
+  // function returns all buffered text.
   [[nodiscard]] std::string take();
   // Removes and returns all buffered text, including an incomplete object.
   [[nodiscard]] std::string take_rest();

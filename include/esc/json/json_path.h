@@ -19,8 +19,9 @@ using JsonPath = std::vector<std::string>;
 // Parses a path. Names may be quoted, as in a."b.c". Returns nullopt for an empty name or an unclosed quote.
 [[nodiscard]] std::optional<JsonPath> json_path(std::string_view text);
 
-// Calls `take` with the source text of each value at `path`, until `take` returns true. Returns whether it
-// did. Every element of an array on the path is searched, and null values are treated as missing.
+// Calls `take` with the source text of each value at `path`. Stops and returns true as soon as `take` returns
+// true, and returns false if that never happens. If the path passes through an array, every element is
+// searched. Null values are treated as missing.
 bool any_value_at(std::string_view json, const JsonPath& path,
                   const std::function<bool(std::string_view)>& take);
 

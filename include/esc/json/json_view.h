@@ -38,7 +38,7 @@ class JsonView {
   [[nodiscard]] std::string_view before() const {
     return {whole_, static_cast<std::size_t>(text_.data() - whole_)};
   }
-  // Returns a view of the same value whose before() is empty.
+  // Returns a view that treats this value as the whole text, so that before() returns an empty string.
   [[nodiscard]] JsonView alone() const { return {text_, text_.data()}; }
   [[nodiscard]] bool is_object() const { return text_.front() == '{'; }
   [[nodiscard]] bool is_array() const { return text_.front() == '['; }

@@ -24,18 +24,20 @@ inline constexpr std::uint32_t kEntryAlignment = 8;
 
 // Values are on disk and on the wire: never renumber.
 enum class EntryKind : std::uint8_t {
-  none = 0,               // never written; an all-zero header is not an entry
-  noop = 1,               // the first entry of a leader's term; empty body
-  batch = 2,              // one Kafka record batch, with its offset and leader epoch filled in
-  partition_create = 3,   //
-  partition_delete = 4,   //
-  partition_config = 5,   // how a partition's segments are rolled from here on
-  metadata = 6,           // a cluster metadata command (Raft group 0 only)
-  log_start = 7,          // moves a partition's log start offset
-  configuration = 8,      // members of the Raft group (raft::Configuration)
-  coordinator = 9,        // a consumer group coordinator command
-  producer_ids = 10,      // allocates a block of producer ids
-  sequence = 11,          // an idempotent producer's sequence advances without a record
+  none = 0,              // never written; an all-zero header is not an entry
+  noop = 1,              // the first entry of a leader's term; empty body
+  batch = 2,             // one Kafka record batch, with its offset and leader epoch filled in
+  partition_create = 3,  //
+  partition_delete = 4,  //
+  partition_config = 5,  // changes the settings for rolling a partition's segments
+  metadata = 6,          // a cluster metadata command (Raft group 0 only)
+  log_start = 7,         // moves a partition's log start offset
+  configuration = 8,     // members of the Raft group (raft::Configuration)
+  coordinator = 9,       // a consumer group coordinator command
+  producer_ids = 10,     // allocates a block of producer ids
+  // Advances an idempotent producer's sequence number without storing records. It replaces a batch whose
+  // records were all removed as duplicates.
+  sequence = 11,
   level = 12,             // sets the feature level (u16) from this entry on
   branch = 13,            // begins or ends a transaction's writes in this Raft group
   transactional_id = 14,  // a transaction coordinator command
@@ -49,18 +51,23 @@ inline constexpr std::uint8_t kEntryKindMax = 14;
   return static_cast<std::uint8_t>(kind) <= kEntryKindMax ? FeatureLevel(3) : kFeatureLevelMax.next();
 }
 
-// Set in EntryHeader::flags if the batch is followed by its event ids (see esc/dedup/id_block.h).
+// This bit of EntryHeader::flags means that the body has a block of event ids after the record batch. An
+// event id identifies a record for deduplication (see esc/dedup/id_block.h).
 inline constexpr std::uint8_t kEntryHasIds = 0x01;
 
 struct EntryHeader {
   std::uint32_t size = 0;  // bytes of body, unpadded
   EntryKind kind = EntryKind::none;
   std::uint8_t flags = 0;
-  std::uint16_t level_max = 0;    // in a no-op, the leader's highest supported feature level; 0 means 1
-  std::uint32_t partition = 0;    // PartitionId value; 0 when the kind has none
-  std::uint32_t dropped = 0;      // in a batch, the number of records removed as duplicates
-  std::uint64_t index = 0;        // Raft log index
-  std::int64_t timestamp_ms = 0;  // leader's wall clock at append; the only clock that apply may use
+  // In a no-op entry, this is the highest feature level that the leader supports. A stored 0 stands for
+  // feature level 1.
+  std::uint16_t level_max = 0;
+  std::uint32_t partition = 0;  // the PartitionId; 0 if the entry is not about a partition
+  std::uint32_t dropped = 0;    // in a batch, the number of records removed as duplicates
+  std::uint64_t index = 0;      // Raft log index
+  // The leader's wall-clock time when it appended the entry. Code that applies the entry must use this time
+  // instead of the local clock, so that all replicas reach the same state.
+  std::int64_t timestamp_ms = 0;
 };
 inline constexpr std::uint32_t kEntryHeaderBytes = 32;
 static_assert(sizeof(EntryHeader) == kEntryHeaderBytes);

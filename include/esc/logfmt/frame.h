@@ -20,8 +20,8 @@ namespace esc::logfmt {
 
 inline constexpr std::uint32_t kFrameMagic = 0x46435345;    // "ESCF"
 inline constexpr std::uint32_t kSegmentMagic = 0x53435345;  // "ESCS"
-// This code writes version 2 and also reads version 1, which has no commit indexes or resets. Programs that
-// support only version 1 reject version 2.
+// This code writes version 2 and also reads version 1, which has neither FrameHeader::commit_index nor
+// FrameKind::reset. Programs that support only version 1 reject version 2.
 inline constexpr std::uint16_t kFormatVersion = 2;
 inline constexpr std::uint16_t kFormatVersionMin = 1;
 inline constexpr std::uint32_t kFrameHeaderBytes = 128;
@@ -42,9 +42,11 @@ struct LogIdentity {
 enum class FrameKind : std::uint8_t {
   none = 0,
   entries = 1,     // payload holds entries [first_index, last_index] of `term`
-  hard_state = 2,  // no payload: a new (vote_term, voted_for)
-  watermark = 3,   // no payload: only a newer durable_lsn or commit_index
-  reset = 4,       // no payload; discards all earlier entries after a snapshot through last_index
+  hard_state = 2,  // stores a new Raft term and vote (vote_term, voted_for); has no payload
+  watermark = 3,   // stores a newer durable_lsn or commit_index; has no payload
+  // Marks the installation of a snapshot that covers the Raft log through last_index. The entries in all
+  // earlier frames become invalid. The frame has no payload.
+  reset = 4,
 };
 
 struct FrameHeader {
@@ -56,21 +58,28 @@ struct FrameHeader {
   std::uint64_t log_id = 0;
   std::uint32_t node = 0;
   std::uint32_t group = 0;
-  std::uint64_t generation = 0;   // copy of SegmentHeader::generation
-  std::uint32_t epoch = 0;        // times this log was opened for writing; never decreases along the log
-  std::uint32_t block = 0;        // position in the segment, in 4 KiB blocks
-  std::uint64_t lsn = 0;          // frame sequence number, dense from 1
-  std::uint64_t term = 0;         // term of the entries; in a reset, the term of last_index
-  std::uint64_t first_index = 0;  // 0 without entries; in a reset, last_index + 1
-  std::uint64_t last_index = 0;   // 0 without entries; in a reset, the snapshot's last index
-  std::uint64_t durable_lsn = 0;  // every frame up to this one was durable when this one was sealed
-  std::uint64_t vote_term = 0;    // hard state as of this frame, in every frame
+  std::uint64_t generation = 0;  // copy of SegmentHeader::generation
+  // The number of times that the WAL had been opened for writing when this frame was written. It never
+  // decreases from one frame to the next.
+  std::uint32_t epoch = 0;
+  std::uint32_t block = 0;  // position in the segment, in 4 KiB blocks
+  std::uint64_t lsn = 0;    // log sequence number (LSN); frames are numbered from 1 without gaps
+  std::uint64_t term = 0;   // term of the entries; in a reset, the term of last_index
+  // The Raft indexes of the first and last entry in the payload. Both are 0 in hard_state and watermark
+  // frames. In a reset frame, last_index is the snapshot's last index, and first_index is last_index + 1.
+  std::uint64_t first_index = 0;
+  std::uint64_t last_index = 0;
+  // When this frame was sealed, all frames with an LSN of at most durable_lsn were already durable.
+  std::uint64_t durable_lsn = 0;
+  // Raft's currentTerm and votedFor (the hard state) when the frame was written. Frames of all kinds have
+  // them.
+  std::uint64_t vote_term = 0;
   std::uint32_t voted_for = 0;
   std::uint32_t payload_bytes = 0;
   std::uint32_t payload_crc = 0;   // CRC32C of the payload
-  std::uint32_t previous_crc = 0;  // header_crc of the frame with lsn - 1; 0 for the first of a log
-  // The Raft commit index, capped at the WAL's last index as of this frame. It never decreases between
-  // frames. It is 0 if unknown, and always 0 in version 1.
+  std::uint32_t previous_crc = 0;  // header_crc of the previous frame; 0 in a WAL's first frame
+  // The Raft commit index when the frame was written, or the index of the WAL's last entry if that was lower.
+  // It never decreases between frames. It is 0 if unknown, and always 0 in version 1.
   std::uint64_t commit_index = 0;
   std::uint32_t reserved = 0;
   std::uint32_t header_crc = 0;  // CRC32C of the 124 bytes before
@@ -101,8 +110,10 @@ struct SegmentHeader {
   std::uint64_t log_id = 0;
   std::uint32_t node = 0;
   std::uint32_t group = 0;
-  std::uint64_t generation = 0;  // numbers the segments in order of use; changes on recycling
-  std::uint64_t number = 0;      // the number in the file name; never changes
+  // The segment's position in the order in which the WAL uses its segments. A file gets a new generation each
+  // time it is recycled (reused for new frames).
+  std::uint64_t generation = 0;
+  std::uint64_t number = 0;  // the number in the file name; never changes
   std::uint64_t segment_bytes = 0;
   std::uint32_t epoch = 0;       // FrameHeader::epoch when this header was written
   std::uint32_t header_crc = 0;  // CRC32C of the 60 bytes before
@@ -130,8 +141,8 @@ enum class HeaderState : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_string(HeaderState state);
 
-// Reads and checks the header alone (not the payload, not the place in the log). `bytes` holds at
-// least kFrameHeaderBytes.
+// Reads a frame header and validates it. The function does not check the payload, or whether the frame
+// belongs at this position in the WAL. `bytes` must hold at least kFrameHeaderBytes.
 [[nodiscard]] HeaderState read_frame_header(ByteView bytes, FrameHeader& header);
 [[nodiscard]] bool payload_matches(const FrameHeader& header, ByteView payload);
 

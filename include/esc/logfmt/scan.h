@@ -1,11 +1,15 @@
 // Read-only scanning of WAL segment files. SegmentReader iterates over the frames (checksummed writes) of one
 // possibly damaged segment, and recover() reconstructs a whole WAL.
 //
-// Recovery accepts the longest chain of frames in which each has the next sequence number (LSN), records its
-// predecessor's checksum, and has at least its predecessor's epoch (the number of times the WAL had been
-// opened for writing). It then examines the frames after the chain. If the durable_lsn of such a frame shows
-// that a missing frame had been durable, the WAL is corrupt. Otherwise those frames are a torn tail (writes
-// that were in flight during a crash and never acknowledged) and are ignored. See docs/formats/wal.md.
+// Recovery accepts the longest chain of consecutive frames. Each frame in the chain must have the next log
+// sequence number (LSN) and contain the checksum of the previous frame. Its epoch must not be lower than that
+// of the previous frame. The epoch counts how often the WAL has been opened for writing.
+//
+// Recovery then examines any frames beyond the end of the chain. Each frame stores, in durable_lsn, how far
+// the WAL was durable when the frame was written. If this shows that a missing frame had been durable, the
+// WAL is corrupt. Otherwise, the frames beyond the chain are a torn tail, and recovery ignores them. A torn
+// tail consists of writes that were in flight during a crash and were never acknowledged. See
+// docs/formats/wal.md.
 //
 // All I/O goes through SegmentSource. This code allocates and is not for the hot path.
 #pragma once
@@ -27,7 +31,7 @@ namespace esc::logfmt {
 class SegmentSource {
  public:
   virtual ~SegmentSource() = default;
-  // Returns the number of bytes read, which is short only at the end of the segment.
+  // Returns the number of bytes read, which is less than requested only at the end of the segment.
   [[nodiscard]] virtual Result<std::uint64_t> read(std::uint64_t offset, ByteSpan into) = 0;
 };
 
@@ -48,8 +52,9 @@ class SegmentReader {
   [[nodiscard]] Result<ByteView> view(std::uint64_t position, std::uint64_t length);
   // Returns the frame at `position`, or nullopt if there is no magic number or no complete header.
   [[nodiscard]] Result<std::optional<FoundFrame>> frame_at(std::uint64_t position);
-  // Returns the next frame, or nullopt at the end. The reader skips an intact frame as a whole and otherwise
-  // advances block by block, so it also finds the frames after a lost or torn write.
+  // Returns the next frame, or nullopt at the end. After an intact frame, the search continues at the end of
+  // that frame. Anywhere else it advances one block at a time, so it also finds the frames after a lost or
+  // torn write.
   [[nodiscard]] Result<std::optional<FoundFrame>> next();
   void seek(std::uint64_t position) { position_ = position; }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
@@ -72,7 +77,7 @@ struct SegmentFile {
 
 enum class SegmentRole : std::uint8_t {
   live,     // holds frames of the log
-  spare,    // valid header, no frame yet: next in order of generation
+  spare,    // has a valid header but no frames yet; spares are used in order of generation
   unknown,  // has an unreadable header but no needed frames, so it may be recycled
 };
 
@@ -83,15 +88,18 @@ struct RecoveredSegment {
   std::uint64_t number = 0;
   std::uint64_t used_bytes = kSegmentHeaderBytes;  // end of its last accepted frame
   Lsn last_lsn{};
-  Index last_index_max{};  // highest index of any entry in it that no later frame supersedes
+  // The highest Raft index in this segment, not counting entries that a later frame has replaced.
+  Index last_index_max{};
 };
 
 struct RecoveredLog {
-  std::vector<RecoveredSegment> segments;  // live ones, then spares, by generation; then unknown ones
-  std::size_t live = 0;                    // how many of them are live
-  FrameHeader last;                        // last accepted frame; lsn 0 when there is none
+  // The live segments come first and the spare segments next, each sorted by generation. Segments with the
+  // role `unknown` come last.
+  std::vector<RecoveredSegment> segments;
+  std::size_t live = 0;  // how many of them are live
+  FrameHeader last;      // last accepted frame; lsn 0 when there is none
   std::uint64_t log_id = 0;
-  std::uint32_t epoch_max = 0;  // highest epoch found, including stale frames
+  std::uint32_t epoch_max = 0;  // highest epoch found, even in frames that were not accepted
   std::uint64_t generation_max = 0;
   std::uint64_t frames = 0;
   std::uint64_t bytes_scanned = 0;
@@ -111,9 +119,10 @@ struct Damage {
 // Receives each accepted frame in LSN order. `payload` is valid during the call. An error stops recovery.
 using FrameVisitor = std::function<Status(const FrameHeader& header, ByteView payload)>;
 
-// Recovers a WAL from all of its segment `files` (at least one). `identity.log_id` is ignored and read from
-// the files instead. Fails with a SegmentSource error, or with corruption and the file and position. If the
-// corruption is a hole and `damage` is not null, it receives the details.
+// Recovers a WAL from all of its segment `files` (at least one). The function ignores `identity.log_id` and
+// takes the WAL's id from the files. If a read fails, it returns the SegmentSource's error. If the WAL is
+// corrupt, it returns Errc::corruption with a message that gives the file and position. If the corruption is
+// a hole (see Damage) and `damage` is not null, the details are stored in `*damage`.
 [[nodiscard]] Result<RecoveredLog> recover(std::span<const SegmentFile> files, const LogIdentity& identity,
                                            const FrameVisitor& visitor,
                                            std::optional<Damage>* damage = nullptr,

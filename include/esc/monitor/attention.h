@@ -31,8 +31,8 @@ struct AttentionItem {
   std::vector<std::vector<std::string>> commands{};  // the arguments of suggested esctl commands
 };
 
-// Reports a consumer group that lags and has no members, has unassigned partitions, or keeps falling further
-// behind. Returns nullopt if there is no problem.
+// Reports a lagging consumer group in three cases: it has no members, some of its partitions are not assigned
+// to a member, or its lag keeps growing. Returns nullopt if there is no problem.
 [[nodiscard]] std::optional<AttentionItem> evaluate_group(const std::string& name,
                                                           const ConsumerGroupFacts& group, WallMs now);
 

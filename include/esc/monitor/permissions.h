@@ -1,6 +1,9 @@
-// A snapshot of a caller's ACLs. It filters the measurements and metrics that the node has collected under
-// its own identity. The ACLs are evaluated locally with the brokers' auth::Authorizer, because probing with
-// Kafka requests would write a denial to the audit log for each hidden resource.
+// A snapshot of the ACLs that apply to a caller (the user who made an HTTP request). The node collects
+// measurements and metrics about all resources, and uses this class to select those that the caller may see.
+//
+// The class evaluates the ACLs locally with auth::Authorizer, as a broker does. Testing each permission with
+// a Kafka request would instead write a denial to the audit log for each resource that the caller may not
+// see.
 #pragma once
 
 #include <set>
@@ -35,7 +38,8 @@ class Permissions {
   [[nodiscard]] bool describes_all(auth::ResourceType type) const;
   // Returns true if the caller may describe all consumer groups and all topics.
   [[nodiscard]] bool sees_total_lag() const;
-  // Returns true if the caller could also get the topic's size from DescribeLogDirs or by fetching it.
+  // Returns true if the caller may see the topic's size. This is the case if the ACLs already let the caller
+  // find out the size, either with DescribeLogDirs or by fetching the topic's records.
   [[nodiscard]] bool sees_size_of(std::string_view topic) const;
 
  private:

@@ -82,7 +82,8 @@ class State {
   bool refreshing_ = false;
   bool hidden_ = false;  // true if the user lacks Describe on the cluster
   std::vector<Node> nodes_;
-  Tasks asking_;  // the running ask() calls, which refer to nodes_ and must be destroyed first
+  // The running ask() calls. They refer to nodes_, so this member must be destroyed before nodes_.
+  Tasks asking_;
 
   std::map<std::int32_t, bool> responded_;                  // whether each node responded last time
   std::vector<std::pair<std::int32_t, std::int64_t>> led_;  // each Raft group's last leader and term

@@ -1,8 +1,11 @@
 // Periodically measures the cluster's nodes, topics and consumer groups in the background. The console uses
 // the results for its 24-hour history, its list of problems, and sorting by size or lag.
 //
-// The survey sends requests with the node's own identity, so its accessors for topics and consumer groups
-// filter by the caller's permissions. Threading: the HTTP server's thread.
+// The survey sends its requests as the node itself, so it sees every topic and consumer group. The accessors
+// therefore take the permissions of the caller (the user who made an HTTP request) and hide the resources
+// that this user may not see.
+//
+// Threading: the HTTP server's thread.
 #pragma once
 
 #include <chrono>
@@ -55,9 +58,10 @@ struct TopicFigures {
 // The lag of a consumer group on one topic.
 struct TopicLag {
   std::int64_t lag_events = 0;
-  std::int64_t lag_ms = -1;            // the maximum over the partitions; -1 if unknown
-  std::vector<std::int32_t> unread{};  // lagging partitions that an active consumer group has not assigned
-  std::int64_t unread_ms = -1;         // the maximum lag over the `unread` partitions
+  std::int64_t lag_ms = -1;  // the maximum over the partitions; -1 if unknown
+  // The partitions that have lag but are not assigned to any member, although the consumer group is active.
+  std::vector<std::int32_t> unread{};
+  std::int64_t unread_ms = -1;  // the maximum lag over the `unread` partitions
 };
 
 struct ConsumerGroupFacts {
@@ -71,14 +75,16 @@ struct ConsumerGroupFacts {
   int members = -1;          // -1 if unknown
   std::map<std::string, TopicLag> topics{};
   std::deque<Look> looks{};  // lag samples of the last ten minutes, oldest first
-  // The time since which no topic has been removed from `topics`. Older lag totals in the history may include
-  // topics that a caller may not describe, so callers with restricted permissions see only newer totals.
-  // Removing or hiding a topic resets the field to nullopt.
+  // The start of the period in which no topic has been removed from `topics`. The history stores the consumer
+  // group's total lag over all of its topics. A total from before this time may include a topic that is no
+  // longer listed here, so the caller's permission for that topic cannot be checked. Older totals are
+  // therefore shown only to callers that may describe all topics. The field is reset to nullopt when
+  // take_lag() or retain_topics() removes a topic.
   std::optional<WallMs> same_topics_since{};
 
   [[nodiscard]] bool has_members() const { return state != "Empty" && state != "Dead"; }
-  // Replaces the lag with that in the response. If `group` is null, the assignment is assumed to be
-  // unchanged.
+  // Replaces the stored lag values with those in `lag`. `group` provides the current assignment of partitions
+  // to members. If `group` is null, the assignment is assumed to be unchanged.
   void take_lag(const wire::GroupLagResponse& lag, const async_client::DescribedGroup* group);
   // Removes all topics that are not in `visible`, and all values that would reveal the lag on them.
   void retain_topics(const std::set<std::string>& visible);
@@ -94,7 +100,8 @@ class Survey {
   Survey& operator=(const Survey&) = delete;
 
   [[nodiscard]] TopicFigures topic(const std::string& name, const Permissions& permissions) const;
-  // Returns nothing if the consumer group is hidden, or has not been measured yet.
+  // Returns the measurements of a consumer group. Returns nullopt if the caller may not see the consumer
+  // group, or if it has not been measured yet.
   [[nodiscard]] std::optional<ConsumerGroupFacts> group(const std::string& name,
                                                         const Permissions& permissions) const;
   [[nodiscard]] std::map<std::string, ConsumerGroupFacts> groups(const Permissions& permissions) const;
@@ -105,8 +112,9 @@ class Survey {
   // Returns null if this node keeps no history.
   [[nodiscard]] const ops::History* history() const { return history_.get(); }
 
-  // Returns true if the caller should fetch another node's history, to cover this node's downtime. It returns
-  // true at most once a minute, and never after take_over() has succeeded.
+  // Returns true if another node's history should be fetched and passed to take_over(), to fill in the
+  // minutes during which this node was down. It returns true at most once a minute, and never after
+  // take_over() has succeeded.
   [[nodiscard]] bool has_gaps();
   // The HTTP request target that returns a node's whole history, with one value per minute.
   static constexpr std::string_view kOfAllMinutes = "/api/history?points=1440";
@@ -149,7 +157,7 @@ class Survey {
   [[nodiscard]] Task<Outcome<void>> measure_groups();
   Task<void> watch_transactions();
   Task<void> watch_topics();
-  // Returns the total number of partitions.
+  // Measures the topics and returns their total number of partitions.
   [[nodiscard]] Task<Outcome<std::int64_t>> measure_topics();
   Task<void> measure_growth(std::map<async_client::PartitionRef, async_client::Size> sizes);
   [[nodiscard]] Task<Outcome<void>> measure_bytes();

@@ -9,13 +9,16 @@
 
 namespace esc::oauth {
 
-// Each endpoint is an HTTPS URL. Only `keys` is set if the issuer is not used for single sign-on.
+// The HTTPS URLs of an issuer. `keys` is the URL of its signing keys (JWKS). The other URLs are set only if
+// the issuer is used for single sign-on.
 struct Endpoints {
   std::string keys{};
   std::string authorization{};
   std::string token{};
-  std::string user_info{};      // may be empty
-  bool secret_in_body = false;  // the token endpoint does not accept HTTP Basic
+  std::string user_info{};  // may be empty
+  // True if the client secret must be sent in the request body, because the token endpoint does not accept
+  // HTTP Basic authentication.
+  bool secret_in_body = false;
 };
 
 [[nodiscard]] std::string discovery_url(std::string_view issuer);

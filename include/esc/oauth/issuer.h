@@ -32,7 +32,8 @@ struct Provider {
 
 class Issuer {
  public:
-  // `read_at` gets the time of the last successful read of the keys, in seconds since 1970.
+  // After each successful read of the keys, the object sets the gauge `read_at` to the current Unix time in
+  // seconds.
   Issuer(IssuerConfig config, const std::string& data_dir, io::Files& files, obs::LogSource log,
          obs::Gauge& read_at);
   ~Issuer();
@@ -52,11 +53,12 @@ class Issuer {
 
   // Makes the background thread read the keys and endpoints again soon. Reads are rate-limited.
   void refresh();
-  // Records that the token's signing key is unknown, and schedules a read of the keys. A key that was already
-  // reported gets a stricter rate limit, because any client can send such tokens.
+  // Remembers that the token's signing key is unknown, and schedules a read of the issuer's keys. Any client
+  // can send such tokens, so these reads are rate-limited. The first report of a key causes a read sooner
+  // than a repeated report does.
   void report_unknown_key(std::string_view token);
-  // Returns true if the keys have been read again since this token's key was first reported as unknown. If
-  // the key is still unknown then, the issuer does not have it.
+  // Returns true if the keys have been read successfully since this token's key was first reported as
+  // unknown. If the node still does not know the key after such a read, the issuer does not publish that key.
   [[nodiscard]] bool lacks_key(std::string_view token);
 
  private:
@@ -65,7 +67,8 @@ class Issuer {
   [[nodiscard]] Result<std::string> load_secret(const std::string& setting, const std::string& path);
   [[nodiscard]] Result<Provider> load_provider();
   [[nodiscard]] Status discover(Provider& provider);
-  // The first line of the cache names the source of the keys. The node ignores keys from another source.
+  // Returns the first line of the cache file, which names the source of the keys. The node ignores a cache
+  // file that names a different source.
   [[nodiscard]] std::string cache_head() const;
   // Parses the JWKS document and makes its keys the current ones.
   [[nodiscard]] Status use(const std::string& jwks);
@@ -88,7 +91,7 @@ class Issuer {
   std::shared_ptr<const auth::TokenKeys> keys_ = std::make_shared<auth::TokenKeys>();
   std::shared_ptr<const Provider> provider_;
   bool wanted_ = false;  // a client needs another read
-  bool urgent_ = false;  // that read is for a new key, so a shorter rate limit applies
+  bool urgent_ = false;  // true if a key was reported for the first time, so the next read may start sooner
   std::uint64_t reads_begun_ = 0;
   std::uint64_t last_good_read_ = 0;  // the value of reads_begun_ for the last successful read
   // The unknown keys, each identified by the hash of a token header. The value is reads_begun_ at the key's

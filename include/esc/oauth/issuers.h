@@ -34,9 +34,11 @@ class Issuers final : public broker::TokenValidator {
                                                       WallMs time);
 
  private:
-  // Finishes a validation. If the signing key was unknown, calls Issuer::report_unknown_key(). Rejects a
-  // token whose user or user groups begin with another issuer's longer prefix, so that one issuer cannot
-  // impersonate the users of another.
+  // Finishes a validation. If the signing key was unknown, calls Issuer::report_unknown_key().
+  //
+  // The function also prevents one issuer from impersonating the users of another. The names of an issuer's
+  // users and user groups begin with its configured prefix. An issuer with the prefix "a-" could thus produce
+  // names that belong to an issuer with the longer prefix "a-b-". A token with such a name is rejected.
   [[nodiscard]] Result<auth::Token> complete(Issuer& issuer, std::string_view text,
                                              Result<auth::Token> token);
 

@@ -1,15 +1,15 @@
-// A log-linear histogram of non-negative 64-bit values (usually nanoseconds), after HdrHistogram.
+// A log-linear histogram of non-negative 64-bit values (usually nanoseconds), modeled on HdrHistogram.
 //
-// Every power of two is split into 128 equal buckets, so that a reported percentile is at most 1/128
-// (0.8 %) above the true one and never below it; values under 256 are exact. Memory is fixed (36 KiB:
-// keep it off the stack of deep calls), recording is O(1) and never allocates.
+// The range between two consecutive powers of two is split into 128 equal buckets. A reported percentile is
+// therefore at most 1/128 (0.8 %) above the true one and never below it. Values under 256 are exact.
+// Recording takes constant time and never allocates. An object occupies 36 KiB, so avoid it as a local
+// variable in deep call stacks.
 //
-// Values above kValueMax (2^42 - 1, 73 minutes in nanoseconds) are counted in the last bucket; max()
+// Values above kValueMax (2^42 - 1, or 73 minutes in nanoseconds) are counted in the last bucket, but max()
 // stays exact for them. Negative values count as 0.
 //
-// Threading: one writer. Any thread may read or copy at the same time: cells are relaxed atomics
-// written by plain loads and stores, so that a reader sees each cell whole, and a snapshot that may
-// miss the latest few records.
+// Threading: one thread writes, and any thread may read or copy the histogram at the same time. The counters
+// are relaxed atomics, so a reader never sees a partly written counter. It may miss the latest few samples.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
-// Tracks the HTTP server's usage of its resource limits. The HTTP thread writes the values, and data core 0
-// reports them together with the broker's limits.
+// Tracks how close the HTTP server is to its resource limits. The HTTP thread writes the values. The broker's
+// thread on core 0 collects them with take() and reports them together with the broker's own usage.
 //
 // Threading: any thread. take() never blocks.
 #pragma once

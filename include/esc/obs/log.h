@@ -60,7 +60,7 @@ struct LoggerOptions {
   LogLevel level = LogLevel::info;
   LogFormat format = LogFormat::text;
   int fd = 2;                      // stderr; not closed by the Logger
-  std::uint32_t ring_lines = 512;  // a power of two; 1 KiB each
+  std::uint32_t ring_lines = 512;  // capacity of the ring in 1 KiB lines; must be a power of two
   bool synchronous = true;         // the server switches to asynchronous mode before the data cores start
   // Nanoseconds since the epoch. Replaceable, so that simulated code can log in simulated time.
   Nanos (*wall_nanos)() = nullptr;  // null selects CLOCK_REALTIME
@@ -68,9 +68,9 @@ struct LoggerOptions {
 
 class Logger;
 
-// The state of one rate-limited call site (or of one reason at that site), owned by the object that logs. It
-// allows at most `burst` lines per `interval`. The next line that is logged reports the omitted lines as
-// suppressed=<count>.
+// The state of one rate limit for LogSource::log_limited(). The object that logs owns the limiter, and keeps
+// one for each kind of message that it limits separately. A limiter allows at most `burst` lines per
+// `interval`. The next line that is logged reports the omitted lines as suppressed=<count>.
 struct LogLimiter {
   std::uint32_t burst = 5;
   Nanos interval = 10 * kSecond;

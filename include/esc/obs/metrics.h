@@ -1,12 +1,15 @@
-// Counters, gauges and histograms, and their export in the Prometheus text format.
+// Counters, gauges and histograms, and their export in the Prometheus text format. As in Prometheus, a series
+// is a metric name with one set of labels, and a family consists of all series with the same name.
 //
-// Each data core (event loop thread) registers its metrics at startup through its own Scope (label core="0",
-// ...), keeps the references, and updates them without locked instructions. Registration takes a mutex and
-// allocates, so keep it off the hot path. Families and series are never removed, which lets another thread
-// export the Registry without a lock. A late registration therefore never waits for an export.
+// Each data core (event loop thread) registers its metrics at startup through its own Scope, which adds a
+// label such as core="0". The core keeps the returned references and updates the metrics without locked
+// instructions. Registration takes a mutex and allocates, so keep it off the hot path. Families and series
+// are never removed, which lets another thread export the Registry without that mutex. An export therefore
+// never blocks a core that registers a metric after startup.
 //
 // Threading: each cell (Counter, Gauge or Histogram) has one writing thread, and any thread may read it.
-// Ownership: the Registry owns all cells; references stay valid for its lifetime.
+//
+// Ownership: the Registry owns all cells. References to them stay valid for its lifetime.
 #pragma once
 
 #include <atomic>
@@ -66,15 +69,16 @@ class Scope {
   Scope(const Scope&) = delete;
   Scope& operator=(const Scope&) = delete;
 
-  // Names match [a-zA-Z_:][a-zA-Z0-9_:]*, label names [a-zA-Z_][a-zA-Z0-9_]* (asserted; values are free
-  // text). Registering the same name and labels again returns the same cell; the kind must agree.
-  // Help is kept from the first registration of a name.
+  // These functions register a counter or a gauge. They assert that the name matches [a-zA-Z_:][a-zA-Z0-9_:]*
+  // and that label names match [a-zA-Z_][a-zA-Z0-9_]*. Label values may be any text. Registering the same
+  // name and labels again returns the same cell, and must use the same metric type. The help text comes from
+  // the first registration of a name.
   Counter& counter(std::string_view name, std::string_view help, const Labels& labels = {},
                    Unit unit = Unit::none);
   Gauge& gauge(std::string_view name, std::string_view help, const Labels& labels = {});
-  // Registers a histogram. Its exported buckets have the bounds 1, 2.5 and 5 per power of ten, accurate to
-  // 0.8 %. They range from 10 microseconds to 10 seconds for durations, and otherwise from 1 to 10 million.
-  // The gauge <name>_max reports the largest value since startup.
+  // Registers a histogram. The exported bucket bounds follow the pattern 1, 2.5, 5, 10, 25 and so on, and are
+  // accurate to 0.8 %. They range from 10 microseconds to 10 seconds for durations, and otherwise from 1 to
+  // 10 million. The gauge <name>_max reports the largest value since startup.
   Histogram& histogram(std::string_view name, std::string_view help, Unit unit, const Labels& labels = {});
 
  private:
@@ -121,16 +125,18 @@ class Registry {
   // Creates a scope whose metrics all carry the `common` labels.
   [[nodiscard]] Scope& scope(Labels common = {});
 
-  // Appends every metric in Prometheus' text exposition format 0.0.4, families in order of their first
-  // registration, each family's lines together. Any thread; no lock.
+  // Appends every metric to `out` in Prometheus' text exposition format 0.0.4. The lines are grouped by
+  // family, and the families appear in the order of their registration. Any thread may call it, and it takes
+  // no lock.
   void write_prometheus(std::string& out) const;
 
   // Returns the sum of a counter over all scopes and labels, or 0 if it does not exist. For tests and tools.
   [[nodiscard]] std::uint64_t counter_total(std::string_view name) const;
-  // Returns the maximum of a gauge over the series with this label in all scopes, or Gauge::kUnknown if there
-  // is none. Any thread may call it, and it takes no lock.
+  // Returns the highest value among the gauges that have this name and label, in any scope. Returns
+  // Gauge::kUnknown if there is no such gauge. Any thread may call it, and it takes no lock.
   [[nodiscard]] std::int64_t gauge_max(std::string_view name, const Label& label = {}) const;
-  // Adds a histogram over all scopes and labels to `total`. Any thread; no lock.
+  // Merges all histograms with this name into `total`, regardless of their scope and labels. Any thread may
+  // call it, and it takes no lock.
   void add_histogram(std::string_view name, Histogram& total) const;
 
  private:

@@ -30,12 +30,13 @@ enum class HttpSecurity : std::uint8_t {
 
 // How the client reaches and verifies a server outside the cluster.
 struct HttpsRoute {
-  pki::Certificates cas{};          // replace the system's CAs, unless empty
+  pki::Certificates cas{};          // the CAs to trust; if empty, the system's CAs are trusted
   std::string proxy{};              // http://HOST:PORT of an optional forward proxy that allows CONNECT
   std::string proxy_credentials{};  // USER:PASSWORD, or empty
 };
 
-// Both time limits begin after the name lookup, which has the limits of the system's resolver.
+// The options of one request. `connect_timeout` and `total_timeout` start after the host name has been
+// resolved. Only the system resolver's own timeouts limit the name lookup.
 struct HttpClientOptions {
   std::string authority;  // HOST, HOST:PORT or [IPV6]:PORT
   HttpSecurity security = HttpSecurity::verified_tls;
@@ -48,8 +49,8 @@ struct HttpClientOptions {
 
 class HttpClient {
  public:
-  // Gets the status, the content type and the body, or one of Errc::timeout, too_large, invalid_argument and
-  // closed. The callback may destroy the client.
+  // Receives the response's status, content type and body. On failure, it receives Errc::timeout,
+  // Errc::too_large, Errc::invalid_argument or Errc::closed. The callback may destroy the client.
   using Done = std::function<void(Result<HttpResponse>)>;
 
   explicit HttpClient(boost::asio::io_context& context);
@@ -58,12 +59,13 @@ class HttpClient {
   HttpClient(const HttpClient&) = delete;
   HttpClient& operator=(const HttpClient&) = delete;
 
-  // Call this once. No part of the request except the body may contain a line break. `done` never runs before
-  // send() has returned. The connection stays open after the response.
+  // Sends the request. Call it only once per object. Only the request's body may contain line breaks. `done`
+  // never runs before send() has returned. The connection stays open after the response.
   void send(const HttpClientOptions& options, HttpRequest request, Done done);
   // Returns whether the connection was established. If it was not, the server has not seen the request.
   [[nodiscard]] bool connected() const;
-  // Ends the connection with a FIN after the response, which shows the server that it was read.
+  // Closes the connection normally (with a FIN) after the response has arrived. The server can conclude from
+  // the normal close that the client has read the response.
   void close();
 
  private:

@@ -54,12 +54,13 @@ struct HttpPage {
 };
 
 struct HttpLimits {
-  std::uint32_t connections_max = 64;          // further connections get 503 and are closed
-  std::uint32_t header_bytes_max = 32 * 1024;  // includes the request line; a token can have 16 KiB
-  std::uint32_t body_bytes_max = 2 * kMiB;     // limit for a request to the site
-  Nanos request_timeout = 10 * kSecond;        // time to receive a request, from the end of the previous one
-  Nanos response_timeout = 30 * kSecond;       // time for the client to read a whole response
-  Nanos silence_timeout = 300 * kSecond;       // longest pause in a streamed request body
+  std::uint32_t connections_max = 64;  // further connections get 503 and are closed
+  // The size limit for the request line and all headers. It leaves room for a bearer token of 16 KiB.
+  std::uint32_t header_bytes_max = 32 * 1024;
+  std::uint32_t body_bytes_max = 2 * kMiB;  // limit for a request to the site
+  Nanos request_timeout = 10 * kSecond;     // time to receive a request, from the end of the previous one
+  Nanos response_timeout = 30 * kSecond;    // time for the client to read a whole response
+  Nanos silence_timeout = 300 * kSecond;    // longest pause in a streamed request body
 };
 
 struct HttpOptions {

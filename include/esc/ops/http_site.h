@@ -81,13 +81,15 @@ class HttpSite {
   // The server calls this once, before its thread starts. The context outlives the site, and is stopped
   // before the site is destroyed.
   virtual void begin(boost::asio::io_context& context) = 0;
-  // Returns true if the site handles the requests for this page in order to authorize them.
+  // Returns true if the page at this path needs authorization. The server then passes requests for the page
+  // to the site instead of handling them itself.
   [[nodiscard]] virtual bool guards(std::string_view /*path*/) { return false; }
   // Checks a request before its body is read. Returns a response to reject it, or nullopt to accept it. The
   // server replaces an empty 404 response with its list of pages.
   [[nodiscard]] virtual std::optional<HttpResponse> reject(const HttpRequest& head) = 0;
-  // Returns true if the site reads a body of unknown length in parts with receive(), without a size limit.
-  // Otherwise, the server reads the whole body before it calls serve().
+  // Chooses how a request body of unknown length is read. If the result is true, the site reads the body in
+  // parts with HttpExchange::receive(), and no size limit applies. Otherwise, the server reads the whole body
+  // before it calls serve().
   [[nodiscard]] virtual bool streams(const HttpRequest& head) = 0;
   virtual void serve(std::shared_ptr<HttpExchange> exchange) = 0;
 };

@@ -1,9 +1,10 @@
-// An outgoing TCP connection, with or without TLS, on an Asio event loop, for code that does not include
-// Asio.
+// An outgoing TCP connection, with or without TLS, on an Asio event loop. Code that uses this class does not
+// need to include the Asio headers.
 //
-// Threading: the thread that runs the event loop. A callback never runs before its call has returned, and it
-// may run after the destructor.
-// Errors: Errc::timeout or Errc::closed, with a message that begins with the address.
+// Threading: use the object only on the thread that runs the event loop. A callback never runs before the
+// function that received it has returned. It may run after the TcpClient has been destroyed.
+//
+// Errors: operations fail with Errc::timeout or Errc::closed, and the message begins with the address.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
-// The port and metrics that a core's peer links share for the datagram path. That path sends small messages
-// over UDP, with TCP as the fallback (see docs/formats/datagrams.md). InjectedBug lists deliberate defects
-// that the tests must detect.
+// The datagram path sends small messages between nodes over UDP, with TCP as the fallback (see
+// docs/formats/datagrams.md). This header declares its port and metrics, which are shared by all of a core's
+// links to other nodes. InjectedBug lists deliberate defects that the tests must detect.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,8 @@ struct DatagramMetrics {
   obs::Counter& small_by_tcp;
   // Messages resent by TCP because their acknowledgment timed out.
   obs::Counter& resent_late;
-  // Unacknowledged messages resent by TCP because a later message had to use TCP.
+  // Counts messages that were sent by UDP and were still unacknowledged when a later message had to use TCP.
+  // They are resent by TCP ahead of that message, to preserve the order.
   obs::Counter& resent_followed;
   // Datagrams rejected as damaged or forged.
   obs::Counter& rejected;

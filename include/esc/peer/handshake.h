@@ -47,8 +47,12 @@ enum class Rejection : std::uint16_t {
   busy = 8,          // too many handshakes at once, or shutting down
   removed = 9,       // the dialer was removed from the cluster
   // The remaining values are never sent.
-  group_count = 10,  // the initial Raft group counts differ; each side detects this locally
-  twin = 11,         // another node with the dialer's id is connected; sent as `direction`
+  // The nodes were bootstrapped with different numbers of Raft groups. Each node detects this itself from the
+  // other's About.
+  group_count = 10,
+  // Another process with the dialer's node id is already connected. On the wire, this reason is encoded as
+  // `direction` with a flag (see Challenge::incarnation).
+  twin = 11,
 };
 // Return the cause of a rejection and its fix, as string literals for the server log.
 [[nodiscard]] std::string_view cause(Rejection rejection);
@@ -57,11 +61,14 @@ enum class Rejection : std::uint16_t {
 // Settings that a node reports to its peer during the handshake.
 struct About {
   std::uint16_t groups = 0;  // number of Raft groups at cluster bootstrap, or 0 if not reported
-  bool settled = false;      // true if the sender is a cluster member, so `groups` is authoritative
+  // True if the sender is already a cluster member. `groups` is then the cluster's actual number, and not
+  // just the setting of a node that has yet to join.
+  bool settled = false;
   std::uint16_t payload_blocks_max = 0;  // payload limit in 4 KiB blocks, or 0 if not reported
   bool operator==(const About&) const = default;
 };
-// About is sent only to peers that support this version. Release 0.1.0 treats its bytes as reserved.
+// The first protocol version that has About. A node sends About only to peers that support this version,
+// because release 0.1.0 treats those bytes of the message as reserved.
 inline constexpr std::uint16_t kVersionWithAbout = 2;
 
 struct Hello {

@@ -60,17 +60,24 @@ struct LinkOptions {
   std::uint64_t incarnation = 0;  // identifies this copy of the replica's data; sent in the handshake
   // The number of Raft groups at cluster bootstrap. Peers must report the same number; 0 disables the check.
   std::uint16_t groups = 0;
-  std::function<bool()> settled;  // true if this node is a cluster member, so `groups` is authoritative
-  std::string secret;             // the cluster secret; arbitrary bytes that need high entropy
-  std::string previous_secret;    // also accepted during a secret rotation; may be empty
-  std::uint16_t version_min = 1;  // the cluster's feature level
-  std::uint16_t version_max = 1;  // the highest feature level that this node supports
+  // Returns true if this node is already a cluster member. `groups` is then the cluster's actual number, and
+  // not just the setting of a node that has yet to join.
+  std::function<bool()> settled;
+  std::string secret;           // the cluster secret; arbitrary bytes that need high entropy
+  std::string previous_secret;  // also accepted during a secret rotation; may be empty
+  // The range of protocol versions that this node accepts. Protocol versions are feature levels. The minimum
+  // is the cluster's current feature level, and the maximum is the highest one that this node supports.
+  std::uint16_t version_min = 1;
+  std::uint16_t version_max = 1;
   std::uint32_t payload_bytes_max = 1152 * 1024;  // fits a 1 MiB WAL frame plus overhead
-  Nanos retry_min = 20 * kMillisecond;            // first reconnect backoff; doubles, with jitter
+  // The first delay before reconnecting. The delay doubles after each failure, up to `retry_max`, and has
+  // random jitter.
+  Nanos retry_min = 20 * kMillisecond;
   Nanos retry_max = 500 * kMillisecond;
   // If the node with the higher id has had no connection for `ask_after`, it dials the peer every
-  // `ask_every`. The peer normally rejects the attempt, because only the lower id may dial. The attempts let
-  // a removed node, which its peers no longer dial, learn of its removal from the rejection.
+  // `ask_every`. The peer normally rejects the attempt, because only the lower id may dial. The attempts
+  // matter when a node has been removed from the cluster. Its peers no longer dial it, so it has to dial them
+  // to receive Rejection::removed.
   Nanos ask_after = 2 * kSecond;
   Nanos ask_every = 5 * kSecond;
   Nanos connect_timeout = kSecond;
@@ -108,8 +115,9 @@ class LinkHandler {
   // Reports that another connection claims this peer's id. The handler should send any message on the
   // existing link to test whether it is still alive.
   virtual void on_link_doubted(NodeId /*node*/) {}
-  // Reports to a new node that the cluster was bootstrapped with a different number of Raft groups, so no
-  // link was established. Returns true if the node will restart with that number.
+  // Reports that no link was established, because the cluster was bootstrapped with `groups` Raft groups and
+  // this node is configured with a different number. It is called only on a node that has yet to join the
+  // cluster. The handler returns true if the node will restart with the cluster's number.
   [[nodiscard]] virtual bool on_other_group_count(std::uint16_t /*groups*/) { return false; }
 };
 
@@ -139,8 +147,9 @@ class Links {
 
   [[nodiscard]] const LinkOptions& options() const { return options_; }
 
-  // Adds a peer or changes its address. An established link stays up, because it is known to reach that node.
-  // `other` is a fallback for when the peer is not at `address`, and is ignored if its port is 0.
+  // Adds a peer or changes its address. A change does not close an established link, because the handshake
+  // has proved that the link reaches the right node. `other` is a second address to try if the peer is not
+  // found at `address`. It is ignored if its port is 0.
   void set_peer(const PeerAddress& address, const PeerAddress& other = {});
   // Removes a peer and closes its link. on_link_down() follows if the link was up. An unknown node is
   // ignored.
@@ -201,15 +210,16 @@ class Links {
   [[nodiscard]] static bool connected(const Peer& peer);
   // Schedules the next connection attempt. If `rejected` is true, the backoff is at its maximum.
   void dial_later(Peer& peer, bool rejected);
-  // Records that the peer was not at the dialed address, and switches to its other address if it has one.
+  // Remembers that the peer was not at the dialed address, and switches to its other address if it has one.
   static void look_elsewhere(Peer& peer);
   // Returns the reason to reject `hello`, or Rejection::none if the handshake may continue.
   [[nodiscard]] Rejection evaluate(const Hello& hello) const;
   // Returns how long a link must stay up after on_link_doubted() to count as alive. A dead link would reach
   // its silence timeout within this time.
   [[nodiscard]] Nanos proof_of_life() const;
-  // Records that another connection claims the peer's id, and calls on_link_doubted(). Returns true if the
-  // existing link has survived such claims for proof_of_life(), which means that two processes use the id.
+  // Handles a new connection that claims the id of a peer that already has a link, and calls
+  // on_link_doubted(). Returns true if the existing link is still up proof_of_life() after the first such
+  // claim. Both connections then come from running processes, so two processes are using the same node id.
   [[nodiscard]] bool has_duplicate_id(Peer& peer);
   void report_rejection(Peer* peer, const Hello& hello, Rejection rejection);
   // Queues a channel that has completed the handshake to become its peer's link.

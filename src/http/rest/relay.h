@@ -23,20 +23,22 @@ namespace esc::http {
 // The header that marks a relayed request, so that it is not relayed a second time.
 inline constexpr std::string_view kRelayedField = "X-EventStreamCore-Relayed";
 
-// Returns the request to send to another node in place of `given`. If `pass` (a short-lived session) is not
-// empty, it replaces the client's credentials. `client` is the signed client address.
+// Returns a copy of the client's request `given` that can be sent to another node. `pass` is a short-lived
+// session token. If it is not empty, it replaces the client's credentials. `client` is the client's IP
+// address, signed so that the other node can trust it.
 [[nodiscard]] ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::string& pass,
                                                const std::string& client);
 
-// A response from another node. The connection stays open until the original client has received it.
+// A response from another node. The connection to that node stays open until the original client has received
+// the response.
 class RelayedResponse {
  public:
   RelayedResponse(ops::HttpResponse given, std::unique_ptr<ops::HttpClient> client)
       : answer(std::move(given)), client_(std::move(client)) {}
 
   ops::HttpResponse answer;
-  // Confirms the delivery by closing the connection normally. Otherwise the destructor resets the connection,
-  // and the other node treats the response as undelivered.
+  // Confirms the delivery by closing the connection normally. If take() is never called, the destructor
+  // resets the connection, and the other node treats the response as undelivered.
   void take() { client_->close(); }
 
  private:
@@ -51,13 +53,13 @@ class OtherNodes {
   OtherNodes& operator=(const OtherNodes&) = delete;
 
   // Returns the response of the first node that has the requested resource, or an error if none has it. The
-  // request is sent for the user and the client address of `call`.
+  // request is sent on behalf of the user who made `call`, and carries that client's address.
   [[nodiscard]] Task<Outcome<RelayedResponse>> ask(const ops::HttpRequest& request, const Call& call);
 
  private:
   struct Node {
     std::int32_t id = 0;
-    std::string address{};  // empty if this node cannot reach its HTTP port
+    std::string address{};  // the HTTP address; empty if the local node cannot reach it
     bool tls = false;
     // The pre-shared TLS key that the node's Kafka port has accepted, or nullopt if that port has no TLS. The
     // relay uses the same key to authenticate the node's HTTP port.

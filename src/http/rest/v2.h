@@ -21,8 +21,8 @@ enum class Format : std::uint8_t { binary, json, text };
 // Builds a response without records. Its type is application/vnd.kafka.v2+json unless the client prefers
 // another.
 [[nodiscard]] ops::HttpResponse respond(const Call& call, const Json& json, unsigned status = 200);
-// Records encoded for a JSON array. Encoding stops at the first record that is not valid in the format, and
-// `failure` then holds the reason.
+// A list of records, encoded as the items of a JSON array. Encoding stops at the first record that cannot be
+// represented in the requested Format, and `failure` then holds the reason.
 struct Embedded {
   std::string list;
   std::size_t count = 0;
