@@ -15,20 +15,25 @@ namespace esc::store {
 
 struct ResourceLimits {
   // The limit on open files. Files with unsynced writes always stay open, because the kernel reports
-  // writeback errors only on open descriptors. Each dirty partition may therefore add one file beyond this
-  // limit.
+  // writeback errors only on open descriptors. The number of open files can therefore exceed the limit by one
+  // for each partition with unsynced writes.
   std::uint32_t open_files_max = 2048;
-  std::uint32_t appends_max = 32;  // appends in flight (4 KiB each); further ones queue
-  // The limit on append bytes in flight, which only a single large append may exceed. A long device queue
-  // would delay WAL writes.
+  // The limit on appends in flight. Each needs an iovec array of 4 KiB. Further appends wait in a queue.
+  std::uint32_t appends_max = 32;
+  // The limit on the total size of the appends in flight. It keeps the device queue short, because a long
+  // queue would delay WAL writes. An append that is larger than the limit runs alone.
   std::uint64_t append_bytes_max = 1024 * 1024;
-  // The limit on read bytes in flight. It is small so that reads barely delay WAL writes on the same device.
-  // While more append bytes than this are in flight, the limit rises to that amount, so that readers get as
-  // much bandwidth as writers.
+  // The limit on the total size of the reads in flight. It is small so that reads barely delay WAL writes on
+  // the same device. If the appends in flight are larger in total than this value, their size becomes the
+  // read limit. Readers thus get as much bandwidth as writers.
   std::uint32_t read_bytes = 128 * 1024;
-  std::uint32_t opens_max = 16;         // opens and closes in flight; further ones queue
-  std::uint32_t read_positions = 4096;  // 24 bytes each; a power of two
-  std::uint32_t direct_blocks = 2048;   // files that can use O_DIRECT at once; 4 KiB each when in use
+  // The limit on open and close operations in flight. Further operations wait in a queue.
+  std::uint32_t opens_max = 16;
+  // The number of entries in the cache of read positions. It must be a power of two. An entry takes 24 bytes.
+  std::uint32_t read_positions = 4096;
+  // The number of files that can be written with O_DIRECT at the same time. Each such file keeps a copy of
+  // its last 4 KiB block in memory.
+  std::uint32_t direct_blocks = 2048;
 };
 
 struct ResourceStats {
@@ -43,8 +48,9 @@ struct ResourceStats {
 
 class Resources {
  public:
-  // Creates the resources. `files` closes open files when a partition log is destroyed, and may be null if
-  // that happens only at process exit. `disk` and `files` must outlive the resources.
+  // Creates the resources. `files` is used to close the open files of a partition log that is destroyed. It
+  // may be null if partition logs are destroyed only at process exit. `disk` and `files` must outlive the
+  // resources.
   [[nodiscard]] static std::unique_ptr<Resources> create(io::Disk& disk, io::Files* files,
                                                          const ResourceLimits& limits = {});
   virtual ~Resources() = default;

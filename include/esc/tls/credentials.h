@@ -24,7 +24,8 @@ namespace esc::tls {
 
 class Credentials {
  public:
-  // A client that offers one of the pre-shared `node_keys` completes the handshake without certificates.
+  // `node_keys` holds the pre-shared keys of the cluster's nodes, and may be null. A client that offers one
+  // of these keys completes the handshake without certificates.
   explicit Credentials(std::shared_ptr<const LinkKeys> node_keys = nullptr,
                        Version min_version = Version::tls_1_2);
   ~Credentials();

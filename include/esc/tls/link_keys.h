@@ -25,27 +25,30 @@ struct LinkKey {
   std::array<std::byte, 32> identity{};  // identifies the secret without revealing it
 };
 
-// Each use has its own key, so a connection that is diverted to a port of the other kind fails.
+// The kind of connection that a key protects. A different key is derived for each kind. The handshake
+// therefore fails if, for example, a connection meant for a Kafka port is diverted to a peer port.
 enum class KeyUse : std::uint8_t {
   peer_links,
-  internal_clients,  // a node's connections to the Kafka and HTTP ports of the nodes
+  internal_clients,  // connections that a node opens as a client of a Kafka or HTTP port in its cluster
 };
 
 class LinkKeys {
  public:
-  // `previous` is the old secret during a rotation, and empty otherwise.
+  // Derives one key from each secret. `previous` is the old cluster secret while the secret is being rotated,
+  // and is empty otherwise.
   LinkKeys(std::string_view secret, std::string_view previous, KeyUse use = KeyUse::peer_links);
   ~LinkKeys();
   LinkKeys(const LinkKeys&) = delete;  // the contexts point to this object
   LinkKeys& operator=(const LinkKeys&) = delete;
 
-  // Returns an OpenSSL context. As a server, it accepts both keys. As a client, it offers the current key, or
-  // the old key if `previous` is true.
+  // Returns an OpenSSL context for either side of a connection. A server session accepts the current key and
+  // the old key. A client session offers the old key if `previous` is true, and the current key otherwise.
   [[nodiscard]] ssl_ctx_st* context(bool previous = false);
-  // Makes a server context accept both keys as an alternative to certificates. This object must outlive the
-  // context.
+  // Configures a server's context to accept the current key and the old key as alternatives to certificates.
+  // This object must outlive the context.
   void accept_in(ssl_ctx_st* server) const;
-  // Makes a client's context offer one key and trust no certificate. This object must outlive the context.
+  // Configures a client's context to trust no certificate and to offer the current key, or the old key if
+  // `previous` is true. Returns false if OpenSSL rejects the settings. This object must outlive the context.
   [[nodiscard]] bool offer_in(ssl_ctx_st* client, bool previous) const;
   [[nodiscard]] bool has_previous() const { return offers_.size() > 1; }
   // Returns the key with this PSK identity, or null if it is unknown.
@@ -65,8 +68,8 @@ class LinkKeys {
   std::array<std::unique_ptr<ssl_ctx_st, Free>, 2> contexts_;
 };
 
-// Offers the preferred key exchange group and P-256, or only P-256 if OpenSSL lacks the former, as in FIPS
-// mode.
+// Enables two key exchange groups in the context, `preferred` and P-256. If OpenSSL does not support
+// `preferred`, as can happen in FIPS mode, only P-256 is enabled. Returns false if P-256 is unavailable too.
 [[nodiscard]] bool set_link_groups(ssl_ctx_st* context, std::string_view preferred);
 
 }  // namespace esc::tls

@@ -1,11 +1,11 @@
 // TlsNet adds TLS to client connections by wrapping another io::Net. Connections on plaintext listeners pass
 // through to the inner Net at the cost of one comparison per call.
 //
-// Threading: it runs on the inner Net's core. Handshakes run on another thread (see step.h).
+// Threading: TlsNet runs on the inner Net's core. Handshakes run on another thread (see step.h).
 //
 // Memory: each receive buffer is decrypted into a separate allocation, which is freed when the buffer is
-// released. The inner Net's receive buffers therefore also bound the plaintext memory. Sends are encrypted in
-// chunks of 256 KiB.
+// released. The inner Net has a limited number of receive buffers, so the memory for decrypted data is
+// limited too. Outgoing data is encrypted in chunks of 256 KiB.
 #pragma once
 
 #include <memory>
@@ -35,7 +35,8 @@ struct ReportedCertificate {
 };
 
 struct TlsNetOptions {
-  std::vector<ListenerTls> listeners;  // indexed by ListenerId; missing entries mean plaintext
+  // The TLS settings of each listener, indexed by ListenerId. A listener without an entry uses plaintext.
+  std::vector<ListenerTls> listeners;
   std::vector<ReportedCertificate> reported{};
   // Runs handshake computations on another thread.
   StepExecutor give_away;

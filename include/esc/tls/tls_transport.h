@@ -1,12 +1,12 @@
 // TlsTransport adds TLS to connections between nodes by wrapping another io::Transport. The handshake proves
 // that both sides know the cluster secret. No certificates are used, so nothing expires.
 //
-// The accepting node detects TLS from the first byte. Plaintext connections cost one extra function call per
-// operation and no copy.
+// The accepting node inspects the first byte of a connection to determine whether the peer uses TLS. A
+// plaintext connection costs one extra function call per operation, and its data is not copied.
 //
-// Threading: it runs on the inner Transport's core. Handshakes run on another thread (see step.h). The
-// AcceptedSocket of a detached connection owns its TLS session. A TlsTransport must adopt that socket, even
-// if only to close it.
+// Threading: TlsTransport runs on the inner Transport's core. Handshakes run on another thread (see step.h).
+// detach() turns a connection into an AcceptedSocket, which can move to another core and owns the TLS
+// session. The socket must always be passed to adopt() of a TlsTransport, even if it is then closed at once.
 //
 // Memory: decrypted data is freed when its ReceiveLoan is released. An encrypted connection retains up to 0.6
 // MiB of send buffers.
@@ -69,7 +69,8 @@ class TlsTransport final : public io::Transport {
   class Acceptor;
   // The mode of an outgoing connection, which is plaintext or TLS with the current or previous secret.
   enum class Way : std::uint8_t { plain, by_secret, by_previous_secret };
-  // Caches the fallback mode that worked for a peer after the preferred mode failed.
+  // A cache entry for a peer to which the preferred mode failed to connect. `way` is the mode that worked
+  // instead. The entry expires at the time `until`.
   struct Finding {
     std::string host;
     std::uint16_t port = 0;
@@ -77,7 +78,7 @@ class TlsTransport final : public io::Transport {
     Nanos until = 0;
   };
 
-  // Returns an unused connection object, creating one if necessary. The object stays in free_.
+  // Returns an unused Link, creating one if necessary. This call does not remove the Link from free_.
   [[nodiscard]] Link& next_link();
   // Returns the connection, or null if the id is stale.
   [[nodiscard]] Link* find(io::ConnectionId id) const;

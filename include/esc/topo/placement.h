@@ -14,7 +14,8 @@
 
 namespace esc::topo {
 
-// The maximum number of data cores per node. The number of queues between cores grows with its square.
+// The maximum number of data cores per node. The limit exists because the number of queues between cores
+// grows quadratically with the number of cores.
 inline constexpr std::uint32_t kCoresMax = 64;
 
 enum class PinMode : std::uint8_t {
@@ -26,15 +27,17 @@ enum class PinMode : std::uint8_t {
 // The behavior of a data core after a loop iteration that found no work.
 enum class IdleStrategy : std::uint8_t {
   park,      // sleep in io_uring_enter until a completion or a wake-up from another core
-  adaptive,  // poll for a short while (yielding), then park
-  spin,      // poll continuously; requires pinning and no CPU quota
+  adaptive,  // poll for a short time, yielding the CPU between polls, and then sleep like `park`
+  spin,      // poll continuously; allowed only if the cores are pinned and the cgroup has no CPU quota
 };
 
 [[nodiscard]] std::string_view to_string(PinMode mode);
 [[nodiscard]] std::string_view to_string(IdleStrategy strategy);
 
 struct PlacementRequest {
-  std::uint32_t cores = 0;  // number of data cores; 0 means one per physical core not used for housekeeping
+  // The number of data cores. If it is 0, the plan has one data core for each physical core that is not
+  // reserved for housekeeping threads.
+  std::uint32_t cores = 0;
   PinMode pin = PinMode::prefer;
   IdleStrategy idle = IdleStrategy::adaptive;
   CpuSet cpu_list{};           // CPUs for the data cores; chosen automatically if empty
@@ -54,9 +57,10 @@ struct Plan {
   PinMode pin = PinMode::off;  // the effective mode; `off` if `prefer` could not be satisfied
   IdleStrategy idle = IdleStrategy::park;
   std::vector<CorePlacement> cores;
-  CpuSet data_cpus;                   // union over all data cores
-  CpuSet housekeeping_cpus;           // never empty; may overlap data_cpus on small machines
-  CpuSet io_worker_cpus;              // affinity of io-wq workers (IORING_REGISTER_IOWQ_AFF), never empty
+  CpuSet data_cpus;          // all CPUs on which a data core may run
+  CpuSet housekeeping_cpus;  // never empty; may overlap data_cpus on small machines
+  // The CPUs for io_uring's kernel worker threads (IORING_REGISTER_IOWQ_AFF). The set is never empty.
+  CpuSet io_worker_cpus;
   std::vector<std::string> reasons;   // explanations of the plan, one sentence each
   std::vector<std::string> warnings;  // problems that do not prevent startup
 };
@@ -68,7 +72,7 @@ struct Plan {
 // Formats the plan as a table followed by the reasons and warnings. The text ends with a newline.
 [[nodiscard]] std::string format_plan(const Topology& topology, const Plan& plan);
 // Formats the plan as a JSON object with stable key names, followed by a newline. `more` holds additional
-// JSON members, including their separating commas.
+// JSON members, which are inserted into the object unchanged. Each of them must end with a comma.
 [[nodiscard]] std::string format_plan_json(const Topology& topology, const Plan& plan,
                                            std::string_view more = {});
 

@@ -12,13 +12,13 @@
 
 namespace esc::topo {
 
-// One logical CPU (hwloc: PU). Two CPUs of one physical core (SMT) share `physical_core`.
+// One logical CPU, which hwloc calls a processing unit (PU). SMT siblings have the same `physical_core`.
 struct Cpu {
   std::uint32_t id = 0;             // the kernel's CPU number, as used by taskset
   std::uint32_t physical_core = 0;  // numbered consecutively across the machine
   std::uint32_t package = 0;        // socket
   std::uint32_t numa_node = 0;      // the kernel's NUMA node number
-  std::uint32_t l3_group = 0;       // CPUs of equal value share a last-level cache
+  std::uint32_t l3_group = 0;       // CPUs with the same l3_group share a last-level cache
 };
 
 // CPU bandwidth limit of the cgroup: at most `quota_us` of CPU time per `period_us`.
@@ -59,9 +59,9 @@ struct TopologyQuery {
   std::string root{};         // prefix for /sys and /proc, which tests set to their own directory
 };
 
-// Adds the isolated CPUs (isolcpus=) to the process's affinity mask, because the kernel starts every process
-// without them. A mask that the operator has set (taskset, CPUAffinity=) is left unchanged. Call it before
-// read_topology() and before starting other threads.
+// Adds the isolated CPUs (isolcpus=) to the process's affinity mask, because the kernel's default mask
+// excludes them. A mask that the operator has set (taskset, CPUAffinity=) is left unchanged. Call this
+// function before read_topology() and before starting other threads.
 void take_isolated_cpus();
 // Returns the mask that take_isolated_cpus() requests. That is `online` if `affinity` is the kernel's default
 // mask, and `affinity` otherwise.

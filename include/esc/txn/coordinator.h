@@ -32,20 +32,26 @@ struct Request {
   Kind kind = Kind::init;
   std::uint64_t token = 0;  // chosen by the caller and returned in the Response
   std::string id;
-  Owner owner;                            // for init, set only to request an epoch bump
+  // The producer id and epoch that the client sent. In an init request, they are set only if the producer
+  // requests a bump of its current epoch.
+  Owner owner;
   Nanos connected = 0;                    // when the client's connection was opened
   std::int32_t timeout_ms = 0;            // init only
   std::vector<RaftGroupId> groups{};      // add only
   std::vector<PartitionId> partitions{};  // add only
   Verdict verdict = Verdict::none;        // end only
-  bool second_version = false;            // end only; transaction version 2 (KIP-890) bumps the epoch
+  // True if an end request uses transaction version 2 (KIP-890), which bumps the epoch after each
+  // transaction.
+  bool second_version = false;
 };
 
 struct Response {
   std::uint64_t token = 0;
   wire::ErrorCode code = wire::ErrorCode::none;
-  Owner owner{};         // the producer id and epoch to use from now on
-  bool hang_up = false;  // the request may be stale, so close the connection to make the client retry
+  Owner owner{};  // the producer id and epoch to use from now on
+  // If true, the caller must close the client's connection. The request may be left over from an earlier
+  // transaction. A client that still needs the response then retries on a new connection.
+  bool hang_up = false;
 };
 
 // The description of a transactional id, as Kafka's admin tools show it.
@@ -55,7 +61,8 @@ struct View {
   Owner owner;
   std::int32_t timeout_ms = 0;
   WallMs started_ms = -1;
-  std::optional<std::int64_t> open_ms;  // age of the open transaction, if there is one
+  // The age of the transaction. It is set while the transaction is open or its decision is unconfirmed.
+  std::optional<std::int64_t> open_ms;
   std::vector<PartitionId> partitions;
 };
 
@@ -79,8 +86,9 @@ class Coordinator {
   // Handles a request. Each request gets exactly one response.
   void request(Request request);
   void receive(const Message& message);
-  // Aborts timed-out transactions, resends unconfirmed ends and expires idle ids. `log_ms` is the Raft
-  // group's log time.
+  // Aborts transactions that have timed out, resends decisions that are not yet confirmed, and deletes
+  // expired transactional ids. Expiration uses `log_ms`, the time according to the timestamps in the Raft
+  // log.
   void tick(WallMs log_ms);
   [[nodiscard]] std::vector<Response> take_responses() { return std::exchange(ready_.answers, {}); }
   [[nodiscard]] std::vector<Message> take_messages() { return std::exchange(ready_.messages, {}); }
@@ -89,12 +97,12 @@ class Coordinator {
 
   // Returns the next command to append to the Raft log, or null if there is none (see coord::ProposalQueue).
   [[nodiscard]] const std::vector<std::byte>* proposal() const { return ledger_.proposal(); }
-  // Reports that proposal() was appended at `index`. If the command ends a transaction in which this Raft
-  // group participates, returns the end message. The caller may append it next, so that one commit covers
-  // both entries.
+  // Notifies the coordinator that proposal() was appended at `index`. If the command ends a transaction in
+  // which this Raft group is itself a participant, returns the `end` message for this Raft group. The caller
+  // may append that message directly after the command, so that Raft commits both entries together.
   [[nodiscard]] std::optional<Message> proposed(Index index);
-  // Applies a committed command, on any replica and during replay. Returns false and changes nothing if the
-  // command comes from a later release.
+  // Applies a committed command. Every replica calls this function, also when it replays the WAL. Returns
+  // false and changes nothing if the command has the format of a later release.
   bool committed(Index index, WallMs timestamp, ByteView command);
   void save(std::vector<std::byte>& out) const { state_.save(out); }
   void begin_saving(StateRecords& out, bool everything) { state_.begin_saving(out, everything); }
@@ -112,15 +120,16 @@ class Coordinator {
   // Returns the age of the oldest open transaction.
   [[nodiscard]] std::int64_t oldest_open_ms() const;
   [[nodiscard]] const Stats& stats() const { return stats_; }
-  // Returns the state size above which new ids must wait. Idle ids already expire early above
-  // options().state_bytes_max.
+  // Returns the hard limit on the size of the state. While the state is larger, requests for new
+  // transactional ids must wait. options().state_bytes_max is the soft limit, above which idle ids expire
+  // early.
   [[nodiscard]] std::uint64_t bytes_limit() const { return 2 * options_.state_bytes_max; }
   struct Rejections {
     std::uint64_t count = 0;
     std::string last_id;
   };
-  // Returns how many requests for new transactional ids bytes_limit() has blocked since the last call, and
-  // the last of those ids.
+  // Returns the number of requests that had to wait because the state exceeded bytes_limit(), and the
+  // transactional id of the latest one. Each call resets both values.
   [[nodiscard]] Rejections take_rejections() { return std::exchange(rejections_, {}); }
 
  private:
@@ -129,7 +138,8 @@ class Coordinator {
     std::string id;  // the transactional id that the command changes, if any
     std::vector<Response> answers{};
     std::vector<Message> messages{};
-    std::optional<std::pair<std::int64_t, std::uint64_t>> end{};  // the decided end, as a key of unconfirmed_
+    // If the command ends a transaction, this is the key of the decision in unconfirmed_.
+    std::optional<std::pair<std::int64_t, std::uint64_t>> end{};
     Stats stats{};
   };
   struct Proposed {
@@ -139,7 +149,9 @@ class Coordinator {
   // The leader's volatile data about an open transaction.
   struct Open {
     Nanos deadline = 0;
-    std::optional<Nanos> connected;  // start time of the newest connection that has sent an add request
+    // The time at which the producer opened its newest connection, among those that sent an add request for
+    // this transaction. is_late() distrusts EndTxn requests from older connections.
+    std::optional<Nanos> connected;
     std::set<PartitionId> partitions;
   };
   struct Unconfirmed {
@@ -155,7 +167,8 @@ class Coordinator {
     Nanos until = 0;
   };
 
-  // requests.cpp. The handlers return false if the request has to wait.
+  // The request handlers, defined in requests.cpp. Each returns false if the request has to wait. `known` is
+  // the current record of the request's transactional id.
   [[nodiscard]] bool serve(const Request& request);
   [[nodiscard]] bool init(const Request& request, const Record* known);
   // Handles an InitProducerId request with which the current producer bumps its epoch (KIP-360).
@@ -166,14 +179,16 @@ class Coordinator {
   [[nodiscard]] bool is_late(const Request& request) const;
   bool respond(const Request& request, wire::ErrorCode code, Owner owner = {});
 
-  // ends.cpp
+  // The registration of participants and the delivery of decisions, defined in ends.cpp.
   void join(const Message& message);
   void confirm(const Message& message);
   // Adds `groups` to the transaction's participants, and opens a transaction if none is open.
   void widen(const Record& known, const std::vector<RaftGroupId>& groups);
-  // Bumps the epoch. Returns false if the epochs are exhausted and no new producer id is available yet.
+  // Increments the producer epoch in `record`. If the record has no producer id or its epoch is at the
+  // maximum, assigns a new producer id with epoch 0 instead. Returns false if no new id is available yet.
   [[nodiscard]] bool raise_epoch(Record& record);
-  // Proposes `next`. If `known` has an open transaction, the proposal ends it with next.verdict.
+  // Proposes to replace the record `known` with `next`. If `known` has an open transaction, the proposal also
+  // commits or aborts that transaction, according to next.verdict.
   Completion& decide(const Record& known, Record next);
   // Aborts the open transaction and fences its producer. Returns null if raise_epoch() fails.
   [[nodiscard]] Completion* impose_abort(const Record& known);
@@ -182,7 +197,8 @@ class Coordinator {
   // Returns true if a participant has yet to confirm a decision for this transactional id.
   [[nodiscard]] bool is_ending(const Record& record) const;
 
-  // coordinator.cpp. Both lookups include uncommitted proposals.
+  // Lookups and proposals, defined in coordinator.cpp. Both find() overloads return the newest version of the
+  // record, even if it is not yet committed, or null if there is none.
   [[nodiscard]] const Record* find(std::string_view id) const;
   [[nodiscard]] const Record* find(std::int64_t producer) const;
   Completion& propose(Record record);
@@ -209,13 +225,16 @@ class Coordinator {
   Completion ready_;
   std::map<std::string, Proposed, std::less<>> proposed_;
   std::map<std::string, Open, std::less<>> open_;
-  // Keyed by producer id and end number.
+  // The decisions that some participant has yet to confirm, keyed by producer id and End::number.
   std::map<std::pair<std::int64_t, std::uint64_t>, Unconfirmed> unconfirmed_;
-  std::set<std::string> confirmed_;  // ids whose stored records still list fully confirmed ends
+  // The transactional ids whose stored records still list a decision that all participants have since
+  // confirmed. The next command for such an id removes the decision from its record.
+  std::set<std::string> confirmed_;
   std::vector<Held> held_;
   std::uint64_t ends_ = 0;  // sequence number of the latest decision
   Nanos next_look_ = 0;
-  Nanos next_timeout_ = 0;  // no later than the earliest transaction deadline
+  // The time of the next scan for timeouts. It is never later than the earliest transaction deadline.
+  Nanos next_timeout_ = 0;
   Nanos next_tidying_ = 0;
 };
 

@@ -26,7 +26,8 @@
 namespace esc::txn {
 
 inline constexpr FeatureLevel kSince{3};  // the feature level that transactions require
-inline constexpr Nanos kTxnResendInterval = 100 * kMillisecond;  // retry interval for join and end
+// The interval at which `join` and `end` messages are resent until a response arrives.
+inline constexpr Nanos kTxnResendInterval = 100 * kMillisecond;
 // The longest time that a request waits for the previous transaction to finish.
 inline constexpr Nanos kTimeout = 2 * kSecond;
 
@@ -36,8 +37,9 @@ inline constexpr std::uint32_t kProducerCountBits = 40;
   return RaftGroupId(static_cast<std::uint32_t>(static_cast<std::uint64_t>(producer) >> kProducerCountBits));
 }
 
-// Returns the hash that represents a transactional id in other Raft groups. It prevents a client that is
-// authorized for one id from writing in a transaction of another id.
+// Returns the hash that represents a transactional id in other Raft groups. The coordinator compares the hash
+// in a `join` message with that of the producer's transactional id. A client that is authorized for one id
+// therefore cannot write in a transaction of another id.
 [[nodiscard]] inline dedup::Id hash_of(std::string_view id) {
   return dedup::make_id({}, as_bytes(id));
 }
@@ -52,7 +54,7 @@ struct Owner {
 // The producer that writes records or offsets in a transaction.
 struct Writer {
   Owner owner;
-  dedup::Id id;  // hash_of() its transactional id
+  dedup::Id id;  // the result of hash_of() for the producer's transactional id
   // True for transaction version 2 (KIP-890), in which the producer does not register partitions with the
   // coordinator and each transaction has its own epoch.
   bool second_version = false;
@@ -73,18 +75,22 @@ struct Message {
   Kind kind = Kind::join;
   RaftGroupId group;  // the participant
   Writer writer;
-  // In end and confirm, the coordinator's sequence number of the decision. In join, the last such number that
-  // the participant had when the branch began.
+  // The sequence number that the coordinator has assigned to a decision. In `end` and `confirm` messages, it
+  // identifies the decision that is delivered or confirmed. In a `join` message, it identifies the last
+  // decision that the participant had received when the branch began.
   std::uint64_t number = 0;
-  Index branch{0};  // in join, joined and over, the Raft log index at which the branch began
+  // The index in the participant's Raft log at which the branch began. It is set in `join`, `joined` and
+  // `over` messages.
+  Index branch{0};
   // The participant's Raft term when it sent the join. The response (joined or over) repeats the value.
   Term term{0};
   // The sequence number of the join. The response repeats it, so that the participant can ignore an outdated
   // rejection.
   std::uint64_t join_request_id = 0;
   Verdict verdict = Verdict::none;               // end only
-  wire::ErrorCode code = wire::ErrorCode::none;  // over only; the error for the producer
-  std::vector<PartitionId> partitions{};         // join only; reported by DescribeTransactions
+  wire::ErrorCode code = wire::ErrorCode::none;  // In an `over` message, the error to return to the producer.
+  // In a `join` message, the partitions of the branch. The coordinator lists them in DescribeTransactions.
+  std::vector<PartitionId> partitions{};
 
   [[nodiscard]] bool is_for_coordinator() const {
     return kind == Kind::join || kind == Kind::confirm || kind == Kind::abort;

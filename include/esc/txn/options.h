@@ -17,13 +17,15 @@ enum class InjectedBug : std::uint8_t {
   over_instead_of_end,  // aborts a transaction branch whose decision is still in transit
   late_end_taken,       // accepts EndTxn from an outdated connection
   init_before_done,     // responds to InitProducerId before all participants have the last decision
-  add_before_done,      // starts an epoch's next transaction before all participants have the last decision
+  // starts another transaction in the same epoch before all participants have received the previous decision
+  add_before_done,
 };
 
 struct Options {
   std::int32_t timeout_max_ms = 3'600'000;
   std::int64_t id_expiration_ms = 604'800'000;  // a transactional id expires this long after its last use
-  // The size limit per Raft group. Above it, idle transactional ids expire early, oldest first.
+  // The size limit for the coordinator's state in one Raft group. While the state is larger, idle
+  // transactional ids expire early, beginning with the least recently used.
   std::uint64_t state_bytes_max = 32 * kMiB;
   BugInjection<InjectedBug> injected_bug;
 };

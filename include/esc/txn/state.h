@@ -1,6 +1,6 @@
-// The replicated state of the transactional ids of one Raft group, which is equal on every replica. A command
-// holds the complete record of one id (docs/formats/transactions.md). Applying a command is idempotent per
-// log index.
+// The replicated state of the transactional ids of one Raft group. The state is identical on every replica
+// and holds one Record per id. It changes only through commands in the Raft log. Each command replaces the
+// whole Record of one id (docs/formats/transactions.md). Applying the same log entry again has no effect.
 //
 // Threading: one core.
 #pragma once
@@ -32,15 +32,19 @@ struct End {
 
 struct Record {
   std::string id;
-  Owner owner;  // current producer id and epoch; a record without a producer id deletes the transactional id
+  // The current producer id and epoch. A command in which the producer id is -1 deletes the transactional id.
+  Owner owner;
   std::int32_t timeout_ms = 0;
-  // The producer id and epoch that ended the last transaction or were replaced by the last epoch bump. The
-  // coordinator uses them to recognize a retried request. `verdict` is the outcome of that transaction.
+  // The value that `owner` had before the last transaction ended or the producer last bumped its epoch. A
+  // retried request still carries this value, which lets the coordinator recognize the retry. `verdict` is
+  // the outcome of the last transaction.
   Owner previous;
   Verdict verdict = Verdict::none;
-  bool imposed = false;             // a timeout or an operator aborted the last transaction, not its producer
+  // True if the coordinator aborted the last transaction after a timeout or at an operator's request.
+  bool imposed = false;
   std::vector<RaftGroupId> groups;  // participants of the open transaction, sorted; empty if none is open
-  WallMs started_ms = -1;           // start of the open transaction, or else of the last one
+  // The start time of the most recent transaction, whether open or finished, or -1 if there is none.
+  WallMs started_ms = -1;
   std::vector<End> ends;
 
   [[nodiscard]] bool open() const { return !groups.empty(); }
@@ -67,8 +71,8 @@ class State {
   bool apply(Index index, WallMs timestamp, ByteView command);
   // Appends the state to `out`. Appends nothing if no command has been applied.
   void save(std::vector<std::byte>& out) const;
-  // Starts an incremental save as state records (see MapSaver). load() expects their values concatenated in
-  // key order.
+  // Starts saving the state to `out` as key-value pairs (see MapSaver). save_some() continues the work in
+  // steps. To restore the state, concatenate the values in key order and pass the result to load().
   void begin_saving(StateRecords& out, bool everything);
   [[nodiscard]] bool save_some();
   [[nodiscard]] Status load(ByteView state);

@@ -43,7 +43,8 @@ struct DumpedFrame {
   logfmt::FrameHeader header;  // unreliable if state is damaged_header
   std::uint64_t frame_bytes = 0;
   std::string problem;  // description of the problem, or empty
-  // The first index in this frame that a later frame or reset has superseded, or 0 if there is none.
+  // The index of this frame's first entry that is no longer part of the Raft log, because a later frame
+  // replaced it or an installed snapshot reset the log. It is 0 if there is no such entry.
   std::uint64_t superseded_from = 0;
 };
 

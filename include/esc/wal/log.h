@@ -1,19 +1,25 @@
-// The write-ahead log (WAL) that stores the Raft log of one Raft group. It is a sequence of frames in
-// zero-filled, recycled segment files. A frame is one checksummed O_DIRECT|O_DSYNC write, numbered by its
-// LSN.
+// The write-ahead log (WAL) that stores the Raft log of one Raft group. It is a sequence of frames in segment
+// files. The files are filled with zeros in advance and are later reused. A frame is one checksummed
+// O_DIRECT|O_DSYNC write, and has a log sequence number (LSN).
 //
-// A frame holds the entries [first_index, last_index] of one term. Control frames hold no entries and record
-// the hard state, a reset after a snapshot, or a watermark (the LSN through which frames are known to be
-// durable). See docs/formats/wal.md for the format and esc/logfmt/frame.h for the structs.
+// An ordinary frame holds the entries [first_index, last_index] of one term. A control frame holds no
+// entries. It stores one of the following:
+//   - the hard state, which is the current term and vote;
+//   - a reset, which discards all entries after a snapshot has been installed;
+//   - a watermark, which is the LSN through which all frames are known to be durable.
+//
+// See docs/formats/wal.md for the format and esc/logfmt/frame.h for the structs.
 //
 // When a new leader overwrites a follower's entries, the new frame supersedes all entries at and above its
-// first_index. Entries at or below a recorded commit index are never superseded.
+// first_index. Each frame also records the commit index. Entries at or below that index are never superseded.
 //
-// The caller implements group commit by filling the next frame while one is in flight and submitting it when
-// can_write() is true. Frames complete in LSN order. A completed frame and all earlier frames are durable.
+// Group commit is the caller's task. While one frame is in flight, the caller collects entries in the next
+// frame, which it submits when can_write() is true. Frames complete in LSN order. When a frame completes, it
+// and all earlier frames are durable.
 //
-// One core owns the WAL. space() reports a shortage of space before frames are accepted. After a write fails
-// with io_error or no_space, failed() stays true and the process must stop acknowledging writes.
+// One core owns the WAL. space() reports a shortage of space in advance, so that the caller can reject
+// requests before a write fails. After a write fails with io_error or no_space, failed() stays true and the
+// process must stop acknowledging writes.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +41,7 @@ namespace esc::wal {
 // Bugs that the simulator injects to prove that its checkers detect them. Never set in production.
 enum class InjectedBug : std::uint8_t {
   none,
-  vote_not_repeated,      // only the hard state frame records the vote
+  vote_not_repeated,      // only the hard state frame records the vote, although every frame should repeat it
   commit_recorded_early,  // frames record everything written as committed
   damage_taken_for_tail,  // recovery stops at the first bad frame and ignores later watermarks
   watermark_early,        // watermarks cover frames that are still in flight
@@ -51,10 +57,12 @@ struct Options {
   NodeId node{1};
   RaftGroupId group{0};
   std::uint64_t segment_bytes = 32 * kMiB;  // a multiple of kBlockBytes, at least 64 KiB
-  std::uint64_t initial_segment_bytes =
-      16 * kMiB;                             // size of a new WAL's two segments; capped by segment_bytes
-  std::uint64_t bytes_max = 1 * kGiB;        // limit on the total size of all segments, including spares
-  std::uint32_t spares_min = 1;              // pre-zeroed segments kept ready; grows with the write rate
+  // The size of the two segments with which a new WAL starts. segment_bytes applies if it is smaller.
+  std::uint64_t initial_segment_bytes = 16 * kMiB;
+  std::uint64_t bytes_max = 1 * kGiB;  // limit on the total size of all segments, including spares
+  // The minimum number of spares, which are segment files that are ready for use. The WAL keeps more spares
+  // while the write rate is high.
+  std::uint32_t spares_min = 1;
   std::uint32_t depth = 2;                   // maximum number of frames in flight
   Nanos watermark_after = 5 * kMillisecond;  // idle time after which a watermark frame is written
   BugInjection<InjectedBug> injected_bug;
@@ -88,8 +96,10 @@ struct FrameWrite {
 
 // A frame that recovery passes to the caller, in LSN order. `payload` is valid only during the callback.
 //
-// For Kind::entries, the caller discards its entries at and above first_index, then appends those above the
-// checkpointed index (`after` in Log::open). A superseding frame is passed even if it has no such entries.
+// For Kind::entries, the caller first discards its own entries at and above first_index. It then appends the
+// frame's entries, except those that the checkpoint already covers (see `after` in Log::open). A frame that
+// supersedes earlier entries is passed even if it leaves nothing to append, because the caller must still
+// discard those entries.
 //
 // For Kind::reset, the caller discards all entries. A snapshot ending at last_index and `term` was installed,
 // and the log continues at first_index = last_index + 1. There is no payload.
@@ -111,7 +121,7 @@ struct RecoveredFrame {
 struct Damage {
   std::string segment;         // path
   std::uint64_t position = 0;  // file position of the first missing frame
-  Index index_before;          // last entry before the hole, at least the checkpointed index
+  Index index_before;          // the last index before the hole, or the checkpoint's index if that is higher
   Index index_next;            // first entry after the hole, or 0 if only control frames follow
   Lsn lsn_first_missing;
   Lsn lsn_next_good;  // first intact frame after the hole
@@ -122,9 +132,12 @@ struct RecoveryReport {
   HardState hard_state;
   Lsn last_lsn;       // last valid frame
   Index first_index;  // first entry still in the log; last_index + 1 when there is none
-  Index last_index;   // last entry that is not superseded, or the index of a final reset; 0 if empty
-  Term last_term;     // term of last_index
-  Term after_term;    // term of the checkpointed entry, or 0 if the WAL does not hold it
+  // The index of the last entry that is not superseded. If no entry follows the last reset, it is the index
+  // of that reset. It is 0 if the WAL is empty.
+  Index last_index;
+  Term last_term;  // term of last_index
+  // The term of the last entry that the checkpoint covers, or 0 if the WAL does not hold that entry.
+  Term after_term;
   Index commit;       // highest commit index in any valid frame, or 0 if unknown
   Index reset_index;  // index of the last reset, or 0 if there is none
   std::uint64_t frames = 0;
@@ -133,10 +146,12 @@ struct RecoveryReport {
   std::string torn_detail;       // file and position, for the server log
   bool created = false;          // the directory held no log
   std::optional<Damage> damage;  // set when open() failed with Errc::corruption because of a hole
-  std::string warning;           // set if the WAL is degraded, such as without O_DIRECT
+  // Describes a degraded mode of operation, for example if O_DIRECT is unavailable. Empty otherwise.
+  std::string warning;
 };
 
-// Returns the error message for a WAL that is missing although a checkpoint through `after` exists.
+// Returns the error message for a missing WAL. `after` is the last index of the checkpoint whose presence
+// shows that the WAL once existed.
 [[nodiscard]] std::string log_is_gone(const std::string& directory, Index after);
 
 enum class Space : std::uint8_t {
@@ -167,7 +182,8 @@ struct EntryRead {
   Done done = nullptr;
   void* context = nullptr;
   // Outputs on success. `entries` points into `buffer` and holds the entries [first, last] of one term (see
-  // logfmt/entry.h). The read returns at least one entry, from as many frames of one segment as fit.
+  // logfmt/entry.h). There is at least one entry. A read covers as many frames as fit into `buffer`, but
+  // never continues into another segment.
   Index last;
   Term term;
   ByteView entries;
@@ -193,13 +209,16 @@ struct EntryRead {
 class Log {
  public:
   // Recovers an existing WAL or creates a new one. This call blocks. `after` is the last index that the
-  // checkpoint covers. `on_frame` receives, in LSN order, each frame with an entry above `after`, each
-  // superseding frame and each reset.
+  // checkpoint of the state machine covers. `on_frame` receives frames in LSN order. It receives those that
+  // hold an entry above `after`, those that supersede earlier entries, and resets.
   //
-  // Fails with Errc::corruption if a frame supersedes a committed entry, if entries are missing that neither
-  // the checkpoint nor a reset covers, or if a later watermark covers a bad frame. The error gives the file
-  // and position, and nothing is truncated or deleted. A bad frame above the last watermark is a torn tail
-  // and is ignored.
+  // The call fails with Errc::corruption in these cases:
+  //   - A frame supersedes a committed entry.
+  //   - Entries are missing, and neither the checkpoint nor a reset covers them.
+  //   - A frame is unreadable, although a later watermark shows that it was durable.
+  //
+  // The error gives the file and position, and nothing is truncated or deleted. An unreadable frame above the
+  // last watermark counts as a write that a crash interrupted (a torn tail), and is ignored.
   [[nodiscard]] static Result<std::unique_ptr<Log>> open(
       io::Files& files, io::Disk& disk, io::Clock& clock, const Options& options, Index after,
       const std::function<Status(const RecoveredFrame&)>& on_frame, RecoveryReport& report);
@@ -219,14 +238,17 @@ class Log {
   // `first_index` must be at most last_index() + 1, and above both the recorded commit index and the index
   // passed to release_through().
   virtual void write(FrameWrite& frame) = 0;
-  // Returns the index of the last entry passed to write(), durable or not, or that of a later reset. After
-  // recovery, it is at least the checkpointed index.
+  // Returns the index of the last entry passed to write(), even if that entry is not yet durable. If reset()
+  // was called after that write, returns the index of the reset. After recovery, the result is at least the
+  // checkpoint's index.
   [[nodiscard]] virtual Index last_index() const = 0;
-  // Discards the entries from `first` on in memory, before the superseding frame is written. This affects
-  // has() and set_commit() but writes nothing. The call is optional because write() implies it.
+  // Marks the entries at and above `first` as discarded, ahead of the frame that will supersede them. Only
+  // the in-memory state changes, which has() and set_commit() use. write() does the same when it receives
+  // that frame.
   virtual void discard_from(Index first) = 0;
-  // Advances the commit index. The call is cheap and ignores a lower index. Later frames record the index,
-  // capped at the last entry written, and an idle WAL writes a watermark frame for it.
+  // Advances the commit index. The call is cheap and ignores a lower index. Each later frame records the
+  // commit index, or the index of the last written entry if that is lower. An idle WAL writes a watermark
+  // frame to record the new commit index.
   //
   // After truncating the Raft log, the caller must call discard_from() or write() before passing the new
   // leader's commit index. Otherwise the WAL would record the old, conflicting entries as committed.
@@ -241,19 +263,22 @@ class Log {
   // Only one reset may be pending. Further frames may be written as soon as can_write() is true.
   virtual void reset(Index index, Term term, void (*done)(void* context, Errc), void* context) = 0;
 
-  // Returns the oldest entry that can be read once it is durable, or last_index() + 1 if there is none.
+  // Returns the index of the oldest entry that the WAL holds, or last_index() + 1 if there is none. The entry
+  // may not be durable yet, in which case read() cannot return it.
   [[nodiscard]] virtual Index first_available() const = 0;
   // Returns whether the entry is durable and available to read().
   [[nodiscard]] virtual bool has(Index index) const = 0;
-  // Returns the term of an entry, durable or not, or 0 outside [first_available(), last_index()].
+  // Returns the term of an entry, even if the entry is not yet durable. Returns 0 if `index` is outside
+  // [first_available(), last_index()].
   [[nodiscard]] virtual Term term_at(Index index) const = 0;
   // Starts a read. Several may be in flight, and a segment is not recycled while it is read. The result omits
   // entries that were not durable at this call or that are superseded during the read.
   virtual void read(EntryRead& read) = 0;
 
   [[nodiscard]] virtual Space space() const = 0;
-  // Returns ok, or the error that stopped the WAL (io_error or no_space). Despite preallocation, no_space can
-  // occur if a reflink copy or file system snapshot shares the blocks, because each write then allocates.
+  // Returns ok, or the error that stopped the WAL (io_error or no_space). no_space can occur although
+  // segments are preallocated. If a reflink copy or a file system snapshot shares a segment's blocks, the
+  // file system must allocate new blocks for each write.
   [[nodiscard]] virtual Errc failure() const = 0;
   [[nodiscard]] bool failed() const { return failure() != Errc::ok; }
   [[nodiscard]] virtual Lsn durable_lsn() const = 0;
@@ -261,17 +286,18 @@ class Log {
   // Returns the total size of the frames that release_through() has not released yet.
   [[nodiscard]] virtual std::uint64_t live_bytes() const = 0;
 
-  // Reports that a durable checkpoint covers the entries through `index`. Segments with no later entries
-  // become spares. This call never unlinks files.
+  // Notifies the WAL that a durable checkpoint covers the entries through `index`. Segments that hold no
+  // entry above `index` become spares. This call never unlinks files.
   virtual void release_through(Index index) = 0;
-  // Prepares spare segments, retries after ENOSPC and writes the idle watermark. Call it once per event loop
-  // iteration. It is cheap when idle. Returns the amount of work done.
+  // Prepares spare segments, also retrying those that failed with ENOSPC, and writes a watermark frame if the
+  // WAL is idle. Call this function once per event loop iteration. It is cheap if there is nothing to do.
+  // Returns the amount of work done.
   virtual std::uint32_t do_work(Nanos now) = 0;
   // Sets a callback that runs when can_write() may have become true or space() has changed.
   virtual void on_writable(void (*notify)(void* context), void* context) = 0;
   [[nodiscard]] virtual const Stats& stats() const = 0;
-  // Returns true if no I/O is in flight. Before destroying the WAL, stop calling do_work() and wait for this,
-  // unless the io::Disk has already been destroyed.
+  // Returns true if no I/O is in flight. Before destroying the WAL, stop calling do_work() and wait until
+  // idle() is true. Waiting is unnecessary if the io::Disk has already been destroyed.
   [[nodiscard]] virtual bool idle() const = 0;
 };
 

@@ -50,8 +50,9 @@ struct CompressionSettings {
 // Returns an output size that is always sufficient for compress().
 [[nodiscard]] std::size_t compressed_bytes_max(Codec codec, std::size_t bytes);
 
-// Writes the batch with another codec and updates its length and CRC. `records` holds the batch's
-// uncompressed records. `out` needs kBatchHeaderBytes plus compressed_bytes_max() of the records.
+// Writes a copy of `batch` to `out`, compressed as `compression` specifies and with an updated length and
+// CRC. `records` holds the batch's uncompressed records. `out` must hold at least kBatchHeaderBytes +
+// compressed_bytes_max(codec, records.size()) bytes.
 [[nodiscard]] std::expected<ByteView, Errc> compress_batch_into(const CompressionSettings& compression,
                                                                 BatchView batch, ByteView records,
                                                                 ByteSpan out);
@@ -67,8 +68,9 @@ class PlainRecords {
  public:
   static constexpr std::size_t kBytesMax = 16 * kMiB;
 
-  // Returns the uncompressed records. They are valid until the next call and no longer than the batch. Fails
-  // with too_large if they decompress to more than `bytes_max`, and with corruption if decompression fails.
+  // Returns the uncompressed records. The result points into this object's buffer or into the batch. It
+  // becomes invalid at the next call, or when the batch's memory is released. Fails with too_large if the
+  // records decompress to more than `bytes_max`, and with corruption if decompression fails.
   [[nodiscard]] std::expected<ByteView, Errc> of(BatchView batch, std::size_t bytes_max = kBytesMax);
   [[nodiscard]] std::size_t bytes_held() const { return buffer_.size(); }
 

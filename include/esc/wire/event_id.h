@@ -38,12 +38,13 @@ BatchVerdict check_event_ids(BatchView batch, ByteView records, const ProduceBat
 }
 
 // remove_records() returns the batch without the records whose `drop` flag is true. At least one record must
-// remain. It renumbers the offsets consecutively and updates the count, last offset delta, maximum timestamp,
-// length and CRC. All other fields, including the producer sequence and the codec, are unchanged.
+// remain. The function renumbers the offsets consecutively and updates the count, last offset delta, maximum
+// timestamp, length and CRC. All other fields, including the producer sequence and the codec, are unchanged.
 //
-// For a compressed batch, `plain` is scratch space at least as large as `records`. `out` needs
-// kBatchHeaderBytes plus compressed_bytes_max() of that size. The errors are corruption, and too_large if a
-// buffer is too small.
+// RewriteBuffers supplies the memory. `plain` is scratch space for a compressed batch, and must be at least
+// as large as `records`. `out` receives the result, and must hold kBatchHeaderBytes +
+// compressed_bytes_max(codec, records.size()) bytes. The function fails with corruption if the records are
+// malformed, and with too_large if a buffer is too small.
 struct RewriteBuffers {
   ByteSpan plain;
   ByteSpan out;

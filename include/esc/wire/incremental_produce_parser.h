@@ -34,12 +34,14 @@ struct ProduceFields {
 class IncrementalProduceParser {
  public:
   enum class Step : std::uint8_t {
-    more,       // all input was consumed, and the next step needs more
-    request,    // the request-level fields are available
-    topic,      // the fields of a topic are available
-    partition,  // the fields of a partition are available; the caller must consume the next record_bytes
-    end,        // the request is complete; any trailing bytes are ignored
-    failed      // see error()
+    more,     // all input was consumed, and the next step needs more
+    request,  // the request-level fields are available
+    topic,    // the fields of a topic are available
+    // The fields of a partition are available. The next fields().record_bytes bytes of input are its records,
+    // which the caller must consume before it calls next() again.
+    partition,
+    end,    // the request is complete; any trailing bytes are ignored
+    failed  // see error()
   };
 
   // Parses the next step and removes the consumed bytes from the front of `bytes`.
@@ -61,7 +63,9 @@ class IncrementalProduceParser {
   [[nodiscard]] static Step read_on(Source& source, State& state);
 
   State state_;
-  std::vector<std::byte> cut_;  // buffers a step that spans fragments; its strings point here
+  // Collects the input of a step whose fields arrive in several fragments. The strings parsed in that step
+  // point into this buffer.
+  std::vector<std::byte> cut_;
   bool cut_is_read_ = false;
   DecodeError error_;
 };

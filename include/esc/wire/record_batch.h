@@ -37,8 +37,8 @@ inline constexpr std::int16_t kAttributeLogAppendTime = 0x08;
 inline constexpr std::int16_t kAttributeTransactional = 0x10;
 inline constexpr std::int16_t kAttributeControl = 0x20;
 
-// A view of one whole batch. Construct with parse(), which checks only what makes the accessors safe; the
-// content is not validated.
+// A view of one whole batch. Construct it with parse(), which ensures that the accessors stay within the
+// buffer. parse() validates neither the CRC nor the records.
 class BatchView {
  public:
   BatchView() = default;
@@ -73,7 +73,7 @@ class BatchView {
   [[nodiscard]] bool has_producer_id() const { return producer_id() > kNoProducerId; }
   [[nodiscard]] std::int64_t last_offset() const { return base_offset() + last_offset_delta(); }
   [[nodiscard]] std::int64_t next_offset() const { return last_offset() + 1; }
-  // Sequences wrap from 2147483647 to 0.
+  // Returns the sequence number of the last record. Sequence numbers wrap from 2147483647 to 0.
   [[nodiscard]] std::int32_t last_sequence() const;
   [[nodiscard]] bool crc_valid() const;
 
@@ -143,10 +143,12 @@ class HeaderIterator {
 
 struct ProduceBatchLimits {
   std::int16_t produce_version = 9;
-  std::size_t batch_bytes_max = 1048588;                                // max.message.bytes
-  std::size_t set_bytes_max = std::numeric_limits<std::size_t>::max();  // segment size
-  // Accepted client timestamps: [now - before, now + after] (message.timestamp.{before,after}.max.ms). Not
-  // checked when the topic stamps LogAppendTime.
+  std::size_t batch_bytes_max = 1048588;  // max.message.bytes
+  // The size limit for all data that a request sends to one partition. It is the topic's segment size.
+  std::size_t set_bytes_max = std::numeric_limits<std::size_t>::max();
+  // The current time. A record's timestamp may be up to timestamp_before_max_ms earlier or up to
+  // timestamp_after_max_ms later (Kafka's message.timestamp.{before,after}.max.ms). Timestamps are not
+  // checked if the topic uses LogAppendTime.
   WallMs now_ms = 0;
   std::int64_t timestamp_before_max_ms = std::numeric_limits<std::int64_t>::max();
   std::int64_t timestamp_after_max_ms = std::numeric_limits<std::int64_t>::max();
@@ -155,16 +157,18 @@ struct ProduceBatchLimits {
   // The size limit for one record in a compressed batch (max.decompressed.message.bytes).
   std::size_t decompressed_record_bytes_max = std::numeric_limits<std::size_t>::max();
   bool transactions_supported = false;
-  bool verify_crc = true;      // false if the caller computes the CRC while it copies the batch
-  bool verify_records = true;  // run check_records() on uncompressed batches; the caller checks others
+  bool verify_crc = true;  // false if the caller computes the CRC while it copies the batch
+  // If true, validation runs check_records() on an uncompressed batch. The caller must always check the
+  // records of a compressed batch itself.
+  bool verify_records = true;
 };
 
 struct BatchVerdict {
   ErrorCode code = ErrorCode::none;
   const char* reason = "";         // static text, for the error message of the response
   std::int32_t record_index = -1;  // index of the invalid record; -1 if the error is not specific to one
-  // The largest record timestamp, set only if the records were scanned. The value that the producer wrote in
-  // the batch header may be wrong.
+  // The largest timestamp found in the records. It is set only if the records were scanned. It can differ
+  // from maxTimestamp in the batch header, which the producer may have set incorrectly.
   std::optional<std::int64_t> max_timestamp{};
   [[nodiscard]] bool ok() const { return code == ErrorCode::none; }
 };
@@ -173,8 +177,9 @@ struct BatchVerdict {
 // `records` is exactly one batch, readable with BatchView::parse.
 [[nodiscard]] BatchVerdict validate_produce_batch(NullableBytes records, const ProduceBatchLimits& limits);
 
-// These functions overwrite header fields of one complete, valid batch. The CRC does not cover the base
-// offset or the leader epoch. It covers the timestamps, so setting one recomputes it.
+// These functions overwrite header fields of one complete, valid batch. The CRC covers the timestamps, so the
+// functions that set a timestamp also recompute the CRC. The base offset and the leader epoch are outside the
+// CRC.
 void stamp_base_offset(ByteSpan batch, std::int64_t base_offset);
 void stamp_leader_epoch(ByteSpan batch, std::int32_t leader_epoch);
 void stamp_log_append_time(ByteSpan batch, WallMs now_ms);
@@ -182,7 +187,8 @@ void stamp_log_append_time(ByteSpan batch, WallMs now_ms);
 void stamp_max_timestamp(ByteSpan batch, std::int64_t max_timestamp);
 void stamp_crc(ByteSpan batch);
 
-// Kafka's signed VARINT and VARLONG (zigzag), as records use them. Writers need up to 10 bytes at `to`.
+// These functions measure and write Kafka's signed VARINT and VARLONG, the zigzag encodings used in records.
+// put_varint() writes up to 10 bytes at `to`.
 [[nodiscard]] std::size_t varint_bytes(std::int64_t value);
 std::byte* put_varint(std::byte* to, std::int64_t value);
 // These functions consume a value from `bytes`. They return nullopt if it is truncated or too long for the

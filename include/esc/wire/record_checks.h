@@ -18,8 +18,9 @@ namespace esc::wire {
 // Scans all headers and returns false if one is malformed.
 [[nodiscard]] bool headers_well_formed(const Record& record);
 
-// Validates every record. For each record that passes the other checks it calls read_headers(record index,
-// record), which must return false if the headers are malformed.
+// Validates the offset, timestamp, key and size of every record. The callback validates the record headers.
+// It is called as read_headers(record index, record) for each otherwise valid record, and must return false
+// if the headers are malformed.
 template <class F>
 BatchVerdict check_records(BatchView batch, ByteView records, const ProduceBatchLimits& limits,
                            F&& read_headers) {

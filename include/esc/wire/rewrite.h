@@ -33,11 +33,12 @@ struct BatchRewrite {
   std::optional<WallMs> delete_horizon;
 };
 
-// Returns a batch with the records whose `keep` flag is nonzero; there must be at least one. The codec,
+// Returns a batch with the records whose `keep` flag is nonzero. At least one record must be kept. The codec,
 // producer, sequence and leader epoch are unchanged.
 //
-// For a compressed batch, buffers.plain needs rewrite_plain_bytes(). buffers.out needs kBatchHeaderBytes plus
-// compressed_bytes_max() of that size. The errors are corruption, and too_large if a buffer is too small.
+// Let n be the result of rewrite_plain_bytes(). buffers.out must hold kBatchHeaderBytes +
+// compressed_bytes_max(codec, n) bytes. For a compressed batch, buffers.plain must hold n bytes. The function
+// fails with corruption if the records are malformed, and with too_large if a buffer is too small.
 [[nodiscard]] std::expected<ByteView, Errc> rewrite_batch(BatchView batch, ByteView records,
                                                           std::span<const std::uint8_t> keep,
                                                           const BatchRewrite& rewrite,
@@ -47,8 +48,8 @@ struct BatchRewrite {
 // Extends the batch's offset range to `last_offset` without adding records. The range must not shrink.
 void stretch_batch(ByteSpan batch, std::int64_t last_offset);
 void clear_transactional(ByteSpan batch);
-// Writes a batch without records that covers the offsets from `base_offset` to the end of `batch`, and has
-// the same leader epoch and timestamp.
+// Writes an empty batch to `out`. Its offset range runs from `base_offset` to the last offset of `batch`. The
+// leader epoch and the timestamps are copied from `batch`.
 void write_empty_batch(std::span<std::byte, kBatchHeaderBytes> out, BatchView batch,
                        std::int64_t base_offset);
 

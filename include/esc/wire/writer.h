@@ -22,8 +22,8 @@ class Outlet {
   // Returns a new buffer of at least `bytes`. If none is available it returns an empty span, and encoding
   // fails.
   [[nodiscard]] virtual ByteSpan next_buffer(std::size_t bytes) = 0;
-  // Appends a piece, which is either part of such a buffer or external memory that stays valid until it is
-  // sent. If it returns false, encoding fails.
+  // Appends a piece to the message. The piece lies either in a buffer from next_buffer() or in external
+  // memory that stays valid until the piece is sent. If this function returns false, encoding fails.
   [[nodiscard]] virtual bool add_piece(ByteView piece) = 0;
 
  protected:
@@ -34,8 +34,8 @@ class Writer {
  public:
   // Writes the whole message into `buffer`.
   explicit Writer(ByteSpan buffer) : buffer_(buffer) {}
-  // Writes to an outlet, which has the complete message after flush(). External ranges shorter than
-  // `gather_from_bytes` are copied, because an iovec entry costs more than a short memcpy.
+  // Writes to `outlet`. The outlet has received the complete message only after flush(). put_external()
+  // copies ranges shorter than `gather_from_bytes`, because an iovec entry costs more than a short memcpy.
   explicit Writer(Outlet& outlet, std::size_t gather_from_bytes = 1)
       : outlet_(&outlet), gather_from_bytes_(std::max<std::size_t>(gather_from_bytes, 1)) {}
 

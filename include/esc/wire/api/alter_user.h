@@ -16,7 +16,8 @@ struct AlterUserRequest {
   static constexpr std::int8_t kChange = 2;  // fails if the user does not exist
   // fails if the user does not exist; ignores fields after `action`
   static constexpr std::int8_t kDelete = 3;
-  static constexpr std::int8_t kLogOut = 4;  // ends `session`, and ignores the other fields
+  // Ends the web console session that `session` identifies, and changes nothing else about the user.
+  static constexpr std::int8_t kLogOut = 4;
   static constexpr std::int8_t kAsItIs = -1;
   // A flag that the client adds to kCreate or kChange if the request changes user groups. An older node then
   // rejects the unknown action instead of ignoring the user groups. A new API version cannot serve this
@@ -40,14 +41,17 @@ struct AlterUserRequest {
 
   String name{};
   std::int8_t action = 0;
-  std::int8_t administrator = kAsItIs;  // 0 no, 1 yes; kAsItIs means no for a new user
+  // 1 grants the administrator role, and 0 removes it. kAsItIs leaves the role unchanged, so a new user does
+  // not receive it.
+  std::int8_t administrator = kAsItIs;
   std::int8_t locked = kAsItIs;
   Array<Upsertion> upsertions{};
   Array<std::int8_t> deletions{};  // mechanisms whose credentials are deleted
-  // How long the replaced passwords remain valid. If they remain valid at all, the new passwords must use the
-  // same salt and iteration count as the replaced ones.
+  // The grace period during which the replaced passwords are still accepted. If it is greater than 0, the new
+  // passwords must use the same salt and iteration count as the replaced ones.
   std::int64_t former_ms = 0;
-  std::int64_t session = 0;  // a console session is identified by its expiry time
+  // For kLogOut, the expiry time of the session to end. The expiry time serves as the session's id.
+  std::int64_t session = 0;
   Array<String> groups_removed{};
   Array<String> groups_added{};
 

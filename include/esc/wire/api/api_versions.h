@@ -27,8 +27,8 @@ struct ApiVersionsRequest {
   }
 };
 
-// Returns true if the text matches [a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])? (KIP-511). Otherwise the broker
-// responds with INVALID_REQUEST (42).
+// Returns true if `text` is a valid client software name or version (KIP-511). It must match
+// [a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?. The broker rejects other values with INVALID_REQUEST (42).
 [[nodiscard]] bool valid_client_software(String text);
 
 struct ApiVersionsResponse {

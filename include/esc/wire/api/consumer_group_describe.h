@@ -79,7 +79,8 @@ struct ConsumerGroupDescribeResponse {
     std::int32_t assignment_epoch = 0;
     String assignor_name{};
     Array<Member> members{};
-    std::int32_t authorized_operations = std::numeric_limits<std::int32_t>::min();  // not requested
+    // The default value means that the client did not request this field.
+    std::int32_t authorized_operations = std::numeric_limits<std::int32_t>::min();
 
     static void describe(auto& field, auto& self) {
       field("error_code", self.error_code);

@@ -1,5 +1,5 @@
-// DescribeClients (key 20009), version 0: a private API for esctl secure. It lists the clients that have used
-// kafka.listen of one node since that node started.
+// DescribeClients (key 20009), version 0, is a private API for `esctl secure`. It lists the clients that have
+// connected to the responding node's `kafka.listen` address since that node started.
 #pragma once
 
 #include "esc/wire/api.h"

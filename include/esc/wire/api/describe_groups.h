@@ -52,7 +52,8 @@ struct DescribeGroupsResponse {
     String protocol_type{};
     String protocol_data{};
     Array<Member> members{};
-    std::int32_t authorized_operations = std::numeric_limits<std::int32_t>::min();  // not requested
+    // The default value means that the client did not request this field.
+    std::int32_t authorized_operations = std::numeric_limits<std::int32_t>::min();
 
     static void describe(auto& field, auto& self) {
       field("error_code", self.error_code);

@@ -27,7 +27,7 @@ struct DescribeNodesResponse {
     String peer_host{};  // address for other nodes; empty for a standalone node
     std::int32_t peer_port = 0;
     String rack{};
-    bool gone = false;     // the responding node has had no connection to it for some time
+    bool gone = false;  // True if the responding node has had no connection to the listed node for some time.
     bool leaving = false;  // the node is being decommissioned
 
     static void describe(auto& field, auto& self) {
@@ -44,8 +44,10 @@ struct DescribeNodesResponse {
 
   ErrorCode error_code = ErrorCode::none;
   std::int32_t node_id = 0;  // the responding node
-  bool recorded = false;     // true if the list comes from Raft group 0, false if from the configuration file
-  Array<Node> nodes{};       // ascending by id
+  // True if the node list comes from the cluster metadata, which Raft group 0 stores. False if the list comes
+  // from the configuration file.
+  bool recorded = false;
+  Array<Node> nodes{};  // ascending by id
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);

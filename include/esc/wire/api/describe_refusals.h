@@ -27,10 +27,14 @@ struct DescribeRefusalsResponse {
     std::int8_t operation = 0;
     std::int8_t resource_type = 0;
     String resource_name{};
-    bool rejected = false;  // false if the request was allowed because kafka.authorization only observes
+    // True if the request was denied. False if it was served because kafka.authorization is set to report
+    // missing permissions without enforcing them.
+    bool rejected = false;
     std::int64_t times = 0;
     std::int64_t last_ms = 0;  // wall-clock time of the latest denial
-    bool list_only = false;    // tagged; the request would succeed, but its response would omit something
+    // True if the missing permission only hides the resource from a listing and does not fail the request.
+    // This is a tagged field.
+    bool list_only = false;
 
     static void describe(auto& field, auto& self) {
       field("principal", self.principal);

@@ -36,13 +36,15 @@ struct DescribeUsersResponse {
   struct User {
     ErrorCode error_code = ErrorCode::none;  // RESOURCE_NOT_FOUND (91) if the user does not exist
     String name{};
-    bool administrator = false;  // by its own role, or through a user group
+    // true if the user has the administrator role, directly or through a user group
+    bool administrator = false;
     bool locked = false;
     Array<Credential> credentials{};  // empty if the user has no password
     // A fingerprint that changes with every password change and is equal on all nodes. It is set only for
     // users that the request names.
     Bytes mark{};
-    // console sessions ended by AlterUser; set only if an administrator requests the user by name
+    // The web console sessions that were logged out through AlterUser. The list is filled only if an
+    // administrator sends the request and names this user in it.
     Array<std::int64_t> ended_sessions{};
     Array<String> groups{};
 

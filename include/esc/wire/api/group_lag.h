@@ -27,7 +27,7 @@ struct GroupLagResponse {
     String topic{};
     std::int32_t partition_index = 0;
     std::int64_t committed_offset = -1;
-    std::int64_t committed_ms = -1;  // log time of the offset commit
+    std::int64_t committed_ms = -1;  // timestamp of the offset commit in the Raft log
     std::int64_t log_start_offset = -1;
     std::int64_t log_end_offset = -1;  // one past the last committed record
     std::int64_t lag_events = -1;      // lag in records; -1 if unknown
@@ -49,7 +49,8 @@ struct GroupLagResponse {
   ErrorCode error_code = ErrorCode::none;
   std::int32_t generation_id = 0;
   String group_state{};
-  Array<Partition> partitions{};  // those with a committed offset or an owner, sorted by topic and index
+  // The partitions that have a committed offset or are assigned to a member, sorted by topic and index.
+  Array<Partition> partitions{};
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);

@@ -81,7 +81,7 @@ struct MetadataResponse {
   };
   struct Topic {
     ErrorCode error_code = ErrorCode::none;
-    NullableString name{};  // null from v12, for an unknown topic id
+    NullableString name{};  // From v12, the name is null if the request specified an unknown topic id.
     Uuid topic_id{};
     bool is_internal = false;
     Array<Partition> partitions{};

@@ -25,8 +25,8 @@ struct NodeStatusRequest {
   static constexpr ApiKey kApi = ApiKey::node_status;
   static constexpr bool kIsRequest = true;
 
-  // The node commits a canary in each of these Raft groups that it leads, and responds after the commits or a
-  // timeout. Release 0.2.0 ignores this field.
+  // The Raft groups to test. The node writes a canary to each listed Raft group of which it is the leader. It
+  // responds when the canaries are committed or after a timeout. Release 0.2.0 ignores this field.
   Array<std::int32_t> canary_groups{};
   std::int32_t canary_ms = 0;
 
@@ -50,8 +50,8 @@ struct NodeStatusResponse {
     // The time since the follower was last caught up with the leader, or -1 if not reported (release 0.2.0).
     std::int64_t behind_ms = -1;
 
-    // Returns false until the follower has confirmed a position to this leader. Until then match_index is
-    // only a default.
+    // Returns true once the follower has confirmed a log position to this leader. Before that, match_index
+    // does not show the follower's real progress.
     [[nodiscard]] bool position_known() const { return match_index > 0 || state != 0; }
 
     static void describe(auto& field, auto& self) {
@@ -92,12 +92,13 @@ struct NodeStatusResponse {
     std::int8_t disk = kDiskUnknown;
     Array<std::int32_t> linked{};           // nodes to which this replica has a connection
     std::int32_t preferred_leader_id = -1;  // -1 if not reported (release 0.2.0)
-    // The time until the canary was committed or the wait ended. It is -1 if there was no canary or the node
-    // does not report it (release 0.2.0).
+    // How long the node waited for the canary to be committed, whether or not the commit succeeded. It is -1
+    // if there was no canary or the node does not report the time (release 0.2.0).
     std::int64_t canary_us = -1;
     ErrorCode canary_error = ErrorCode::none;  // after NOT_LEADER_OR_FOLLOWER (6), try another node
     String canary_message{};                   // readable details of canary_error; may be empty
-    std::int32_t topic_partitions = -1;  // this Raft group's partitions of the topics counted in `topics`
+    // The number of partitions in this Raft group. Like `topics` below, it excludes the canary topic.
+    std::int32_t topic_partitions = -1;
 
     static void describe(auto& field, auto& self) {
       field("group_id", self.group_id);
@@ -133,7 +134,7 @@ struct NodeStatusResponse {
     String directory{};  // the path as configured
     std::int64_t total_bytes = 0;
     std::int64_t free_bytes = 0;
-    std::int64_t total_inodes = 0;  // 0 if not reported, or if the file system has no fixed number
+    std::int64_t total_inodes = 0;  // 0 if not reported, or if the file system allocates inodes dynamically
     std::int64_t free_inodes = 0;
 
     static void describe(auto& field, auto& self) {
@@ -152,9 +153,12 @@ struct NodeStatusResponse {
     String name{};
     std::int64_t used = 0;
     std::int64_t maximum = 0;
-    String largest{};        // the largest user, such as "topic orders"; may be empty
-    bool rejecting = false;  // it has rejected a request in the last five minutes
-    String rejected{};       // the subject of the last rejection; may be empty
+    // The object that uses the most of the resource, such as "topic orders". The string may be empty.
+    String largest{};
+    // True if the node has rejected a request because of this limit in the last five minutes.
+    bool rejecting = false;
+    // The object for which a request was last rejected, such as "producer id 7". The string may be empty.
+    String rejected{};
 
     static void describe(auto& field, auto& self) {
       field("name", self.name);
@@ -166,7 +170,7 @@ struct NodeStatusResponse {
     }
   };
 
-  // A certificate that a listener uses instead of the one in [tls].
+  // A listener's own certificate, which overrides the one in the [tls] section of the configuration.
   struct ListenerCertificate {
     String listener{};  // a name in kafka.listeners, "kafka.listen" or "admin.listen"
     std::int64_t end_ms = 0;
@@ -194,12 +198,13 @@ struct NodeStatusResponse {
   std::int32_t secrets = 0;  // number of accepted cluster secrets; 0 if not reported (release 0.2.0)
   // number of addresses that give remote clients access without authentication
   std::int32_t open_addresses = 0;
-  // The cluster's number of Raft groups. If it exceeds groups.size(), the node opens the others at its next
-  // start.
+  // The number of Raft groups in the cluster. After an increase, it exceeds groups.size() until the node
+  // restarts and opens the new Raft groups.
   std::int32_t cluster_groups = -1;
   std::int64_t wall_ms = 0;  // this node's clock; 0 if not reported (release 0.2.0)
   Array<Disk> disks{};       // the data file system comes first; empty if unknown or not reported
-  // wall-clock expiration of the [tls] certificate; 0 if absent or not reported
+  // The wall-clock time at which the certificate in the [tls] section expires. It is 0 if there is no such
+  // certificate or the node does not report the time.
   std::int64_t certificate_end_ms = 0;
   // Produce latencies since startup, as the buckets of an obs::ShortHistogram. Empty if not reported.
   Array<std::int64_t> produce_waits{};

@@ -27,7 +27,7 @@ struct UpgradeResponse {
   struct Node {
     std::int32_t node_id = 0;
     std::int16_t level_max = 0;  // highest feature level that the node supports; 0 if unknown
-    std::int64_t seen_ms = 0;    // age of that information
+    std::int64_t seen_ms = 0;    // age of the information in level_max
 
     static void describe(auto& field, auto& self) {
       field("node_id", self.node_id);
